@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { AgentqError } from "../../src/errors.ts";
 import { repositoryInputs } from "../../src/git/inputs.ts";
 import type { EntryCache } from "../../src/landing/entry-cache.ts";
+import { lockLost } from "../../src/landing/snapshot.ts";
 import { stateWithoutTicket, statusOf } from "../../src/landing/status.ts";
 import { isForQueue, type SubmitPlace } from "../../src/landing/submit-request.ts";
 import { type SubmissionRecord, submissionsInputs } from "../../src/landing/submissions.ts";
@@ -45,6 +46,7 @@ export async function run(
     ...unreadable,
     ...warnOfDamaged(context, submissions),
     ...warnOfElsewhere(context, all, place),
+    ...warnOfLock(context, lockLost(queue, snapshot)),
   ];
   if (warnings.length > 0) repeatable = false;
   const document = await statusOf(queue, snapshot, {
@@ -64,6 +66,12 @@ export async function run(
   kept?.save();
   if (repeatable) context.keepAnswer(() => inputsOf(context, session));
   return 0;
+}
+
+function warnOfLock(context: Context, lost: string | null): string[] {
+  if (lost === null) return [];
+  context.progress.warn(lost);
+  return [lost];
 }
 
 /** What this clone keeps for another origin, as where its remote led before. */

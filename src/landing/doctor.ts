@@ -6,7 +6,7 @@ import { readControl } from "./control.ts";
 import { type BranchCheckOptions, branchChecks } from "./doctor-branch.ts";
 import { type Check, check, failed } from "./doctor-check.ts";
 import { pushCheck, type PushCheckOptions } from "./doctor-push.ts";
-import { openQueue, type Queue, type Snapshot } from "./snapshot.ts";
+import { lockLost, openQueue, type Queue, type Snapshot } from "./snapshot.ts";
 
 export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOptions {
   /** False: read only, so that the push check is skipped. */
@@ -113,6 +113,15 @@ async function queueCheck(queue: Queue, snapshot: Snapshot, signal?: AbortSignal
         "warn",
         `paused by ${control.paused.by}${why}`,
         `Run agentq resume${queue.options ?? ""} when the reason is gone.`,
+      );
+    }
+    const lost = lockLost(queue, snapshot);
+    if (lost !== null) {
+      return check(
+        "queue",
+        "warn",
+        lost,
+        "The next agentq that lands begins it anew. Never delete it to free a lock: that frees itself.",
       );
     }
     return check("queue", "ok", `${snapshot.unacked} waiting, the next ticket is ${snapshot.next}`);

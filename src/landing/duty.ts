@@ -22,7 +22,7 @@ import { type HeldLock, holderOf } from "./held-lock.ts";
 import type { LanderSigns } from "./lander-signs.ts";
 import { acquireLock, createLockWatch, type LockWatch } from "./lock.ts";
 import { isLocked, LOCKED_MS } from "./push.ts";
-import type { Queue, Snapshot } from "./snapshot.ts";
+import { lockLost, type Queue, type Snapshot } from "./snapshot.ts";
 import type { Workshop } from "./workshop.ts";
 
 export interface DutyOptions {
@@ -102,6 +102,8 @@ export function createWatcher(queue: Queue, options: DutyOptions): Watcher {
       return { why: "not-now", because: held };
     }
     signs?.tidy();
+    const lost = lockLost(queue, snapshot);
+    if (lost !== null) options.onProgress?.(lost);
     if (life !== null) {
       const why = isOver ? "has ended" : `has been quiet for ${seconds(seen)} s`;
       options.onProgress?.(`${holder} ${why}: taking over`);

@@ -157,6 +157,7 @@ async function interpret(
       details: { ...error.details, outOfStep: true },
     });
   }
+  assertConfirmed(queue, heads);
   return {
     tip: refs.get(names.branch) ?? null,
     queueHead,
@@ -166,6 +167,41 @@ async function interpret(
     next: numberOf(heads.done) + 1,
     unacked,
   };
+}
+
+/**
+ * Results that somebody deleted or set back: going on would land those tickets anew, cancelled ones too.
+ * @throws `corrupt-chain`
+ */
+function assertConfirmed(
+  { names, remote = "origin" }: Queue,
+  { done, lock }: Pick<Snapshot, "done" | "lock">,
+): void {
+  const confirmed = lock?.message.agentq?.confirmed ?? null;
+  if (confirmed === null || numberOf(done) >= confirmed) return;
+  const where = done === null ? "is gone" : `ends at ticket ${numberOf(done)}`;
+  const all = [names.queue, names.done, names.lock].map(shellWord).join(" ");
+  throw new AgentqError(
+    "corrupt-chain",
+    `${names.done} ${where}, though the lock says that ticket ${confirmed} has its result`,
+    {
+      hint:
+        "Have it put back to where it was: whoever fetched it, the origin's reflog or its backup has that. Where nobody has, begin " +
+        `a new queue: git push ${
+          shellWord(remote)
+        } --delete ${all}, and submit again what has not landed.`,
+      details: { chain: "done", ticket: numberOf(done), confirmed, outOfStep: true },
+    },
+  );
+}
+
+/**
+ * What is wrong where the lock's chain is gone under which the newest result was published (other clients may do without);
+ * else null. Landing goes on, as nobody can know what stood there.
+ */
+export function lockLost({ names }: Queue, { done, lockHead }: Snapshot): string | null {
+  if (!done?.message.agentq || lockHead !== null) return null;
+  return `${names.lock} was deleted: what was paused or cancelled is forgotten, and has to be said again`;
 }
 
 /** The error for a number that no ticket has. */
