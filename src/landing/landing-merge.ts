@@ -96,7 +96,7 @@ function* mergeBoth(
 
 function mergeOptions(objects: ObjectReader, tip: Oid): MergeOptions {
   const lookup = attributeLookup({ files: treeFiles(objects, treeOf(objects, tip)) });
-  return { attributes: (path) => lookup.of(path), labels: LANDING_LABELS };
+  return { attributes: (path) => lookup.of(path), labels: LANDING_LABELS, gated: true };
 }
 
 /**

@@ -64,6 +64,7 @@ async function leave(repository: Repository, refused: RefusedMerge): Promise<Lef
   const merged = mergeCommits(scratch, candidate, tip, {
     ...repositoryMergeOptions(repository),
     labels: { ours: "HEAD", theirs: label },
+    gated: true,
   });
   if (merged.clean) {
     return { left: false, reason: "clean", message: `The merge with ${label} passes by now.` };

@@ -6,6 +6,7 @@ import {
   NOTHING,
   OURS,
   sameVersion,
+  type Side,
   THEIRS,
   type Version,
 } from "./entry.ts";
@@ -13,6 +14,7 @@ import { mergeContent } from "./content.ts";
 import { collectRenames, decideDirectoryRenames } from "./directory-renames.ts";
 import { findRenames } from "./find-renames.ts";
 import type { Pair } from "./rename-state.ts";
+import { RENAME_SCORE, similarity } from "./similarity.ts";
 import { type MergeState, note, pathText } from "./state.ts";
 import type { Steps } from "./steps.ts";
 
@@ -137,6 +139,9 @@ function renamedTwice(
 function renamedOnce(state: MergeState, pair: Pair, old: Entry): void {
   const from = pair.one.path;
   const to = pair.two.path;
+  // A directory's rename brought it back to where all its versions are. Emptying the old name would delete the
+  // file, as git before 2.51.1 does.
+  if (from === to) return;
   const side = pair.side;
   const other = side === OURS ? THEIRS : OURS;
   const target = state.paths.get(to)!;
@@ -170,6 +175,9 @@ function renamedOnce(state: MergeState, pair: Pair, old: Entry): void {
     const merged = sameKind
       ? mergeContent(state, from, stages, origins, 1 + 2 * state.depth)
       : { clean: false, result: stages[side] };
+    const isGated = state.options.gated && state.depth === 0 && target.matches === 6;
+    // Without the rename, the old name is a conflict of a change and a deletion, and both files are there.
+    if (isGated && !(merged.clean && oursHasAll(state, side, stages[side], merged.result))) return;
     target.stages[side] = merged.result;
     if (!merged.clean) {
       // The judge of the outcome must not take this merge's markers for the side's own text.
@@ -208,4 +216,18 @@ function renamedOnce(state: MergeState, pair: Pair, old: Entry): void {
     old.gone = true;
     old.clean = true;
   }
+}
+
+/**
+ * Both sides have the file `shared` under its new name, and what one has under the old name is `merged` into the
+ * version of `side`. Git goes on taking the two for equal, and keeps ours: whether that loses nothing. It does where the
+ * change went into theirs, or is another file altogether (a stub left at the old name).
+ */
+function oursHasAll({ db }: MergeState, side: Side, shared: Version, merged: Version): boolean {
+  if (sameVersion(shared, merged)) return true;
+  if (side === THEIRS) return false;
+  if (shared.oid === merged.oid || !isRegular(merged.mode)) return true;
+  const spec = (version: Version) => ({ ...version, path: "", used: false });
+  const compare = similarity(db, () => undefined);
+  return compare.score(spec(shared), spec(merged), RENAME_SCORE) >= RENAME_SCORE;
 }

@@ -3,7 +3,8 @@
  * into it) follow. With `merge.directoryRenames=conflict`, the default, they follow and are left unmerged.
  */
 import { directoryOf, type Entry, NOTHING, openEntry, OURS, type Side, THEIRS } from "./entry.ts";
-import type { Pair, SideRenames } from "./rename-state.ts";
+import { inTheWay, wouldLose } from "./in-the-way.ts";
+import type { Pair } from "./rename-state.ts";
 import { type MergeState, note, pathText } from "./state.ts";
 
 /** New path → the paths that directory renames would put there. */
@@ -90,12 +91,16 @@ export function collectRenames(state: MergeState): { renames: Pair[]; clean: boo
     findCollisions(sides[OURS].pairs, sides[THEIRS].directoryRenames),
     findCollisions(sides[THEIRS].pairs, sides[OURS].directoryRenames),
   ];
+  const vacated = new Set(
+    [...sides[OURS].pairs, ...sides[THEIRS].pairs].filter((pair) => pair.renamed)
+      .map((pair) => pair.one.path),
+  );
   let clean = true;
   const renames: Pair[] = [];
   for (const side of [OURS, THEIRS] as const) {
     for (const pair of sides[side].pairs) {
       if (!isAdded(pair) && !pair.renamed) continue;
-      const followed = follow(state, pair, side, collisions, sides[3 - side]!, sides[side]);
+      const followed = follow(state, pair, side, collisions, vacated);
       if (followed.blocked) clean = false;
       if (!pair.renamed && followed.path === undefined) continue;
       if (followed.path !== undefined) moveAdded(state, pair, followed.path);
@@ -113,9 +118,10 @@ function follow(
   pair: Pair,
   side: Side,
   collisions: readonly Collisions[],
-  other: SideRenames,
-  own: SideRenames,
+  vacated: ReadonlySet<string>,
 ): { path?: string; blocked?: boolean } {
+  const own = state.renames.sides[side];
+  const other = state.renames.sides[3 - side]!;
   const path = pair.two.path;
   if (other.directoryRenames.size === 0) return {};
   if (collisions[3 - side]!.has(path)) return {};
@@ -138,7 +144,7 @@ function follow(
   const collision = collisions[side]!.get(target)!;
   if (collision.reported) return { blocked: true };
   const list = [...collision.sources].sort().map(pathText).join(", ");
-  if (inTheWay(state.paths.get(target), side)) {
+  if (inTheWay(state.paths.get(target), side) || wouldLose(state.paths, vacated, pair, target)) {
     collision.reported = true;
     note(
       state,
@@ -165,10 +171,6 @@ function follow(
     return { blocked: true };
   }
   return { path: target };
-}
-
-function inTheWay(entry: Entry | undefined, side: Side): boolean {
-  return entry !== undefined && (entry.clean || ((entry.files | entry.dirs) & (1 << side)) !== 0);
 }
 
 /** Moves a file that one side added (or renamed) to where the directory it stands in went. */

@@ -87,6 +87,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
     labels: LANDING_LABELS,
     ...options,
     graph,
+    gated: true,
   }));
   if (!merge.clean) {
     return {

@@ -107,6 +107,11 @@ export interface MergeOptions {
   readonly renameLimit?: number;
   /** `merge.directoryRenames`; "conflict" unless given. */
   readonly directoryRenames?: "conflict" | boolean;
+  /**
+   * For landings and the gate: where both sides moved a file alike and one has something else at the old name, give a
+   * conflict if git's clean merge would lose either (docs/merge.md, "Where git loses work").
+   */
+  readonly gated?: boolean;
   /** Merge commits without a common ancestor too, as if the empty tree were one. */
   readonly allowUnrelated?: boolean;
   /** Commits whose parents are to be taken as absent (the boundary of a shallow clone). */

@@ -181,7 +181,7 @@ function apply(tree: Tree, step: Step): void {
   }
 }
 
-function writeTree(db: ObjectDatabase, tree: Tree): Oid {
+export function writeTree(db: ObjectDatabase, tree: Tree): Oid {
   const below = new Map<string, Tree>();
   const entries: { mode: number; path: string; oid: Oid }[] = [];
   for (const [path, file] of tree) {

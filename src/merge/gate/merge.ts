@@ -48,6 +48,7 @@ export function* inspectMerge(
         ...attributes ? { attributes } : {},
         graph,
         allowUnrelated: true,
+        gated: true,
         labels: { ours: "parent1", theirs: "parent2" },
       });
     merged = yield* make();
