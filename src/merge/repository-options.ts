@@ -44,9 +44,11 @@ export function repositoryMergeOptions(repository: Repository): MergeOptions {
   }
   const settings = workTreeSettings(config);
   const renormalize = (path: string, data: Uint8Array): Uint8Array => {
-    const conversion = { ...conversionFor(lookup.of(path), settings.eol), encoding: null };
+    const conversion = conversionFor(lookup.of(path), settings.eol);
     const written = toWorkTree(data, { ...conversion, lineEnds: "binary" }, "");
-    return toRepository(written, conversion, () => null) ?? data;
+    // What isn't text in its encoding still has its line ends normalised.
+    return toRepository(written, conversion, () => null) ??
+      toRepository(data, { ...conversion, encoding: null }, () => null) ?? data;
   };
   // Both are looked at, as git does: a wrong one is told also where the other would count.
   const limits = ["merge.renameLimit", "diff.renameLimit"].map((key) => integer(config, key));

@@ -264,6 +264,16 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
     assert.equal(compare(dir).clean, true);
   });
 
+  test("merge.renormalize with a side that took up working-tree-encoding", () => {
+    const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, "utf16le");
+    const dir = branches({ f: utf16("1\n2\n3\n") }, { f: "1\n2\n3\n4\n" }, {
+      f: utf16("0\n1\n2\n3\n"),
+    });
+    writeFileSync(join(dir, ".git/info/attributes"), "f text working-tree-encoding=UTF-16\n");
+    git(dir, "config", "merge.renormalize", "true");
+    assert.equal(compare(dir).clean, true);
+  });
+
   test("merge.renormalize with every kind deleted by one side and changed by the other", () => {
     const dir = makeRepo(tempDir());
     const modes = ["100644", "100755", "120000", "160000"];
