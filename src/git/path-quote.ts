@@ -54,7 +54,8 @@ export function shellPath(path: string): string {
   if (/^[A-Za-z0-9_./@+,=][A-Za-z0-9_./@+,=-]*$/.test(path)) return path;
   const text = Buffer.from(path, "latin1").toString("utf8");
   if (!CONTROL.test(text) && utf8(text) === path) return `'${text.replaceAll("'", "'\\''")}'`;
-  const inner = path.replace(/[\x00-\x1f'\\\x7f-\uffff]/g, (char) => {
+  // `printf` would take a leading dash for an option.
+  const inner = path.replace(/^-|[\x00-\x1f'\\\x7f-\uffff]/g, (char) => {
     const letter = char === '"' ? undefined : LETTERS.get(char);
     return "\\" + (letter ?? char.charCodeAt(0).toString(8).padStart(3, "0"));
   });

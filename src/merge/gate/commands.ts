@@ -19,6 +19,7 @@ export const inTop = (command: string): string =>
 export const unlessChanged = (commit: Oid, path: string): string =>
   `git diff --quiet ${commit.slice(0, 12)} -- ${pathspec(path)} && `;
 export const unlessThere = (path: string): string => `test ! -e ${shellPath(path)} && `;
+export const unlessFile = (path: string): string => `test ! -f ${shellPath(path)} && `;
 
 /** A path as `--drop` takes it for that path alone: no glob is meant by what stands between double quotes. */
 export function dropFlag(path: string): string {
@@ -48,7 +49,7 @@ export function bringFile(
   if (name === path) return `git checkout ${commit} -- ${pathspec(path)}`;
   if (mode === 0o100644) {
     return makeDirectory(path, hasDirectory) +
-      `git show ${inCommit(commit, name)} > ${shellPath(path)} && git add -f -- ${pathspec(path)}`;
+      writeBlob(inCommit(commit, name), path);
   }
   // A link, or an executable: what stands in a file wouldn't be enough.
   return `git update-index --add --cacheinfo ${mode.toString(8)},` +
@@ -93,9 +94,23 @@ export const takeMerged = (merge: string, path: string): string =>
     pathspec(path)
   }`;
 
-/** Merges into a file what was made of the object `base` in another one, whatever their names. */
+/**
+ * Merges into a file what was made of the object `base` in another one, whatever their names. Blobs are merged, as the
+ * work tree may have other line ends or another encoding; a conflict leaves the file as it is.
+ */
 export const mergeFile = (path: string, base: string, theirs: string): string =>
-  `b=$(mktemp) && t=$(mktemp) && git show ${
-    base.slice(0, 12)
-  } > "$b" && git show ${theirs} > "$t" && ` +
-  `git merge-file -- ${shellPath(path)} "$b" "$t" && git add -- ${pathspec(path)}`;
+  [
+    `git add -f -- ${pathspec(path)}`,
+    "o=$(mktemp) && b=$(mktemp) && t=$(mktemp)",
+    `git show ${inCommit(":0", path)} > "$o"`,
+    `git show ${base.slice(0, 12)} > "$b"`,
+    `git show ${theirs} > "$t"`,
+    'git merge-file "$o" "$b" "$t"',
+    'o=$(git hash-object -w --no-filters "$o")',
+    writeBlob('"$o"', path),
+  ].join(" && ");
+
+/** Writes a blob to a path as a checkout would, and adds it. */
+const writeBlob = (blob: string, path: string): string =>
+  `git cat-file --filters --path=${shellPath(path)} ${blob} > ${shellPath(path)} && ` +
+  `git add -f -- ${pathspec(path)}`;

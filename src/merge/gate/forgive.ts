@@ -87,15 +87,17 @@ export function forgiveness(
       }
       if ((yield* loss.again(commitTree(db, oid))) === null) return null;
     }
-    return { ...left, what: `${left.what}, now that its conflict markers are out` };
+    return loss.isTorn
+      ? left
+      : { ...left, what: `${left.what}, now that its conflict markers are out` };
   };
 
-  const isForgiven = function* (loss: JudgedLoss): Steps<boolean> {
-    const merged = at(merge, loss.path);
+  const isForgiven = (loss: JudgedLoss): boolean => {
+    if (!changes(loss.path)) return false;
     const now = at(tip, loss.path);
-    const again = yield* loss.again(commitTree(db, tip));
-    if (again === null || !changes(loss.path)) return again === null;
-    if (now.mode === 0) return merged.mode !== 0;
+    if (now.mode === 0) return at(merge, loss.path).mode !== 0;
+    // Giving a file the name that the merge should have given it changes nothing in it.
+    const merged = at(merge, loss.where ?? loss.path);
     if (loss.kind === "mode") return now.mode !== merged.mode;
     if (!isRegular(now.mode) || !isRegular(merged.mode)) return !sameVersion(now, merged);
     const [old, current] = [text(merged), text(now)];
@@ -108,8 +110,12 @@ export function forgiveness(
 
   return function* (loss) {
     yield;
-    if (loss.kind === "markers") return yield* unmarked(loss);
-    return (yield* isForgiven(loss)) ? null : loss;
+    if (loss.kind === "markers" || loss.isTorn) return yield* unmarked(loss);
+    const left = yield* loss.again(commitTree(db, tip));
+    // Markers are what a repair that went wrong leaves, and no change on purpose.
+    if (left === null || left.kind === "markers") return left;
+    if (isForgiven(loss)) return null;
+    return loss.where !== undefined && left.where === undefined ? left : loss;
   };
 }
 

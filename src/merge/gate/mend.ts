@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { CommitReader } from "../../git/history.ts";
 import { shellPath } from "../../git/path-quote.ts";
-import { isDirectory, isRegular, sameVersion, type Version } from "../entry.ts";
+import { isDirectory, isRegular, isSubmodule, sameVersion, type Version } from "../entry.ts";
 import {
   applyChange,
   bringFile,
@@ -13,6 +13,7 @@ import {
   mergeFile,
   takeMerged,
   topPathspec,
+  unlessFile,
 } from "./commands.ts";
 import type { Draft } from "./draft.ts";
 import { isAsGiven, isPlain, mergedInto } from "./fitting.ts";
@@ -138,8 +139,10 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
     if (!holder || isDirectory(now.mode)) {
       return edited(side === 0 ? "Merging gives more" : `${holders.label(side)} changed it`);
     }
+    // A submodule's directory outlasts its link, and bringing the link back overwrites nothing in it.
     const bring = (from: Holder, what: Version): string =>
-      guard(path) + bringFile(from.commit, from.name, path, what, draft.hasDirectory);
+      (isSubmodule(what.mode) && now.mode === 0 ? unlessFile(path) : guard(path)) +
+      bringFile(from.commit, from.name, path, what, draft.hasDirectory);
     const whole = {
       why: holder.name !== path
         ? `Parent ${holder.n} has it as ${shellPath(holder.name)}`

@@ -18,6 +18,7 @@ import { newMarkers, newMarkerSets } from "./markers.ts";
 import { BARELY, readTexts, textOf } from "./texts.ts";
 import { prepare } from "./prepared.ts";
 import { wordsKept } from "./survival.ts";
+import { findTorn } from "./torn.ts";
 import { type KnownCounts, shared, wordCounts } from "./words.ts";
 import { atOnce, type Steps } from "../steps.ts";
 
@@ -42,7 +43,7 @@ export function* lossSteps(context: PathContext, versions: PathVersions): Steps<
     if (conflicted || expected.mode !== 0) {
       return kept.mode !== 0 && kept.oid !== base.oid && result.oid === base.oid
         ? lost("whole", deletedBy === 1 ? 2 : 1, "has the old content")
-        : markersIn(context, versions, lost);
+        : markersIn(context, versions, lost) ?? findTorn(context.db, versions, lost);
     }
     return isSame(context, result, base) || isSame(context, result, kept)
       ? lost("back", deletedBy, "was deleted there and is back in the merge")
@@ -55,10 +56,11 @@ export function* lossSteps(context: PathContext, versions: PathVersions): Steps<
   const mode = findModeLoss(versions, lost);
   if (mode) return mode;
   if (base.mode !== 0 && sameVersion(ours, theirs) && sameVersion(base, ours)) {
-    return findOverwritten(context, versions, lost);
+    return findOverwritten(context, versions, lost) ?? findTorn(context.db, versions, lost);
   }
 
-  return (yield* findContentLoss(context, versions, lost)) ?? findCopied(context, versions, lost);
+  return (yield* findContentLoss(context, versions, lost)) ?? findCopied(context, versions, lost) ??
+    findTorn(context.db, versions, lost);
 }
 
 /** Whether a file that is back is that old one: as it was, laid out anew, or with little changed. */
@@ -109,7 +111,10 @@ function findRemoval(context: PathContext, versions: PathVersions, lost: Lost): 
 
 function markersIn(context: PathContext, versions: PathVersions, lost: Lost): Loss | null {
   const { result, conflicted, base, ours, theirs, markerSize } = versions;
-  const data = textOf(context.db, result);
+  if (!isRegular(result.mode)) return null;
+  // A stray NUL in what was text hides no markers.
+  const data = textOf(context.db, result) ??
+    (readTexts(context.db, [ours, theirs]) && context.db.read(result.oid).data);
   if (data === null) return null;
   const sources = contents(context, [base, ours, theirs]);
   const lines = newMarkers(data, sources, markerSize, conflicted);

@@ -111,7 +111,7 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
       ...bad.some(({ advice }) => advice.some((line) => STOPS.test(line)))
         ? [
           "A command that stops at `git diff --quiet` or `test ! -e` would overwrite what was made of the path since the",
-          "candidate: commit that, and submit again.",
+          "candidate: commit that (`git add -f` where it is ignored), and submit again.",
         ]
         : [],
       "If the loss is meant, say so: submit with --drop PATH for each path (globs allowed).",

@@ -15,6 +15,7 @@ import { inNumbers, numbersOf } from "./numbers.ts";
 import { undoneSigns } from "./signs.ts";
 import { isBackAgain, isEnough, mergedOf, timesIn } from "./tally.ts";
 import { tokensOf } from "./tokens.ts";
+import { overwrittenEdits } from "./wordless.ts";
 import { countOf, type Counts, shared, wordCounts } from "./words.ts";
 import type { Steps } from "../steps.ts";
 import type { Hunk } from "../text/hunks.ts";
@@ -25,11 +26,15 @@ export function* undoneEdits(layout: Layout): Steps<LostHunk[]> {
   for (const hunk of layout.aligned) {
     if (hunk.take !== "conflict") continue;
     yield;
+    const edits = undoneEditsOf(layout, hunk);
     undone.push(
       ...undoneLines(layout, hunk),
       ...undoneSigns(layout, hunk, uncontested(layout, hunk)),
       ...undoneNumbers(layout, hunk),
-      ...undoneEditsOf(layout, hunk),
+      ...edits,
+      ...overwrittenEdits(layout, hunk).filter((one) =>
+        !edits.some(({ first, last }) => first <= one.first && one.last <= last)
+      ),
     );
   }
   return undone;

@@ -126,7 +126,7 @@ describe("a rename that the merge undid", () => {
     const { commands } = mended(dir, { "new.txt": BOTH });
     assert.match(
       commands.join("\n"),
-      /git mv -- old.txt new.txt\n.*b=.* git merge-file -- new.txt /,
+      /git mv -- old.txt new.txt\n.*git merge-file .* > new.txt /,
     );
   });
 

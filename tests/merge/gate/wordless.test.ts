@@ -1,0 +1,53 @@
+/** Edits of punctuation or indentation alone, in a line that the other side edited too. */
+import { describe, test } from "node:test";
+import { passes, refused, type Texts, within } from "../settled.ts";
+
+/** Each side has a hunk of its own too, so that no version of the file is taken whole. */
+const sides = (base: string, hers: string, his: string): Texts => [
+  within(`${base}\n`),
+  `import audit\n${within(`${hers}\n`)}`,
+  `${within(`${his}\n`)}notify(owner)\n`,
+];
+const settled = (line: string): string => `import audit\n${within(`${line}\n`)}notify(owner)\n`;
+
+describe("the other side's line, taken as it is", () => {
+  const loop = "for row in rows:\n    out.add(row)\n";
+  for (
+    const [base, hers, his, both] of [
+      ["if user.admin:", "if user.admin():", "if user.admin and on:", "if user.admin() and on:"],
+      ["x = a or b and c", "x = (a or b) and c", "y = a or b and c", "y = (a or b) and c"],
+      ["db.run(q, (id))", "db.run(q, (id,))", "tx.run(q, (id))", "tx.run(q, (id,))"],
+      ["rm -r $DIR/a", 'rm -r "$DIR"/a', "rm -r $DIR/b", 'rm -r "$DIR"/b'],
+      ["a: T = get()", "a: T[] = get()", "a: T = await get()", "a: T[] = await get()"],
+      ["from .u import a", "from ..u import a", "from .u import a, b", "from ..u import a, b"],
+      ["a.push(all)", "a.push(...all)", "b.push(all)", "b.push(...all)"],
+      ["on(key, go())", "on(key, go)", "once(key, go())", "once(key, go)"],
+      [
+        `${loop}    flush(out)`,
+        `${loop}flush(out)`,
+        `${loop}    flush(out, now)`,
+        `${loop}flush(out, now)`,
+      ],
+    ] as const
+  ) {
+    test(`loses ${JSON.stringify(hers)}`, () => {
+      refused(sides(base, hers, his), settled(his), /lacks what that side changed/);
+      passes(sides(base, hers, his), settled(both));
+      passes(sides(base, hers, both), settled(both));
+    });
+  }
+
+  for (
+    const [base, hers, his] of [
+      ["log('a', b)", 'log("a", b,);', "log('a', c)"],
+      ["all.map(x => x.id)", "all.map((x) => x.id)", "all.map(x => x.key)"],
+      ['set({ "a": b })', "set({ a: b })", 'set({ "a": c })'],
+      ["return (a + b)", "return a + b", "return (a + c)"],
+      ["* an item of the list", "- an item of the list", "* an entry of the list"],
+      ["if a:\n  go(b)", "if a:\n    go(b)", "if a:\n  go(b, c)"],
+    ] as const
+  ) {
+    test(`loses nothing of a formatter's ${JSON.stringify(hers)}`, () =>
+      passes(sides(base, hers, his), settled(his)));
+  }
+});
