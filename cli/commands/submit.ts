@@ -1,10 +1,5 @@
 /** `agentq submit`: enqueue a commit, then wait until it is landed or refused. */
-import { AgentqError } from "../../src/errors.ts";
-import { recoverMerge } from "../../src/git/in-progress-journal.ts";
-import { operationInProgress } from "../../src/git/operation.ts";
-import type { Repository } from "../../src/git/repository.ts";
-import { resolveCommit } from "../../src/git/revision.ts";
-import { uncommittedChanges } from "../../src/git/status.ts";
+import type { AgentqError } from "../../src/errors.ts";
 import { numberOf, type ResultEntry } from "../../src/landing/chain.ts";
 import {
   documentOfCancelled,
@@ -13,10 +8,10 @@ import {
 } from "../../src/landing/documents.ts";
 import { participantId } from "../../src/landing/participant.ts";
 import type { ResultDocument } from "../../src/landing/schemas.ts";
-import { staysAsItIs } from "../../src/landing/resume.ts";
+import { staysAsItIs } from "../../src/landing/as-asked.ts";
 import { readSnapshot } from "../../src/landing/snapshot.ts";
 import { submit } from "../../src/landing/submit.ts";
-import { checkRequest, type SubmitRequest } from "../../src/landing/submit-request.ts";
+import type { SubmitRequest } from "../../src/landing/submit-request.ts";
 import {
   createSubmissions,
   type SubmissionRecord,
@@ -24,7 +19,8 @@ import {
 } from "../../src/landing/submissions.ts";
 import { systemClock } from "../../src/platform/clock.ts";
 import type { Context } from "../context.ts";
-import { deliverKept, forgetKnown, forgetToldOf } from "../deliver.ts";
+import { deliverKept } from "../deliver.ts";
+import { forgetKnown, forgetToldOf } from "../forget.ts";
 import { isToBeCancelled } from "../cancelled.ts";
 import { dutyOf, type LandingSession, openSession, placeOfQueue } from "../landing.ts";
 import { describeResult } from "../output/landing.ts";
@@ -33,6 +29,7 @@ import { offerResolution } from "../offer-resolution.ts";
 import { assertSeenBefore, isCutOff, isOutOfReach, keepForLater } from "../offline.ts";
 import { whileQueued } from "../queued-error.ts";
 import type { Flags } from "../spec.ts";
+import { requestOf } from "../submit-request.ts";
 
 export async function run(
   context: Context,
@@ -97,51 +94,6 @@ export async function run(
 
 /** Without --no-wait its result was to be waited for, which nobody can. */
 const codeOfKept = (flags: Flags) => flags["no-wait"] === true ? 0 : 3;
-
-/** What is to be landed. @throws `work-tree-dirty`, `operation-in-progress`, `revision-unknown` */
-function requestOf(repository: Repository, flags: Flags): SubmitRequest {
-  const given = flags.candidate;
-  if (given === undefined) assertFinished(repository);
-  const request: SubmitRequest = {
-    candidate: resolveCommit(repository, String(given ?? "HEAD")),
-    verifyCmd: flags["verify-cmd"] === undefined ? null : String(flags["verify-cmd"]),
-    verifyTimeout: Number(flags["verify-timeout"]),
-    title: flags.title === undefined ? null : String(flags.title),
-    drops: (flags.drop as readonly string[] | undefined) ?? [],
-    createBranch: flags["create-branch"] === true,
-  };
-  checkRequest(request);
-  return request;
-}
-
-/** HEAD stands for the work tree only when nothing in it is unfinished. */
-function assertFinished(repository: Repository): void {
-  if (repository.workTree === null) return;
-  recoverMerge(repository);
-  const running = operationInProgress(repository);
-  if (running !== null && running.operation !== "bisect") {
-    throw new AgentqError(
-      "operation-in-progress",
-      `a ${running.operation} is in progress in ${repository.workTree}`,
-      {
-        hint: running.operation === "merge"
-          ? "Resolve the marked files, git add them, git commit, then submit again; " +
-            `or end it with ${running.abort}.`
-          : `Finish it, or end it with ${running.abort}; or name the commit with --candidate REV.`,
-        details: { operation: running.operation },
-      },
-    );
-  }
-  const changes = uncommittedChanges(repository, { limit: 20 });
-  if (changes.length === 0) return;
-  const paths = changes.map(({ path }) => path);
-  throw new AgentqError(
-    "work-tree-dirty",
-    `there are uncommitted changes in ${repository.workTree}: ${paths.slice(0, 5).join(", ")}` +
-      (paths.length > 5 ? ", …" : ""),
-    { details: { paths } },
-  );
-}
 
 interface Enqueued {
   readonly number: number;

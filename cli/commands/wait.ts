@@ -12,7 +12,8 @@ import { readSnapshot, type Snapshot } from "../../src/landing/snapshot.ts";
 import type { SubmissionRecord, Submissions } from "../../src/landing/submissions.ts";
 import { isForQueue } from "../../src/landing/submit-request.ts";
 import type { Context } from "../context.ts";
-import { deliverKept, forgetTold } from "../deliver.ts";
+import { deliverKept } from "../deliver.ts";
+import { forgetTold } from "../forget.ts";
 import {
   dutyOf,
   keptEntries,

@@ -10,8 +10,9 @@
  * Cut off in between, what is left still asks for no less than that, and joining them again is right.
  */
 import type { Oid } from "../git/types.ts";
+import { asAsked } from "./as-asked.ts";
 import { findSubmission } from "./enqueue.ts";
-import { asAsked, withdraw } from "./resume.ts";
+import { withdraw } from "./resume.ts";
 import type { Queue, Snapshot } from "./snapshot.ts";
 import type { SubmitOptions } from "./submit.ts";
 import { isSame, type SubmitRequest } from "./submit-request.ts";

@@ -1,6 +1,7 @@
 /** Submissions that stay on this machine for now. */
+import { asAsked, asksOtherwise } from "./as-asked.ts";
 import { patientWithOthers } from "./others-delivery.ts";
-import { asAsked, asksOtherwise, withdraw } from "./resume.ts";
+import { withdraw } from "./resume.ts";
 import type { SubmitOptions, Submitted } from "./submit.ts";
 import { isSame, newRecord, type SubmitPlace, type SubmitRequest } from "./submit-request.ts";
 import { isUnderWay, type SubmissionRecord } from "./submissions.ts";

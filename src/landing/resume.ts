@@ -4,6 +4,7 @@
  */
 import { AgentqError, isAgentqError } from "../errors.ts";
 import type { Oid } from "../git/types.ts";
+import { asAsked, asksOtherwise } from "./as-asked.ts";
 import { numberOf, type TicketEntry } from "./chain.ts";
 import { readControl } from "./control.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
@@ -97,48 +98,6 @@ async function isToBeCancelled(
 ): Promise<boolean> {
   if (ticket < snapshot.next) return false;
   return (await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket);
-}
-
-/** True when what is asked for now isn't what was recorded. */
-export function asksOtherwise(record: SubmissionRecord, request: SubmitRequest): boolean {
-  return record.verifyCmd !== request.verifyCmd ||
-    record.verifyTimeout !== Math.ceil(request.verifyTimeout) ||
-    record.title !== request.title || record.drops.join("\0") !== request.drops.join("\0");
-}
-
-/** What is asked for and its ticket, of an earlier attempt, isn't: that can't be changed. At most one sentence. */
-export function staysAsItIs(
-  { message }: TicketEntry,
-  { verifyCmd, title, drops }: Pick<SubmitRequest, "verifyCmd" | "title" | "drops">,
-): string[] {
-  const its = message.agentq;
-  const other = [
-    ...(verifyCmd !== null && verifyCmd !== (message.verify_cmd ?? null) ? ["--verify-cmd"] : []),
-    ...(title !== null && title !== (its?.title ?? null) ? ["--title"] : []),
-    ...(drops.some((path) => !its?.drops?.includes(path)) ? ["--drop"] : []),
-  ];
-  return other.length === 0 ? [] : [
-    `ticket ${message.ticket} was submitted without this ${other.join(", ")} and stays as it is; ` +
-    "--again queues a new ticket with it",
-  ];
-}
-
-/** A record that has no ticket yet, as it is asked for; `at`: when, in wall time. */
-export function asAsked(
-  record: SubmissionRecord,
-  request: SubmitRequest,
-  { at, me }: { readonly at: number; readonly me?: string | undefined },
-): SubmissionRecord {
-  return {
-    ...record,
-    ...(me !== undefined && { submitter: me }),
-    submittedAt: Math.floor(at),
-    verifyCmd: request.verifyCmd,
-    verifyTimeout: Math.ceil(request.verifyTimeout),
-    title: request.title,
-    drops: [...request.drops],
-    ...(request.createBranch && { createBranch: true }),
-  };
 }
 
 /**

@@ -1,0 +1,54 @@
+/** What `submit` is asked for, from its flags and the clone. */
+import { AgentqError } from "../src/errors.ts";
+import { recoverMerge } from "../src/git/in-progress-journal.ts";
+import { operationInProgress } from "../src/git/operation.ts";
+import type { Repository } from "../src/git/repository.ts";
+import { resolveCommit } from "../src/git/revision.ts";
+import { uncommittedChanges } from "../src/git/status.ts";
+import { checkRequest, type SubmitRequest } from "../src/landing/submit-request.ts";
+import type { Flags } from "./spec.ts";
+
+/** What is to be landed. @throws `work-tree-dirty`, `operation-in-progress`, `revision-unknown` */
+export function requestOf(repository: Repository, flags: Flags): SubmitRequest {
+  const given = flags.candidate;
+  if (given === undefined) assertFinished(repository);
+  const request: SubmitRequest = {
+    candidate: resolveCommit(repository, String(given ?? "HEAD")),
+    verifyCmd: flags["verify-cmd"] === undefined ? null : String(flags["verify-cmd"]),
+    verifyTimeout: Number(flags["verify-timeout"]),
+    title: flags.title === undefined ? null : String(flags.title),
+    drops: (flags.drop as readonly string[] | undefined) ?? [],
+    createBranch: flags["create-branch"] === true,
+  };
+  checkRequest(request);
+  return request;
+}
+
+/** HEAD stands for the work tree only when nothing in it is unfinished. */
+function assertFinished(repository: Repository): void {
+  if (repository.workTree === null) return;
+  recoverMerge(repository);
+  const running = operationInProgress(repository);
+  if (running !== null && running.operation !== "bisect") {
+    throw new AgentqError(
+      "operation-in-progress",
+      `a ${running.operation} is in progress in ${repository.workTree}`,
+      {
+        hint: running.operation === "merge"
+          ? "Resolve the marked files, git add them, git commit, then submit again; " +
+            `or end it with ${running.abort}.`
+          : `Finish it, or end it with ${running.abort}; or name the commit with --candidate REV.`,
+        details: { operation: running.operation },
+      },
+    );
+  }
+  const changes = uncommittedChanges(repository, { limit: 20 });
+  if (changes.length === 0) return;
+  const paths = changes.map(({ path }) => path);
+  throw new AgentqError(
+    "work-tree-dirty",
+    `there are uncommitted changes in ${repository.workTree}: ${paths.slice(0, 5).join(", ")}` +
+      (paths.length > 5 ? ", …" : ""),
+    { details: { paths } },
+  );
+}
