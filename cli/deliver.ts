@@ -13,9 +13,11 @@ import type { SubmissionRecord, Submissions } from "../src/landing/submissions.t
 import { systemClock } from "../src/platform/clock.ts";
 import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import { type LandingSession, placeOfQueue, warnOfDamaged } from "./landing.ts";
+import { type LandingSession, placeOfQueue, warnOfDamaged, warnOfFormerHead } from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
 import { shellWord } from "../src/store/shell-word.ts";
+
+type Delivered = FlushDocument["delivered"][number];
 
 export interface Delivery {
   /** The queue with what was delivered. */
@@ -37,7 +39,9 @@ export async function deliverKept(
   const delivered = new Set<string>();
   const { queue } = session;
   const place = placeOfQueue(context, queue);
-  for (const record of await submissions.list({ undelivered: true })) {
+  const all = await submissions.list({ undelivered: true });
+  warnOfFormerHead(context, all, place);
+  for (const record of all) {
     if (record.ticket !== null || !isDue(record) || !isForQueue(record, place)) continue;
     if (record.candidate === except && isFromHere(record, place)) continue;
     try {
@@ -48,7 +52,7 @@ export async function deliverKept(
         context.progress.line(
           `delivered ${
             record.candidate.slice(0, 12)
-          }, kept on this machine, as ticket ${one.ticket}`,
+          }, kept on this machine, as ticket ${one.ticket} of ${one.branch}`,
         );
       }
     } catch (error) {
@@ -86,7 +90,7 @@ export async function deliverOne(
   submissions: Submissions,
   wanted: SubmissionRecord,
   warnings: string[] = [],
-): Promise<{ readonly ticket: number; readonly submission: string } | null> {
+): Promise<Delivered | null> {
   const { repository, close } = cloneOf(context, wanted);
   try {
     const snapshot = await readSnapshot(session.queue, context.signal);
@@ -113,7 +117,13 @@ export async function deliverOne(
       context.progress.warn(warning);
       warnings.push(warning);
     }
-    return { ticket: numberOf(ticket), submission: record.submission };
+    const { submission, candidate } = record;
+    return {
+      submission,
+      candidate,
+      ticket: numberOf(ticket),
+      branch: session.queue.names.branchName,
+    };
   } finally {
     close();
   }

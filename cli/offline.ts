@@ -7,7 +7,7 @@ import type { SubmitPlace, SubmitRequest } from "../src/landing/submit-request.t
 import { createSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import type { Context } from "./context.ts";
-import { guessedBranch, placeOf, warnOfDamaged } from "./landing.ts";
+import { placeOf, warnOfDamaged } from "./landing.ts";
 import { isAnswerWhole } from "./output/write.ts";
 
 /** Nobody answered: the origin isn't there, or the way to it is cut. */
@@ -54,7 +54,7 @@ export async function keepForLater(
   },
 ): Promise<number> {
   const submissions = await createSubmissions(context.stateDirectory);
-  const { record, fresh } = await keep(request, place ?? await guessedPlace(context), {
+  const { record, fresh } = await keep(request, place ?? await placeAsSet(context), {
     clock: systemClock,
     me,
     submissions,
@@ -66,6 +66,7 @@ export async function keepForLater(
   context.progress.line(`${reason.message}`);
   const { ticket } = record;
   const commit = request.candidate.slice(0, 12);
+  const branch = record.branch ?? "the origin's HEAD";
   if (ticket !== null) {
     const document = documentOfQueued(record, ticket, "queued", NOT_KNOWN);
     context.print(
@@ -78,7 +79,7 @@ export async function keepForLater(
     context.print(
       document,
       () =>
-        `${commit} is kept on this machine${fresh || place ? "" : " already"}; ` +
+        `${commit} is kept on this machine${fresh || place ? "" : " already"}, for ${branch}; ` +
         `the next submit, wait, land or flush delivers it`,
     );
   }
@@ -86,8 +87,9 @@ export async function keepForLater(
   return code;
 }
 
-async function guessedPlace(context: Context): Promise<SubmitPlace> {
+/** No branch stays none: what the clone takes for the origin's HEAD may be stale, and no fetch corrects it. */
+async function placeAsSet(context: Context): Promise<SubmitPlace> {
   const { originUrl } = await import("../src/git/origin.ts");
   const url = originUrl(context.repository(), context.remote);
-  return placeOf(context, url, guessedBranch(context));
+  return placeOf(context, url, context.branch);
 }

@@ -39,7 +39,7 @@ export async function run(
         // Two records that turned out to be one submission are delivered once.
         const { delivered } = document;
         if (!delivered.some((before) => before.submission === one.submission)) {
-          delivered.push({ submission: one.submission, candidate, ticket: one.ticket });
+          delivered.push(one);
         }
       } else if (await isHeld(submissions!, record)) {
         throw await submissions!.takenAway(record) ?? new AgentqError(
@@ -144,8 +144,8 @@ async function setAside(
 
 function describe(document: FlushDocument): string {
   const lines = [
-    ...document.delivered.map(({ candidate, ticket }) =>
-      `delivered ${candidate.slice(0, 12)} as ticket ${ticket}`
+    ...document.delivered.map(({ candidate, ticket, branch }) =>
+      `delivered ${candidate.slice(0, 12)} as ticket ${ticket} of ${branch}`
     ),
     ...document.kept.map(({ candidate, error }) =>
       `kept ${candidate.slice(0, 12)}: ${error.message}${error.hint ? `\n  ${error.hint}` : ""}`

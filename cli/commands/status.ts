@@ -19,6 +19,7 @@ import {
   reaches,
   submissionsOrNull,
   warnOfDamaged,
+  warnOfFormerHead,
 } from "../landing.ts";
 import { describeStatus, describeSubmissions } from "../output/landing.ts";
 import type { Flags } from "../spec.ts";
@@ -46,6 +47,7 @@ export async function run(
     ...unreadable,
     ...warnOfDamaged(context, submissions),
     ...warnOfElsewhere(context, all, place),
+    ...warnOfFormerHead(context, all, place),
     ...warnOfLock(context, lockLost(queue, snapshot)),
   ];
   if (warnings.length > 0) repeatable = false;

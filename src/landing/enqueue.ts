@@ -39,8 +39,8 @@ export interface EnqueueOptions {
    */
   readonly since?: Oid | null;
   readonly signal?: AbortSignal;
-  /** Told of every lost race. */
-  readonly onRetry?: () => void;
+  /** Told of every push that may yet come through. */
+  readonly onUnknown?: () => void;
 }
 
 /**
@@ -88,7 +88,7 @@ export async function enqueue(
       ...(signal && { signal }),
     });
     if (pushed.status === "won") return await queue.chains.remember("queue", entry);
-    options.onRetry?.();
+    if (pushed.status === "unknown") options.onUnknown?.();
     if (pushed.status === "unknown" && signal?.aborted) {
       return await foundAfterStop("submit", async (asking) => {
         const now = await readSnapshot(queue, asking);

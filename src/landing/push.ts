@@ -6,7 +6,7 @@
  * nobody else could have made.
  */
 import type { Clock } from "../platform/clock.ts";
-import { AgentqError } from "../errors.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import { wantedPause } from "../git/protocol/again.ts";
 import type { ObjectReader, Oid, PushOutcome, RefUpdate } from "../git/types.ts";
 import type { Entry } from "./chain.ts";
@@ -76,6 +76,12 @@ export async function pushOnce(
       },
     },
   );
+}
+
+/** True where a push will never come through. What a status alone refused may be on its way still. */
+export function isRefusedForGood(error: unknown): boolean {
+  return isAgentqError(error, "push-refused", "repository-foreign") &&
+    error.details?.status === undefined;
 }
 
 /** How long a run that was stopped still asks what became of its push, in milliseconds. */

@@ -9,6 +9,7 @@ import { numberOf, type TicketEntry } from "./chain.ts";
 import { readControl } from "./control.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
 import { patientWithOthers } from "./others-delivery.ts";
+import { isRefusedForGood } from "./push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 import { draftOf, isUnderWay, type SubmissionRecord } from "./submissions.ts";
 import type { SubmitOptions, Submitted } from "./submit.ts";
@@ -115,6 +116,7 @@ export async function deliver(
 ): Promise<TicketEntry | null> {
   return await options.submissions.exclusively(wanted, async (recorded, learn) => {
     let record = recorded;
+    assertForBranch(queue, record);
     if (record.ticket !== null) {
       return record.ticket <= numberOf(snapshot.queue)
         ? await queue.chains.find("queue", snapshot.queue!, record.ticket, options.signal)
@@ -138,20 +140,39 @@ export async function deliver(
         await learn.ticket(numberOf(got));
         return got;
       }
-      const asked = asAsked(record, request, { at: options.clock.wall(), me: options.me });
-      record = { ...asked, branch: queue.names.branchName, since };
-      await learn.change(record);
-    } else if (record.since === undefined) await learn.since(queue.names.branchName, since);
+      record = asAsked(record, request, { at: options.clock.wall(), me: options.me });
+    }
+    let isUntried = record.since === undefined;
+    if (isUntried) {
+      // Bound to this branch, wherever the origin's HEAD goes: only here can the attempt be found again.
+      const { names: { branchName: branch }, isDefault = false } = queue;
+      await learn.change({ ...record, branch, isDefault, since, kept: true });
+    } else if (record !== recorded) await learn.change(record);
     delivering.add(record.submission);
     const ticket = await enqueue(queue, snapshot, draftOf(record), {
       clock: options.clock,
       objects: options.objects,
       since,
+      onUnknown: () => isUntried = false,
       ...(options.signal && { signal: options.signal }),
+    }).catch(async (error) => {
+      // Nothing of it is on its way: it is as if it had never been pushed.
+      if (isUntried && isRefusedForGood(error)) await learn.change(record);
+      throw error;
     }).finally(() => delivering.delete(record.submission));
     await learn.ticket(numberOf(ticket));
     return ticket;
   });
+}
+
+/** Listed as for the origin's HEAD, it may since have been bound by a process that saw another. @throws `submission-busy` */
+function assertForBranch({ names }: Queue, { branch, submission }: SubmissionRecord): void {
+  if (branch === null || branch === names.branchName) return;
+  throw new AgentqError(
+    "submission-busy",
+    `another process has sent the submission ${submission} to ${branch} meanwhile`,
+    { hint: "Run the same command again." },
+  );
 }
 
 /** How far back the ticket of a submission is looked for that, as far as its record knows, was never pushed. */
@@ -191,6 +212,7 @@ export async function withdraw(
     if (record.ticket !== null) return false;
     if (record.since !== undefined) {
       if (queue === null) return false;
+      assertForBranch(queue, record);
       const now = await readSnapshot(queue, signal);
       const since = record.since as Oid | null;
       if (await findSubmission(queue, now, record.submission, since, signal)) return false;

@@ -128,7 +128,9 @@ export const controlDocument = z.object({
 
 export const flushDocument = z.object({
   schema: z.literal("agentq.flush/1"),
-  delivered: z.array(z.object({ submission: z.string(), candidate: oid, ticket: count })),
+  delivered: z.array(
+    z.object({ submission: z.string(), candidate: oid, ticket: count, branch: z.string() }),
+  ),
   kept: z.array(z.object({
     submission: z.string(),
     candidate: oid,

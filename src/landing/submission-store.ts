@@ -72,8 +72,6 @@ export interface SubmissionFilter {
 
 /** Makes what was learned about a submission durable. */
 export interface Learn {
-  /** The branch and the queue's head before the first push. */
-  since(branch: string, head: Oid | null): Promise<void>;
   /** The record as it is from here on, all at once. */
   change(record: SubmissionRecord): Promise<void>;
   /** That there is nothing to deliver: it is forgotten before another process can take it up. */
@@ -222,8 +220,6 @@ export function onStore(store: Store, notes: TicketNotes): Submissions {
             });
         };
         return await deliver(record, {
-          // Never pushed yet: it is one that was kept, and it stays that whatever becomes of the push.
-          since: (branch, head) => change({ ...record, branch, since: head, kept: true }),
           change,
           async nothing() {
             await store.ack(claim!.receipt);

@@ -10,7 +10,7 @@ import { numberOf, type TicketEntry } from "./chain.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
 import { joinKept } from "./join-kept.ts";
 import { resume, whileRecorded, withdraw } from "./resume.ts";
-import { foundAfterStop } from "./push.ts";
+import { foundAfterStop, isRefusedForGood } from "./push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 import { owner } from "./submission-record.ts";
 import { draftOf, isUnderWay, type SubmissionRecord, type Submissions } from "./submissions.ts";
@@ -141,11 +141,8 @@ async function pushNew(
       ...(signal && { signal }),
     }).catch(async (error) => {
       await alone;
-      // Refused for good, or never begun: there is nothing to come back to. What a status alone refused may
-      // be on its way still.
-      const refused = isAgentqError(error, "push-refused", "repository-foreign") &&
-        error.details?.status === undefined;
-      if (refused || (signal?.aborted && !begun)) {
+      // Refused for good, or never begun: there is nothing to come back to.
+      if (isRefusedForGood(error) || (signal?.aborted && !begun)) {
         await submissions.forget([record]);
         throw error;
       }

@@ -559,7 +559,7 @@ test("what nobody here can tell the holder of is taken over after a while, and t
   const [claim] = await store.claim("submissions", { owner: elsewhere(Date.now()) });
   const deliver = () =>
     submissions.exclusively(record, async (_record, learn) => {
-      await learn.since("main", null);
+      await learn.change({ ...record, since: null });
       return "delivered";
     });
   assert.equal(await deliver(), null, "for a while it is its");

@@ -9,14 +9,18 @@ export function away(origin: Pick<TestOrigin, "dir">): () => void {
   return () => renameSync(`${origin.dir}.away`, origin.dir);
 }
 
+/** Submits with --offline while the origin is away, and gives the answer. */
+export function submitAway(agent: Agent, origin: TestOrigin, flags: string[] = [], status = 0) {
+  const back = away(origin);
+  return runJson(agent, ["submit", "--no-wait", "--offline", ...flags], status).finally(back);
+}
+
 /** An agent whose commit is kept on its machine; the origin is there again. */
 export async function keeping(
   origin = makeOrigin(),
 ): Promise<{ agent: Agent; origin: TestOrigin; candidate: string }> {
   const agent = makeAgent(origin);
   const candidate = agentCommit(agent, { "a.txt": "a\n" });
-  const back = away(origin);
-  await runJson(agent, ["submit", "--no-wait", "--offline"]);
-  back();
+  await submitAway(agent, origin);
   return { agent, origin, candidate };
 }
