@@ -36,7 +36,7 @@ export async function atItsOrigin<T>(
 export async function atItsUrl<T>(
   context: Context,
   record: SubmissionRecord,
-  work: (session: Pick<LandingSession, "queue">) => Promise<T>,
+  work: (session: Pick<LandingSession, "queue" | "snapshot">) => Promise<T>,
 ): Promise<T> {
   try {
     return await atItsOrigin(context, record, work);

@@ -235,6 +235,13 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
         description:
           "take the submission ID back instead (as status --json or flush --json names it), if it has no ticket",
       },
+      {
+        name: "force",
+        kind: "boolean",
+        argvOnly: true,
+        description:
+          "with --drop: forget it even if a push of it had no answer, so that it may still land",
+      },
     ],
     examples: ["agentq flush", "agentq flush --drop 962f3c431c64b6bce74415734a0dbb42"],
     load: () => import("./commands/flush.ts"),

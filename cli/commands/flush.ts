@@ -1,8 +1,9 @@
 /** `agentq flush`: deliver submissions that this machine kept while the origin was out of reach. */
 import { AgentqError } from "../../src/errors.ts";
-import { withdraw } from "../../src/landing/resume.ts";
+import { findSubmission } from "../../src/landing/enqueue.ts";
 import type { FlushDocument } from "../../src/landing/schemas.ts";
 import {
+  isUnderWay,
   openSubmissions,
   type SubmissionRecord,
   type Submissions,
@@ -22,7 +23,9 @@ export async function run(
   _args: readonly string[],
   flags: Flags,
 ): Promise<number> {
-  if (flags.drop !== undefined) return await drop(context, String(flags.drop));
+  const force = flags.force === true;
+  if (flags.drop !== undefined) return await drop(context, String(flags.drop), force);
+  if (force) throw new AgentqError("usage", "--force needs --drop ID");
   const document: FlushDocument = { schema: "agentq.flush/1", delivered: [], kept: [] };
   const warnings: string[] = [];
   const submissions = await openSubmissions(context.stateDirectory);
@@ -67,36 +70,85 @@ async function isHeld(submissions: Submissions, record: SubmissionRecord): Promi
   return left.some(({ submission, ticket }) => submission === record.submission && ticket === null);
 }
 
-/** Takes one back that has no ticket; of one that may have been pushed the queue is asked first. */
-async function drop(context: Context, id: string): Promise<number> {
+/** Takes one back that has no ticket. One whose push may yet come through can only be forgotten, by force. */
+async function drop(context: Context, id: string, force: boolean): Promise<number> {
   const submissions = await openSubmissions(context.stateDirectory);
   const record = (await submissions?.list() ?? []).find(({ submission }) => submission === id);
   if (!record) return await setAside(context, submissions, id);
   warnOfDamaged(context, submissions);
-  const gone = record.since === undefined
-    ? await withdraw(null, record, { submissions: submissions! })
-    : await atItsUrl(
-      context,
-      record,
-      ({ queue }) => withdraw(queue, record, { submissions: submissions!, signal: context.signal }),
-    );
-  if (!gone) {
+  if (record.ticket !== null) throw hasTicket(record, record.ticket);
+  const doubts = isUnderWay(record)
+    ? null
+    : await submissions!.exclusively(record, async (held, learn) => {
+      if (held.ticket !== null) throw hasTicket(held, held.ticket);
+      const doubt = held.since === undefined ? null : await doubtAbout(context, held);
+      if (doubt !== null && !force) {
+        throw new AgentqError("push-unknown", `it can't be taken back: ${doubt}`, {
+          hint: "agentq flush finds or makes its one ticket, and agentq cancel TICKET ends that. " +
+            `To forget it on this machine, though it may land: ${
+              dropCommand(context, held)
+            } --force`,
+          retryable: false,
+          details: { submission: id },
+        });
+      }
+      await learn.nothing();
+      return doubt === null ? [] : [`it may still land: ${doubt}`];
+    });
+  if (doubts === null) {
     throw await submissions!.takenAway(record) ?? new AgentqError(
       "submission-busy",
-      `the submission ${id} has a ticket, or another process is delivering it`,
+      `another process is delivering the submission ${id}`,
       { hint: "agentq status tells its ticket; agentq cancel TICKET ends that.", retryable: false },
     );
   }
+  for (const doubt of doubts) context.progress.warn(doubt);
   const document: FlushDocument = {
     schema: "agentq.flush/1",
     delivered: [],
     kept: [],
     dropped: [id],
   };
-  const warnings = await keptStill(context, submissions!, record);
+  const warnings = [...doubts, ...await keptStill(context, submissions!, record)];
   if (warnings.length > 0) document.warnings = warnings;
-  context.print(document, () => `dropped ${record.candidate.slice(0, 12)}`);
+  const commit = record.candidate.slice(0, 12);
+  context.print(
+    document,
+    () => doubts.length > 0 ? `forgot ${commit} on this machine` : `dropped ${commit}`,
+  );
   return 0;
+}
+
+/**
+ * Why nobody knows what becomes of one that was pushed: a server goes on with a push whose sender is gone, so a
+ * queue without its ticket proves nothing. @throws `submission-busy` where it has a ticket
+ */
+async function doubtAbout(context: Context, record: SubmissionRecord): Promise<string> {
+  const { candidate, submission, branch, since = null } = record;
+  let why = "may yet come through";
+  const found = await atItsUrl(
+    context,
+    record,
+    ({ queue, snapshot }) => findSubmission(queue, snapshot, submission, since, context.signal),
+  ).catch((error) => {
+    context.signal.throwIfAborted();
+    why = `the origin can't be asked: ${toAgentqError(error).message}`;
+    return null;
+  });
+  if (found) throw hasTicket(record, found.message.ticket);
+  return `a push of ${candidate.slice(0, 12)} for ${branch} had no definite answer, and ${why}`;
+}
+
+function hasTicket({ submission, branch }: SubmissionRecord, ticket: number): AgentqError {
+  return new AgentqError(
+    "submission-busy",
+    `the submission ${submission} is ticket ${ticket} of ${branch ?? "the origin's HEAD"}`,
+    {
+      hint: "agentq cancel TICKET, for that branch, ends it.",
+      retryable: false,
+      details: { submission, ticket },
+    },
+  );
 }
 
 /** Other records of the commit that may be the same submission: for the origin's HEAD, and for a branch by its name. */

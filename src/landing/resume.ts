@@ -199,8 +199,8 @@ async function recentTicket(
 }
 
 /**
- * Takes a recorded submission back that never came through; false for one that did, or that another process
- * has. The queue is needed for one that may have been pushed.
+ * Forgets a recorded submission that hasn't come through; false for one that has, or that another process
+ * has. The queue is needed for one that may have been pushed, whose push may be on its way still.
  */
 export async function withdraw(
   queue: Queue | null,

@@ -36,6 +36,7 @@ test("the command line alone sets what names one thing, or is a word for one occ
   );
   assert.deepEqual(only.sort(), [
     "flush --drop",
+    "flush --force",
     "merge-tree --stdin",
     "queue ack --lease",
     "queue enqueue --id",
