@@ -4,6 +4,7 @@ import type { Oid } from "../src/git/types.ts";
 import { numberOf } from "../src/landing/chain.ts";
 import { assertBranchExists } from "../src/landing/new-branch.ts";
 import { readSnapshot, type Snapshot } from "../src/landing/snapshot.ts";
+import type { Order } from "../src/landing/in-order.ts";
 import { joinKept, sameKept } from "../src/landing/join-kept.ts";
 import { staysAsItIs } from "../src/landing/as-asked.ts";
 import { deliver } from "../src/landing/resume.ts";
@@ -13,7 +14,13 @@ import type { SubmissionRecord, Submissions } from "../src/landing/submissions.t
 import { systemClock } from "../src/platform/clock.ts";
 import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import { type LandingSession, placeOfQueue, warnOfDamaged, warnOfFormerHead } from "./landing.ts";
+import {
+  cloneHere,
+  type LandingSession,
+  placeOfQueue,
+  warnOfDamaged,
+  warnOfFormerHead,
+} from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
 import { shellWord } from "../src/store/shell-word.ts";
 
@@ -23,6 +30,10 @@ export interface Delivery {
   /** The queue with what was delivered. */
   readonly snapshot: Snapshot;
   readonly failed: FlushDocument["kept"];
+  /** Why a new submission of this clone would pass one that was kept before it. */
+  readonly obstacle: AgentqError | null;
+  /** Delivers what was kept after `except`, once that has its ticket. */
+  readonly rest?: () => Promise<unknown>;
 }
 
 /**
@@ -35,17 +46,60 @@ export async function deliverKept(
   submissions: Submissions,
   except?: Oid,
 ): Promise<Delivery> {
-  const failed: FlushDocument["kept"] = [];
-  const delivered = new Set<string>();
-  const { queue } = session;
-  const place = placeOfQueue(context, queue);
+  const place = placeOfQueue(context, session.queue);
   const all = await submissions.list({ undelivered: true });
   warnOfFormerHead(context, all, place);
-  for (const record of all) {
-    if (record.ticket !== null || !isDue(record) || !isForQueue(record, place)) continue;
-    if (record.candidate === except && isFromHere(record, place)) continue;
+  warnOfDamaged(context, submissions);
+  const due = all.filter((one) => one.ticket === null && isDue(one) && isForQueue(one, place));
+  if (due.length === 0) return { snapshot: session.snapshot, failed: [], obstacle: null };
+  const isCallers = (one: SubmissionRecord) => one.candidate === except && isFromHere(one, place);
+  const at = due.findIndex(isCallers);
+  const behind = at < 0 ? [] : due.splice(at).filter((one) => !isCallers(one));
+  const order = await orderOf(context, submissions);
+  const failed = await deliverEach(context, session, submissions, order, due);
+  return {
+    // The queue has moved by what was delivered, here or by another process.
+    snapshot: failed.length < due.length
+      ? await readSnapshot(session.queue, context.signal)
+      : session.snapshot,
+    failed,
+    obstacle: order.obstacle(place),
+    rest: () => deliverEach(context, session, submissions, order, behind),
+  };
+}
+
+/** The order of this run's deliveries; loaded only where something is kept. */
+export async function orderOf(
+  { signal, progress }: Context,
+  submissions: Submissions,
+): Promise<Order> {
+  const { inOrder } = await import("../src/landing/in-order.ts");
+  return inOrder({
+    clock: systemClock,
+    submissions,
+    signal,
+    onNote: (text) => progress.line(text),
+  });
+}
+
+/** Gives those that failed. */
+async function deliverEach(
+  context: Context,
+  session: LandingSession,
+  submissions: Submissions,
+  order: Order,
+  records: readonly SubmissionRecord[],
+): Promise<FlushDocument["kept"]> {
+  const failed: FlushDocument["kept"] = [];
+  const delivered = new Set<string>();
+  const here = cloneHere(context);
+  for (const record of records) {
     try {
-      const one = await deliverOne(context, session, submissions, record);
+      const one = await order.inTurn(
+        record,
+        () => deliverOne(context, session, submissions, record),
+        isFromHere(record, here),
+      );
       // Two records that turned out to be one submission are delivered once.
       if (one !== null && !delivered.has(one.submission)) {
         delivered.add(one.submission);
@@ -67,12 +121,7 @@ export async function deliverKept(
       failed.push({ submission, candidate, error: { code, message, hint } });
     }
   }
-  warnOfDamaged(context, submissions);
-  // The queue has moved by what was delivered.
-  const snapshot = delivered.size > 0
-    ? await readSnapshot(session.queue, context.signal)
-    : session.snapshot;
-  return { snapshot, failed };
+  return failed;
 }
 
 /** True for one that was kept, whatever became of attempts to deliver it. */

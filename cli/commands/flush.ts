@@ -12,7 +12,7 @@ import {
 import { mayBeSame } from "../../src/landing/submit-request.ts";
 import type { Context } from "../context.ts";
 import { dropCommand } from "../clone-of-record.ts";
-import { deliverOne } from "../deliver.ts";
+import { deliverOne, orderOf } from "../deliver.ts";
 import { warnOfDamaged } from "../landing.ts";
 import { toAgentqError } from "../output/errors.ts";
 import { atItsOrigin, atItsUrl } from "../origin-of-record.ts";
@@ -29,27 +29,23 @@ export async function run(
   const document: FlushDocument = { schema: "agentq.flush/1", delivered: [], kept: [] };
   const warnings: string[] = [];
   const submissions = await openSubmissions(context.stateDirectory);
+  const order = submissions && await orderOf(context, submissions);
   for (const record of await submissions?.list({ undelivered: true }) ?? []) {
     if (record.ticket !== null) continue;
     const { submission, candidate } = record;
     try {
-      const one = await atItsOrigin(
-        context,
-        record,
-        (session) => deliverOne(context, session, submissions!, record, warnings),
-      );
+      const one = await order!.inTurn(record, () =>
+        atItsOrigin(
+          context,
+          record,
+          (session) => deliverOne(context, session, submissions!, record, warnings),
+        ));
       if (one !== null) {
         // Two records that turned out to be one submission are delivered once.
         const { delivered } = document;
         if (!delivered.some((before) => before.submission === one.submission)) {
           delivered.push(one);
         }
-      } else if (await isHeld(submissions!, record)) {
-        throw await submissions!.takenAway(record) ?? new AgentqError(
-          "submission-busy",
-          "another process holds it: it is delivering it now, or ended where nobody here can tell",
-          { hint: "Try again: what nobody can be shown to deliver is taken over after a minute." },
-        );
       }
     } catch (thrown) {
       if (document.delivered.length === 0) context.signal.throwIfAborted();
@@ -62,12 +58,6 @@ export async function run(
   context.print(document, () => describe(document));
   if (document.kept.length === 0) return 0;
   return 2;
-}
-
-/** True for one that has no ticket still, after another process was found to have it. */
-async function isHeld(submissions: Submissions, record: SubmissionRecord): Promise<boolean> {
-  const left = await submissions.list({ candidate: record.candidate, undelivered: true });
-  return left.some(({ submission, ticket }) => submission === record.submission && ticket === null);
 }
 
 /** Takes one back that has no ticket. One whose push may yet come through can only be forgotten, by force. */

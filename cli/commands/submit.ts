@@ -19,7 +19,7 @@ import {
 } from "../../src/landing/submissions.ts";
 import { systemClock } from "../../src/platform/clock.ts";
 import type { Context } from "../context.ts";
-import { deliverKept } from "../deliver.ts";
+import { deliverKept, type Delivery } from "../deliver.ts";
 import { forgetKnown, forgetToldOf } from "../forget.ts";
 import { isToBeCancelled } from "../cancelled.ts";
 import { dutyOf, type LandingSession, openSession, placeOfQueue } from "../landing.ts";
@@ -59,12 +59,15 @@ export async function run(
   const submissions = await createSubmissions(context.stateDirectory);
   for (let attempt = 1;; attempt++) {
     let ticket: Enqueued;
+    let kept: Delivery | undefined;
     try {
-      if (attempt === 1) await deliverKept(context, session, submissions, request.candidate);
-      const what = { session, submissions, request, me };
+      if (attempt === 1) kept = await deliverKept(context, session, submissions, request.candidate);
+      if (kept?.obstacle) throw kept.obstacle;
+      const what = { session, submissions, request, me, kept };
       ticket = await enqueueOnce(context, flags, what, attempt);
     } catch (error) {
-      if (flags.offline !== true || context.signal.aborted || !isCutOff(error)) throw error;
+      const isForLater = isCutOff(error) || error === kept?.obstacle;
+      if (flags.offline !== true || context.signal.aborted || !isForLater) throw error;
       const { queue } = session;
       return await keepForLater(context, request, me, error as AgentqError, {
         code: codeOfKept(flags),
@@ -112,6 +115,7 @@ async function enqueueOnce(
     submissions: Submissions;
     request: SubmitRequest;
     me: string;
+    kept: Delivery | undefined;
   },
   attempt: number,
 ): Promise<Enqueued> {
@@ -143,6 +147,9 @@ async function enqueueOnce(
   } else if (wait) context.progress.line(`queued ${commit} as ticket ${number}`);
   const warnings = staysAsItIs(ticket, request);
   for (const warning of warnings) context.progress.line(warning);
+  await what.kept?.rest?.().catch((error) => {
+    throw whileQueued(error, number);
+  });
   if (wait) {
     // An earlier run may have waited for nothing more.
     if (!fresh) submissions.tell(record, false);

@@ -88,7 +88,12 @@ export function isSame(record: SubmissionRecord, place: SubmitPlace): boolean {
  * branch by its name.
  */
 export function mayBeSame(one: SubmissionRecord, other: SubmissionRecord): boolean {
-  return one.candidate === other.candidate && one.namespace === other.namespace &&
+  return one.candidate === other.candidate && mayShareLine(one, other);
+}
+
+/** True when they are from one clone and may be for one queue: those are delivered in order. */
+export function mayShareLine(one: SubmissionRecord, other: SubmitPlace): boolean {
+  return one.namespace === other.namespace &&
     (one.branch === null || other.branch === null || one.branch === other.branch) &&
     isSameOrigin(one.url, other.url) && isFromHere(one, other);
 }

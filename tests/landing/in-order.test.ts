@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { inOrder } from "../../src/landing/in-order.ts";
+import { keep } from "../../src/landing/keep.ts";
+import { place, setting } from "./submission-setting.ts";
+
+test("a delivery that outlasts the wait holds up its own queue, and no other", async () => {
+  const { submissions, request, options } = await setting();
+  const { record } = await keep(request, place, options);
+  let now = 0;
+  const order = inOrder({
+    submissions,
+    clock: { ...options.clock, monotonic: () => now += 10_000 },
+  });
+  const busy = { code: "submission-busy" };
+  await submissions.exclusively(
+    record,
+    () => assert.rejects(order.inTurn(record, () => Promise.resolve(null)), busy),
+  );
+  const next = { ...record, submission: "next" };
+  await assert.rejects(order.inTurn(next, () => Promise.resolve(1)), busy);
+  assert.equal(await order.inTurn({ ...next, branch: "rel" }, () => Promise.resolve(1)), 1);
+});
