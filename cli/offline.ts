@@ -1,7 +1,9 @@
 /** A submission whose origin is out of reach: kept on this machine, for a later command to deliver. */
 import { AgentqError, isAgentqError } from "../src/errors.ts";
+import { ticketLacks } from "../src/landing/as-asked.ts";
 import { documentOfQueued } from "../src/landing/documents.ts";
 import { keep } from "../src/landing/keep.ts";
+import { queueNames } from "../src/landing/names.ts";
 import { isOfConnection } from "../src/landing/patience.ts";
 import type { SubmitPlace, SubmitRequest } from "../src/landing/submit-request.ts";
 import { createSubmissions } from "../src/landing/submissions.ts";
@@ -21,8 +23,14 @@ export function isCutOff(error: unknown): boolean {
   return isOfConnection(error) || isAgentqError(error, "push-unknown", "origin-not-found");
 }
 
+/** What no origin would take isn't kept. @throws `ref-name-invalid`, `branch-name-collision`, `branch-unknown` */
+export async function assertDeliverable(context: Context, request: SubmitRequest): Promise<void> {
+  queueNames(context.namespace, context.branch ?? "main");
+  if (!request.createBranch) await assertSeenBefore(context);
+}
+
 /** Out of the origin's reach the branches are those that the clone saw there last, if it ever looked. */
-export async function assertSeenBefore({ branch, remote, repository }: Context): Promise<void> {
+async function assertSeenBefore({ branch, remote, repository }: Context): Promise<void> {
   const { config, refs } = repository();
   const prefix = `refs/remotes/${remote}/`;
   // A clone of a single branch knows of no others, and one of a url has no such refs.
@@ -68,12 +76,13 @@ export async function keepForLater(
   const commit = request.candidate.slice(0, 12);
   const branch = record.branch ?? "the origin's HEAD";
   if (ticket !== null) {
+    const before =
+      `${commit} was submitted before, as ticket ${ticket} of ${branch}, which may be ` +
+      "landed, refused or cancelled by now; nothing new is kept; --again keeps it for a new ticket";
+    const lacks = ticketLacks(ticket, record, request);
+    for (const warning of lacks) context.progress.warn(warning);
     const document = documentOfQueued(record, ticket, "queued", NOT_KNOWN);
-    context.print(
-      document,
-      () =>
-        `${commit} was submitted before, as ticket ${ticket}; ${NOT_KNOWN}; --again queues a new one`,
-    );
+    context.print({ ...document, warnings: [...lacks, before] }, () => before);
   } else {
     const document = documentOfQueued(record, null, "offline");
     context.print(

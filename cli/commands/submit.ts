@@ -26,7 +26,7 @@ import { dutyOf, type LandingSession, openSession, placeOfQueue } from "../landi
 import { describeResult } from "../output/landing.ts";
 import { isAnswerWhole } from "../output/write.ts";
 import { offerResolution } from "../offer-resolution.ts";
-import { assertSeenBefore, isCutOff, isOutOfReach, keepForLater } from "../offline.ts";
+import { assertDeliverable, isCutOff, isOutOfReach, keepForLater } from "../offline.ts";
 import { whileQueued } from "../queued-error.ts";
 import type { Flags } from "../spec.ts";
 import { requestOf } from "../submit-request.ts";
@@ -44,7 +44,7 @@ export async function run(
     session = await openSession(context);
   } catch (error) {
     if (flags.offline === true && isOutOfReach(error)) {
-      if (flags["create-branch"] !== true) await assertSeenBefore(context);
+      await assertDeliverable(context, request);
       return await keepForLater(context, request, me, error as AgentqError, {
         code: codeOfKept(flags),
         again: flags.again === true,
@@ -152,7 +152,7 @@ async function enqueueOnce(
   });
   if (wait) {
     // An earlier run may have waited for nothing more.
-    if (!fresh) submissions.tell(record, false);
+    if (!fresh || record.kept) submissions.tell(record, false);
     return { number, record, warnings, answered: 0 };
   }
   await forgetKnown(context, submissions, session, [record]);

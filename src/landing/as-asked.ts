@@ -3,6 +3,8 @@ import type { TicketEntry } from "./chain.ts";
 import type { SubmissionRecord } from "./submissions.ts";
 import type { SubmitRequest } from "./submit-request.ts";
 
+type Asked = Pick<SubmitRequest, "verifyCmd" | "title" | "drops">;
+
 /** True when what is asked for now isn't what was recorded. */
 export function asksOtherwise(record: SubmissionRecord, request: SubmitRequest): boolean {
   return record.verifyCmd !== request.verifyCmd ||
@@ -13,16 +15,29 @@ export function asksOtherwise(record: SubmissionRecord, request: SubmitRequest):
 /** What is asked for and its ticket, of an earlier attempt, isn't: that can't be changed. At most one sentence. */
 export function staysAsItIs(
   { message }: TicketEntry,
-  { verifyCmd, title, drops }: Pick<SubmitRequest, "verifyCmd" | "title" | "drops">,
+  asked: Asked,
 ): string[] {
-  const its = message.agentq;
+  const { title = null, drops = [] } = message.agentq ?? {};
+  return ticketLacks(
+    message.ticket,
+    { verifyCmd: message.verify_cmd ?? null, title, drops },
+    asked,
+  );
+}
+
+/** The same by what is known of a ticket without the origin. */
+export function ticketLacks(
+  ticket: number,
+  its: Asked,
+  { verifyCmd, title, drops }: Asked,
+): string[] {
   const other = [
-    ...(verifyCmd !== null && verifyCmd !== (message.verify_cmd ?? null) ? ["--verify-cmd"] : []),
-    ...(title !== null && title !== (its?.title ?? null) ? ["--title"] : []),
-    ...(drops.some((path) => !its?.drops?.includes(path)) ? ["--drop"] : []),
+    ...(verifyCmd !== null && verifyCmd !== its.verifyCmd ? ["--verify-cmd"] : []),
+    ...(title !== null && title !== its.title ? ["--title"] : []),
+    ...(drops.some((path) => !its.drops.includes(path)) ? ["--drop"] : []),
   ];
   return other.length === 0 ? [] : [
-    `ticket ${message.ticket} was submitted without this ${other.join(", ")} and stays as it is; ` +
+    `ticket ${ticket} was submitted without this ${other.join(", ")} and stays as it is; ` +
     "--again queues a new ticket with it",
   ];
 }

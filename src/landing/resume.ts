@@ -10,6 +10,7 @@ import { readControl } from "./control.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
 import { patientWithOthers } from "./others-delivery.ts";
 import { isRefusedForGood } from "./push.ts";
+import { REASONS } from "./result.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 import { draftOf, isUnderWay, type SubmissionRecord } from "./submissions.ts";
 import type { SubmitOptions, Submitted } from "./submit.ts";
@@ -33,7 +34,12 @@ export async function resume(
       .catch((error) => {
         throw whileRecorded(error, record);
       });
-    if (ticket) return { ticket, record: { ...record, ticket: numberOf(ticket) }, fresh: false };
+    if (ticket) {
+      record = { ...record, ticket: numberOf(ticket) };
+      // That of an attempt that got through unseen may be cancelled by now.
+      if (numberOf(ticket) <= numberOf(snapshot.queue)) break;
+      return { ticket, record, fresh: request !== undefined };
+    }
     // Another process has it: the ticket that it gets is this run's too.
     const { candidate, submission } = record;
     const now = (await submissions.list({ candidate })).find((one) =>
@@ -44,17 +50,18 @@ export async function resume(
     if (record.ticket !== null) break;
     await pause(record);
   }
+  const number = record.ticket!;
   // A ticket that the snapshot doesn't have may have been made since: by another run, or by the
   // delivery of what was kept offline.
-  const { queue: head } = record.ticket > numberOf(snapshot.queue)
+  const { queue: head } = number > numberOf(snapshot.queue)
     ? await readSnapshot(queue, signal)
     : snapshot;
-  const ticket = await ticketOf(queue, head, record, record.ticket, signal);
-  if (ticket !== null && !await isToBeCancelled(queue, snapshot, record.ticket, signal)) {
+  const ticket = await ticketOf(queue, head, record, number, signal);
+  if (ticket !== null && !await isCancelled(queue, snapshot, number, signal)) {
     return { ticket, record, fresh: false };
   }
   if (ticket !== null) {
-    options.onNote?.(`ticket ${record.ticket} of this commit is cancelled: it gets a new one`);
+    options.onNote?.(`ticket ${number} of this commit is cancelled: it gets a new one`);
   }
   // The queue was made anew, and that ticket is nowhere; or it will never land.
   await submissions.forget([record]);
@@ -90,14 +97,17 @@ export async function ticketOf(
   return found.message.agentq?.submission === submission ? found : null;
 }
 
-/** True for a ticket without a result that somebody has cancelled. */
-async function isToBeCancelled(
+/** True for a ticket that somebody has cancelled, whether or not that is its result yet. */
+async function isCancelled(
   queue: Queue,
   snapshot: Snapshot,
   ticket: number,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  if (ticket < snapshot.next) return false;
+  if (ticket < snapshot.next) {
+    const { message } = await queue.chains.find("done", snapshot.done!, ticket, signal);
+    return message.reason === REASONS.cancelled;
+  }
   return (await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket);
 }
 

@@ -71,7 +71,7 @@ for (const fault of ["lost-answer", "lost-request"] as const) {
     await assert.rejects(submit(queue, before, request, place, options), /killed/);
     fake.interference = {};
     const again = await submit(queue, await readSnapshot(queue), request, place, options);
-    assert.equal(again.fresh, false);
+    assert.equal(again.fresh, fault === "lost-request");
     assert.equal(again.ticket.message.ticket, 0);
     assert.equal(await tickets(), 0);
     const third = await submit(queue, await readSnapshot(queue), request, place, options);
@@ -689,7 +689,7 @@ describe("a submission that a queue command has taken", () => {
         if (at === 5000) await renew({ ...lease(20_000), wall: Date.now() - 20_000 });
       });
       const { record, fresh } = await ways[way]!();
-      assert.deepEqual([record.candidate, fresh, waited()], [candidate, false, 5000]);
+      assert.deepEqual([record.candidate, fresh, waited()], [candidate, way === 0, 5000]);
       assert.match(
         notes[0]!,
         new RegExp(`${candidate} .*; waiting until its lease runs out, in \\d+ s$`),
