@@ -14,13 +14,8 @@ import type { SubmissionRecord, Submissions } from "../src/landing/submissions.t
 import { systemClock } from "../src/platform/clock.ts";
 import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import {
-  cloneHere,
-  type LandingSession,
-  placeOfQueue,
-  warnOfDamaged,
-  warnOfFormerHead,
-} from "./landing.ts";
+import { warnOfFormerHead } from "./former-head.ts";
+import { cloneHere, type LandingSession, placeOfQueue, warnOfDamaged } from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
 import { shellWord } from "../src/store/shell-word.ts";
 

@@ -12,11 +12,7 @@ import { participantId } from "../src/landing/participant.ts";
 import { openQueue, type Queue, type Snapshot } from "../src/landing/snapshot.ts";
 import { directoryId, mountView } from "../src/platform/mount.ts";
 import type { SubmitPlace } from "../src/landing/submit-request.ts";
-import {
-  openSubmissions,
-  type SubmissionRecord,
-  type Submissions,
-} from "../src/landing/submissions.ts";
+import { openSubmissions, type Submissions } from "../src/landing/submissions.ts";
 import type { Workshop } from "../src/landing/workshop.ts";
 import { expectMuchWork } from "../src/platform/jit.ts";
 import { systemClock } from "../src/platform/clock.ts";
@@ -151,24 +147,6 @@ export async function submissionsOrNull(
     onUnreadable(what);
     return null;
   }
-}
-
-/** Says what this clone keeps for the branch that was the origin's HEAD when it was tried, and is no longer. */
-export function warnOfFormerHead(
-  context: Context,
-  records: readonly SubmissionRecord[],
-  place: SubmitPlace,
-): string[] {
-  const warnings = records.filter((record) =>
-    record.ticket === null && record.isDefault && place.isDefault &&
-    record.branch !== place.branch && record.repository === place.repository &&
-    record.url === place.url && record.namespace === place.namespace
-  ).map(({ candidate, branch, submission }) =>
-    `${candidate.slice(0, 12)} is kept for ${branch}, which is no longer the origin's HEAD: ` +
-    `agentq flush delivers it there (submission ${submission})`
-  );
-  for (const warning of warnings) context.progress.warn(warning);
-  return warnings;
 }
 
 /** Says which records of this machine can't be used: they are passed over, and nothing else waits for them. */

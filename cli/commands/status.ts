@@ -10,6 +10,7 @@ import { type SubmissionRecord, submissionsInputs } from "../../src/landing/subm
 import { currentDirectory } from "../../src/platform/directory.ts";
 import type { Input } from "../../src/platform/inputs.ts";
 import type { Context } from "../context.ts";
+import { warnOfFormerHead } from "../former-head.ts";
 import {
   keptEntries,
   type LandingSession,
@@ -19,7 +20,6 @@ import {
   reaches,
   submissionsOrNull,
   warnOfDamaged,
-  warnOfFormerHead,
 } from "../landing.ts";
 import { describeStatus, describeSubmissions } from "../output/landing.ts";
 import type { Flags } from "../spec.ts";
