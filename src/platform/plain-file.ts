@@ -12,8 +12,8 @@ export const READ_PLAIN = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) |
 export interface PlainFileOptions {
   /** Bytes; a longer file is none. */
   readonly limit: number;
-  /** The one other name that it may have, if any. */
-  readonly alias?: string;
+  /** It may have one other name, if that is among these. */
+  readonly aliases?: readonly string[];
 }
 
 /**
@@ -22,14 +22,15 @@ export interface PlainFileOptions {
  * @throws `io-error` where there may be one that can't be read now
  */
 export function readPlainFile(path: string, options: PlainFileOptions): Uint8Array | null {
-  const { limit, alias } = options;
+  const { limit, aliases = [] } = options;
   let fd: number | undefined;
   try {
     fd = fs.openSync(path, READ_PLAIN);
     const stat = fs.fstatSync(fd, { bigint: true });
     const mine = process.geteuid === undefined || Number(stat.uid) === process.geteuid();
     if (!stat.isFile() || !mine || stat.size > limit) return null;
-    if (stat.nlink > 1n && !(stat.nlink === 2n && leadsTo(alias, stat))) return null;
+    const isOther = (alias: string) => alias !== path && leadsTo(alias, stat);
+    if (stat.nlink > 1n && !(stat.nlink === 2n && aliases.some(isOther))) return null;
     const bytes = fs.readFileSync(fd);
     return bytes.length > limit ? null : bytes;
   } catch (error) {
@@ -40,8 +41,8 @@ export function readPlainFile(path: string, options: PlainFileOptions): Uint8Arr
   }
 }
 
-function leadsTo(path: string | undefined, file: fs.BigIntStats): boolean {
-  const found = path && fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
+function leadsTo(path: string, file: fs.BigIntStats): boolean {
+  const found = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
   return !!found && found.dev === file.dev && found.ino === file.ino;
 }
 

@@ -8,7 +8,7 @@ export interface OpenOptions {
   readonly create?: boolean;
   /** Prove a stale store lock's owner gone and go on (`store:` only). */
   readonly recoverStale?: boolean;
-  /** Ends waiting for a store's lock, with its reason (`store:` only). What has begun comes to its end. */
+  /** Ends waiting for a store's lock, with its reason (`store:` and `v1:`). What has begun comes to its end. */
   readonly signal?: AbortSignal;
   /** The same while the store is opened; `signal` unless given. */
   readonly openingSignal?: AbortSignal;
@@ -53,7 +53,7 @@ export async function openBackend(url: string, options: OpenOptions = {}): Promi
     }
     case "v1": {
       requirePath(rest, scheme);
-      return (await import("./backends/v1.ts")).v1Backend(rest, { create });
+      return (await import("./backends/v1.ts")).v1Backend(rest, { create, signal: options.signal });
     }
     case "redis":
     case "rediss": {

@@ -6,7 +6,7 @@ import { nodeFiles } from "../platform/files.ts";
 import { FILE_MODE } from "./layout.ts";
 import { FAILED, isWrittenByV1, MANIFEST, TEMPORARY } from "./v1-marks.ts";
 
-const MESSAGE = /\.(?:json|processing|delivered)$/;
+export const MESSAGE = /\.(?:json|processing|delivered)$/;
 /** What fs-safe keeps in a queue for itself. */
 const OWN = /^\.fs-safe-/;
 

@@ -32,11 +32,10 @@ const FS_SAFE_CODES: Readonly<Record<string, ErrorCode>> = {
   "already-exists": "already-exists",
   "path-mismatch": "identity-changed",
   "timeout": "store-locked",
-  "file_lock_timeout": "store-locked",
-  "file_lock_stale": "store-locked",
 };
 
 export function toTyped(operation: string, path: string, error: unknown): AgentqError {
+  if (error instanceof AgentqError) return error;
   const { code, syscall } = error as { code?: unknown; syscall?: unknown };
   const message = error instanceof Error ? error.message : String(error);
   const errno = errnoOf(error);

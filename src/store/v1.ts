@@ -7,65 +7,23 @@
  * store instead. Claims are at least once: v1 has no way back to pending, so a message that was
  * claimed and not acknowledged is what the next claim of its id returns.
  */
-import { existsSync, lstatSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { absolutePath, withoutLinks } from "../platform/directory.ts";
-import { errnoOf, ioError, syncDirectory } from "../platform/durable.ts";
+import { syncDirectory } from "../platform/durable.ts";
 import { assertUsableUmask } from "../platform/umask.ts";
 import type { Json } from "./types.ts";
 import { toTyped, typed, unsure, versionOf, wasPublished, wasTaken } from "./v1-errors.ts";
-import { v1Contents } from "./v1-contents.ts";
+import { v1Listing } from "./v1-listing.ts";
+import { locking, lockState, messageLocked, untilUnlocked } from "./v1-lock.ts";
+import { isHalfClaimed, messageFiles, obstacleToClaim } from "./v1-remains.ts";
 import { requireV1Place } from "./v1-probe.ts";
+import type { NativeMode, V1Claim, V1Options, V1Queue } from "./v1-types.ts";
 import { refuseStore } from "./v2-marks.ts";
 
-export type NativeMode = "off" | "auto" | "require";
-
-export interface V1Options {
-  /** Where dead letters go; shared by as many queues as name it. Default `<directory>/failed`. */
-  failedDirectory?: string;
-  /**
-   * Whether fs-safe uses its native helper. Default FS_SAFE_NATIVE_MODE, else `auto` (`off` under
-   * Deno, where the helper can't be loaded). fs-safe has one such setting for the whole process.
-   */
-  nativeMode?: NativeMode;
-  /** False: the directories are made, and made private, only before the first change. Default true. */
-  prepare?: boolean;
-}
-
-export interface V1Claim {
-  readonly id: string;
-  /** Undefined when `unreadable`. */
-  readonly payload: Json | undefined;
-  /** Why the payload can't be read; the message is claimed all the same, and can be failed. */
-  readonly unreadable: AgentqError | null;
-}
-
-export interface V1Counts {
-  readonly pending: number;
-  readonly processing: number;
-}
-
-export interface V1Queue {
-  readonly directory: string;
-  readonly failedDirectory: string;
-  /** Publishes `<id>.json`, replacing a still-pending one. */
-  enqueue(id: string, payload: Json): Promise<void>;
-  /** The oldest pending messages, or the one named (also when it is claimed already). */
-  claim(options?: { id?: string; count?: number }): Promise<V1Claim[]>;
-  /** Removes a claim. `stale-generation` when nothing of that id is claimed. */
-  ack(id: string): Promise<void>;
-  /** Claims what isn't yet, and moves it to the failed directory, create-only (`already-exists`). */
-  fail(id: string): Promise<void>;
-  /** From one listing of the directory. */
-  counts(): V1Counts;
-  /** IDs from one listing, oldest pending first: one that is claimed may be pending too, as a newer message. */
-  unacked(): { readonly pending: string[]; readonly processing: string[] };
-  /** IDs that can be claimed, the oldest first. */
-  pending(): string[];
-  processing(): string[];
-  failed(): string[];
-}
+export type { V1Counts } from "./v1-listing.ts";
+export type { NativeMode, V1Claim, V1Options, V1Queue };
 
 /** fs-safe's own prefix for temp files made here. */
 const TEMP_PREFIX = "agentq";
@@ -115,55 +73,77 @@ export async function openV1Queue(directory: string, options: V1Options = {}): P
       return false;
     }
   };
-  const listed = () => {
-    const { messages: files } = v1Contents(queueDir);
-    const withSuffix = (suffix: string) =>
-      files.filter((name) => name.endsWith(suffix))
-        .map((name) => name.slice(0, -suffix.length))
-        .filter(isId);
-    return { json: withSuffix(".json"), processing: withSuffix(".processing") };
-  };
-  const oldestFirst = (ids: string[]) =>
-    ids.map((id) => ({ id, at: publishedAt(join(queueDir, `${id}.json`)) }))
-      .sort((a, b) => a.at === b.at ? (a.id < b.id ? -1 : 1) : a.at < b.at ? -1 : 1)
-      .map(({ id }) => id);
-  /** One message has both names for a moment while it is claimed; else a newer one waits for the older's end. */
-  const isAnother = (id: string) => {
-    const [json, processing] = ["json", "processing"].map((suffix) =>
-      lstatSync(join(queueDir, `${id}.${suffix}`), { bigint: true, throwIfNoEntry: false })
-    );
-    return json !== undefined && (json.ino !== processing?.ino || json.dev !== processing.dev);
-  };
-  const unacked = () => {
-    const { json, processing } = listed();
-    const claimed = new Set(processing);
-    return { processing, pending: json.filter((id) => !claimed.has(id) || isAnother(id)), claimed };
-  };
-  const pending = () => {
-    const { pending, claimed } = unacked();
-    return oldestFirst(pending.filter((id) => !claimed.has(id)));
-  };
+  const listing = v1Listing(queueDir, failedDir, isId);
+  const filesOf = (id: string) => messageFiles(queueDir, failedDir, id);
+  const isClaimed = (id: string) => listing.processing().includes(id);
   const load = async (id: string): Promise<V1Claim | null> => {
     const paths = pathsOf(id);
     assertUsableUmask(queueDir);
     await prepare();
+    await untilUnlocked(paths.jsonPath, options.signal);
     try {
       const payload = await typed(
         "claim",
         paths.jsonPath,
-        () => fsSafe.loadJsonDurableQueueEntry<Json>({ paths, tempPrefix: TEMP_PREFIX }),
+        () =>
+          locking(
+            paths.jsonPath,
+            () => fsSafe.loadJsonDurableQueueEntry<Json>({ paths, tempPrefix: TEMP_PREFIX }),
+          ),
       );
       // `null` is also how a payload that is null comes back; then it is there, claimed.
-      if (payload === null && !listed().processing.includes(id)) return null;
+      if (payload === null && !isClaimed(id)) return null;
       return { id, payload, unreadable: null };
     } catch (error) {
-      const readable = !(error instanceof AgentqError) || error.code !== "payload-unreadable";
-      if (readable) throw error;
+      if (!isAgentqError(error, "payload-unreadable", "identity-changed")) throw error;
+      const obstacle = obstacleToClaim(filesOf(id));
+      if (obstacle !== null || error.code === "identity-changed") throw obstacle ?? error;
       return { id, payload: undefined, unreadable: error };
     }
   };
+  const claimOldest = async (count: number): Promise<V1Claim[]> => {
+    const claims: V1Claim[] = [];
+    let fault: unknown;
+    let locked: string | undefined;
+    for (const id of listing.pending()) {
+      if (claims.length >= count) break;
+      try {
+        const { jsonPath } = pathsOf(id);
+        const lock = lockState(jsonPath);
+        if (lock === "standing") options.onLocked?.(messageLocked(jsonPath));
+        if (lock !== "free") locked ??= jsonPath;
+        const claim = lock === "free" ? await load(id) : null;
+        if (claim !== null) claims.push(claim);
+      } catch (error) {
+        fault ??= error;
+        // What is wrong with one message holds up no other. What else went wrong does, but what was
+        // claimed before it has no way back and must be handed out.
+        if (!isAgentqError(error, "identity-changed", "store-locked")) break;
+      }
+    }
+    if (claims.length > 0) return claims;
+    if (fault !== undefined) throw fault;
+    if (locked === undefined) return [];
+    await untilUnlocked(locked, options.signal);
+    // Listed anew: the lock's owner has probably claimed it.
+    return await claimOldest(count);
+  };
+  /** Waits for the lock, and has fs-safe complete a claim that was interrupted: see v1-remains.ts. */
+  const readyToEnd = async (id: string) => {
+    const files = filesOf(id);
+    assertUsableUmask(queueDir);
+    await prepare();
+    await untilUnlocked(files.pending, options.signal);
+    const claim = versionOf(files.processing);
+    if (!isHalfClaimed(files)) return;
+    await load(id);
+    // Somebody else has ended it meanwhile: what is claimed now is a newer message.
+    if (versionOf(files.processing) !== claim) throw notClaimed(queueDir, id);
+  };
 
   return {
+    ...listing,
+    filesOf,
     directory: queueDir,
     failedDirectory: failedDir,
     async enqueue(id, payload) {
@@ -180,60 +160,35 @@ export async function openV1Queue(directory: string, options: V1Options = {}): P
         else throw unsure(jsonPath, before, error) ?? toTyped("write", jsonPath, error);
       }
     },
-    async claim({ id, count = 1 } = {}) {
-      const claims: V1Claim[] = [];
-      let fault: unknown;
-      for (const next of id === undefined ? pending() : [id]) {
-        if (claims.length >= count) break;
-        try {
-          const claim = await load(next);
-          if (claim !== null) claims.push(claim);
-        } catch (error) {
-          fault ??= error;
-          // One that fs-safe doesn't take for a message of its own holds up nothing. What else went wrong
-          // does, but what was claimed before it has no way back and must be handed out.
-          if (!isAgentqError(error, "identity-changed")) break;
-        }
-      }
-      if (claims.length === 0 && fault !== undefined) throw fault;
-      return claims;
-    },
+    claim: async ({ id, count = 1 } = {}) =>
+      id === undefined || count < 1
+        ? await claimOldest(count)
+        : [await load(id)].filter((claim) => claim !== null),
     async ack(id) {
       const paths = pathsOf(id);
-      if (!listed().processing.includes(id)) throw notClaimed(queueDir, id);
-      assertUsableUmask(queueDir);
-      await prepare();
+      if (!isClaimed(id)) throw notClaimed(queueDir, id);
+      await readyToEnd(id);
       try {
-        await fsSafe.ackJsonDurableQueueEntry(paths);
+        await locking(paths.jsonPath, () => fsSafe.ackJsonDurableQueueEntry(paths));
       } catch (error) {
         // Another consumer of the directory was first, since it was looked at.
-        if (wasTaken(error) && !listed().processing.includes(id)) throw notClaimed(queueDir, id);
+        if (wasTaken(error) && !isClaimed(id)) throw notClaimed(queueDir, id);
         throw toTyped("acknowledge", paths.processingPath ?? paths.jsonPath, error);
       }
     },
     async fail(id) {
       const paths = pathsOf(id);
-      assertUsableUmask(queueDir);
-      await prepare();
+      await readyToEnd(id);
       await typed(
         "fail",
         paths.jsonPath,
-        () => fsSafe.moveJsonDurableQueueEntryToFailed({ queueDir, failedDir, id }),
+        () =>
+          locking(
+            paths.jsonPath,
+            () => fsSafe.moveJsonDurableQueueEntryToFailed({ queueDir, failedDir, id }),
+          ),
       );
     },
-    counts() {
-      const { pending, processing } = unacked();
-      return { pending: pending.length, processing: processing.length };
-    },
-    unacked() {
-      const { pending, processing } = unacked();
-      return { pending: oldestFirst(pending), processing };
-    },
-    pending,
-    processing: () => listed().processing,
-    failed: () =>
-      names(failedDir).filter((name) => name.endsWith(".json"))
-        .map((name) => name.slice(0, -".json".length)),
   };
 }
 
@@ -247,20 +202,6 @@ function defaultNativeMode(): NativeMode {
   const { FS_SAFE_NATIVE_MODE: mode } = process.env;
   if (mode === "off" || mode === "auto" || mode === "require") return mode;
   return "Deno" in globalThis ? "off" : "auto";
-}
-
-function names(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch (error) {
-    if (errnoOf(error) === "ENOENT") return [];
-    throw ioError("list", directory, error);
-  }
-}
-
-/** In nanoseconds; only to order what is pending. */
-function publishedAt(path: string): bigint {
-  return lstatSync(path, { bigint: true, throwIfNoEntry: false })?.mtimeNs ?? 0n;
 }
 
 function notClaimed(directory: string, id: string): AgentqError {

@@ -45,10 +45,10 @@ describe("a plain file", () => {
     assert.equal(readPlainFile(fifo(at("fifo")), { limit }), null);
     linkSync(at("file"), at("second"));
     assert.equal(readPlainFile(at("file"), { limit }), null);
-    assert.equal(readPlainFile(at("file"), { limit, alias: at("long") }), null);
-    assert.ok(readPlainFile(at("file"), { limit, alias: at("second") }));
+    assert.equal(readPlainFile(at("file"), { limit, aliases: [at("long")] }), null);
+    assert.ok(readPlainFile(at("file"), { limit, aliases: [at("second")] }));
     linkSync(at("file"), at("third"));
-    assert.equal(readPlainFile(at("file"), { limit, alias: at("second") }), null);
+    assert.equal(readPlainFile(at("file"), { limit, aliases: [at("second")] }), null);
   });
 
   test("that can't be read now is an error, not none", () => {

@@ -151,6 +151,8 @@ export async function deliverable<T>(context: Context, how: Delivering<T>): Prom
   const stopped = context.signal.aborted;
   if (stopped && await giveBack()) throw context.signal.reason;
   how.print(taken);
+  // In a queue that is never empty nothing else would tell of a locked message that was passed over.
+  if (how.backend.kind === "v1") await warn(context, how.backend);
   if (isAnswerWhole()) return;
   const ids = how.ids(taken);
   if (ids.length === 0 || !stopped && await giveBack()) return;

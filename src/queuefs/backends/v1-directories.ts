@@ -5,7 +5,7 @@ import { AgentqError } from "../../errors.ts";
 import { madeThroughNothing } from "../../platform/directory.ts";
 import { errnoOf, ioError } from "../../platform/durable.ts";
 import { assertUsableUmask } from "../../platform/umask.ts";
-import { v1Contents } from "../../store/v1-contents.ts";
+import { MESSAGE, v1Contents } from "../../store/v1-contents.ts";
 import { requireV1Place } from "../../store/v1-probe.ts";
 import { holdsStore } from "../../store/v2-marks.ts";
 import { checkQueueName, isQueueName, quoted } from "../names.ts";
@@ -113,6 +113,24 @@ export function checkV1Name(name: string): string {
     );
   }
   return name;
+}
+
+/**
+ * Refuses a new queue whose directory would take the place of a message's file in the queue above it, which may be made
+ * later. In any case of letters, since some file systems fold it.
+ */
+export function refuseMessageName(name: string, directory: string): void {
+  const part = name.split("/").find((part, depth) =>
+    MESSAGE.test(part.toLowerCase()) && (depth > 0 || isQueueDirectory(directory))
+  );
+  if (part === undefined) return;
+  throw new AgentqError(
+    "queue-name-invalid",
+    `${quoted(name)} is no name for a v1 queue: ${
+      quoted(part)
+    } names a message's file in the queue above it`,
+    { hint: "Choose a name whose parts don't end in .json, .processing or .delivered." },
+  );
 }
 
 /** Every queue below `directory`, those too that lie below a name that no queue may have itself. */

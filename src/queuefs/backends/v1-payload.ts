@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { readPlainFile } from "../../platform/plain-file.ts";
 import type { Json } from "../../store/mod.ts";
+import type { MessageFiles } from "../../store/v1-remains.ts";
 import { bytesOf, textOf } from "../payload.ts";
 
 /** The largest file that fs-safe reads back. */
@@ -18,7 +19,7 @@ export function toV1Payload(data: Uint8Array): Json {
   if (text === null) throw notKept("v1 queues keep JSON, and these bytes are no text");
   const payload = valueOf(text);
   // As fs-safe writes it: indented, so that nesting can make it many times longer.
-  const bytes = Buffer.byteLength(JSON.stringify(payload, null, 2));
+  const bytes = Buffer.byteLength(jsonOf(payload, 2));
   if (bytes > MAX_FILE_BYTES) {
     throw new AgentqError(
       "limit-exceeded",
@@ -29,8 +30,26 @@ export function toV1Payload(data: Uint8Array): Json {
   return payload;
 }
 
-export function fromV1Payload(payload: Json): Uint8Array {
-  return bytesOf(typeof payload === "string" ? payload.toWellFormed() : JSON.stringify(payload));
+/** Null for what another program has nested too deeply to be written as text again. */
+export function fromV1Payload(payload: Json): Uint8Array | null {
+  try {
+    return bytesOf(typeof payload === "string" ? payload.toWellFormed() : jsonOf(payload));
+  } catch (error) {
+    if (isAgentqError(error, "limit-exceeded")) return null;
+    throw error;
+  }
+}
+
+/** What was parsed can fail to be written only for the runtime's limits: its stack, the length of a string. */
+function jsonOf(value: Json, indent?: number): string {
+  try {
+    return JSON.stringify(value, null, indent);
+  } catch (cause) {
+    throw new AgentqError("limit-exceeded", "the payload is nested too deeply for a v1 queue", {
+      cause,
+      hint: "Use the sqlite or redis backend for such payloads.",
+    });
+  }
 }
 
 function valueOf(text: string): Json {
@@ -43,7 +62,7 @@ function valueOf(text: string): Json {
   // A text that is a JSON string already would come back without its quotes.
   if (typeof value === "string") return text;
   // Of two members of one name the last would be kept.
-  if (membersIn(text) !== membersIn(JSON.stringify(value))) {
+  if (membersIn(text) !== membersIn(jsonOf(value))) {
     throw notKept("v1 queues keep JSON, and an object here has two members of one name");
   }
   for (const number of numbersIn(text)) {
@@ -122,12 +141,16 @@ export function inPart(error: unknown, enqueued: readonly string[], all: number)
 }
 
 /** What a message's file holds, or null where that is no JSON or the file is none that v1 would read. */
-export function readJson(path: string, alias?: string): Uint8Array | null {
-  const limit = MAX_FILE_BYTES;
-  const bytes = readPlainFile(path, alias === undefined ? { limit } : { limit, alias });
+export function readJson(files: MessageFiles, which: keyof MessageFiles): Uint8Array | null {
+  const bytes = readBytes(files, which);
   try {
     return bytes && fromV1Payload(JSON.parse(new TextDecoder().decode(bytes)) as Json);
   } catch {
     return null;
   }
+}
+
+/** A second name is accepted where it is one that fs-safe gives the same message on its way. */
+export function readBytes(files: MessageFiles, which: keyof MessageFiles): Uint8Array | null {
+  return readPlainFile(files[which], { limit: MAX_FILE_BYTES, aliases: Object.values(files) });
 }

@@ -13,7 +13,11 @@ const PATIENCE_MS = 5000;
 const PAUSE_MS = 2;
 
 /** Does it while no other consumer of the directory does, where that can be locked. */
-export async function inTurn<T>(directory: string, work: () => Promise<T>): Promise<T> {
+export async function inTurn<T>(
+  directory: string,
+  work: () => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
   let fd: number;
   try {
     fd = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
@@ -23,11 +27,14 @@ export async function inTurn<T>(directory: string, work: () => Promise<T>): Prom
   try {
     const end = performance.now() + PATIENCE_MS;
     const waiting = startWaiting();
-    while (lockOpen(fd, "exclusive") === false && performance.now() < end) {
-      waiting.still(() => `waiting for another consumer's turn in ${directory}`);
-      await systemClock.sleep(PAUSE_MS);
+    try {
+      while (lockOpen(fd, "exclusive") === false && performance.now() < end) {
+        waiting.still(() => `waiting for another consumer's turn in ${directory}`);
+        await systemClock.sleep(PAUSE_MS, signal);
+      }
+    } finally {
+      waiting.over();
     }
-    waiting.over();
     return await work();
   } finally {
     closeSync(fd);

@@ -10,20 +10,11 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, lstatSync } from "node:fs";
 import { basename, join } from "node:path";
-import { AgentqError, isAgentqError } from "../../errors.ts";
+import { AgentqError } from "../../errors.ts";
 import { absolutePath, withoutLinks } from "../../platform/directory.ts";
-import { readPlainFile } from "../../platform/plain-file.ts";
-import type { Json } from "../../store/mod.ts";
 import { openV1Queue, type V1Queue } from "../../store/v1.ts";
 import { refuseStore } from "../../store/v2-marks.ts";
-import type {
-  DeadLetter,
-  Delivery,
-  QueueBackend,
-  QueueCounts,
-  Receipt,
-  Settlement,
-} from "../contract.ts";
+import type { DeadLetter, Delivery, QueueBackend, QueueCounts } from "../contract.ts";
 import { checkMessageId, isInTree, quoted } from "../names.ts";
 import { noDeadLetter, noQueue, realPlace } from "./shared.ts";
 import {
@@ -37,12 +28,13 @@ import {
   makeQueue,
   noPlaceForQueue,
   refuseLink,
+  refuseMessageName,
   requireDirectory,
 } from "./v1-directories.ts";
+import { settle, take } from "./v1-deliveries.ts";
 import { inTurn } from "./v1-turns.ts";
-import { fromV1Payload, inPart, MAX_FILE_BYTES, readJson, toV1Payload } from "./v1-payload.ts";
+import { inPart, readBytes, readJson, toV1Payload } from "./v1-payload.ts";
 
-const LEASE = "v1";
 /** The queue that is the directory itself, where the directory's name can't be a queue's. */
 const UNNAMED = "queue";
 /** What an operator can do about a claim that nobody will end. */
@@ -51,12 +43,19 @@ const AGAIN =
 const NO_REASON = "v1 keeps no reason";
 
 /** Opens the v1 queues below (or in) `root`. Throws `backend-missing`, `v2-directory`, `helper-unavailable`. */
-export function v1Backend(root: string, options: { create?: boolean } = {}): QueueBackend {
+export function v1Backend(
+  root: string,
+  options: { create?: boolean; signal?: AbortSignal | undefined } = {},
+): QueueBackend {
   const named = absolutePath(root);
   refuseStore(named);
   requireDirectory(named, options.create ?? false);
   const directory = withoutLinks(named);
   const queues = new Map<string, V1Queue>();
+  const { signal } = options;
+  /** The locks that the last dequeue has passed over. */
+  const passed = new Set<string>();
+  const onLocked = ({ message, hint }: AgentqError) => passed.add(`${message}. ${hint}`);
   const itself = isV1Name(basename(named)) ? basename(named) : UNNAMED;
   const pathOf = (name: string) => {
     let own = directory;
@@ -74,7 +73,9 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
     if (!isQueueDirectory(path) && !isEmptyDirectory(path)) throw notThere(name, path);
     refuseLink(join(path, FAILED), directory);
     let queue = queues.get(path);
-    if (queue === undefined) queues.set(path, queue = await openV1Queue(path, { prepare: false }));
+    if (queue === undefined) {
+      queues.set(path, queue = await openV1Queue(path, { prepare: false, signal, onLocked }));
+    }
     return queue;
   };
   const notThere = (name: string, path: string): AgentqError => {
@@ -96,26 +97,6 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
     const { pending, processing } = (await open(name)).counts();
     return { pending, processing };
   };
-  const settle = async (
-    name: string,
-    receipts: readonly Receipt[],
-    one: (queue: V1Queue, id: string) => Promise<void>,
-  ): Promise<Settlement[]> => {
-    const queue = await open(name);
-    const settlements: Settlement[] = [];
-    for (const receipt of receipts) {
-      const current = (!("lease" in receipt) || receipt.lease === LEASE) &&
-        queue.processing().includes(receipt.id);
-      try {
-        if (current) await one(queue, receipt.id);
-        settlements.push(current ? "done" : "stale");
-      } catch (error) {
-        if (!isAgentqError(error, "stale-generation", "name-invalid", "not-found")) throw error;
-        settlements.push("stale");
-      }
-    }
-    return settlements;
-  };
   const cannot = (what: string, instead = "") => () =>
     Promise.reject(
       new AgentqError("backend-unsupported", `v1:${root}: v1 queues can't ${what}`, {
@@ -124,16 +105,16 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
     );
   const show = (queue: V1Queue, name: string, failedId: string): DeadLetter => {
     if (!queue.failed().includes(failedId)) throw noDeadLetter(name, failedId);
-    const path = join(queue.failedDirectory, `${failedId}.json`);
-    const data = readJson(path);
-    const raw = data === null ? readPlainFile(path, { limit: MAX_FILE_BYTES }) : null;
+    const files = queue.filesOf(failedId);
+    const data = readJson(files, "failed");
+    const raw = data === null ? readBytes(files, "failed") : null;
     return {
       failedId,
       queue: name,
       id: failedId,
       reason: NO_REASON,
       attempts: 1,
-      failedAt: Math.floor(lstatSync(path).mtimeMs),
+      failedAt: Math.floor(lstatSync(files.failed).mtimeMs),
       data,
       raw: raw && new TextDecoder().decode(raw),
     };
@@ -141,37 +122,8 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
 
   const dequeue = async (name: string, count: number): Promise<Delivery[]> => {
     const queue = await open(name);
-    return count === 0 ? [] : await inTurn(queue.directory, () => take(queue, count));
-  };
-
-  const take = async (queue: V1Queue, count: number): Promise<Delivery[]> => {
-    const deliveries: Delivery[] = [];
-    // What is claimed has no way back, so what was taken before something failed is handed out.
-    const orTaken = async <T>(step: Promise<T>, failed: T): Promise<T> => {
-      try {
-        return await step;
-      } catch (error) {
-        if (deliveries.length === 0) throw error;
-        return failed;
-      }
-    };
-    while (deliveries.length < count) {
-      const want = count - deliveries.length;
-      const claims = await orTaken(queue.claim({ count: want }), []);
-      // Those that can be handed out first.
-      claims.sort((a, b) => Number(a.unreadable !== null) - Number(b.unreadable !== null));
-      for (const { id, payload, unreadable } of claims) {
-        if (unreadable !== null) await orTaken(queue.fail(id), undefined);
-        else {deliveries.push({
-            id,
-            data: fromV1Payload(payload as Json),
-            lease: LEASE,
-            attempts: 0,
-          });}
-      }
-      if (claims.length < want) break;
-    }
-    return deliveries;
+    passed.clear();
+    return count === 0 ? [] : await inTurn(queue.directory, () => take(queue, count), signal);
   };
 
   const noWayBack = cannot("put a message back", AGAIN);
@@ -183,10 +135,11 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
     create: async (name) => {
       const path = pathOf(name);
       if (isQueueDirectory(path)) return false;
+      refuseMessageName(name, directory);
       const foreign = foreignIn(path);
       if (foreign !== null) throw noPlaceForQueue(path, foreign);
       const created = makeQueue(path);
-      queues.set(path, await openV1Queue(path));
+      queues.set(path, await openV1Queue(path, { signal, onLocked }));
       return created;
     },
     remove: cannot("be removed"),
@@ -214,26 +167,19 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
       if (endings.some(({ how }) => how === "requeue" || how === "release")) {
         return await noWayBack();
       }
-      const settlements: Settlement[] = [];
-      for (const { how, receipt } of endings) {
-        settlements.push(
-          ...await settle(
-            name,
-            [receipt],
-            (queue, id) => how === "ack" ? queue.ack(id) : queue.fail(id),
-          ),
-        );
-      }
+      const settlements = await settle(await open(name), endings);
       return { settlements, deliveries: await dequeue(name, count) };
     },
-    ack: (name, receipts) => settle(name, receipts, (queue, id) => queue.ack(id)),
+    ack: async (name, receipts) =>
+      settle(await open(name), receipts.map((receipt) => ({ how: "ack", receipt }))),
     requeue: noWayBack,
-    fail: (name, receipts) => settle(name, receipts, (queue, id) => queue.fail(id)),
+    fail: async (name, receipts) =>
+      settle(await open(name), receipts.map((receipt) => ({ how: "fail", receipt }))),
     renew: cannot("renew a lease: they have none"),
     peek: async (name) => {
       const queue = await open(name);
       for (const id of queue.pending()) {
-        const data = readJson(join(queue.directory, `${id}.json`));
+        const data = readJson(queue.filesOf(id), "pending");
         if (data !== null) return { id, data };
       }
       return null;
@@ -253,14 +199,13 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
     },
     messages: async (name) => {
       const queue = await open(name);
-      const pathOf = (id: string, suffix: string) => join(queue.directory, `${id}${suffix}`);
-      const processing = (id: string) => readJson(pathOf(id, ".processing"), pathOf(id, ".json"));
+      const processing = (id: string) => readJson(queue.filesOf(id), "processing");
       const { pending, processing: claimed } = queue.unacked();
       const older = new Set(claimed);
       // One that is claimed meanwhile has both names for a moment, then the other, which may be an older one's.
       const waiting = (id: string) =>
-        readJson(pathOf(id, ".json"), pathOf(id, ".processing")) ??
-          (older.has(id) && existsSync(pathOf(id, ".json")) ? null : processing(id));
+        readJson(queue.filesOf(id), "pending") ??
+          (older.has(id) && existsSync(queue.filesOf(id).pending) ? null : processing(id));
       return [
         ...claimed.map((id) => ({ id, state: "processing" as const, data: processing(id) })),
         ...pending.map((id) => ({ id, state: "pending" as const, data: waiting(id) })),
@@ -277,6 +222,7 @@ export function v1Backend(root: string, options: { create?: boolean } = {}): Que
       retry: cannot("retry a dead letter"),
       prune: cannot("prune dead letters"),
     },
+    warnings: async () => [...passed],
     close: async () => {},
   };
 }
