@@ -16,6 +16,8 @@ const Mark = z.object({
   bootId: z.nullable(z.string()),
   /** conversionDigest() at that time. */
   conversion: z.nullable(z.string()),
+  /** The stamp of the index that was written then (worktree-index.ts). */
+  index: z.optional(z.string()),
 });
 /** What we note down in a worktree of ours. */
 export type WorktreeMark = z.infer<typeof Mark>;

@@ -26,6 +26,7 @@ import { openRepository, type Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
 import { attachWorktree, readMark, resetAdministration, writeMark } from "./worktree-admin.ts";
 import { conversionDigest } from "./work-tree-settings.ts";
+import { keepIndex, restoreIndex } from "./worktree-index.ts";
 import { SILENCE_MS, takeWorktreeLock, watchSilence, type WorktreeLock } from "./worktree-lock.ts";
 
 export interface WorktreeOptions extends CheckoutOptions {
@@ -81,14 +82,15 @@ export async function prepareWorktree(
       bootId: processIdentity().bootId,
       conversion: conversionDigest(linked),
     } as const;
-    const trusted = now.bootId !== null && before?.bootId === now.bootId &&
+    const trusted = restoreIndex(gitDir, before?.index) && now.bootId !== null &&
+      before?.bootId === now.bootId &&
       before.conversion === now.conversion;
     const checkout = await checkoutTree(linked, tree, {
       ...options,
       distrust: options.distrust || !trusted,
     });
+    writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
     detachHead(gitDir, commit);
-    if (!trusted) writeMark(gitDir, now);
     linked.close();
     return { path, name: taken, commit, checkout, release: () => lock.release() };
   } catch (error) {

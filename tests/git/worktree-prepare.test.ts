@@ -18,6 +18,8 @@ import { spawnSync } from "node:child_process";
 import { isAgentqError } from "../../src/errors.ts";
 import { openRepository } from "../../src/git/repository.ts";
 import { listWorktrees, prepareWorktree, type WorktreeOptions } from "../../src/git/worktree.ts";
+import { readMark, writeMark } from "../../src/git/worktree-admin.ts";
+import { keepIndex } from "../../src/git/worktree-index.ts";
 import { takeWorktreeLock } from "../../src/git/worktree-lock.ts";
 import { contained, scriptRun } from "../helpers/containers.ts";
 import { commit, git, makeRepo, tempDir, tryGit, write } from "../helpers/git.ts";
@@ -147,7 +149,13 @@ describe("prepareWorktree()", () => {
         "debris/kept.o": "file ignored",
       });
       assert.deepEqual(snapshot(outside), { precious: "file p" });
-      assert.deepEqual([...checkout.debris].sort(), [".git-not", "debris/deep", "out"]);
+      assert.deepEqual([...checkout.debris].sort(), [
+        ".git-not",
+        "debris/deep",
+        "dir/debris",
+        "dir/sub",
+        "out",
+      ]);
     },
   );
 
@@ -238,6 +246,7 @@ describe("prepareWorktree()", () => {
     );
     await new Promise((resolve) => setTimeout(resolve, 20));
     lockIndex(join(gitDir, "index")).commit({ entries, cacheTree: null });
+    writeMark(gitDir, { ...readMark(gitDir)!, index: keepIndex(gitDir) });
     const repository = openRepository(repo);
     (await prepareWorktree(repository, dir, "verify", git(repo, "rev-parse", "HEAD"))).release();
     assert.equal(readFileSync(join(path, "a.txt"), "utf8"), "Z\n");
