@@ -199,6 +199,13 @@ async function openWorkshop(
     noTicketCommands: flags["no-ticket-commands"] === true,
     onOutput: (chunk) => context.progress.stream(decoder.decode(chunk, { stream: true })),
     onNote: (text) => context.progress.line(text),
+    onWarning: (text) => context.progress.warn(text),
+    place: {
+      clone: context.repositoryOrNull(),
+      remote: context.remote,
+      branch: session.queue.names.branchName,
+      isDefault: session.queue.isDefault === true,
+    },
   });
 }
 
@@ -210,10 +217,7 @@ export async function workingRepository(
 ): Promise<Repository> {
   const { landingRepository } = await import("../src/landing/landing-repository.ts");
   const name = hash("sha256", origin.url).slice(0, 16);
-  return landingRepository(
-    clone,
-    join(context.stateDirectory, "clones", `${name}.git`),
-  );
+  return landingRepository(clone, join(context.stateDirectory, "clones", `${name}.git`));
 }
 
 /** Whether `commit` reaches `ancestor`; history that isn't here is fetched. `clone`: null for none that can serve. */

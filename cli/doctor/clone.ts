@@ -3,11 +3,14 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_KINDS, isAgentqError } from "../../src/errors.ts";
 import { parseCommit } from "../../src/git/commit.ts";
+import { hooksDirectory } from "../../src/git/file/hook-files.ts";
 import { operationInProgress } from "../../src/git/operation.ts";
 import { quotePath } from "../../src/git/path-quote.ts";
 import type { Repository } from "../../src/git/repository.ts";
+import { sparseMatcher } from "../../src/git/sparse.ts";
 import { uncommittedChanges } from "../../src/git/status.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
+import { isInstalled } from "../../src/landing/sandbox.ts";
 import type { FoundClone } from "../broken-clone.ts";
 import type { Context } from "../context.ts";
 
@@ -67,7 +70,8 @@ function workTreeCheck(repository: Repository): Check[] {
   }
 }
 
-function lacks({ config, workTree, shallow }: Repository): Check[] {
+function lacks(repository: Repository): Check[] {
+  const { config, workTree, gitDir, commonDir, shallow } = repository;
   const checks: Check[] = [];
   if (shallow.size > 0) {
     checks.push(check(
@@ -84,6 +88,24 @@ function lacks({ config, workTree, shallow }: Repository): Check[] {
       "warn",
       `a partial clone of ${promisor}: objects that are not here are fetched when a merge needs them`,
       null,
+    ));
+  }
+  // A shallow clone lands in a private repository, whose tree is whole.
+  if (shallow.size === 0 && sparseMatcher(repository) !== null) {
+    checks.push(check(
+      "sparse",
+      "warn",
+      "a sparse checkout: checks run without the files outside it, for every ticket that is landed here",
+      "Where checks need the whole tree, submit with --no-wait and land from a full checkout.",
+    ));
+  }
+  const hooks = hooksDirectory(workTree ?? gitDir, commonDir, config.get("core.hooksPath"));
+  if (isInstalled(join(hooks, "pre-push"))) {
+    checks.push(check(
+      "pre-push",
+      "warn",
+      `agentq does not run the pre-push hook in ${hooks}; it uploads Git LFS content without it`,
+      "Put any checks of that hook into agentq.json or --verify-cmd.",
     ));
   }
   if (workTree !== null) {

@@ -18,6 +18,7 @@ import { landingMerge } from "./landing-merge.ts";
 import { type Pins, pinsAt } from "./pins.ts";
 import { REASONS } from "./result.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
+import { type LanderPlace, standIn } from "./stand-in.ts";
 import { checksOf, runChecks } from "./verify.ts";
 import { createWorkingObjects } from "./working-objects.ts";
 import type { ReadyMerge, Refusal, Verified, Workshop } from "./workshop.ts";
@@ -28,6 +29,10 @@ export interface CloneWorkshopOptions {
   /** Receives the checks' output. */
   readonly onOutput?: (chunk: Uint8Array) => void;
   readonly onNote?: (text: string) => void;
+  /** Told, once, that checks may pass here which fail elsewhere. Default: `onNote`. */
+  readonly onWarning?: (text: string) => void;
+  /** Needed where the repository isn't the lander's clone. */
+  readonly place?: LanderPlace;
 }
 
 export function createCloneWorkshop(
@@ -38,6 +43,7 @@ export function createCloneWorkshop(
   const objects = createWorkingObjects(origin, repository.objects);
   /** The newest answer of `contains`: asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
+  let warned = false;
 
   async function contains(commit: Oid, ancestor: Oid, signal: AbortSignal): Promise<boolean> {
     if (contained?.commit === commit && contained.ancestor === ancestor) return true;
@@ -126,11 +132,25 @@ export function createCloneWorkshop(
       ), signal);
     try {
       noteIncomplete(worktree.checkout, options.onNote);
+      const { outsideSparse } = worktree.checkout;
+      if (outsideSparse > 0 && !warned) {
+        warned = true;
+        (options.onWarning ?? options.onNote)?.(
+          `${outsideSparse} files lie outside the sparse checkout of this clone: checks run without them, ` +
+            "for every ticket that is landed here",
+        );
+      }
+      const { place } = options;
+      const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
       await pipes;
       const result = await runChecks(ticket, checks, pins, {
         path: worktree.path,
         repository: repository.workTree ?? repository.gitDir,
-        config: repository.config.entries(),
+        config: [...repository.config.entries(), ...place?.clone?.config.entries() ?? [], {
+          key: "agentq.remote",
+          value: place?.remote ?? null,
+        }],
+        settings: isPrivate ? standIn(worktree.path, origin.url, tip, place) : [],
         tip,
       }, {
         signal,
@@ -162,10 +182,10 @@ function assertStands({ gitDir, commonDir }: Repository): void {
 
 /** What isn't in the worktree as a person would have it is said out loud. */
 function noteIncomplete(
-  checkout: { unfiltered: readonly string[]; submodules: readonly string[]; outsideSparse: number },
+  checkout: { unfiltered: readonly string[]; submodules: readonly string[] },
   note: ((text: string) => void) | undefined,
 ): void {
-  const { unfiltered, submodules, outsideSparse } = checkout;
+  const { unfiltered, submodules } = checkout;
   if (unfiltered.length > 0) {
     note?.(
       `${unfiltered.length} files with a filter (Git LFS and the like) hold what the repository ` +
@@ -173,7 +193,6 @@ function noteIncomplete(
     );
   }
   if (submodules.length > 0) note?.(`submodules are left empty: ${submodules.join(", ")}`);
-  if (outsideSparse > 0) note?.(`${outsideSparse} files lie outside the sparse checkout`);
 }
 
 function notAllowed(command: string): Refusal {

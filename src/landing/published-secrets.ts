@@ -13,6 +13,11 @@ const TELLING = 6;
 /** A url with something in front of an at sign; in ssh's that is a user name, and no secret. */
 const LOGIN = /\b(?!(?:git\+)?ssh|ssh\+git)[a-z][a-z0-9+.-]*:\/\/([^/?#\s]*)@/gi;
 
+/** Whether `text` has a url with a user or password in it. */
+export function holdsLogin(text: string): boolean {
+  return text.search(LOGIN) >= 0;
+}
+
 /**
  * `text` without users and passwords of the proxies that `env` names and of urls in `config`, as they are written
  * there and decoded, without `AGENTQ_TOKEN`, and without what configured headers say who is asking.

@@ -3,11 +3,12 @@
  * holds exactly the commit to be published.
  */
 import { Buffer } from "node:buffer";
-import type { ConfigValue } from "../git/config.ts";
+import type { ConfigEntry } from "../git/config-file.ts";
 import type { Oid } from "../git/types.ts";
 import type { CommandResult } from "../platform/process.ts";
 import { withoutRunSettings } from "../platform/run-settings.ts";
 import type { TicketEntry } from "./chain.ts";
+import { checkEnvironment } from "./check-environment.ts";
 import { NO_TIP, reportTail, type VerifyRecord } from "./messages.ts";
 import type { Pins } from "./pins.ts";
 import { withoutSecrets } from "./published-secrets.ts";
@@ -52,7 +53,9 @@ export interface Site {
   /** The lander's clone. */
   readonly repository: string;
   /** Its configuration: what it holds of credentials isn't published. */
-  readonly config: readonly ConfigValue[];
+  readonly config: readonly ConfigEntry[];
+  /** Handed to git in the environment. */
+  readonly settings: readonly ConfigEntry[];
   readonly tip: Oid | null;
 }
 
@@ -134,12 +137,8 @@ function failed(
 
 function environment(ticket: TicketEntry, site: Site): Record<string, string | undefined> {
   const { message } = ticket;
-  const unset = Object.keys(process.env)
-    .filter((name) => /^GIT_(?!SSH|ASKPASS)|^AGENTQ_(TOKEN|REMOTE|BACKEND)$/.test(name));
   return {
-    // What points git at another repository than the one the checks stand in, and what opens the origin:
-    // the checks are the candidate's.
-    ...Object.fromEntries(unset.map((name) => [name, undefined])),
+    ...checkEnvironment(process.env, site.settings),
     ...withoutRunSettings(),
     AGENTQ_TICKET: String(message.ticket),
     AGENTQ_CANDIDATE: message.candidate,

@@ -1,0 +1,107 @@
+/**
+ * Makes a worktree of the lander's private repository (landing-repository.ts) look like one of a clone, so that a
+ * check has the same result whoever lands the ticket: it has a remote, a tracking branch and the clone's settings.
+ *
+ * Several clones share that repository, so settings go into the worktree's own configuration. The clone's are included
+ * by path, never copied: no secret is written to the state directory.
+ */
+import fs from "node:fs";
+import { join } from "node:path";
+import { isAgentqError } from "../errors.ts";
+import { soleCredentialHelper } from "../git/child-environment.ts";
+import type { ConfigEntry } from "../git/config-file.ts";
+import { setSymbolicRef, updateRef } from "../git/ref-update.ts";
+import { openRepository, type Repository } from "../git/repository.ts";
+import type { Oid } from "../git/types.ts";
+import { ioError } from "../platform/durable.ts";
+import { shellWord } from "../store/shell-word.ts";
+
+/** Where a lander was started, and for which branch. */
+export interface LanderPlace {
+  readonly clone: Repository | null;
+  /** A remote's name, or a url as it was given. */
+  readonly remote: string;
+  readonly branch: string;
+  /** The branch is the origin's HEAD. */
+  readonly isDefault: boolean;
+}
+
+/**
+ * @param path a worktree that the caller holds
+ * @param url the origin's, without credentials
+ * @returns settings for the checks' environment, which reach submodules too
+ */
+export function standIn(
+  path: string,
+  url: string,
+  tip: Oid | null,
+  place: LanderPlace,
+): ConfigEntry[] {
+  const { clone, remote, branch } = place;
+  const worktree = openRepository(path);
+  const name = clone?.config.get(`remote.${remote}.url`) ? remote : "origin";
+  configure(worktree, clone, name, url);
+  const prefix = `refs/remotes/${name}/`;
+  if (worktree.refs.get(prefix + branch) !== tip) {
+    // `a` and `a/b` can't both exist, so the other one is gone from the origin.
+    for (const { name: ref } of worktree.refs.list(prefix)) {
+      if (ref.startsWith(`${prefix}${branch}/`) || (prefix + branch).startsWith(`${ref}/`)) {
+        updateRef(worktree, { ref, new: null, noDeref: true });
+      }
+    }
+    track(worktree, prefix + branch, tip);
+  }
+  if (place.isDefault && worktree.refs.read(`${prefix}HEAD`)?.target !== prefix + branch) {
+    setSymbolicRef(worktree, `${prefix}HEAD`, prefix + branch);
+  }
+  return clone === null ? [] : loginOf(clone, name);
+}
+
+/** A check that was killed in `git fetch` leaves the ref locked. Nobody but the queue's one lander moves it. */
+function track(worktree: Repository, ref: string, tip: Oid | null): void {
+  try {
+    updateRef(worktree, { ref, new: tip });
+  } catch (error) {
+    if (!isAgentqError(error, "ref-locked")) throw error;
+    fs.rmSync(join(worktree.commonDir, `${ref}.lock`), { force: true });
+    updateRef(worktree, { ref, new: tip });
+  }
+}
+
+function configure(
+  worktree: Repository,
+  clone: Repository | null,
+  name: string,
+  url: string,
+): void {
+  const quoted = (text: string) => `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+  const remote = `[remote ${quoted(name)}]\n\turl = ${quoted(url)}\n`;
+  const text = remote + `\tfetch = ${quoted(`+refs/heads/*:refs/remotes/${name}/*`)}\n` +
+    // Fetching takes the first url. Submodules take the last and store it, so that one has no password either.
+    (clone ? `[include]\n\tpath = ${quoted(join(clone.commonDir, "config"))}\n${remote}` : "") +
+    "[core]\n\tbare = false\n\tsparseCheckout = false\n";
+  try {
+    fs.writeFileSync(join(worktree.gitDir, "config.worktree"), text);
+    const shared = join(worktree.commonDir, "config");
+    if (!/worktreeConfig = true/i.test(fs.readFileSync(shared, "utf8"))) {
+      fs.appendFileSync(shared, "[extensions]\n\tworktreeConfig = true\n");
+    }
+  } catch (error) {
+    throw ioError("configure", worktree.gitDir, error);
+  }
+}
+
+/** A password in the clone's url is read from there when the server asks for it. */
+function loginOf({ config, commonDir }: Repository, name: string): ConfigEntry[] {
+  return config.entries().flatMap(({ key, value, level }) => {
+    if (level !== "local" || ![`remote.${name}.url`, `remote.${name}.pushurl`].includes(key)) {
+      return [];
+    }
+    const url = URL.parse(value ?? "");
+    if (!url?.password || !/^https?:$/.test(url.protocol)) return [];
+    const read = `git config --includes -f ${shellWord(join(commonDir, "config"))} ${
+      shellWord(key)
+    }`;
+    return soleCredentialHelper(url, `printf 'url=%s\\n' "$(${read})"`);
+  });
+}
