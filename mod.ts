@@ -18,6 +18,7 @@ export { type Overlay, overlay } from "./src/merge/overlay.ts";
 
 // The landing queue.
 export { openQueue, type Queue, readSnapshot, type Snapshot } from "./src/landing/snapshot.ts";
+export { type BeforePush, beforePush, type PushTarget } from "./src/landing/before-push.ts";
 export { submit, type SubmitOptions } from "./src/landing/submit.ts";
 export type { SubmitRequest } from "./src/landing/submit-request.ts";
 export type { DutyOptions } from "./src/landing/duty.ts";

@@ -1,6 +1,7 @@
 /** Delivering the submissions that this machine kept offline. */
 import { AgentqError, isAgentqError } from "../src/errors.ts";
 import type { Oid } from "../src/git/types.ts";
+import { beforePush } from "../src/landing/before-push.ts";
 import { numberOf } from "../src/landing/chain.ts";
 import { assertBranchExists } from "../src/landing/new-branch.ts";
 import { readSnapshot, type Snapshot } from "../src/landing/snapshot.ts";
@@ -154,7 +155,18 @@ export async function deliverOne(
       session.queue,
       snapshot,
       record,
-      { clock: systemClock, objects: repository.objects, submissions, signal: context.signal },
+      {
+        clock: systemClock,
+        objects: repository.objects,
+        submissions,
+        signal: context.signal,
+        beforePush: beforePush(repository, {
+          url: session.origin.url,
+          remotes: [context.remote, record.remote],
+          signal: context.signal,
+          onNote: context.progress.line,
+        }),
+      },
     );
     if (ticket === null) return null;
     for (const warning of staysAsItIs(ticket, record)) {

@@ -1,5 +1,6 @@
 /** `agentq submit`: enqueue a commit, then wait until it is landed or refused. */
 import type { AgentqError } from "../../src/errors.ts";
+import { beforePush } from "../../src/landing/before-push.ts";
 import { numberOf, type ResultEntry } from "../../src/landing/chain.ts";
 import {
   documentOfCancelled,
@@ -131,6 +132,12 @@ async function enqueueOnce(
       clock: systemClock,
       me,
       objects: context.repository().objects,
+      beforePush: beforePush(context.repository(), {
+        url: queue.origin.url,
+        remotes: [context.remote],
+        signal: context.signal,
+        onNote: context.progress.line,
+      }),
       submissions,
       again: flags.again === true || attempt > 1,
       signal: context.signal,

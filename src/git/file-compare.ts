@@ -1,11 +1,11 @@
 /** Is a file of the work tree what the index says? By stat where that proves it, else by content. */
-import { Buffer } from "node:buffer";
 import type { BigIntStats } from "node:fs";
 import { createHash } from "../platform/hash.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { conversionFor, convertsNothing, toRepository, toWorkTree } from "./eol.ts";
 import { isRacy, isStatOf, type StatData, statData, type Timestamp } from "./file-stat.ts";
 import type { IndexEntry } from "./index-format.ts";
+import { lfsPointer } from "./lfs-pointer.ts";
 import { hashObject } from "./oid.ts";
 import { isGitlinkMode, isSymlinkMode, MODE } from "./tree.ts";
 import type { ObjectReader, Oid } from "./types.ts";
@@ -99,13 +99,8 @@ function compareContent(
   return blob !== null && hashObject("blob", blob) === entry.oid ? same : { state: "modified" };
 }
 
-/** Git LFS keeps a pointer in the repository that says which content it stands for. */
 function matchesPointer(objects: ObjectReader, oid: Oid, content: Uint8Array): boolean {
-  if (!objects.has(oid) || objects.stat(oid).size > 1024) return false;
-  const pointer = Buffer.from(objects.read(oid).data).toString("latin1");
-  const hash =
-    /^version https:\/\/git-lfs\.github\.com\/spec\/v1\n(?:.*\n)*?oid sha256:([0-9a-f]{64})\nsize (\d+)\n/
-      .exec(pointer);
-  return hash !== null && Number(hash[2]) === content.length &&
-    createHash("sha256").update(content).digest("hex") === hash[1];
+  const pointer = lfsPointer(objects, oid);
+  return pointer?.size === content.length &&
+    createHash("sha256").update(content).digest("hex") === pointer.sha256;
 }

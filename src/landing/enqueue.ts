@@ -8,6 +8,7 @@
  */
 import type { Clock } from "../platform/clock.ts";
 import type { ObjectReader, Oid } from "../git/types.ts";
+import type { BeforePush } from "./before-push.ts";
 import { numberOf, type TicketEntry } from "./chain.ts";
 import { chainCommit } from "./chain-commit.ts";
 import { type Lists, listsAfter } from "./lists.ts";
@@ -41,6 +42,8 @@ export interface EnqueueOptions {
   readonly signal?: AbortSignal;
   /** Told of every push that may yet come through. */
   readonly onUnknown?: () => void;
+  /** Run once, unless the ticket is there already. */
+  readonly beforePush?: BeforePush | undefined;
 }
 
 /**
@@ -61,9 +64,10 @@ export async function enqueue(
     patience: PATIENCE_MS,
   });
   let since = options.since === undefined ? snapshot.queueHead : options.since;
-  for (;;) {
+  for (let first = true;; first = false) {
     const earlier = await findSubmission(queue, snapshot, draft.submission, since, signal);
     if (earlier) return earlier;
+    if (first && options.beforePush) await options.beforePush(draft.candidate, snapshot.tip);
     since = snapshot.queueHead;
 
     const before = snapshot.queue;

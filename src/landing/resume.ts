@@ -121,7 +121,7 @@ export async function deliver(
   wanted: SubmissionRecord,
   options:
     & Pick<SubmitOptions, "clock" | "objects" | "submissions" | "signal">
-    & Partial<Pick<SubmitOptions, "me" | "again">>,
+    & Partial<Pick<SubmitOptions, "me" | "again" | "beforePush">>,
   request?: SubmitRequest,
 ): Promise<TicketEntry | null> {
   return await options.submissions.exclusively(wanted, async (recorded, learn) => {
@@ -162,6 +162,7 @@ export async function deliver(
     const ticket = await enqueue(queue, snapshot, draftOf(record), {
       clock: options.clock,
       objects: options.objects,
+      beforePush: options.beforePush,
       since,
       onUnknown: () => isUntried = false,
       ...(options.signal && { signal: options.signal }),

@@ -176,7 +176,7 @@ export function isSameOrigin(a: string, b: string): boolean {
 }
 
 /** The directory that a url names, without links, or the url as a web server takes it; null for what is neither. */
-function placeOfUrl(url: string): string | null {
+export function placeOfUrl(url: string): string | null {
   try {
     const location = parseRemoteUrl(url, "/");
     if (location.kind === "http") {

@@ -6,6 +6,7 @@
 import type { Clock } from "../platform/clock.ts";
 import { isAgentqError } from "../errors.ts";
 import type { ObjectReader, Origin } from "../git/types.ts";
+import type { BeforePush } from "./before-push.ts";
 import { numberOf, type TicketEntry } from "./chain.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
 import { joinKept } from "./join-kept.ts";
@@ -27,6 +28,8 @@ export interface SubmitOptions {
   readonly clock: Clock;
   readonly me: string;
   readonly objects: ObjectReader;
+  /** From `beforePush()`: without it no LFS content is uploaded and no submodule checked. */
+  readonly beforePush?: BeforePush;
   readonly submissions: Submissions;
   /** Make a new ticket even when this commit has one outstanding. */
   readonly again: boolean;
@@ -106,10 +109,11 @@ async function submitNew(
   place: SubmitPlace,
   options: SubmitOptions,
 ): Promise<Submitted> {
-  const { clock } = options;
+  // Before anything is recorded: what fails here leaves nothing to be delivered later.
+  if (options.beforePush) await options.beforePush(request.candidate, snapshot.tip);
   const record = newRecord(request, place, {
     submitter: options.me,
-    now: clock.wall(),
+    now: options.clock.wall(),
     since: snapshot.queueHead,
     by: owner(),
   });
@@ -217,8 +221,7 @@ async function giveWay(
   options: SubmitOptions,
 ): Promise<Submitted | null> {
   const { submissions } = options;
-  const { candidate } = mine;
-  for (const record of await submissions.list({ candidate })) {
+  for (const record of await submissions.list({ candidate: mine.candidate })) {
     if (record.submission === mine.submission) return null;
     if (!isSame(record, place)) continue;
     await submissions.forget([mine]);

@@ -1,0 +1,42 @@
+/**
+ * What a candidate refers to outside git's objects has to be available before its ticket is: LFS content, and commits
+ * of submodules. This file only finds out whether the clone has either; all else is loaded then.
+ */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { parseBoolean } from "../git/config-file.ts";
+import type { Repository } from "../git/repository.ts";
+import type { Oid } from "../git/types.ts";
+
+/** Runs before a ticket is pushed. When it throws, there is no ticket. */
+export type BeforePush = (candidate: Oid, tip: Oid | null) => Promise<void>;
+
+export interface PushTarget {
+  /** The origin's `url`. */
+  readonly url: string;
+  /** Names of remotes, or urls, to prefer where they lead to the origin. */
+  readonly remotes: readonly string[];
+  readonly signal?: AbortSignal;
+  readonly onNote?: (text: string) => void;
+}
+
+/** The step for candidates of `repository`. It throws `submodule-unpushed`, `lfs-upload-failed`. */
+export function beforePush(repository: Repository, target: PushTarget): BeforePush {
+  return async (candidate, tip) => {
+    const { config, commonDir } = repository;
+    const store = resolve(commonDir, config.get("lfs.storage") || "lfs", "objects");
+    const lfs = existsSync(store) && !parseBoolean(process.env.GIT_LFS_SKIP_PUSH ?? "false");
+    const mode = config.get("push.recurseSubmodules");
+    const submodules = mode === null
+      ? config.getBoolean("submodule.recurse") === true
+      : parseBoolean(mode) !== false;
+    if (!lfs && !submodules) return;
+    const { provideReferred } = await import("./referred.ts");
+    await provideReferred(repository, target, {
+      candidate,
+      tip,
+      lfsStore: lfs ? store : null,
+      submodules,
+    });
+  };
+}

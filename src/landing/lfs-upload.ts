@@ -1,0 +1,75 @@
+/** Uploads LFS content with the installed git-lfs, which `git push` does through its pre-push hook. */
+import { Buffer } from "node:buffer";
+import { AgentqError } from "../errors.ts";
+import { childEnvironment, soleCredentialHelper } from "../git/child-environment.ts";
+import { commandEntries } from "../git/config-command.ts";
+import { givenCredential } from "../git/http/credentials.ts";
+import { parseRemoteUrl, resolveRemote } from "../git/remote.ts";
+import type { Repository } from "../git/repository.ts";
+import { runCommand } from "../platform/process.ts";
+import { shellWord } from "../store/shell-word.ts";
+import type { PushTarget } from "./before-push.ts";
+import { withoutSecrets } from "./published-secrets.ts";
+import { isInstalled } from "./sandbox.ts";
+import { placeOfUrl } from "./submit-request.ts";
+
+/** Ids in one command line: git-lfs before 3.3 reads none from standard input. */
+const BATCH = 1000;
+/** A url may hold a password, so it is given a name in the environment and stays out of arguments. */
+const UNNAMED = "agentq-lfs";
+
+/**
+ * @param remote a name or url
+ * @param ids SHA-256 of content in the clone's LFS store
+ * @throws `lfs-upload-failed`
+ */
+export async function uploadLfs(
+  clone: Repository,
+  remote: string,
+  ids: readonly string[],
+  { signal, onNote }: PushTarget,
+): Promise<void> {
+  const what = `${ids.length} Git LFS object${ids.length === 1 ? "" : "s"}`;
+  const failure = (why: string) =>
+    new AgentqError(
+      "lfs-upload-failed",
+      `${what} of the new commits could not be uploaded: ${why}`,
+    );
+  const missing = ["git-lfs", "git"].find((program) => !isInstalled(program));
+  if (missing) throw failure(`${missing} is not installed`);
+
+  const cwd = clone.workTree ?? clone.gitDir;
+  const { name, pushUrl } = resolveRemote(clone.config, remote, cwd);
+  const location = parseRemoteUrl(pushUrl, cwd);
+  const settings = commandEntries(process.env);
+  // git-lfs doesn't understand every spelling of a path.
+  const url = location.kind === "file" ? `file://${placeOfUrl(location.path)}` : remote;
+  if (name === null) settings.push({ key: `remote.${UNNAMED}.url`, value: url });
+  else if (location.kind === "file") settings.push({ key: `remote.${name}.pushurl`, value: url });
+  const login = location.kind === "http" && givenCredential(location.url, process.env);
+  if (login) settings.push(...soleCredentialHelper(location.url, 'printf %s "$AGENTQ_LFS_LOGIN"'));
+  const env = {
+    ...childEnvironment(process.env, settings),
+    GIT_DIR: clone.gitDir,
+    GIT_WORK_TREE: clone.workTree ?? undefined,
+    GIT_TERMINAL_PROMPT: "0",
+    ...(login && { AGENTQ_LFS_LOGIN: `username=${login.username}\npassword=${login.password}\n` }),
+  };
+
+  onNote?.(`uploading ${what}`);
+  for (let at = 0; at < ids.length; at += BATCH) {
+    const words = [shellWord(name ?? UNNAMED), ...ids.slice(at, at + BATCH)].join(" ");
+    // Content may be of any size; git-lfs ends connections that are silent.
+    const options = { cwd, env, timeoutMs: Infinity, ...(signal && { signal }) };
+    const { exit, killedBy, tail } = await runCommand(
+      `git-lfs push --object-id -- ${words}`,
+      options,
+    );
+    if (exit === 0) continue;
+    const said = withoutSecrets(Buffer.from(tail).toString(), process.env, [
+      ...clone.config.entries(),
+      ...settings,
+    ]);
+    throw failure(said.trim().slice(-2000) || `git-lfs ended with ${exit ?? killedBy}`);
+  }
+}

@@ -1,0 +1,116 @@
+/** No ticket refers to LFS content or a submodule commit that only its submitter has. */
+import assert from "node:assert/strict";
+import { readFileSync, renameSync, rmSync } from "node:fs";
+import { join, relative } from "node:path";
+import { commit, git, tempDir } from "../helpers/git.ts";
+import { agentCommit, makeAgent, run, runJson, toolPath } from "./harness/agent.ts";
+import { holds, lfsAgent, lfsOrigin, PASSWORD, withServer } from "./harness/lfs.ts";
+import { chainRef, makeOrigin, pushOutside, refOf } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
+
+const NO_GIT = { env: { PATH: toolPath() } };
+
+scenario("LFS content of every new commit is uploaded, however the origin is named", async () => {
+  const origin = lfsOrigin();
+  const a = lfsAgent(origin, ["--depth=1"]);
+  pushOutside(origin, { newer: "than the clone\n" });
+  git(a.dir, "remote", "add", "near", relative(a.dir, origin.dir));
+  for (
+    const remote of [
+      "origin",
+      "near",
+      origin.dir,
+      origin.dir.replace(/\.git$/, ""),
+      `file://${origin.dir}`,
+    ]
+  ) {
+    agentCommit(a, { "d/x.bin": `first ${remote}` });
+    agentCommit(a, { "d/x.bin": `second ${remote}` });
+    await runJson(a, ["submit", "--no-wait", "--remote", remote]);
+    assert.ok(holds(origin, `first ${remote}`) && holds(origin, `second ${remote}`), remote);
+  }
+  assert.match((await run(a, ["doctor"])).stdout, /does not run the pre-push hook/);
+});
+
+scenario(
+  "without git-lfs there is no ticket, unless the upload is skipped or not needed",
+  async () => {
+    const origin = lfsOrigin();
+    const a = lfsAgent(origin);
+    agentCommit(a, { "x.bin": "x" });
+    assert.equal((await runJson(a, ["submit"], 2, NO_GIT)).error.code, "lfs-upload-failed");
+    await runJson(a, ["flush"]);
+    assert.equal(refOf(origin, chainRef(origin, "queue")), null);
+    await runJson(a, ["submit"], 0, { env: { GIT_LFS_SKIP_PUSH: "1" } });
+    assert.ok(!holds(origin, "x"));
+    agentCommit(a, { "y.bin": "y" });
+    // The SHA-256 of "y" begins so.
+    rmSync(join(a.dir, ".git/lfs/objects/a1"), { recursive: true });
+    await runJson(a, ["submit"], 0, NO_GIT);
+  },
+);
+
+scenario("a kept submission stays kept until its LFS content is uploaded", async () => {
+  const origin = lfsOrigin();
+  const a = lfsAgent(origin);
+  agentCommit(a, { "x.bin": "x" });
+  renameSync(origin.dir, `${origin.dir}.away`);
+  await runJson(a, ["submit", "--offline", "--no-wait"]);
+  renameSync(`${origin.dir}.away`, origin.dir);
+  assert.equal((await runJson(a, ["flush"], 2, NO_GIT)).kept[0].error.code, "lfs-upload-failed");
+  assert.equal((await runJson(a, ["submit"], 2, NO_GIT)).error.code, "lfs-upload-failed");
+  assert.equal(refOf(origin, chainRef(origin, "queue")), null);
+  await runJson(a, ["flush"], 0, { cwd: tempDir() });
+  assert.ok(holds(origin, "x"));
+});
+
+scenario("git-lfs gets the origin's credentials, which no argument or error shows", async () => {
+  const origin = lfsOrigin();
+  await withServer(origin, async (url, stored) => {
+    const ways = [{ AGENTQ_REMOTE: url }, {
+      AGENTQ_REMOTE: url.replace(/u:.*@/, ""),
+      AGENTQ_TOKEN: PASSWORD,
+    }];
+    for (const [i, way] of ways.entries()) {
+      const a = lfsAgent(origin);
+      Object.assign(a.env, way);
+      agentCommit(a, { "x.bin": `${i}` });
+      git(a.dir, "config", "lfs.url", `${url}/nowhere?`);
+      const { error } = await runJson(a, ["submit", "--no-wait"], 2);
+      assert.equal(error.code, "lfs-upload-failed");
+      assert.ok(!JSON.stringify(error).includes(PASSWORD));
+      git(a.dir, "config", "--unset", "lfs.url");
+      const log = join(tempDir(), "log");
+      const wrapper = ["strace", "-f", "-s9999", "-etrace=execve", "-o", log];
+      await runJson(a, ["submit", "--no-wait"], 0, { wrapper });
+      assert.equal(stored.size, i + 1);
+      assert.ok(!readFileSync(log, "utf8").includes(PASSWORD));
+    }
+  });
+});
+
+scenario("push.recurseSubmodules stops a link to a commit that isn't pushed", async () => {
+  const origin = makeOrigin();
+  const a = makeAgent(origin);
+  git(a.dir, "-c", "protocol.file.allow=always", "submodule", "add", makeOrigin().dir, "lib/é");
+  const inner = join(a.dir, "lib/é");
+  commit(inner, "only here");
+  agentCommit(a, {});
+  for (
+    const setting of [
+      "submodule.recurse true",
+      "push.recurseSubmodules on-demand",
+      "push.recurseSubmodules check",
+    ]
+  ) {
+    git(a.dir, "config", ...setting.split(" "));
+    assert.equal((await runJson(a, ["submit"], 2)).error.code, "submodule-unpushed");
+  }
+  assert.equal(refOf(origin, chainRef(origin, "queue")), null);
+  git(inner, "push", "-q");
+  await runJson(a, ["submit"]);
+  commit(inner, "only here again");
+  agentCommit(a, {});
+  git(a.dir, "config", "push.recurseSubmodules", "no");
+  await runJson(a, ["submit"]);
+});
