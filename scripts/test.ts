@@ -148,7 +148,7 @@ async function suite(
 /** Test files below tests/, by folder. */
 function testFolders(): string[] {
   return readdirSync(join(root, "tests"), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && entry.name !== "e2e")
+    .filter((entry) => entry.isDirectory() && !["e2e", "services"].includes(entry.name))
     .map((entry) => `tests/${entry.name}/`)
     .filter((dir) =>
       readdirSync(join(root, dir), { recursive: true }).some((file) =>

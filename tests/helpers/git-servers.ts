@@ -12,7 +12,7 @@ process.on("exit", () => {
 });
 
 /** Starts a server on a free port, again on another one when somebody was faster. */
-async function startOn(
+export async function startOn(
   command: (port: number) => readonly [string, readonly string[]],
 ): Promise<{ port: number; stop(): Promise<void> }> {
   for (let tries = 0; tries < 10; tries++) {
@@ -42,7 +42,7 @@ async function startOn(
   throw new Error("the server does not start");
 }
 
-function freePort(): Promise<number> {
+export function freePort(): Promise<number> {
   return new Promise((resolve) => {
     const probe = net.createServer().listen(0, "127.0.0.1", () => {
       const { port } = probe.address() as net.AddressInfo;

@@ -1,0 +1,110 @@
+/** A real Gitea on loopback, with its own ssh server and LFS. `GITEA` names the program; else it is on PATH. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { freePort, makeKey, startOn } from "../helpers/git-servers.ts";
+import { gitEnv, tempDir } from "../helpers/git.ts";
+
+export interface Gitea {
+  /** Both end with the owner's name: `/NAME.git` follows. */
+  readonly http: string;
+  readonly ssh: string;
+  readonly token: string;
+  /** A home with the owner's key, and known_hosts that vouch for the server. */
+  readonly home: string;
+  /** Where the owner's bare repositories lie. */
+  readonly repositories: string;
+  api(method: string, path: string, body?: unknown): Promise<unknown>;
+  stop(): Promise<void>;
+}
+
+export async function startGitea(): Promise<Gitea> {
+  const program = process.env.GITEA ?? "gitea";
+  const dir = tempDir("agentq-gitea-");
+  const home = join(dir, "client");
+  mkdirSync(join(home, ".ssh"), { recursive: true });
+  makeKey(join(home, ".ssh/id_ed25519"), "ed25519");
+  makeKey(join(dir, "host"), "ed25519");
+  const sshPort = await freePort();
+  const where = ["--work-path", dir, "--config", join(dir, "app.ini")];
+  const configure = (port: number): void =>
+    writeFileSync(
+      join(dir, "app.ini"),
+      `I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
+[server]
+HTTP_ADDR = 127.0.0.1
+HTTP_PORT = ${port}
+ROOT_URL = http://127.0.0.1:${port}/
+OFFLINE_MODE = true
+LFS_START_SERVER = true
+START_SSH_SERVER = true
+BUILTIN_SSH_SERVER_USER = git
+SSH_LISTEN_HOST = 127.0.0.1
+SSH_PORT = ${sshPort}
+SSH_ROOT_PATH = ${dir}/ssh
+SSH_SERVER_HOST_KEYS = ${dir}/host
+[database]
+DB_TYPE = sqlite3
+SQLITE_TIMEOUT = 20000
+[repository]
+ROOT = ${dir}/repositories
+[security]
+INSTALL_LOCK = true
+[cron.update_checker]
+ENABLED = false
+`,
+    );
+  // Gitea keeps git's settings in a home of its own.
+  const command = ["-u", "GIT_CONFIG_GLOBAL", program, ...where];
+  const gitea = (words: string): string => {
+    const run = spawnSync("env", [...command, ...words.split(" ")], {
+      env: gitEnv(),
+      encoding: "utf8",
+    });
+    assert.equal(
+      run.status,
+      0,
+      `${program} ${words} (set GITEA to the program): ${run.stderr}${run.stdout}`,
+    );
+    return run.stdout.trim();
+  };
+  configure(3000);
+  gitea("migrate");
+  gitea(
+    "admin user create --username ada --email ada@example.com --random-password --must-change-password=false",
+  );
+  const token = gitea("admin user generate-access-token --username ada --scopes all --raw").slice(
+    -40,
+  );
+  const { port, stop } = await startOn((port) => {
+    configure(port);
+    return ["env", [...command, "web"]];
+  });
+  const api: Gitea["api"] = async (method, path, body) => {
+    const answer = await fetch(`http://127.0.0.1:${port}/api/v1${path}`, {
+      method,
+      headers: { authorization: `token ${token}`, "content-type": "application/json" },
+      body: JSON.stringify(body),
+    });
+    const text = await answer.text();
+    assert.ok(answer.ok, `${method} ${path}: ${text}`);
+    return JSON.parse(text || "null");
+  };
+  const publicKey = (path: string): string => readFileSync(`${path}.pub`, "utf8");
+  await api("POST", "/user/keys", { title: "test", key: publicKey(join(home, ".ssh/id_ed25519")) });
+  writeFileSync(
+    join(home, ".ssh/known_hosts"),
+    `[127.0.0.1]:${sshPort} ${publicKey(join(dir, "host"))}`,
+  );
+  return {
+    http: `http://127.0.0.1:${port}/ada`,
+    ssh: `ssh://git@127.0.0.1:${sshPort}/ada`,
+    repositories: join(dir, "repositories/ada"),
+    token,
+    home,
+    api,
+    stop,
+  };
+}
