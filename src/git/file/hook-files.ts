@@ -2,7 +2,16 @@
 import { accessSync, constants } from "node:fs";
 import { join, resolve } from "node:path";
 
+/** A hook of the configuration, for one of its events. */
+export interface ConfiguredHook {
+  readonly name: string;
+  readonly event: string;
+  /** For the shell. */
+  readonly command: string;
+}
+
 export interface HookHost {
+  readonly configured?: readonly ConfiguredHook[];
   /** The repository's git directory: where hooks run. */
   readonly gitDir: string;
   /** `core.hooksPath`, or the `hooks` directory. */
@@ -30,8 +39,13 @@ export function hooksDirectory(gitDir: string, commonDir: string, setting: strin
   return resolve(gitDir, path);
 }
 
-/** True when there is a hook of this name that is executable: another isn't run, as with git. */
+/** True when anything runs at the event `name`. */
 export function hasHook(host: HookHost, name: string): boolean {
+  return host.configured?.some(({ event }) => event === name) || hasHookFile(host, name);
+}
+
+/** True when there is a file of this name that is executable: another isn't run, as with git. */
+export function hasHookFile(host: HookHost, name: string): boolean {
   return lookAt(host, name) === "executable";
 }
 
@@ -40,7 +54,13 @@ export function ignoredHooks(host: HookHost): string[] {
   return HOOKS.filter((name) => lookAt(host, name) === "closed");
 }
 
-const HOOKS = ["pre-receive", "update", "reference-transaction", "post-receive", "post-update"];
+export const HOOKS = [
+  "pre-receive",
+  "update",
+  "reference-transaction",
+  "post-receive",
+  "post-update",
+];
 
 function lookAt(host: HookHost, name: string): "executable" | "closed" | null {
   try {

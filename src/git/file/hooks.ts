@@ -9,9 +9,11 @@ import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { abortReason } from "../../platform/clock.ts";
-import { hasHook, type HookHost } from "./hook-files.ts";
+import type { GitConfig } from "../config.ts";
+import type { Repository } from "../repository.ts";
+import { hasHookFile, heldHooksDirectory, type HookHost, hooksDirectory } from "./hook-files.ts";
 
-export { hasHook, heldHooksDirectory, type HookHost, hooksDirectory } from "./hook-files.ts";
+export { hasHook, type HookHost } from "./hook-files.ts";
 
 export type HookOutcome =
   | { readonly ran: false }
@@ -48,30 +50,73 @@ const LOCAL_VARIABLES = [
   "GIT_WORK_TREE",
 ];
 
+/** The hooks of `origin`, as its configuration has them now. @throws `config-invalid` */
+export async function hookHost(
+  origin: Pick<Repository, "gitDir" | "commonDir">,
+  held: Pick<Repository, "gitDir" | "commonDir">,
+  config: GitConfig,
+): Promise<HookHost> {
+  const hooksPath = config.getPath("core.hooksPath");
+  return {
+    gitDir: origin.gitDir,
+    hooksDir: hooksDirectory(origin.gitDir, origin.commonDir, hooksPath),
+    heldHooksDir: heldHooksDirectory(held.gitDir, held.commonDir, hooksPath),
+    configured: config.subsections("hook").length === 0
+      ? []
+      : (await import("./configured-hooks.ts")).configuredHooks(config),
+  };
+}
+
+interface HookOptions {
+  readonly args?: readonly string[];
+  readonly input?: string;
+  /** Added to what git itself would set. */
+  readonly env?: Readonly<Record<string, string>>;
+  readonly signal?: AbortSignal;
+}
+
 /**
- * Runs a hook, if there is one.
- * @param env added to what git itself would set
+ * Runs the hooks of an event in turn: the configured ones, then the file. As with git, one that declines
+ * doesn't keep the others from running.
  * @throws the signal's reason when it is aborted; the hook is killed then
  */
-export function runHook(
+export async function runHook(
+  host: HookHost,
+  event: string,
+  options: HookOptions = {},
+): Promise<HookOutcome> {
+  const outcomes: Ran[] = [];
+  for (const { name, command } of host.configured?.filter((one) => one.event === event) ?? []) {
+    const given = options.args ?? [];
+    // To the shell an empty command is a success; to git it is a program that isn't there.
+    const line = command === "" ? "exit 127" : given.length > 0 ? `${command} "$@"` : command;
+    const args = ["-c", line, name, ...given];
+    const called = `${event} ${JSON.stringify(name)}`;
+    outcomes.push(await runProgram(host, called, "/bin/sh", { ...options, args }));
+  }
+  if (hasHookFile(host, event)) {
+    outcomes.push(await runProgram(host, event, join(host.hooksDir, event), options));
+  }
+  const decisive = outcomes.find(({ ok }) => !ok) ?? outcomes[0];
+  if (decisive === undefined) return { ran: false };
+  return { ...decisive, output: outcomes.map(({ output }) => output).join("") };
+}
+
+type Ran = Extract<HookOutcome, { ran: true }>;
+
+function runProgram(
   host: HookHost,
   name: string,
-  options: {
-    args?: readonly string[];
-    input?: string;
-    env?: Readonly<Record<string, string>>;
-    signal?: AbortSignal;
-  } = {},
-): Promise<HookOutcome> {
-  if (!hasHook(host, name)) return Promise.resolve({ ran: false });
-  const path = join(host.hooksDir, name);
-  const refuse = (problem: string): HookOutcome => ({ ran: true, ok: false, output: "", problem });
+  path: string,
+  options: HookOptions,
+): Promise<Ran> {
+  const refuse = (problem: string): Ran => ({ ran: true, ok: false, output: "", problem });
   const env: Record<string, string | undefined> = { ...process.env };
   for (const variable of LOCAL_VARIABLES) delete env[variable];
   Object.assign(env, { GIT_DIR: "." }, options.env);
 
   const attempt = (program: string, args: readonly string[]) =>
-    new Promise<HookOutcome | "no-format">((settle, reject) => {
+    new Promise<Ran | "no-format">((settle, reject) => {
       const { signal } = options;
       if (signal?.aborted) return reject(abortReason(signal));
       let piped;
@@ -121,7 +166,7 @@ export function runHook(
       });
     });
 
-  function notStarted(cause: unknown): HookOutcome | "no-format" {
+  function notStarted(cause: unknown): Ran | "no-format" {
     const code = (cause as { code?: string }).code;
     if (code === "ENOEXEC") return "no-format";
     const why = code === "ENOENT" ? "its interpreter is missing" : String(code ?? cause);

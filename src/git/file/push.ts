@@ -23,14 +23,7 @@ import type { Repository } from "../repository.ts";
 import { sharedRepositoryMode } from "../shared-repository.ts";
 import type { ObjectReader, PushOptions, PushOutcome, RefUpdate } from "../types.ts";
 import { type HeldRepository, holdRepository, type Place } from "./hold.ts";
-import {
-  hasHook,
-  heldHooksDirectory,
-  type HookHost,
-  type HookOutcome,
-  hooksDirectory,
-  runHook,
-} from "./hooks.ts";
+import { hasHook, type HookHost, hookHost, type HookOutcome, runHook } from "./hooks.ts";
 import { incomingObjects } from "./incoming.ts";
 import { releaseOrphans } from "./keep.ts";
 import { buryDead, endLife } from "./orphans.ts";
@@ -84,12 +77,7 @@ async function pushToHeld(
   if (vetted.status === "refused") return refuse(vetted.reason, vetted.culprit);
 
   const { config, list, objects } = vetted;
-  const hooksPath = config.getPath("core.hooksPath");
-  const hooks: HookHost = {
-    gitDir: origin.gitDir,
-    hooksDir: hooksDirectory(origin.gitDir, origin.commonDir, hooksPath),
-    heldHooksDir: heldHooksDirectory(held.gitDir, held.commonDir, hooksPath),
-  };
+  const hooks = await hookHost(origin, held, config);
   const guarded = REFUSING_HOOKS.some((name) => hasHook(hooks, name));
   const sharedMode = sharedRepositoryMode(config);
   const { commonDir, packDirectory } = held;

@@ -3,7 +3,7 @@ import process from "node:process";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { type GitConfig, openConfig } from "../config.ts";
 import { parseConfig } from "../config-file.ts";
-import { readConfigFile } from "../config-sources.ts";
+import { type Env, readConfigFile } from "../config-sources.ts";
 import { enumerate, type Enumerated } from "../enumerate.ts";
 import { refusedByFsck } from "../fsck/check.ts";
 import { isOid, ZERO_OID } from "../oid.ts";
@@ -39,9 +39,17 @@ export function vetPush(
   options: Pick<PushOptions, "remoteHas">,
 ): Vetted {
   // Read anew each time: an operator's change must not wait for a watching lander to end.
-  const config = currentConfig(origin, held);
+  const pushers = currentConfig(origin, held, process.env);
   const { workTree, gitDir, bare, commonDir } = origin;
-  refuseForeignOrigin({ workTree, gitDir, commonDir, config }, process.env);
+  refuseForeignOrigin({ workTree, gitDir, commonDir, config: pushers }, process.env);
+  // Git keeps the pusher's `git -c` from the receiving side, where it could turn hooks and policies off.
+  const config = pushers.entries().at(-1)?.level === "command"
+    ? currentConfig(origin, held, {
+      ...process.env,
+      GIT_CONFIG_COUNT: "",
+      GIT_CONFIG_PARAMETERS: "",
+    })
+    : pushers;
   const objects = union(from, origin.objects);
   // Before anything is called lost: what is hidden when it is read could never be won.
   const hidden = hiddenUpdate(config, updates);
@@ -72,13 +80,13 @@ export function checkUpdates(updates: readonly RefUpdate[]): void {
   }
 }
 
-function currentConfig(origin: Repository, held: HeldRepository): GitConfig {
+function currentConfig(origin: Repository, held: HeldRepository, env: Env): GitConfig {
   const { gitDir, commonDir } = origin;
   const path = `${commonDir}/config`;
   const local = parseConfig(readConfigFile(`${held.commonDir}/config`) ?? "", path);
   const worktreeConfig = origin.config.getBoolean("extensions.worktreeConfig") ?? false;
   const branch = () => origin.refs.read("HEAD")?.target ?? null;
-  return openConfig({ repository: { gitDir, commonDir, worktreeConfig, branch, local } });
+  return openConfig({ repository: { gitDir, commonDir, worktreeConfig, branch, local }, env });
 }
 
 /** What the origin lacks. Reading both sides, a shallow or partial clone is no hindrance. */
