@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
+import { fromPkcs8 } from "./pkcs8.ts";
 
 interface PublicKey {
   getPublicSSH(): Buffer;
@@ -76,7 +77,7 @@ function publicKey(ssh2: Ssh2Agents, file: string): Buffer | null {
   } catch {
     return null;
   }
-  const parsed = ssh2.utils.parseKey(data);
+  const parsed = ssh2.utils.parseKey(fromPkcs8(data));
   return parsed instanceof Error ? null : publicBytes(ssh2, parsed);
 }
 

@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Buffer } from "node:buffer";
+import { fromPkcs8 } from "./pkcs8.ts";
 
 /** In OpenSSH's order. */
 export const usualKeys = (home: string): string[] =>
@@ -27,7 +28,7 @@ export function keyFiles(
         passed.push(`${path}: others may read it`);
         continue;
       }
-      data = readFileSync(path);
+      data = fromPkcs8(readFileSync(path));
     } catch (error) {
       const { code } = error as { code?: string };
       if (code !== "ENOENT") passed.push(`${path}: ${code}`);
