@@ -73,6 +73,7 @@ export async function openOrigin(
       return openHttpOrigin(location.url, printable, {
         config,
         env,
+        base,
         timeouts: options.timeouts ?? {},
         remote: remote.name,
         ...shown,
@@ -85,6 +86,7 @@ export async function openOrigin(
       const dial = sshDial(location, printable, {
         config,
         env,
+        base,
         remote: remote.name,
         connectMs: limits.connectMs,
       });

@@ -100,3 +100,6 @@ export function clientCertificateRefusal(error: unknown): string | null {
     ? `it does not accept the client's certificate (${alert.toLowerCase().replaceAll("_", " ")})`
     : null;
 }
+
+/** False under Deno, which takes a list of ciphers and offers its own all the same. */
+export const obeysCipherList = (): boolean => !("Deno" in globalThis);

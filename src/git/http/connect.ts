@@ -4,26 +4,32 @@ import { AgentqError } from "../../errors.ts";
 import { abortReason } from "../../platform/clock.ts";
 import type { GitConfig } from "../config.ts";
 import { basic } from "./credentials.ts";
-import { httpSettings, portOf, proxyFor } from "./settings.ts";
+import { fixedAddresses, type HttpSettings, httpSettings, portOf, proxyFor } from "./settings.ts";
 import {
   type Connection,
   connection,
   type ConnectLimits,
   connectTcp,
   type SocketLimits,
-  startTls,
 } from "./socket.ts";
+import { startTls } from "./start-tls.ts";
+import { tlsDemands } from "./tls-demands.ts";
 import { tlsSettings } from "./tls-settings.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-/** Returns the function that a client opens its connections with. */
-export function connector(
-  config: GitConfig,
-  env: Env,
-  always: SocketLimits,
-  remote: string | null = null,
-) {
+export interface ConnectOptions {
+  readonly config: GitConfig;
+  readonly env: Env;
+  /** Where relative paths count from, and programs run. */
+  readonly base: string;
+  /** The remote's name, for remote.<name>.proxy; null for a url. */
+  readonly remote?: string | null;
+}
+
+/** Returns the function that a client of the origin at `home` opens its connections with. */
+export function connector(home: URL, options: ConnectOptions, always: SocketLimits) {
+  const { config, env, base, remote = null } = options;
   const name = `remote.${remote}.proxy`;
   const text = remote === null ? null : config.get(name);
   const ofRemote = text === null ? null : { name, text };
@@ -32,23 +38,33 @@ export function connector(
     signal?: AbortSignal,
   ): Promise<{ connection: Connection; proxied: Record<string, string> | null }> => {
     const limits: ConnectLimits = { ...always, signal };
-    const settings = httpSettings(config, url);
+    // A request's url lacks the user, whom a setting's pattern may name.
+    const own = httpSettings(config, home);
+    const settings = url.origin === home.origin ? own : httpSettings(config, url);
+    // No redirect leads out of what is demanded of the origin.
+    const demanded = (key: string) => own.get(key) ?? settings.get(key);
     const proxy = proxyFor(url, settings, env, ofRemote);
     const secure = url.protocol === "https:";
     const where = url.host;
     // Before anything is opened: what is wrong with them needs no server.
-    const tls = secure || proxy?.url.protocol === "https:" ? tlsSettings(settings, env) : null;
+    const tls = secure
+      ? { ...tlsSettings("origin", settings, env, base), ...tlsDemands(demanded, env, base) }
+      : null;
     if (proxy === null) {
       const host = bare(url.hostname);
-      const plain = await connectTcp(host, portOf(url), where, limits);
+      const plain = await reach(url, settings, where, limits);
       const socket = tls ? await startTls(plain, host, where, tls, limits) : plain;
       return { connection: connection(socket, where, limits), proxied: null };
     }
     const proxyName = `the proxy ${proxy.url.host}`;
     const proxyHost = bare(proxy.url.hostname);
-    const plain = await connectTcp(proxyHost, portOf(proxy.url), proxyName, limits);
-    const toProxy = proxy.url.protocol === "https:"
-      ? await startTls(plain, proxyHost, proxyName, tls!, limits)
+    if (proxy.login !== null) refuseOtherThanBasic(options, demanded("proxyAuthMethod"));
+    const proxyTls = proxy.url.protocol === "https:"
+      ? tlsSettings("proxy", settings, env, base)
+      : null;
+    const plain = await reach(proxy.url, settings, proxyName, limits);
+    const toProxy = proxyTls
+      ? await startTls(plain, proxyHost, proxyName, proxyTls, limits)
       : plain;
     const authorization: Record<string, string> = proxy.login === null
       ? {}
@@ -67,6 +83,38 @@ export function connector(
 }
 
 const bare = (hostname: string) => hostname.replace(/^\[(.*)\]$/, "$1");
+
+/** Connects to a url's host, or to the first that answers of the addresses configured for it. */
+async function reach(url: URL, settings: HttpSettings, where: string, limits: ConnectLimits) {
+  let failure: unknown;
+  for (const host of fixedAddresses(url, settings) ?? [bare(url.hostname)]) {
+    try {
+      return await connectTcp(host, portOf(url), where, limits);
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
+}
+
+/** Basic shows the password to whoever listens, which the other methods are chosen to prevent. */
+function refuseOtherThanBasic(
+  { config, env, remote }: ConnectOptions,
+  setting: string | null,
+): void {
+  const key = `remote.${remote}.proxyAuthMethod`;
+  const [name, method] = Object.entries({
+    GIT_HTTP_PROXY_AUTHMETHOD: env.GIT_HTTP_PROXY_AUTHMETHOD,
+    [key]: remote && config.get(key),
+    "http.proxyAuthMethod": setting,
+  }).find(([, value]) => value) ?? [];
+  if (!method || method === "basic" || method === "anyauth") return;
+  throw new AgentqError(
+    "config-invalid",
+    `${name} is ${JSON.stringify(method)}, and agentq logs in to a proxy with Basic only.`,
+    { hint: "Set it to basic if the proxy's password may be sent that way." },
+  );
+}
 
 /** Asks a proxy for a tunnel and waits until it stands. */
 function tunnel(

@@ -3,12 +3,11 @@
  * that they hold without a git program too.
  */
 import { closeSync, openSync, readFileSync, renameSync, unlinkSync, writeSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expandHome } from "../config-sources.ts";
+import { type ProgramContext, shellWords } from "./credential-programs.ts";
 import type { Credential } from "./credentials.ts";
 import { urlDecoded } from "../url-decode.ts";
-
-type Env = Readonly<Record<string, string | undefined>>;
 
 /** What is asked for: a server, a path there where paths count, a user where one is named. */
 export interface CredentialPlace {
@@ -19,10 +18,15 @@ export interface CredentialPlace {
 }
 
 /** The files of the helper `store [--file=PATH]`, the one that is written to first. */
-export function storeFiles(helper: string, env: Env): string[] {
-  const named = /--file[= ]\s*("[^"]*"|'[^']*'|\S+)/.exec(helper)?.[1]
-    ?.replace(/^["'](.*)["']$/, "$1");
-  if (named) return [expandHome(named, env)];
+export async function storeFiles(helper: string, context: ProgramContext): Promise<string[]> {
+  const { env, base } = context;
+  const words = await shellWords(helper, context);
+  if (words === null) return [];
+  const at = words.findLastIndex((word) => /^--file(=|$)/.test(word));
+  if (at >= 0) {
+    const named = words[at] === "--file" ? words[at + 1] : words[at]!.slice("--file=".length);
+    return named ? [resolve(base, expandHome(named, env))] : [];
+  }
   const home = env.HOME ?? "";
   const xdg = env.XDG_CONFIG_HOME || join(home, ".config");
   return [join(home, ".git-credentials"), join(xdg, "git", "credentials")];
@@ -46,7 +50,8 @@ export function keep(
   place: CredentialPlace,
   { username, password }: Credential,
 ): void {
-  const file = files.find((path) => lines(path) !== null) ?? files[0]!;
+  const file = files.find((path) => lines(path) !== null) ?? files[0];
+  if (file === undefined) return;
   const path = place.path === undefined ? "" : `/${encodedPath(place.path)}`;
   const login = `${encoded(username)}:${encoded(password)}`;
   const line = `${place.protocol}://${login}@${encoded(place.host)}${path}`;

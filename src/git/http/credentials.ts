@@ -8,13 +8,12 @@
  *                                       └──▶ 401: every helper is told to erase it, the search goes on
  */
 import { Buffer } from "node:buffer";
-import { accessSync, constants } from "node:fs";
-import { delimiter, isAbsolute, join } from "node:path";
-import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { parseBoolean } from "../config-file.ts";
 import type { GitConfig } from "../config.ts";
+import { helperCommand, type ProgramContext, run } from "./credential-programs.ts";
 import { type CredentialPlace, forget, keep, lookUp, storeFiles } from "./credential-store.ts";
 import { netrcCredential } from "./netrc.ts";
+import { hasControl } from "./send.ts";
 import { urlDecoded } from "../url-decode.ts";
 import { credentialMatches } from "./url-match.ts";
 
@@ -23,6 +22,8 @@ type Env = Readonly<Record<string, string | undefined>>;
 export interface Credential {
   readonly username: string;
   readonly password: string;
+  /** A helper's `authtype` and `credential`, which are sent in place of the two. */
+  readonly header?: string;
 }
 
 /** A credential from where git keeps them. */
@@ -33,13 +34,18 @@ export interface StoredCredential extends Credential {
   readonly more?: ReadonlyMap<string, string>;
 }
 
-export interface CredentialContext {
+export interface CredentialContext extends ProgramContext {
   readonly config: GitConfig;
-  readonly env: Env;
-  readonly signal?: AbortSignal;
 }
 
+/** Who says this, of us and a helper, knows `authtype` and `credential`. */
+const AUTHTYPE = "capability[]=authtype";
+
 /** The value of the Authorization header. */
+export function authorization(credential: Credential): string {
+  return credential.header ?? basic(credential);
+}
+
 export function basic({ username, password }: Credential): string {
   return `Basic ${Buffer.from(`${username}:${password}`, "utf8").toString("base64")}`;
 }
@@ -63,7 +69,7 @@ export async function* storedCredentials(
   context: CredentialContext,
 ): AsyncGenerator<StoredCredential, void, undefined> {
   const { config, env } = context;
-  const netrc = netrcCredential(url.hostname, decode(url.username), env);
+  const netrc = netrcCredential(url.hostname, decode(url.username), env, context.base);
   if (netrc) yield { ...netrc, helped: false };
   let place: CredentialPlace | null = placeOf(url, config);
   if (place !== null) {
@@ -73,8 +79,9 @@ export async function* storedCredentials(
       if (found === null) continue;
       const username: string = found.get("username") ?? place.username ?? "";
       const password = found.get("password");
-      if (password !== undefined && !expired(found)) {
-        yield { username, password, helped: true, more: found };
+      const header = headerOf(found);
+      if ((header ?? password) !== undefined && !expired(found)) {
+        yield { username, password: password ?? "", header, helped: true, more: found };
       } else if (username !== "") place = { ...place, username };
       // With a url git forgets which helpers it was to ask.
       if (found.has("url")) break;
@@ -83,7 +90,7 @@ export async function* storedCredentials(
     }
     // Where nobody configured the helper `store`, its files say the same.
     const unused = !helpers.some(isStore);
-    const kept = unused ? lookUp(storeFiles("store", env), place) : null;
+    const kept = unused ? lookUp(await storeFiles("store", context), place) : null;
     if (kept) yield { ...kept, helped: false };
   }
   const asked = await fromAskpass(url, place, context);
@@ -102,7 +109,9 @@ export async function tellHelpers(
   if (place === null) return;
   for (const helper of helpersFor(url, config)) {
     if (isStore(helper)) {
-      const files = storeFiles(helper, env);
+      // Its files have no place for anything but a password.
+      if (credential.header !== undefined) continue;
+      const files = await storeFiles(helper, context);
       if (action === "store") keep(files, place, credential);
       else forget(files, place, credential);
       continue;
@@ -110,17 +119,31 @@ export async function tellHelpers(
     const command = helperCommand(helper, env);
     if (command === null) continue;
     const fields: Record<string, string> = { ...place };
-    for (const key of ["password_expiry_utc", "oauth_refresh_token"]) {
+    const { username, password, header } = credential;
+    const typed = header === undefined
+      ? []
+      : ["authtype", "credential", "ephemeral", "username", "password"];
+    for (const key of ["password_expiry_utc", "oauth_refresh_token", ...typed]) {
       const value = credential.more?.get(key);
       if (value !== undefined) fields[key] = value;
     }
-    const { username, password } = credential;
-    const input = question({ ...fields, username, password });
+    const input = question(
+      header === undefined
+        ? { ...fields, username, password }
+        : { "capability[]": "authtype", ...fields },
+    );
     if (input !== null) await run("sh", ["-c", `${command} ${action}`], input, context);
   }
 }
 
 const isStore = (helper: string) => /^store(\s|$)/.test(helper);
+
+/** The Authorization that a helper has given ready-made, where it can stand in a header. */
+function headerOf(found: ReadonlyMap<string, string>): string | undefined {
+  const [type = "", value] = [found.get("authtype"), found.get("credential")];
+  const sound = /^[\w!#$%&'*+.^`|~-]+$/.test(type) && value && !hasControl(value);
+  return found.has(AUTHTYPE) && sound ? `${type} ${value}` : undefined;
+}
 
 function expired(found: ReadonlyMap<string, string>): boolean {
   const at = Number(found.get("password_expiry_utc") ?? Infinity);
@@ -166,27 +189,19 @@ function question(fields: Readonly<Record<string, string>>): string | null {
   return Object.entries(fields).map(([key, value]) => `${key}=${value}\n`).join("");
 }
 
-/** The shell command of a helper; null for a name that no program has. */
-function helperCommand(helper: string, env: Env): string | null {
-  if (helper.startsWith("!")) return helper.slice(1);
-  if (isAbsolute(helper)) return helper;
-  const [name, ...rest] = helper.split(/\s+/);
-  const program = findProgram(`git-credential-${name}`, env);
-  return program === null ? null : [shellQuote(program), ...rest].join(" ");
-}
-
 async function askHelper(
   helper: string,
   place: CredentialPlace,
   context: CredentialContext,
 ): Promise<ReadonlyMap<string, string> | null> {
   if (isStore(helper)) {
-    const found = lookUp(storeFiles(helper, context.env), place);
+    const found = lookUp(await storeFiles(helper, context), place);
     return found && new Map(Object.entries(found));
   }
   const command = helperCommand(helper, context.env);
   if (command === null) return null;
-  const output = await run("sh", ["-c", `${command} get`], question({ ...place })!, context);
+  const input = `${AUTHTYPE}\n${question({ ...place })}`;
+  const output = await run("sh", ["-c", `${command} get`], input, context);
   return output === null ? null : answerOf(output);
 }
 
@@ -197,7 +212,9 @@ function answerOf(output: string): ReadonlyMap<string, string> {
     const equals = line.indexOf("=");
     if (equals < 0) continue;
     const value = line.slice(equals + 1).replace(/\r$/, "");
-    found.set(line.slice(0, equals), value);
+    const key = line.slice(0, equals);
+    // Each item of a list is a key of its own.
+    found.set(key.endsWith("[]") ? `${key}=${value}` : key, value);
     const login = line.startsWith("url=") ? /^[^:/]+:\/\/([^/@]*)@/.exec(value)?.[1] : undefined;
     if (login === undefined) continue;
     const colon = login.indexOf(":");
@@ -207,25 +224,6 @@ function answerOf(output: string): ReadonlyMap<string, string> {
   }
   return found;
 }
-
-/** Where git installs its own programs, beyond PATH. */
-const EXEC_PATHS = ["/usr/lib/git-core", "/usr/libexec/git-core", "/usr/local/libexec/git-core"];
-
-function findProgram(name: string, env: Env): string | null {
-  const places = [...(env.PATH ?? "").split(delimiter), env.GIT_EXEC_PATH ?? "", ...EXEC_PATHS];
-  for (const place of places) {
-    if (place === "") continue;
-    try {
-      accessSync(join(place, name), constants.X_OK);
-      return join(place, name);
-    } catch {
-      // Not here.
-    }
-  }
-  return null;
-}
-
-const shellQuote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** GIT_ASKPASS, core.askPass or SSH_ASKPASS: a program that is given the prompt and prints the answer. */
 async function fromAskpass(
@@ -245,38 +243,4 @@ async function fromAskpass(
   const user = encodeURIComponent(username);
   const password = await ask(`Password for '${url.protocol}//${user}@${url.host}${path}': `);
   return password === null || password === "" ? null : { username, password };
-}
-
-/** Runs a program and returns what it printed; null when it failed. Its own complaints are dropped. */
-function run(
-  program: string,
-  args: readonly string[],
-  input: string,
-  { env, signal }: CredentialContext,
-): Promise<string | null> {
-  return new Promise((resolve) => {
-    let piped;
-    try {
-      piped = spawnPiped(program, args, { env, input, stderr: false });
-    } catch {
-      return resolve(null);
-    }
-    const { child, outputs: [stdout], closed } = piped;
-    let status: number | null = null;
-    const chunks: Buffer[] = [];
-    let size = 0;
-    const kill = () => child.kill("SIGKILL");
-    signal?.addEventListener("abort", kill, { once: true });
-    const settle = (value: string | null) => {
-      signal?.removeEventListener("abort", kill);
-      resolve(value);
-    };
-    child.on("error", () => settle(null));
-    child.on("exit", (code) => status = code);
-    stdout!.on("data", (chunk: Buffer) => {
-      size += chunk.length;
-      if (size < 65536) chunks.push(chunk);
-    });
-    closed.then(() => settle(status === 0 ? Buffer.concat(chunks).toString("utf8") : null));
-  });
 }

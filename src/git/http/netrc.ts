@@ -1,6 +1,6 @@
 /** ~/.netrc, or the file that NETRC names, as curl reads it for git. */
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type { Credential } from "./credentials.ts";
 
 /** The entry for a host; `user` narrows it when not empty. */
@@ -8,11 +8,12 @@ export function netrcCredential(
   host: string,
   user: string,
   env: Readonly<Record<string, string | undefined>>,
+  base: string,
 ): Credential | null {
   const path = env.NETRC ?? (env.HOME ? join(env.HOME, ".netrc") : null);
   if (path === null) return null;
   try {
-    return parseNetrc(readFileSync(path, "utf8"), host, user);
+    return parseNetrc(readFileSync(resolve(base, path), "utf8"), host, user);
   } catch {
     return null;
   }

@@ -1,5 +1,6 @@
 /** Where a redirect leads, as far as git follows one. */
 import { AgentqError } from "../../errors.ts";
+import { parseBoolean } from "../config-file.ts";
 import { redactUrl } from "../remote.ts";
 import type { HttpResponse } from "./client.ts";
 
@@ -19,7 +20,7 @@ export function redirected(
   },
 ): URL {
   const location = response.headers.get("location");
-  if (/^(false|no|off|0)$/i.test(mode) || location === undefined) {
+  if (parseBoolean(mode) === false || location === undefined) {
     throw new AgentqError("protocol-error", `${name} answers with a redirect.`, {
       hint: "Use the url it leads to, or allow redirects (http.followRedirects).",
       details: { status: response.status },

@@ -169,3 +169,23 @@ function splitPort(item: string): [string, number | null] {
 export function portOf(url: URL): number {
   return url.port !== "" ? Number(url.port) : url.protocol === "https:" ? 443 : 80;
 }
+
+/** The addresses that `http.curloptResolve` gives a url's host; null where it gives none. @throws `config-invalid` */
+export function fixedAddresses(url: URL, settings: HttpSettings): string[] | null {
+  const entries = settings.all("curloptResolve");
+  const fixed = new Map<string, string[]>();
+  for (const entry of entries.slice(entries.lastIndexOf("") + 1)) {
+    const [, sign, place = "", list = ""] =
+      /^([+-]?)((?:\[[^\]]+\]|[^:]+):\d+)(?::(.*))?$/.exec(entry.toLowerCase()) ?? [];
+    const addresses = list.replace(/[[\]]/g, "").split(",");
+    if (sign === "-") fixed.delete(place);
+    else if (addresses.every((address) => isIP(address) !== 0)) fixed.set(place, addresses);
+    else {
+      const message = `http.curloptResolve is ${
+        JSON.stringify(entry)
+      }, which is not HOST:PORT:ADDRESS.`;
+      throw new AgentqError("config-invalid", message);
+    }
+  }
+  return fixed.get(`${url.hostname}:${portOf(url)}`) ?? fixed.get(`*:${portOf(url)}`) ?? null;
+}

@@ -8,13 +8,12 @@
  */
 import type { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
-import type { GitConfig } from "../config.ts";
 import { AGENT } from "../protocol/agent.ts";
 import { redactUrl } from "../remote.ts";
 import { createHttpClient, type HttpRequest, type HttpResponse } from "./client.ts";
-import { connector } from "./connect.ts";
+import { type ConnectOptions, connector } from "./connect.ts";
 import {
-  basic,
+  authorization,
   type Credential,
   givenCredential,
   type StoredCredential,
@@ -44,12 +43,8 @@ export interface SmartHttp {
   close(): void;
 }
 
-export interface SmartOptions {
-  readonly config: GitConfig;
-  readonly env: Readonly<Record<string, string | undefined>>;
+export interface SmartOptions extends ConnectOptions {
   readonly timeouts: { connect?: number; idle?: number; total?: number };
-  /** The remote's name, for remote.<name>.proxy; null for a url. */
-  readonly remote?: string | null;
 }
 
 const MAX_REDIRECTS = 5;
@@ -68,7 +63,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
     ...slow,
   };
   const client = createHttpClient({
-    connect: connector(config, env, limits, options.remote ?? null),
+    connect: connector(url, options, limits),
     totalMs: timeouts.total ?? 30 * 60_000,
   });
   const userAgent = env.GIT_HTTP_USER_AGENT || `git/${AGENT}`;
@@ -113,7 +108,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
       "User-Agent": userAgent,
       "Accept-Encoding": "deflate, gzip",
       ...extra,
-      ...(credential ? { Authorization: basic(credential) } : {}),
+      ...(credential ? { Authorization: authorization(credential) } : {}),
     });
     // A header without a value takes ours away and is none itself, as with curl.
     return [
@@ -127,7 +122,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
     make: () => HttpRequest,
     signal: AbortSignal | undefined,
   ): Promise<HttpResponse> {
-    const context = { config, env, ...(signal ? { signal } : {}) };
+    const context = { config, env, base: options.base, ...(signal ? { signal } : {}) };
     let more: AsyncGenerator<StoredCredential, void, undefined> | undefined;
     for (let tries = 0;; tries++) {
       const response = await client.request(make());

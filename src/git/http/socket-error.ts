@@ -8,6 +8,9 @@ const CERTIFICATE = /CERT|SIGNATURE|ISSUER|ALTNAME|SSL|TLS|VERIFY/;
 const BY_SETTING =
   "http.sslCert and http.sslKey (or GIT_SSL_CERT and GIT_SSL_KEY) name the client's certificate and its key";
 
+const BY_DEMAND =
+  "http.sslVersion and http.sslCipherList, where set, limit what is offered to the server.";
+
 /**
  * A server that wants a client's certificate says so by TLS 1.3 after the handshake, and closes: what it says can be lost
  * where the request is on its way already, and the connection is just cut.
@@ -30,12 +33,13 @@ export function socketError(cause: unknown, where: string, handshaking = false):
     return new AgentqError("tls-error", `No connection to ${where}: ${refusal}.`, {
       cause,
       details: { errno: code },
-      hint: `${BY_SETTING}.`,
+      hint: `${BY_SETTING}.${refusal.includes("cipher") ? ` ${BY_DEMAND}` : ""}`,
     });
   }
   if (CERTIFICATE.test(code) || (handshaking && !/^E[A-Z]+$/.test(code))) {
     return new AgentqError("tls-error", `No trusted connection to ${where}: ${words}.`, {
       cause,
+      ...(code.includes("PROTOCOL_VERSION") && { hint: BY_DEMAND }),
       details: { errno: code },
     });
   }

@@ -4,7 +4,6 @@
  */
 import { Buffer } from "node:buffer";
 import net from "node:net";
-import tls from "node:tls";
 import { AgentqError } from "../../errors.ts";
 import { abortReason } from "../../platform/clock.ts";
 import { socketError } from "./socket-error.ts";
@@ -20,14 +19,6 @@ export interface SocketLimits {
 export interface ConnectLimits extends SocketLimits {
   /** Gives up while the connection doesn't stand yet. */
   readonly signal?: AbortSignal | undefined;
-}
-
-export interface TlsSettings {
-  /** PEM of the authorities to trust; undefined: the runtime's own. */
-  readonly ca?: readonly Buffer[];
-  readonly verify: boolean;
-  readonly cert?: Buffer;
-  readonly key?: Buffer;
 }
 
 export interface Connection {
@@ -60,44 +51,8 @@ export function connectTcp(
   });
 }
 
-/** Turns a connected socket into a verified TLS one. */
-export function startTls(
-  socket: net.Socket,
-  host: string,
-  where: string,
-  settings: TlsSettings,
-  limits: ConnectLimits,
-): Promise<tls.TLSSocket> {
-  return new Promise((resolve, reject) => {
-    let secure: tls.TLSSocket;
-    try {
-      secure = tls.connect({
-        socket,
-        ...(net.isIP(host) ? { host } : { servername: host, host }),
-        ALPNProtocols: ["http/1.1"],
-        rejectUnauthorized: settings.verify,
-        ...(settings.ca ? { ca: [...settings.ca] } : {}),
-        ...(settings.cert ? { cert: settings.cert } : {}),
-        ...(settings.key ? { key: settings.key } : {}),
-      });
-    } catch (cause) {
-      socket.destroy();
-      const words = cause instanceof Error ? cause.message : String(cause);
-      throw new AgentqError(
-        "config-invalid",
-        `The TLS files for ${where} (http.sslCAInfo, http.sslCert, http.sslKey) can't be used: ${words}.`,
-        { cause },
-      );
-    }
-    settleConnect(secure, "secureConnect", where, limits, true, resolve, (error) => {
-      // Destroying the outer one doesn't end the inner one under every runtime.
-      socket.destroy();
-      reject(error);
-    });
-  });
-}
-
-function settleConnect<S extends net.Socket>(
+/** Waits for `event` within the limits; a socket that fails is destroyed. */
+export function settleConnect<S extends net.Socket>(
   socket: S,
   event: "connect" | "secureConnect",
   where: string,

@@ -1,6 +1,6 @@
 /** Whom to trust and how to show who we are, as `http.ssl*` and the environment say. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import {
   checkAuthorities,
@@ -11,7 +11,7 @@ import {
 import { parseBoolean } from "../config-file.ts";
 import { expandHome } from "../config-sources.ts";
 import type { HttpSettings } from "./settings.ts";
-import type { TlsSettings } from "./socket.ts";
+import type { TlsSettings } from "./start-tls.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -22,44 +22,74 @@ const SYSTEM_BUNDLES = [
   "/etc/ssl/cert.pem",
 ];
 
+/** The variable and the key below `http.` that name each file. A proxy has its own. */
+const NAMES = {
+  origin: {
+    cert: ["GIT_SSL_CERT", "sslCert"],
+    key: ["GIT_SSL_KEY", "sslKey"],
+    ca: ["GIT_SSL_CAINFO", "sslCAInfo"],
+  },
+  proxy: {
+    cert: ["GIT_PROXY_SSL_CERT", "proxySSLCert"],
+    key: ["GIT_PROXY_SSL_KEY", "proxySSLKey"],
+    ca: ["GIT_PROXY_SSL_CAINFO", "proxySSLCAInfo"],
+  },
+} as const;
+
+/** Reads the file that a setting names; a relative one from `base`. @throws `config-invalid` */
+export function readTlsFile(
+  { setting, path }: Omit<TlsFile, "data">,
+  env: Env,
+  base: string,
+): TlsFile {
+  try {
+    return { setting, path, data: readFileSync(resolve(base, expandHome(path, env))) };
+  } catch (cause) {
+    const code = (cause as { code?: string }).code;
+    const message = `${setting} names ${path}, which can't be read (${code || cause}).`;
+    throw new AgentqError("config-invalid", message, { cause });
+  }
+}
+
 /**
- * Trust and client certificate.
+ * Trust and client certificate, towards the origin or an https proxy.
  * @throws `config-invalid` naming the setting, for a file that can't be read or used
  */
-export function tlsSettings(settings: HttpSettings, env: Env): TlsSettings {
-  const load = ({ setting, path }: { setting: string; path: string }): TlsFile => {
-    try {
-      return { setting, path, data: readFileSync(expandHome(path, env)) };
-    } catch (cause) {
-      const code = (cause as { code?: string }).code;
-      const message = `${setting} names ${path}, which can't be read (${code || cause}).`;
-      throw new AgentqError("config-invalid", message, { cause });
-    }
-  };
+export function tlsSettings(
+  peer: keyof typeof NAMES,
+  settings: HttpSettings,
+  env: Env,
+  base: string,
+): TlsSettings {
+  const names = NAMES[peer];
+  const load = (file: Omit<TlsFile, "data">) => readTlsFile(file, env, base);
   /** A file by a variable or a setting, where one is given. */
-  const named = (variable: string, key: string) => {
+  const named = ([variable, key]: readonly [string, string]) => {
     const [own, text] = [env[variable], settings.get(key)];
     if (own !== undefined) return { setting: variable, path: own };
     return text === null ? null : { setting: `http.${key}`, path: text };
   };
   const off = env.GIT_SSL_NO_VERIFY;
-  const verify = off !== undefined && parseBoolean(off) !== false && off !== ""
-    ? false
-    : settings.boolean("sslVerify", true);
-  const cert = named("GIT_SSL_CERT", "sslCert");
+  const isOff = off !== undefined && parseBoolean(off) !== false && off !== "";
+  const verify = peer === "proxy" || (!isOff && settings.boolean("sslVerify", true));
+  const cert = named(names.cert);
   const client = cert?.path ? load(cert) : null;
-  const key = client && named("GIT_SSL_KEY", "sslKey");
+  const key = client && named(names.key);
   const secret = key?.path ? load(key) : client;
   if (client !== null && secret === client && !hasPrivateKey(client.data)) {
     throw new AgentqError(
       "config-invalid",
-      `${client.setting} names ${client.path}, which holds no private key, and http.sslKey names none.`,
-      { hint: "Name the file of its key: http.sslKey, or GIT_SSL_KEY." },
+      `${client.setting} names ${client.path}, which holds no private key, and http.${
+        names.key[1]
+      } names none.`,
+      { hint: `Name the file of its key: http.${names.key[1]}, or ${names.key[0]}.` },
     );
   }
   if (client !== null && secret !== null) checkClientCertificate(client, secret);
-  const authorities = verify ? authorityFiles(named("GIT_SSL_CAINFO", "sslCAInfo"), env, load) : [];
-  if (verify) authorities.push(...certificatesIn(named("GIT_SSL_CAPATH", "sslCAPath"), env, load));
+  const authorities = verify ? authorityFiles(named(names.ca), env, load) : [];
+  if (verify && peer === "origin") {
+    authorities.push(...certificatesIn(named(["GIT_SSL_CAPATH", "sslCAPath"]), env, base, load));
+  }
   return {
     verify,
     ...(authorities.length > 0 ? { ca: authorities.map(({ data }) => data) } : {}),
@@ -94,11 +124,12 @@ function checked(file: TlsFile): TlsFile {
 function certificatesIn(
   named: { setting: string; path: string } | null,
   env: Env,
+  base: string,
   load: (of: { setting: string; path: string }) => TlsFile,
 ): TlsFile[] {
   if (!named?.path) return [];
   const { setting } = named;
-  const directory = expandHome(named.path, env);
+  const directory = resolve(base, expandHome(named.path, env));
   let paths: string[];
   try {
     paths = readdirSync(directory).map((name) => join(directory, name));

@@ -1,6 +1,6 @@
 /** What the embedded client does for a host, from ssh's configuration; what it can't do is refused by name. */
 import { hostname as machineName } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { hostName, type SshWords, sshWords } from "./client-config.ts";
 import type { SshTarget } from "./command.ts";
@@ -39,7 +39,14 @@ const REFUSED = [
 /** @throws `config-invalid` naming the word that can't be honoured */
 export function sshSettings(
   target: SshTarget,
-  options: { env: Env; home: string; localUser: string; connectMs: number; files?: string[] },
+  options: {
+    env: Env;
+    home: string;
+    localUser: string;
+    connectMs: number;
+    files?: string[];
+    base?: string;
+  },
 ): SshSettings {
   const { env, home, localUser } = options;
   const files = options.files ?? [join(home, ".ssh", "config"), "/etc/ssh/ssh_config"];
@@ -66,7 +73,10 @@ export function sshSettings(
   const alias = one("hostkeyalias");
   const name = host.toLowerCase();
   const path = (text: string) =>
-    expand(text, { env, home, host, original: target.host, port, user, localUser, alias });
+    resolve(
+      options.base ?? ".",
+      expand(text, { env, home, host, original: target.host, port, user, localUser, alias }),
+    );
   const identities = words.get("identityfile");
   const seconds = Number(one("connecttimeout") ?? 0);
   return {

@@ -7,6 +7,7 @@ import { delimiter, isAbsolute, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { nodeChildProcess } from "../../platform/builtins.ts";
 import type { GitConfig } from "../config.ts";
+import { programFrom, runFrom } from "../run-from.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -26,10 +27,10 @@ export interface SshTarget {
 }
 
 /** The program to use; null when none is named and there is no `ssh` on PATH. */
-export function sshProgram(config: GitConfig, env: Env): SshProgram | null {
+export function sshProgram(config: GitConfig, env: Env, base = "."): SshProgram | null {
   const line = env.GIT_SSH_COMMAND || config.get("core.sshCommand");
   if (line) return { text: line, shell: true };
-  if (env.GIT_SSH) return { text: env.GIT_SSH, shell: false };
+  if (env.GIT_SSH) return { text: programFrom(base, env.GIT_SSH), shell: false };
   const found = findProgram("ssh", env);
   return found === null ? null : { text: found, shell: false };
 }
@@ -65,6 +66,7 @@ export async function sshVariant(
   target: SshTarget,
   config: GitConfig,
   env: Env,
+  base = ".",
 ): Promise<Variant> {
   const told = (env.GIT_SSH_VARIANT || config.get("ssh.variant") || "").toLowerCase();
   if (["ssh", "plink", "putty", "tortoiseplink", "simple"].includes(told)) return told as Variant;
@@ -75,13 +77,18 @@ export async function sshVariant(
     }
   }
   const probe = commandLine(program, ["-G", ...sshOptions("ssh", target, {}), address(target)]);
-  return await answers(probe, env) ? "ssh" : "simple";
+  return await answers(probe, env, base) ? "ssh" : "simple";
 }
 
-function answers([file, args]: readonly [string, readonly string[]], env: Env): Promise<boolean> {
+function answers(
+  [file, args]: readonly [string, readonly string[]],
+  env: Env,
+  base: string,
+): Promise<boolean> {
   return new Promise((resolve) => {
     const child = nodeChildProcess().spawn(file, [...args], {
       env: env as NodeJS.ProcessEnv,
+      ...runFrom(base),
       stdio: "ignore",
       timeout: 10_000,
       killSignal: "SIGKILL",

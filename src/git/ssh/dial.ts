@@ -11,6 +11,8 @@ export interface SshDialOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The remote's name, for remote.<name>.uploadpack and .receivepack; null for a url. */
   readonly remote: string | null;
+  /** Where relative paths count from, and programs run. */
+  readonly base: string;
   readonly connectMs: number;
 }
 
@@ -24,7 +26,7 @@ export function sshDial(
   name: string,
   options: SshDialOptions,
 ): SshDial {
-  const { config, env } = options;
+  const { config, env, base } = options;
   if (/[\r\n\0]/.test(target.path + target.host + (target.user ?? ""))) {
     throw new AgentqError("url-unsupported", `Can't use ${name} as an origin: it is malformed.`);
   }
@@ -34,12 +36,13 @@ export function sshDial(
     const insist = version2 === "insist" ? "env GIT_PROTOCOL=version=2 " : "";
     return `${insist}${own || service} ${remoteQuote(target.path)}`;
   };
-  const program = sshProgram(config, env);
+  const program = sshProgram(config, env, base);
   const interactive = program !== null && isatty(0) && env.GIT_TERMINAL_PROMPT !== "0";
   if (program !== null) {
     const system = systemSshDial(program, target, name, {
       config,
       env,
+      base,
       connectMs: options.connectMs,
       interactive,
       remoteCommand,
@@ -55,7 +58,7 @@ export function sshDial(
     interactive: false,
     async open(service, version2, signal) {
       embedded ??= import("./embedded.ts").then(({ embeddedSshDial }) =>
-        embeddedSshDial(target, name, { env, connectMs: options.connectMs, remoteCommand })
+        embeddedSshDial(target, name, { env, base, connectMs: options.connectMs, remoteCommand })
       );
       return await (await embedded).open(service, version2, signal);
     },

@@ -25,6 +25,8 @@ import { whyUnreachable } from "../unreachable.ts";
 
 export interface EmbeddedSshOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Where relative paths count from. */
+  readonly base: string;
   readonly connectMs: number;
   readonly remoteCommand: (service: Service, version2: Version2) => string;
 }
@@ -82,13 +84,13 @@ function connect(
   ssh2: Ssh2,
   target: SshTarget,
   name: string,
-  { env, connectMs: patience }: EmbeddedSshOptions,
+  { env, base, connectMs: patience }: EmbeddedSshOptions,
   onEnd: () => void,
 ): Promise<Client> {
   const { Client, utils } = ssh2;
   const home = env.HOME || homedir();
   const localUser = loginName(env);
-  const settings = sshSettings(target, { env, home, localUser, connectMs: patience });
+  const settings = sshSettings(target, { env, base, home, localUser, connectMs: patience });
   const { host, port, user: username, agent, connectMs } = settings;
   const known = readKnownHosts(settings.knownHosts, settings.knownAs);
   const portless = settings.alsoKnownAs === null

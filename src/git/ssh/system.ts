@@ -7,6 +7,7 @@ import { nodeChildProcess } from "../../platform/builtins.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { notStarted } from "../../platform/process.ts";
 import type { GitConfig } from "../config.ts";
+import { programFrom, runFrom } from "../run-from.ts";
 import {
   type Channel,
   type Dial,
@@ -31,6 +32,8 @@ import { sshFault } from "./faults.ts";
 export interface SystemSshOptions {
   readonly config: GitConfig;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Where relative paths count from, and programs run. */
+  readonly base: string;
   readonly connectMs: number;
   /** Somebody sits at the terminal: ssh may ask for a passphrase or about a host key. */
   readonly interactive: boolean;
@@ -47,14 +50,14 @@ export function systemSshDial(
   name: string,
   options: SystemSshOptions,
 ): Dial {
-  const { config, env, interactive } = options;
+  const { config, env, base, interactive } = options;
   let variant: Promise<Variant> | null = null;
   return {
     kind: "ssh",
     name,
     insists: true,
     async open(service, version2, signal) {
-      const kind = await (variant ??= sshVariant(program, target, config, env));
+      const kind = await (variant ??= sshVariant(program, target, config, env, base));
       throwIfAborted(signal);
       const command = options.remoteCommand(service, version2);
       const batch = !interactive && !asksElsewhere(env);
@@ -71,12 +74,13 @@ export function systemSshDial(
       const child = nodeChildProcess().spawn(file, [...words], {
         // Without the environment's own offer, which would be passed on to receive-pack too.
         env: withProtocol(env, version2 === "offer"),
+        ...runFrom(base),
         stdio: ["pipe", "pipe", "pipe"],
         // A session of its own has no terminal to ask on.
         detached: !interactive,
         windowsHide: true,
       });
-      return childChannel(child, program, name, command, { env, interactive });
+      return childChannel(child, program, name, command, options);
     },
     close() {},
   };
@@ -102,7 +106,7 @@ function childChannel(
   program: SshProgram,
   name: string,
   command: string,
-  { env, interactive }: Pick<SystemSshOptions, "env" | "interactive">,
+  { env, base, interactive }: Pick<SystemSshOptions, "env" | "base" | "interactive">,
 ): Channel {
   const stdin = child.stdin!;
   const stdout = child.stdout!;
@@ -146,7 +150,9 @@ function childChannel(
       await ended;
       clearTimeout(timer);
       const word = firstWord(program);
-      if (failure !== null || (!opened && end?.exit === 127 && absent(word, env))) {
+      if (
+        failure !== null || (!opened && end?.exit === 127 && absent(programFrom(base, word), env))
+      ) {
         return notStarted(word || "ssh", failure ?? { code: "ENOENT" });
       }
       const { exit = null, killedBy = null } = end ?? {};

@@ -339,7 +339,12 @@ test("a credential that ends while it is used is erased, and asked for anew", as
   const config = openConfig({ repository: null, env: { ...env, GIT_CONFIG_NOSYSTEM: "1" } });
   write(home, ".gitconfig", `[credential]\n\thelper = ${join(dir, "right")}\n`);
   rmSync(log, { force: true });
-  const smart = openSmartHttp(new URL(`${server.url}/repo.git`), { config, env, timeouts: {} });
+  const smart = openSmartHttp(new URL(`${server.url}/repo.git`), {
+    config,
+    env,
+    base: root,
+    timeouts: {},
+  });
   const advertise = async () => {
     for await (const _ of await smart.advertise("git-upload-pack"));
   };

@@ -504,7 +504,7 @@ test("credentials come from url, token, headers, netrc, helpers and askpass", ()
     });
     assert.equal(
       readFileSync(join(home, "asked-get"), "utf8"),
-      `protocol=http\nhost=127.0.0.1:${server.port}\n`,
+      `capability[]=authtype\nprotocol=http\nhost=127.0.0.1:${server.port}\n`,
     );
     write(
       home,

@@ -1,0 +1,91 @@
+/** Finding and running the programs that know credentials. */
+import { Buffer } from "node:buffer";
+import { accessSync, constants } from "node:fs";
+import { delimiter, isAbsolute, join } from "node:path";
+import { spawnPiped } from "../../platform/spawn-piped.ts";
+import type { Env } from "../config-sources.ts";
+import { programFrom, runFrom } from "../run-from.ts";
+
+export interface ProgramContext {
+  readonly env: Env;
+  /** Where relative paths count from, and programs run. */
+  readonly base: string;
+  readonly signal?: AbortSignal;
+}
+
+/** The shell command of a helper; null for a name that no program has. */
+export function helperCommand(helper: string, env: Env): string | null {
+  if (helper.startsWith("!")) return helper.slice(1);
+  if (isAbsolute(helper)) return helper;
+  const [name, ...rest] = helper.split(/\s+/);
+  const program = findProgram(`git-credential-${name}`, env);
+  return program === null ? null : [shellQuote(program), ...rest].join(" ");
+}
+
+/** Where git installs its own programs, beyond PATH. */
+const EXEC_PATHS = ["/usr/lib/git-core", "/usr/libexec/git-core", "/usr/local/libexec/git-core"];
+
+function findProgram(name: string, env: Env): string | null {
+  const places = [...(env.PATH ?? "").split(delimiter), env.GIT_EXEC_PATH ?? "", ...EXEC_PATHS];
+  for (const place of places) {
+    if (place === "") continue;
+    try {
+      accessSync(join(place, name), constants.X_OK);
+      return join(place, name);
+    } catch {
+      // Not here.
+    }
+  }
+  return null;
+}
+
+const shellQuote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
+
+/** The words that the shell makes of a command line; null when it can't. Plain ones need no shell. */
+export async function shellWords(line: string, context: ProgramContext): Promise<string[] | null> {
+  if (/[$`\\*?[]|~[^/]/.test(line)) {
+    const output = await run("sh", ["-c", `printf '%s\\0' ${line}`], "", context);
+    return output?.split("\0").slice(0, -1) ?? null;
+  }
+  const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
+  return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+}
+
+/** Runs a program and returns what it printed; null when it failed. Its own complaints are dropped. */
+export function run(
+  program: string,
+  args: readonly string[],
+  input: string,
+  { env, base, signal }: ProgramContext,
+): Promise<string | null> {
+  return new Promise((resolve) => {
+    let piped;
+    try {
+      piped = spawnPiped(programFrom(base, program), args, {
+        ...runFrom(base),
+        env,
+        input,
+        stderr: false,
+      });
+    } catch {
+      return resolve(null);
+    }
+    const { child, outputs: [stdout], closed } = piped;
+    let status: number | null = null;
+    const chunks: Buffer[] = [];
+    let size = 0;
+    const kill = () => child.kill("SIGKILL");
+    signal?.addEventListener("abort", kill, { once: true });
+    const settle = (value: string | null) => {
+      signal?.removeEventListener("abort", kill);
+      resolve(value);
+    };
+    child.on("error", () => settle(null));
+    child.on("exit", (code) => status = code);
+    stdout!.on("data", (chunk: Buffer) => {
+      size += chunk.length;
+      if (size < 65536) chunks.push(chunk);
+    });
+    closed.then(() => settle(status === 0 ? Buffer.concat(chunks).toString("utf8") : null));
+  });
+}
