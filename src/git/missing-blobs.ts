@@ -3,7 +3,7 @@ import { AgentqError } from "../errors.ts";
 import type { Repository } from "./repository.ts";
 import { isGitlinkMode } from "./tree.ts";
 import type { TreeLeaf } from "./tree-leaves.ts";
-import type { ObjectReader } from "./types.ts";
+import type { ObjectReader, ObjectType, Oid } from "./types.ts";
 
 /** The remote that promised the objects which a partial clone lacks; null in any other clone. */
 export function promisorOf({ config }: Pick<Repository, "config">): string | null {
@@ -26,6 +26,20 @@ export function refuseMissing(
   const oids = [...wanted].filter((oid) => !objects.has(oid));
   if (oids.length === 0) return;
   throw new AgentqError("object-missing", `${oids.length} blobs of the tree are not here yet.`, {
+    details: { oid: oids[0], oids },
+  });
+}
+
+/** The same for what a push is to send. @throws `object-missing` with every missing id in details.oids */
+export function refuseUnsendable(
+  list: readonly { oid: Oid; type: ObjectType }[],
+  objects: ObjectReader,
+): void {
+  const oids = list.filter(({ oid, type }) => type === "blob" && !objects.has(oid)).map(({ oid }) =>
+    oid
+  );
+  if (oids.length === 0) return;
+  throw new AgentqError("object-missing", `${oids.length} blobs to be pushed are not here yet.`, {
     details: { oid: oids[0], oids },
   });
 }

@@ -1,5 +1,5 @@
 /** The one way to an origin: by the name of a remote, or by url. Each transport is loaded when used. */
-import { AgentqError } from "../errors.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import { type GitConfig, openConfig } from "./config.ts";
 import { promisorOf } from "./missing-blobs.ts";
 import { parseRemoteUrl, redactUrl, type RemoteLocation, resolveRemote } from "./remote.ts";
@@ -15,7 +15,7 @@ export interface OriginOptions {
   /** Where relative paths count from: the work tree or git directory, else the current directory. */
   readonly base?: string;
   readonly timeouts?: OriginTimeouts;
-  /** Nothing is to be pushed there, so that it may be a remote which git pushes to several places. */
+  /** Nothing is to be pushed there: its url for fetching is used, wherever git would push. */
   readonly reading?: boolean;
   /** Told in words, once each, what git would remark on while pushing; without it nobody is. */
   readonly note?: (text: string) => void;
@@ -45,6 +45,27 @@ export async function openOrigin(
   nameOrUrl: string,
   options: OriginOptions = {},
 ): Promise<Origin> {
+  const origin = await openTransport(nameOrUrl, options);
+  const { repository } = options;
+  if (!repository) return origin;
+  return {
+    ...origin,
+    async push(updates, objects, asked = {}) {
+      const partial = promisorOf(repository) !== null;
+      const push = () => origin.push(updates, objects, { ...asked, partial });
+      try {
+        return await push();
+      } catch (error) {
+        if (!isAgentqError(error, "object-missing")) throw error;
+        const { pushLacking } = await import("./push-lacking.ts");
+        const open = (remote: string) => openTransport(remote, { ...options, reading: true });
+        return await pushLacking(error, push, { repository, open, signal: asked.signal });
+      }
+    },
+  };
+}
+
+async function openTransport(nameOrUrl: string, options: OriginOptions): Promise<Origin> {
   const env = options.env ?? process.env;
   const repository = options.repository ?? null;
   const config: GitConfig = repository?.config ?? options.config ??
@@ -52,7 +73,7 @@ export async function openOrigin(
   const base = options.base ?? repository?.workTree ?? repository?.gitDir ?? process.cwd();
   const remote = resolveRemote(config, nameOrUrl, base, options.reading);
   // Reading and writing must meet the same refs: the compare-and-swap rests on what was read there.
-  const url = remote.pushUrl;
+  const url = options.reading ? remote.fetchUrl : remote.pushUrl;
   const location = parseRemoteUrl(url, base, env);
   const printable = nameOf(url, location);
   const localHaves = () => repository ? clonesOwnCommits(repository) : [];

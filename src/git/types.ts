@@ -80,6 +80,8 @@ export interface FetchOptions {
 export interface PushOptions {
   /** Commits the origin is known to hold whole (tip and heads just read): bounds what is sent. */
   remoteHas?: readonly Oid[];
+  /** The objects are a partial clone's: all blobs that it lacks are named before anything is sent. */
+  partial?: boolean;
   signal?: AbortSignal;
   /**
    * Awaited before anything of the push can be seen; when it throws, nothing ever will be. Only the file
@@ -133,6 +135,11 @@ export interface Origin {
     signal?: AbortSignal,
     generations?: number,
   ): Promise<Map<Oid, Uint8Array>>;
+  /**
+   * The commits at which a shallow origin's history ends; none for a whole one. A server tells those who may
+   * push, and isn't asked again after a push.
+   */
+  shallow?(signal?: AbortSignal): Promise<readonly Oid[]>;
   /** Direct reading of the origin's objects where that is possible (file transport), else null. */
   objects(): ObjectReader | null;
   /** Brings `wants` and all they reach into `into`, asking only for what is missing there. */

@@ -92,7 +92,7 @@ export function createCloneWorkshop(
     async admit(ticket, tip, signal) {
       const { verify_cmd: command, check } = ticket.message;
       if (tip !== null) await objects.ensure([tip], signal);
-      const pins = pinsAt(objects, tip);
+      const pins = await objects.supplied(() => pinsAt(objects, tip), signal);
       const own = typeof command === "string" && !pins.verify.includes(command);
       if (own && pins.ticketCommands === "refuse") return notAllowed(command);
       if (check === "sem" && !isInstalled("sem")) return noSem();
@@ -115,7 +115,7 @@ export function createCloneWorkshop(
   async function verify(
     ...[ticket, tip, ready, signal, begin]: Parameters<Workshop["verify"]>
   ): ReturnType<Workshop["verify"]> {
-    const pins: Pins = pinsAt(objects, tip);
+    const pins: Pins = await objects.supplied(() => pinsAt(objects, tip), signal);
     const checks = checksOf(ticket, pins);
     if (checks.length === 0) return { verdict: "verified", report: "", verify: null };
     begin?.();

@@ -5,6 +5,7 @@ import { type GitConfig, openConfig } from "../config.ts";
 import { parseConfig } from "../config-file.ts";
 import { type Env, readConfigFile } from "../config-sources.ts";
 import { enumerate, type Enumerated } from "../enumerate.ts";
+import { refuseUnsendable } from "../missing-blobs.ts";
 import { refusedByFsck } from "../fsck/check.ts";
 import { isOid, ZERO_OID } from "../oid.ts";
 import { refuseForeignOrigin } from "../ownership.ts";
@@ -36,7 +37,7 @@ export function vetPush(
   held: HeldRepository,
   updates: readonly RefUpdate[],
   from: ObjectReader,
-  options: Pick<PushOptions, "remoteHas">,
+  options: Pick<PushOptions, "remoteHas" | "partial">,
 ): Vetted {
   // Read anew each time: an operator's change must not wait for a watching lander to end.
   const pushers = currentConfig(origin, held, process.env);
@@ -60,6 +61,7 @@ export function vetPush(
   if (policy) return { status: "refused", reason: policy.reason, culprit: policy.ref };
 
   const list = newObjects(origin, held, objects, updates, options);
+  if (options.partial) refuseUnsendable(list, objects);
   // The origin's own come first, which is where git looks too: a clone may have to fetch them.
   const checked = union(origin.objects, from);
   const bad = refusedByFsck({ config, gitDir, objects: checked, list }) ??
@@ -100,7 +102,9 @@ function newObjects(
   const claimed = options.remoteHas ?? listRefs(held, ["refs/heads/"]).map(({ oid }) => oid);
   const olds = updates.flatMap(({ old }) => old ?? []);
   const haves = [...new Set([...claimed, ...olds])].filter((oid) => origin.objects.has(oid));
-  return [...enumerate(both, updates.map((update) => update.new), haves)];
+  // A shallow origin doesn't have all that lies behind its branches.
+  const receiver = origin.shallow.size > 0 ? origin.objects : undefined;
+  return [...enumerate(both, updates.map((update) => update.new), haves, receiver)];
 }
 
 function union(first: ObjectReader, second: ObjectReader): ObjectReader {

@@ -20,6 +20,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason, systemClock, throwIfAborted } from "../../platform/clock.ts";
 import { parseCommitLinks } from "../commit.ts";
 import { enumerate } from "../enumerate.ts";
+import { refuseUnsendable } from "../missing-blobs.ts";
 import { writePack } from "../pack-write.ts";
 import { ZERO_OID } from "../oid.ts";
 import type { PktReader } from "../pkt-line.ts";
@@ -96,6 +97,7 @@ export async function pushOver(
     if (near.length > 0) haves.push(...await wire.common(near, signal));
   }
   const list = [...enumerate(objects, wants, haves)];
+  if (options.partial) refuseUnsendable(list, objects);
   const commands = pushCommands(updates, capabilities, wire.agent);
   const thin = !capabilities.has("no-thin");
 
