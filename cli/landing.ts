@@ -170,7 +170,12 @@ export function dutyOf(
     ttl: Number(flags["lease-ttl"]) * 1000,
     poll: Number(flags.poll) * 1000,
     attempts: Number(flags.attempts ?? 3),
-    workshop: () => opened ??= openWorkshop(context, flags, session),
+    workshop: () =>
+      opened ??= openWorkshop(context, flags, session).catch((error) => {
+        // Opening asks the origin, which may answer the next time.
+        opened = undefined;
+        throw error;
+      }),
     signal: context.signal,
     ...signsOf(context, session.queue),
     onProgress: (text) => context.progress.update(text),
@@ -195,7 +200,9 @@ async function openWorkshop(
   expectMuchWork();
   const { createCloneWorkshop } = await import("../src/landing/clone-workshop.ts");
   const decoder = new TextDecoder();
-  return createCloneWorkshop(session.origin, await workingRepository(context, session.origin), {
+  const shallow = await session.origin.shallow?.(context.signal);
+  const repository = await workingRepository(context, session.origin, shallow);
+  return createCloneWorkshop(session.origin, repository, {
     noTicketCommands: flags["no-ticket-commands"] === true,
     onOutput: (chunk) => context.progress.stream(decoder.decode(chunk, { stream: true })),
     onNote: (text) => context.progress.line(text),
@@ -213,11 +220,16 @@ async function openWorkshop(
 export async function workingRepository(
   context: Context,
   origin: Origin,
+  shallow: readonly Oid[] | undefined,
   clone = context.repositoryOrNull(),
 ): Promise<Repository> {
   const { landingRepository } = await import("../src/landing/landing-repository.ts");
   const name = hash("sha256", origin.url).slice(0, 16);
-  return landingRepository(clone, join(context.stateDirectory, "clones", `${name}.git`));
+  return landingRepository(
+    clone,
+    join(context.stateDirectory, "clones", `${name}.git`),
+    shallow,
+  );
 }
 
 /** Whether `commit` reaches `ancestor`; history that isn't here is fetched. `clone`: null for none that can serve. */
@@ -228,14 +240,9 @@ export async function reaches(
   ancestor: Oid,
   clone?: Repository | null,
 ): Promise<boolean> {
-  const [{ createWorkingObjects }, { isAncestor }] = await Promise.all([
-    import("../src/landing/working-objects.ts"),
-    import("../src/git/history.ts"),
-  ]);
-  const repository = await workingRepository(context, origin, clone);
-  const objects = createWorkingObjects(origin, repository.objects);
-  await objects.ensure([commit], context.signal);
-  return isAncestor(objects, ancestor, commit);
+  const { originReaches } = await import("../src/landing/origin-reaches.ts");
+  const open = (shallow?: readonly Oid[]) => workingRepository(context, origin, shallow, clone);
+  return await originReaches(origin, open, commit, ancestor, context.signal);
 }
 
 /** A ticket number as an argument. @throws `usage` */

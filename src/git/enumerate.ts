@@ -55,6 +55,7 @@ export interface NewCommits {
 /**
  * The commits that `wants` reach and `haves` don't, parents before children, and the annotated tags
  * among the wants. Haves that the reader lacks bound nothing and are ignored.
+ * @param shallow commits that are sent without their parents
  * @throws `object-missing` when a commit to be sent is not there (a shallow or damaged source)
  */
 export function newCommits(
@@ -62,6 +63,7 @@ export function newCommits(
   wants: readonly Oid[],
   haves: readonly Oid[],
   receiver: Receiver = EVERYTHING,
+  shallow?: ReadonlySet<Oid>,
 ): NewCommits {
   const nodes = new Map<Oid, Node>();
   const heap = new NewestFirst();
@@ -117,7 +119,10 @@ export function newCommits(
   let slop = SLOP;
   let oldest = Infinity;
   const order: Node[] = [];
-  while (heap.size > 0 && (interesting > 0 || (slop-- > 0 && heap.newest()! >= oldest))) {
+  /** Commits that lack a parent here: no matter if they still turn out to be the receiver's. */
+  const cut: Node[] = [];
+  const undecided = () => interesting > 0 || cut.some((node) => !node.boundary);
+  while (heap.size > 0 && (undecided() || (slop-- > 0 && heap.newest()! >= oldest))) {
     const node = heap.pop();
     if (node.boundary) {
       // A commit of a queue's chain: its history is as long as the queue, what it names is near.
@@ -130,10 +135,14 @@ export function newCommits(
       interesting--;
       oldest = Math.min(oldest, node.time);
       order.push(node);
-      for (const parent of node.parents) add(parent, false, false);
+      for (const parent of shallow?.has(node.oid) ? [] : node.parents) {
+        add(parent, false, true);
+        if (!nodes.has(parent)) cut.push(node);
+      }
     }
     if (interesting > 0) slop = SLOP;
   }
+  for (const node of cut) if (!node.boundary) node.parents.forEach((oid) => objects.read(oid));
   return {
     commits: parentsFirst(order.filter((node) => !node.boundary)),
     tags,
@@ -151,8 +160,9 @@ export function* enumerate(
   wants: readonly Oid[],
   haves: readonly Oid[],
   receiver: Receiver = EVERYTHING,
+  shallow?: ReadonlySet<Oid>,
 ): Generator<Enumerated, void, undefined> {
-  const { commits, tags, others, treeOf } = newCommits(objects, wants, haves, receiver);
+  const { commits, tags, others, treeOf } = newCommits(objects, wants, haves, receiver, shallow);
   const sent = new Set<Oid>();
   for (const commit of commits) {
     const before: Oid[] = [];

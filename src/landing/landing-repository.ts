@@ -2,18 +2,24 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { initRepository } from "../git/init.ts";
-import { openRepository, type Repository } from "../git/repository.ts";
+import { openRepository, readShallow, type Repository } from "../git/repository.ts";
+import type { Oid } from "../git/types.ts";
+import { replaceFileDurable } from "../platform/durable.ts";
 import { randomBytes } from "../platform/hash.ts";
 
 /**
  * The repository a lander works in: the clone, unless there is none or its history is cut off, in which
  * case a bare one below `directory`, kept for the next time.
+ * @param shallow where the origin's history ends, if it was asked. That is noted in our own repository, never in a clone
  */
 export function landingRepository(
   clone: Repository | null,
   directory: string,
+  shallow?: readonly Oid[],
 ): Repository {
-  if (clone && clone.shallow.size === 0) return clone;
+  if (clone && clone.shallow.size === 0 && (shallow ?? []).every((oid) => clone.objects.has(oid))) {
+    return clone;
+  }
   if (!fs.existsSync(join(directory, "HEAD"))) {
     // Made aside and renamed, so that nobody ever finds half of it.
     const made = `${directory}.${randomBytes(8).toString("hex")}`;
@@ -25,5 +31,14 @@ export function landingRepository(
       if (!fs.existsSync(join(directory, "HEAD"))) throw error;
     }
   }
+  if (shallow) endHistoryAt(directory, shallow);
   return openRepository(directory);
+}
+
+/** In git's own file, which merges and the git of a check both obey. */
+function endHistoryAt(directory: string, shallow: readonly Oid[]): void {
+  if ([...readShallow(directory)].join() === shallow.join()) return;
+  const path = join(directory, "shallow");
+  if (shallow.length === 0) fs.rmSync(path, { force: true });
+  else replaceFileDurable(path, shallow.map((oid) => `${oid}\n`).join(""));
 }

@@ -11,7 +11,7 @@ export function copyObjects(
   origin: ObjectReader,
   wants: readonly Oid[],
   into: FetchTarget,
-  options: FetchOptions,
+  options: FetchOptions & { readonly shallow?: ReadonlySet<Oid> },
 ): void {
   throwIfAborted(options.signal);
   for (const oid of wants) {
@@ -23,7 +23,7 @@ export function copyObjects(
   }
   const haves = (options.haves ?? []).filter((oid) => into.has(oid));
   const missing: Enumerated[] = [];
-  for (const item of enumerate(origin, wants, haves, into)) {
+  for (const item of enumerate(origin, wants, haves, into, options.shallow)) {
     if (!into.has(item.oid)) missing.push(item);
   }
   throwIfAborted(options.signal);

@@ -153,12 +153,13 @@ export function openFileOrigin(
         return found;
       });
     },
+    shallow: () => attempt(() => [...opened.repository.shallow]),
     objects: (): ObjectReader => objects,
     fetch: (wants, into, options = {}) =>
       attempt(() => {
-        current();
+        const { shallow } = current().repository;
         const haves = [...(options.haves ?? []), ...localHaves()];
-        copyObjects(objects, wants, into, { ...options, haves });
+        copyObjects(objects, wants, into, { ...options, haves, shallow });
       }),
     async push(updates, from, options = {}) {
       const { pushToFile } = await import("./push.ts");

@@ -2,7 +2,12 @@
 import { pktReader } from "../pkt-line.ts";
 import { askAgain } from "../protocol/again.ts";
 import { AGENT } from "../protocol/agent.ts";
-import { type Advertisement, listedBy, readAdvertisement } from "../protocol/advertisement.ts";
+import {
+  type Advertisement,
+  listedBy,
+  readAdvertisement,
+  shallowBy,
+} from "../protocol/advertisement.ts";
 import { pushOver, type PushWire } from "../protocol/push.ts";
 import {
   branchTips,
@@ -126,6 +131,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     refs: reading.refs,
     readCommits: reading.readCommits,
     fetch: reading.fetch,
+    shallow: async (signal) => shallowBy(await receivePack(signal)),
     objects: () => null,
     push: (updates, objects, pushOptions = {}) =>
       pushShown(shown, updates, objects, pushOptions, options.shownMs),

@@ -13,11 +13,17 @@ export type Advertisement =
     readonly version: 0 | 1;
     readonly capabilities: ReadonlyMap<string, string>;
     readonly snapshot: RefSnapshot;
+    readonly shallow: readonly Oid[];
   };
 
 /** The refs that an advertisement lists; null for one of protocol 2. */
 export function listedBy(advertisement: Advertisement): ReadonlyMap<string, Oid> | null {
   return advertisement.version === 2 ? null : advertisement.snapshot.refs;
+}
+
+/** Where the server's history ends, by an advertisement of git-receive-pack, which has no protocol 2. */
+export function shallowBy(advertisement: Advertisement): readonly Oid[] {
+  return advertisement.version === 2 ? [] : advertisement.shallow;
 }
 
 /** Refs of one advertisement that are kept in memory. */
@@ -64,6 +70,7 @@ export async function readAdvertisement(
   const capabilities = new Map<string, string>();
   const symrefs = new Map<string, string>();
   const refs = new Map<string, Oid>();
+  const shallow: Oid[] = [];
   for (let first = true; packet?.kind === "data"; first = false) {
     text = packet.payload.toString("utf8").replace(/\n$/, "");
     if (text.startsWith("ERR ")) throw saidError(from, text);
@@ -80,14 +87,14 @@ export async function readAdvertisement(
     const oid = text.slice(0, 40);
     const name = text.slice(41);
     if (text.startsWith("shallow ")) {
-      // The server's repository is itself shallow: no ref.
+      if (isOid(text.slice(8))) shallow.push(text.slice(8));
     } else if (!isOid(oid) || text[40] !== " ") throw broken(from, "lists a malformed ref");
     else if (oid !== ZERO_OID && name !== ".have" && !name.endsWith("^{}")) refs.set(name, oid);
-    if (refs.size > MAX_REFS) throw broken(from, "lists too many refs");
+    if (refs.size + shallow.length > MAX_REFS) throw broken(from, "lists too many refs");
     packet = await reader.packet();
   }
   if (packet === null) throw cutOff(from, "stopped in the middle of its advertisement");
-  return { version, capabilities, snapshot: { refs, head: symrefs.get("HEAD") ?? null } };
+  return { version, capabilities, shallow, snapshot: { refs, head: symrefs.get("HEAD") ?? null } };
 }
 
 function addCapability(capabilities: Map<string, string>, word: string): void {

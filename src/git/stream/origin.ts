@@ -1,13 +1,13 @@
 /** An origin over a transport that keeps its connections: ssh and git://. */
 import { isAgentqError } from "../../errors.ts";
 import type { PktReader } from "../pkt-line.ts";
-import { listedBy } from "../protocol/advertisement.ts";
+import { type Advertisement, listedBy, shallowBy } from "../protocol/advertisement.ts";
 import { AGENT } from "../protocol/agent.ts";
 import { pushOver } from "../protocol/push.ts";
 import { branchTips, type ReadingOptions, readingOver } from "../protocol/reading.ts";
 import { checkPushCapabilities } from "../protocol/receive-pack.ts";
 import { hiddenFromReaders, pushShown, type ShownWire } from "../protocol/shown.ts";
-import type { ObjectReader, Origin, PushOptions, PushOutcome, RefUpdate } from "../types.ts";
+import type { ObjectReader, Oid, Origin, PushOptions, PushOutcome, RefUpdate } from "../types.ts";
 import type { Dial, StreamLimits } from "./channel.ts";
 import { openSession, type Session } from "./session.ts";
 import { uploadsOver } from "./uploads.ts";
@@ -29,6 +29,13 @@ export function openStreamOrigin(
   const pushing = new Set<Session>();
   /** Connections whose push is over, with a hook that isn't. */
   const lingering = new Set<Session>();
+  let shallow: readonly Oid[] | undefined;
+
+  async function advertise(signal?: AbortSignal): Promise<Advertisement> {
+    const session = await openSession(dial, "git-receive-pack", "no", limits, signal);
+    session.finish();
+    return session.advertisement;
+  }
 
   async function pushOnce(
     updates: readonly RefUpdate[],
@@ -38,6 +45,7 @@ export function openStreamOrigin(
     const { signal } = pushOptions;
     const session = await openSession(dial, "git-receive-pack", "no", limits, signal);
     pushing.add(session);
+    shallow = shallowBy(session.advertisement);
     try {
       checkPushCapabilities(session.advertisement.capabilities, dial.name);
       const lost = lostAlready(updates, session);
@@ -81,11 +89,7 @@ export function openStreamOrigin(
 
   const shown: ShownWire = {
     refs: reading.refs,
-    async listed(signal) {
-      const session = await openSession(dial, "git-receive-pack", "no", limits, signal);
-      session.finish();
-      return listedBy(session.advertisement);
-    },
+    listed: async (signal) => listedBy(await advertise(signal)),
     push: pushOnce,
   };
 
@@ -95,6 +99,7 @@ export function openStreamOrigin(
     refs: reading.refs,
     readCommits: reading.readCommits,
     fetch: reading.fetch,
+    shallow: async (signal) => shallow ??= shallowBy(await advertise(signal)),
     objects: () => null,
     push: (updates, objects, pushOptions = {}) =>
       pushShown(shown, updates, objects, pushOptions, options.shownMs),

@@ -1,0 +1,29 @@
+/** Ancestry in the origin's history, for those who only look. */
+import { isAgentqError } from "../errors.ts";
+import { isAncestor } from "../git/history.ts";
+import type { Repository } from "../git/repository.ts";
+import type { Oid, Origin } from "../git/types.ts";
+import { createWorkingObjects } from "./working-objects.ts";
+
+/**
+ * Whether `commit` reaches `ancestor`.
+ * @param open the repository to fetch into, given where a shallow origin's history ends
+ */
+export async function originReaches(
+  origin: Origin,
+  open: (shallow?: readonly Oid[]) => Promise<Repository>,
+  commit: Oid,
+  ancestor: Oid,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const walk = async (shallow?: readonly Oid[]) => {
+    const objects = createWorkingObjects(origin, (await open(shallow)).objects);
+    await objects.ensure([commit], signal);
+    return await objects.supplied(() => isAncestor(objects, ancestor, commit), signal);
+  };
+  return await walk().catch(async (error) => {
+    if (!isAgentqError(error, "object-missing")) throw error;
+    // Only now: asking takes the right to push, which a reader may lack.
+    return await walk(await origin.shallow?.(signal));
+  });
+}
