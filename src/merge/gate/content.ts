@@ -8,6 +8,7 @@ import type { Loss, Lost, PathContext, PathVersions } from "./loss.ts";
 import { isNumberedOn } from "./numbers.ts";
 import { type PathTexts, prepare } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
+import { respelled } from "./spelling.ts";
 import { BARELY, findAgreedLoss, findTextLoss, ranges, readTexts, textOf } from "./texts.ts";
 import { shared, wordCounts } from "./words.ts";
 import type { Steps } from "../steps.ts";
@@ -17,16 +18,34 @@ export function* findContentLoss(
   versions: PathVersions,
   lost: Lost,
 ): Steps<Loss | null> {
-  const { base, ours, theirs, expected, result, conflicted } = versions;
+  const { path, base, ours, theirs, expected, result } = versions;
   const texts = readTexts(context.db, [base, ours, theirs, result]);
   if (!texts) return findOpaqueLoss(versions, lost);
+  const merged = textOf(context.db, expected);
+  const found = yield* findLossIn(context, versions, texts, merged, lost);
+  // Only a merge that wrote something itself can have run a formatter.
+  if (!found || [base, ours, theirs].some(({ oid }) => oid === result.oid)) return found;
+  const plain = texts.map((text) => respelled(path, text));
+  if (plain.every((text, i) => text === texts[i])) return found;
+  return (yield* findLossIn(context, versions, plain, merged && respelled(path, merged), lost)) &&
+    found;
+}
+
+/** @param texts base, ours, theirs and the result */
+function* findLossIn(
+  context: PathContext,
+  versions: PathVersions,
+  texts: readonly Uint8Array[],
+  expected: Uint8Array | null,
+  lost: Lost,
+): Steps<Loss | null> {
   const [one, two, three, four] = texts as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
   const raw = { base: one, ours: two, theirs: three, result: four };
   const decoded = inUtf8(raw);
   const code = yield* withoutCommented(decoded ?? raw);
-  const merged = conflicted || decoded
+  const merged = versions.conflicted || decoded
     ? mergedText(code.base, code.ours, code.theirs)
-    : textOf(context.db, expected);
+    : expected;
   if (!merged) return yield* findLineLoss(context, versions, code, null, lost);
   const given = merged instanceof Uint8Array ? { text: merged } : merged;
   yield;

@@ -20,6 +20,7 @@ import { markersStand } from "./markers.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { moves } from "./moved.ts";
 import type { Loss } from "./loss.ts";
+import { unspelled } from "./spelling.ts";
 import { isText, textOf } from "./texts.ts";
 import { shared, wordCounts, wordList } from "./words.ts";
 import { diffLines } from "../text/diff.ts";
@@ -52,8 +53,8 @@ export function forgiveness(
 
   const sameWords = (a: Version, b: Version): boolean => {
     if (!isRegular(a.mode) || a.mode !== b.mode) return false;
-    const x = wordCounts(text(a));
-    const y = wordCounts(text(b));
+    const x = wordCounts(unspelled(text(a)));
+    const y = wordCounts(unspelled(text(b)));
     return x.size === y.size && [...x].every(([word, count]) => y.get(word) === count);
   };
   /** Whether a later commit changes the path itself: a merge, if it differs from all its parents. */
@@ -100,7 +101,7 @@ export function forgiveness(
     const merged = at(merge, loss.where ?? loss.path);
     if (loss.kind === "mode") return now.mode !== merged.mode;
     if (!isRegular(now.mode) || !isRegular(merged.mode)) return !sameVersion(now, merged);
-    const [old, current] = [text(merged), text(now)];
+    const [old, current] = [unspelled(text(merged)), unspelled(text(now))];
     const { found, total } = shared(wordCounts(old), wordCounts(current));
     if (found < total * REWRITTEN) return true;
     if (loss.kind === "back") return false;

@@ -1,8 +1,9 @@
 /** The texts of one path of a merge laid side by side: its hunks, and what the result made of them. */
 import { Buffer } from "node:buffer";
+import { asBuffer } from "../../git/oid.ts";
 import { firstFrom } from "./around.ts";
 import { withoutBlanks } from "./prepared.ts";
-import type { KnownCounts } from "./words.ts";
+import { type KnownCounts, wordCounts } from "./words.ts";
 import type { Texts } from "./survival.ts";
 import type { Change } from "../text/diff.ts";
 import { alignChanges, type Hunk, joinConflicts, refineConflicts } from "../text/hunks.ts";
@@ -118,15 +119,21 @@ export function isLaidOutAnew(base: Uint8Array, text: Uint8Array): boolean {
   if (before.length !== after.length) return false;
   let indented = 0;
   let same = 0;
+  const changed: number[] = [];
   for (let i = 0; i < before.length; i++) {
     if (loose[0]![i] !== loose[1]![i]) return false;
     if (!hasWord(lines[0], i)) continue;
     const blank = base[lines[0].starts[i]!] === 32 || base[lines[0].starts[i]!] === 9;
     if (blank) indented++;
-    if (before[i] !== after[i]) continue;
-    if (blank) return false;
-    same++;
+    if (before[i] !== after[i]) changed.push(i);
+    else if (blank) return false;
+    else same++;
   }
+  // Blanks within one single line are an edit, however small the file.
+  const [old, own] = lines.map((text) =>
+    changed.length === 1 ? lineOf(text, changed[0]!).trim() : ""
+  );
+  if (old !== own) return false;
   return indented > 0 || same === 0;
 }
 
@@ -200,6 +207,16 @@ export function isFresh({ keys, known }: Layout, line: number): boolean {
 
 export function slice(text: Lines, first: number, count: number): Uint8Array {
   return text.data.subarray(text.starts[first]!, text.starts[first + count]!);
+}
+
+/** One line, as a byte string. */
+export const lineOf = (text: Lines, line: number): string =>
+  asBuffer(slice(text, line, 1)).toString("latin1");
+
+/** The loss of one line of the side's text, 0-based. */
+export function lostLine(side: Lines, line: number, place: Place): LostHunk {
+  const text = slice(side, line, 1);
+  return { first: line + 1, last: line + 1, words: wordCounts(text), text: [text], place };
 }
 
 export function hasWord(text: Lines, line: number): boolean {

@@ -28,7 +28,42 @@ export function newMarkerSets(
   const text = plain(result);
   const sizes = new Set([...text.matchAll(OPENING)].map(([run]) => run.length));
   if (size < SMALLEST && text.includes("<".repeat(size))) sizes.add(size);
-  return [...sizes].flatMap((each) => newSetsOf(text, sources, each, each !== size));
+  return [...sizes].flatMap((each) => {
+    const sets = newSetsOf(text, sources, each, each !== size);
+    return sets.length > 0 || each !== size && each !== 7
+      ? sets
+      : formattedSets(text, sources, each);
+  });
+}
+
+/**
+ * What a formatter makes of markers: it indents each in its own way, takes them into cells, headings and paragraphs, and
+ * the closing one for nested quotes (`> > > > > > > main`). An opening and a closing one that name their sides are left.
+ */
+function formattedSets(
+  text: string,
+  sources: () => readonly Uint8Array[],
+  size: number,
+): [first: number, last: number][] {
+  const opening = new RegExp(`(?:^|\\s)<{${size}}(?: +\\w|\\s*$)`);
+  const closing = new RegExp(`(?:^|\\s)(?:> ?){${size - 1}}> +\\w`);
+  const setsIn = (text: string): [number, number][] => {
+    const sets: [number, number][] = [];
+    let first = 0;
+    let isGits = false;
+    text.split("\n").forEach((line, i) => {
+      if (opening.test(line)) [first, isGits] = [i + 1, line.includes("< HEAD")];
+      if (first === 0 || !closing.test(line)) return;
+      // Other arrows within a text are arrows.
+      if (isGits || line.includes("> > >")) sets.push([first, i + 1]);
+      first = 0;
+    });
+    return sets;
+  };
+  const sets = setsIn(text);
+  if (sets.length === 0) return [];
+  // Files that show markers on purpose have them in a version that was merged.
+  return sets.length > sources().flatMap((source) => setsIn(plain(source))).length ? sets : [];
 }
 
 const OPENING = new RegExp(`<{${SMALLEST},}`, "g");

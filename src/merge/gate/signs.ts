@@ -11,11 +11,11 @@
  */
 import type { Change } from "../text/diff.ts";
 import type { Hunk } from "../text/hunks.ts";
-import { type Layout, type LostHunk, placeOf, slice } from "./layout.ts";
+import { type Layout, type LostHunk, lostLine, placeOf, slice } from "./layout.ts";
 import { pairsIn } from "./pairs.ts";
 import { isBackAgain, isEnough } from "./tally.ts";
 import { tokensOf } from "./tokens.ts";
-import { wordCounts, wordList } from "./words.ts";
+import { wordList } from "./words.ts";
 
 /** The edits of signs in some changes of the side that are undone. */
 export function undoneSigns(layout: Layout, hunk: Hunk, changes: readonly Change[]): LostHunk[] {
@@ -27,8 +27,7 @@ export function undoneSigns(layout: Layout, hunk: Hunk, changes: readonly Change
   for (const [old, own] of pairsIn(base, side, changes, hunk)) {
     if (!there.has(keys.base[old]!) || !isBackAgain(layout, keys.base[old]!)) continue;
     if (isEnough(layout, keys.side[own]!) || !isOfSigns(layout, old, own)) continue;
-    const text = slice(side, own, 1);
-    lost.push({ first: own + 1, last: own + 1, words: wordCounts(text), text: [text], place });
+    lost.push(lostLine(side, own, place));
   }
   return lost;
 }

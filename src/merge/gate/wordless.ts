@@ -9,13 +9,11 @@
  *  f('a', b)          f("a", b,);          f('a', c)                 ─▶ a formatter's: nothing lost
  * ```
  */
-import { asBuffer } from "../../git/oid.ts";
 import type { Hunk } from "../text/hunks.ts";
 import type { Lines } from "../text/lines.ts";
-import { type Layout, type LostHunk, placeOf, slice } from "./layout.ts";
+import { type Layout, lineOf, type LostHunk, lostLine, placeOf } from "./layout.ts";
 import { pairsIn } from "./pairs.ts";
 import { isEnough } from "./tally.ts";
-import { wordCounts } from "./words.ts";
 
 /** Longer lines are generated, and their gaps would be compared each with each. */
 const LONGEST = 1000;
@@ -38,25 +36,14 @@ export function overwrittenEdits(layout: Layout, hunk: Hunk): LostHunk[] {
     if (Math.max(was.length, mine.length, now.length) > LONGEST) continue;
     const isLayout = keys.base[old] === keys.side[own];
     const isLost = isLayout
-      ? lacksIndent(stepOf(base, old), stepOf(side, own), stepOf(result, stands)) &&
-        indentOf(now) === indentOf(was) && indentOf(mine) !== indentOf(was)
+      ? lacksBlanks(was, mine, now) ||
+        lacksIndent(stepOf(base, old), stepOf(side, own), stepOf(result, stands)) &&
+          indentOf(now) === indentOf(was) && indentOf(mine) !== indentOf(was)
       : lacksSigns(was, mine, now);
-    if (!isLost) continue;
-    const text = slice(side, own, 1);
-    lost.push({
-      first: own + 1,
-      last: own + 1,
-      words: wordCounts(text),
-      text: [text],
-      place,
-      isLayout,
-    });
+    if (isLost) lost.push({ ...lostLine(side, own, place), isLayout });
   }
   return lost;
 }
-
-const lineOf = (text: Lines, line: number): string =>
-  asBuffer(slice(text, line, 1)).toString("latin1");
 
 const indentOf = (line: string): string => /^[ \t]*/.exec(line)![0];
 
@@ -74,6 +61,14 @@ function stepOf(text: Lines, line: number): number | null {
 /** The side moved the line into or out of a block, which another width of indentation doesn't, and it is back. */
 const lacksIndent = (was: number | null, mine: number | null, now: number | null): boolean =>
   was !== null && mine !== null && mine !== was && now !== mine;
+
+/** Blanks that mean something, as the side changed them: in a string, or those that part one path from the next. */
+function lacksBlanks(was: string, mine: string, now: string): boolean {
+  const [own, got] = [mine, now].map((line) => new Set(line.match(LITERAL)));
+  return (was.match(LITERAL) ?? []).some((text) => !own!.has(text) && got!.has(text));
+}
+
+const LITERAL = /"[^"]*"|(?<!\w)'[^']*'|(?<=\s)\/\w[\w./-]*/g;
 
 /** Whether `mine` is `was` with other signs between the same words, and `now` lacks one of those edits. */
 function lacksSigns(was: string, mine: string, now: string): boolean {

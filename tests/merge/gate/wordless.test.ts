@@ -21,6 +21,8 @@ describe("the other side's line, taken as it is", () => {
       ["a: T = get()", "a: T[] = get()", "a: T = await get()", "a: T[] = await get()"],
       ["from .u import a", "from ..u import a", "from .u import a, b", "from ..u import a, b"],
       ["a.push(all)", "a.push(...all)", "b.push(all)", "b.push(...all)"],
+      ['a.join("")', 'a.join(" ")', 'b.join("")', 'b.join(" ")'],
+      ["rm /usr /lib/a", "rm /usr/lib/a", "sudo rm /usr /lib/a", "sudo rm /usr/lib/a"],
       ["on(key, go())", "on(key, go)", "once(key, go())", "once(key, go)"],
       [
         `${loop}    flush(out)`,
@@ -32,6 +34,7 @@ describe("the other side's line, taken as it is", () => {
   ) {
     test(`loses ${JSON.stringify(hers)}`, () => {
       refused(sides(base, hers, his), settled(his), /lacks what that side changed/);
+      refused([base, hers, his], his);
       passes(sides(base, hers, his), settled(both));
       passes(sides(base, hers, both), settled(both));
     });
@@ -49,5 +52,23 @@ describe("the other side's line, taken as it is", () => {
   ) {
     test(`loses nothing of a formatter's ${JSON.stringify(hers)}`, () =>
       passes(sides(base, hers, his), settled(his)));
+  }
+});
+
+describe("an entry of a list isn't said by a longer or shorter name", () => {
+  for (
+    const [short, long] of [
+      [".env", ".env.local"],
+      ["pytest", "pytest-cov"],
+      ['  "react": "^18.2.0",', '  "react-dom": "^18.2.0",'],
+    ] as const
+  ) {
+    test(long, () => {
+      const texts = sides("first", `first\n${short}`, `first\n${long}`);
+      refused(texts, settled(`first\n${long}`));
+      refused(texts, settled(`first\n${short}`));
+      refused(["first\n", `first\n${short}\n`, `first\n${long}\n`], `first\n${long}\n`);
+      passes(texts, settled(`first\n${long}\n${short}`));
+    });
   }
 });

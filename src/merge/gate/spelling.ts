@@ -1,0 +1,39 @@
+/** Formatters respell some words: `#FFAA00` as `#ffaa00`, `.50` as `0.5`, `*very*` as `_very_`. */
+import { Buffer } from "node:buffer";
+import { asBuffer } from "../../git/oid.ts";
+
+/** The text with one spelling for each such word; the very same array where that changes nothing. */
+export function respelled(path: string, data: Uint8Array): Uint8Array {
+  const before = asBuffer(data).toString("latin1");
+  let text = before
+    .replace(
+      /(?:#|\b0[xob])[0-9a-f]+\b|\b\d+e[+-]?\d+\b/gi,
+      (word) => word.toLowerCase().replace("+", ""),
+    )
+    .replace(/(?<=[\s(,:=[-])\.(?=\d)/g, "0.");
+  if (/\.(?:md|mdx|markdown)$/i.test(path)) {
+    text = text.replace(/(?<![\w`])(__?)(?=[^\s_])([^_\n]{1,400})\1(?![\w`])/g, "*$2*");
+  }
+  // Elsewhere, and between quotes, 1.10 is a version.
+  if (/\.(?:s?css|less|[cm]?[jt]sx?)$/i.test(path)) {
+    text = text.replace(
+      /(?<=[\s(,:=[-])(\d{1,20}\.\d{0,20}?)0+(?=[a-z%]{0,4}[\s;,)\]])/g,
+      (_, kept: string) => kept.replace(/\.$/, ""),
+    );
+  }
+  return text === before ? data : Buffer.from(text, "latin1");
+}
+
+/**
+ * The text without anything that some formatter might respell: case, underscores, zeros about a decimal point, the
+ * numbers of a list, prefixes of strings. Too coarse to find losses by; a change that it hides forgives none.
+ */
+export function unspelled(data: Uint8Array): Uint8Array {
+  const text = asBuffer(data).toString("latin1")
+    .replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
+    .replace(
+      /_|\b0(?=\.\d)|(?<=\.\d{0,20})0{1,20}(?![\d.])|(?<=\de)\+|\bu(?=["'])|^[ \t]*\d+[.)] /gm,
+      "",
+    );
+  return Buffer.from(text, "latin1");
+}
