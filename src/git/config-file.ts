@@ -135,6 +135,11 @@ export function readConfig(text: string, file: string, tell: (entry: ConfigEntry
   }
 }
 
+/** A value or a subsection's name as it is written in a file. */
+export function quoteConfig(text: string): string {
+  return `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+}
+
 /** `Section.Sub.Key` with section and key in lower case, the subsection as it is. */
 export function normalizeKey(key: string): string {
   const first = key.indexOf(".");

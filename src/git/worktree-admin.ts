@@ -122,8 +122,11 @@ const LEFTOVERS = [
   "MERGE_MSG",
   "REVERT_HEAD",
   "SQUASH_MSG",
+  "agentq-submodules",
   "index.lock",
   "locked",
+  // Repositories of submodules: their urls, objects and locks would decide the next check.
+  "modules",
   "rebase-apply",
   "rebase-merge",
   "refs",

@@ -142,6 +142,13 @@ export function createCloneWorkshop(
       }
       const { place } = options;
       const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
+      const settings = isPrivate ? standIn(worktree.path, origin.url, tip, place) : [];
+      if (worktree.checkout.submodules.length > 0 || outsideSparse > 0) {
+        const { configuredUrl, declareSubmodules } = await import("./check-submodules.ts");
+        const base = configuredUrl(repository, place?.remote ?? "origin", origin.url);
+        const declare = () => declareSubmodules(worktree.path, objects, ready.tree, base);
+        settings.push(...await objects.supplied(declare, signal));
+      }
       await pipes;
       const result = await runChecks(ticket, checks, pins, {
         path: worktree.path,
@@ -150,7 +157,7 @@ export function createCloneWorkshop(
           key: "agentq.remote",
           value: place?.remote ?? null,
         }],
-        settings: isPrivate ? standIn(worktree.path, origin.url, tip, place) : [],
+        settings,
         tip,
       }, {
         signal,

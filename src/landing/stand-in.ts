@@ -9,7 +9,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { isAgentqError } from "../errors.ts";
 import { soleCredentialHelper } from "../git/child-environment.ts";
-import type { ConfigEntry } from "../git/config-file.ts";
+import { type ConfigEntry, quoteConfig } from "../git/config-file.ts";
 import { setSymbolicRef, updateRef } from "../git/ref-update.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
@@ -74,11 +74,12 @@ function configure(
   name: string,
   url: string,
 ): void {
-  const quoted = (text: string) => `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
-  const remote = `[remote ${quoted(name)}]\n\turl = ${quoted(url)}\n`;
-  const text = remote + `\tfetch = ${quoted(`+refs/heads/*:refs/remotes/${name}/*`)}\n` +
+  const remote = `[remote ${quoteConfig(name)}]\n\turl = ${quoteConfig(url)}\n`;
+  const text = remote + `\tfetch = ${quoteConfig(`+refs/heads/*:refs/remotes/${name}/*`)}\n` +
     // Fetching takes the first url. Submodules take the last and store it, so that one has no password either.
-    (clone ? `[include]\n\tpath = ${quoted(join(clone.commonDir, "config"))}\n${remote}` : "") +
+    (clone
+      ? `[include]\n\tpath = ${quoteConfig(join(clone.commonDir, "config"))}\n${remote}`
+      : "") +
     "[core]\n\tbare = false\n\tsparseCheckout = false\n";
   try {
     fs.writeFileSync(join(worktree.gitDir, "config.worktree"), text);
