@@ -5,12 +5,13 @@ import type { ObjectReader, Oid } from "./types.ts";
 
 /**
  * For each commit that `want` reaches and `haves` don't, the entries that none of its parents has at that path.
- * Trees that a partial clone lacks were not made in it, and count as empty.
+ * Trees that a partial clone lacks were not made in it, and count as empty, as do the parents of `shallow` commits.
  */
 export function* newLeaves(
   objects: ObjectReader,
   want: Oid,
   haves: readonly Oid[],
+  shallow?: ReadonlySet<Oid>,
 ): Generator<TreeEntry> {
   const read = (tree: Oid) => objects.has(tree) ? parseTree(objects.read(tree).data, tree) : [];
 
@@ -27,7 +28,7 @@ export function* newLeaves(
     }
   }
 
-  const { commits, treeOf } = newCommits(objects, [want], haves);
+  const { commits, treeOf } = newCommits(objects, [want], haves, undefined, shallow);
   for (const { tree, parents } of commits) {
     yield* below("", tree, parents.flatMap((parent) => treeOf(parent) ?? []));
   }

@@ -6,10 +6,10 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseBoolean } from "../git/config-file.ts";
 import type { Repository } from "../git/repository.ts";
-import type { Oid } from "../git/types.ts";
+import type { Oid, Origin } from "../git/types.ts";
 
 /** Runs before a ticket is pushed. When it throws, there is no ticket. */
-export type BeforePush = (candidate: Oid, tip: Oid | null) => Promise<void>;
+export type BeforePush = (candidate: Oid, tip: Oid | null, origin: Origin) => Promise<void>;
 
 export interface PushTarget {
   /** The origin's `url`. */
@@ -22,7 +22,7 @@ export interface PushTarget {
 
 /** The step for candidates of `repository`. It throws `submodule-unpushed`, `lfs-upload-failed`. */
 export function beforePush(repository: Repository, target: PushTarget): BeforePush {
-  return async (candidate, tip) => {
+  return async (candidate, tip, origin) => {
     const { config, commonDir } = repository;
     const store = resolve(commonDir, config.get("lfs.storage") || "lfs", "objects");
     const lfs = existsSync(store) && !parseBoolean(process.env.GIT_LFS_SKIP_PUSH ?? "false");
@@ -32,7 +32,7 @@ export function beforePush(repository: Repository, target: PushTarget): BeforePu
       : parseBoolean(mode) !== false;
     if (!lfs && !submodules) return;
     const { provideReferred } = await import("./referred.ts");
-    await provideReferred(repository, target, {
+    await provideReferred(repository, origin, target, {
       candidate,
       tip,
       lfsStore: lfs ? store : null,

@@ -67,7 +67,9 @@ export async function enqueue(
   for (let first = true;; first = false) {
     const earlier = await findSubmission(queue, snapshot, draft.submission, since, signal);
     if (earlier) return earlier;
-    if (first && options.beforePush) await options.beforePush(draft.candidate, snapshot.tip);
+    if (first && options.beforePush) {
+      await options.beforePush(draft.candidate, snapshot.tip, queue.origin);
+    }
     since = snapshot.queueHead;
 
     const before = snapshot.queue;

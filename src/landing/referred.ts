@@ -4,23 +4,24 @@ import { basename, dirname, join } from "node:path";
 import { isAgentqError } from "../errors.ts";
 import { lfsPointer } from "../git/lfs-pointer.ts";
 import { newLeaves } from "../git/new-leaves.ts";
-import { originUrl } from "../git/origin.ts";
 import { pacer } from "../git/pacer.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import { isGitlinkMode } from "../git/tree.ts";
-import type { Oid } from "../git/types.ts";
+import type { ObjectReader, Oid, Origin } from "../git/types.ts";
 import type { PushTarget } from "./before-push.ts";
+import { leadsTo } from "./leads-to.ts";
 import { uploadLfs } from "./lfs-upload.ts";
 import { assertSubmodulePushed } from "./submodule-pushed.ts";
-import { isSameOrigin } from "./submit-request.ts";
+import { createWorkingObjects } from "./working-objects.ts";
 
 /** @throws `submodule-unpushed`, `lfs-upload-failed` */
 export async function provideReferred(
   repository: Repository,
+  origin: Origin,
   target: PushTarget,
   what: { candidate: Oid; tip: Oid | null; lfsStore: string | null; submodules: boolean },
 ): Promise<void> {
-  const { objects, config, refs, workTree, gitDir } = repository;
+  const { config, shallow, workTree, gitDir } = repository;
   const { candidate, tip, lfsStore } = what;
   // A kept submission names the git directory; .lfsconfig and relative urls need the work tree.
   const clone = workTree === null && basename(gitDir) === ".git"
@@ -28,15 +29,13 @@ export async function provideReferred(
     : repository;
   const leadsThere = (remote: string) => leadsTo(clone, remote, target.url);
   const named = config.subsections("remote").filter(leadsThere);
-  // The tip may be newer than the clone. Earlier tickets prove nothing: theirs may have been skipped.
-  const published = [
-    ...(tip === null ? [] : [tip]),
-    ...named.flatMap((name) => refs.list(`refs/remotes/${name}/`)).map(({ oid }) => oid),
-    ...repository.shallow,
-  ];
+  // Tracking branches may stem from another url. Earlier tickets prove nothing: their upload may have been skipped.
+  const { refs } = await origin.refs(["refs/heads/"], target.signal);
+  const published = [...(tip === null ? [] : [tip]), ...refs.values()];
+  const objects = await withTip(repository, origin, tip, target.signal);
   const content = new Set<string>();
   const pause = pacer(target.signal);
-  for (const leaf of newLeaves(objects, candidate, published)) {
+  for (const leaf of newLeaves(objects, candidate, published, shallow)) {
     if (isGitlinkMode(leaf.mode)) {
       if (what.submodules) assertSubmodulePushed(clone, leaf);
     } else if (lfsStore !== null) {
@@ -54,11 +53,24 @@ export async function provideReferred(
   );
 }
 
-function leadsTo(clone: Repository, remote: string, url: string): boolean {
+/**
+ * The clone's objects with the history of a newer tip, without which every commit would count as new.
+ * Nothing is fetched into a shallow clone, whose history is short.
+ */
+async function withTip(
+  { objects, shallow }: Repository,
+  origin: Origin,
+  tip: Oid | null,
+  signal?: AbortSignal,
+): Promise<ObjectReader> {
+  if (tip === null || objects.has(tip) || shallow.size > 0) return objects;
+  const working = createWorkingObjects(origin, objects);
   try {
-    return isSameOrigin(originUrl(clone, remote), url);
+    await working.ensure([tip], signal);
+    return working;
   } catch (error) {
-    if (isAgentqError(error)) return false;
+    // A shallow origin's history may end before the clone's begins.
+    if (isAgentqError(error, "object-missing")) return objects;
     throw error;
   }
 }

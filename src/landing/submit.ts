@@ -110,7 +110,7 @@ async function submitNew(
   options: SubmitOptions,
 ): Promise<Submitted> {
   // Before anything is recorded: what fails here leaves nothing to be delivered later.
-  if (options.beforePush) await options.beforePush(request.candidate, snapshot.tip);
+  if (options.beforePush) await options.beforePush(request.candidate, snapshot.tip, queue.origin);
   const record = newRecord(request, place, {
     submitter: options.me,
     now: options.clock.wall(),
