@@ -3,7 +3,7 @@ import { childEnvironment } from "../git/child-environment.ts";
 import { commandEntries } from "../git/config-command.ts";
 import type { ConfigEntry } from "../git/config-file.ts";
 import type { Env } from "../git/config-sources.ts";
-import { holdsLogin } from "./published-secrets.ts";
+import { holdsLogin, SECRET_SETTING } from "./published-secrets.ts";
 
 const OPENS_THE_ORIGIN = /^AGENTQ_(TOKEN|REMOTE|BACKEND)$/;
 /** Git reads none of these; CI systems keep its credentials under such names. */
@@ -11,8 +11,7 @@ const SECRET_NAME =
   /TOKEN|SECRET|PASSW|PASSPHRASE|CREDENTIAL|_(PASS|PSW|PWD|PAT|AUTH|KEY|CREDS)(_|$)/;
 /** Programs, files and switches that git does read. */
 const TRANSPORT = /^GIT_(SSH|(PROXY_)?SSL_)/;
-const WITHHELD_SETTING =
-  /^credential\.|\.extraheader$|^core\.(worktree|bare)$|(token|secret|password)[^.]*$/;
+const WITHHELD_SETTING = /^credential\.|\.extraheader$|^core\.(worktree|bare)$/;
 
 /** Changes to `env` that remove what is secret or points at a repository, and hand `settings` to git. */
 export function checkEnvironment(env: Env, settings: readonly ConfigEntry[] = []): Env {
@@ -23,7 +22,7 @@ export function checkEnvironment(env: Env, settings: readonly ConfigEntry[] = []
       (SECRET_NAME.test(name) || holdsLogin(env[name] ?? "")))
   );
   const inherited = commandEntries(env).filter(({ key, value }) =>
-    !WITHHELD_SETTING.test(key) && !holdsLogin(`${key} ${value}`) &&
+    !WITHHELD_SETTING.test(key) && !SECRET_SETTING.test(key) && !holdsLogin(`${key} ${value}`) &&
     // A proxy's url needs no scheme.
     !(key.endsWith(".proxy") && value?.includes("@"))
   );

@@ -3,6 +3,7 @@
  * which opens the origin, and of proxies, which checks may need. The end of what they say is published, for all
  * who read the origin.
  */
+import { quoteConfig } from "../git/config-file.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 type Setting = { readonly key: string; readonly value: string | null };
@@ -13,6 +14,14 @@ const TELLING = 6;
 /** A url with something in front of an at sign; in ssh's that is a user name, and no secret. */
 const LOGIN = /\b(?!(?:git\+)?ssh|ssh\+git)[a-z][a-z0-9+.-]*:\/\/([^/?#\s]*)@/gi;
 
+/** Keys that are named like a secret: `github.token`, `sendemail.smtpPass`. */
+export const SECRET_SETTING =
+  /(token|secret|passw|passphrase)[^.]*$|((?<!ask|by)pass|pwd|[.-]pat|(api|access|private)-?key)$/i;
+
+/** What a command gives as `password=…`, `TOKEN="…"` or `--secret …`. */
+const GIVEN =
+  /(?:(?:token|secret|pass|pwd|credential|key)[\w-]*=|--[\w-]*(?:token|secret|password)\s+)(?:"([^"]*)"|'([^']*)'|([^\s"';&|\\]+))/gi;
+
 /** Whether `text` has a url with a user or password in it. */
 export function holdsLogin(text: string): boolean {
   return text.search(LOGIN) >= 0;
@@ -20,7 +29,8 @@ export function holdsLogin(text: string): boolean {
 
 /**
  * `text` without users and passwords of the proxies that `env` names and of urls in `config`, as they are written
- * there and decoded, without `AGENTQ_TOKEN`, and without what configured headers say who is asking.
+ * there and decoded, without `AGENTQ_TOKEN`, what configured headers say who is asking, settings that are named like
+ * a secret, and credential helpers that are shell code.
  */
 export function withoutSecrets(text: string, env: Env, config: readonly Setting[] = []): string {
   const hidden = new Set<string>();
@@ -35,10 +45,26 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
       else if (secret !== "") hidden.add(`${secret}@`);
     }
   };
-  for (const [name, value] of Object.entries(env)) {
-    if (!/^(https?|ftp|all)_proxy$/i.test(name)) continue;
-    const given = /^(?:[a-z][a-z0-9+.-]*:\/\/)?([^/]*)@/is.exec(value ?? "")?.[1];
+  const proxy = (url: string) => {
+    const given = /^(?:[a-z][a-z0-9+.-]*:\/\/)?([^/]*)@/is.exec(url)?.[1];
     if (given) login(given);
+  };
+  for (const [name, value] of Object.entries(env)) {
+    if (/^(https?|ftp|all)_proxy$/i.test(name)) proxy(value ?? "");
+  }
+  for (const { key, value } of config) {
+    if (!value) continue;
+    if (key.endsWith(".proxy")) proxy(value);
+    const isHelper = /^credential\.(.*\.)?helper$/s.test(key);
+    // Code can hold a password in any form, so all of it is hidden.
+    if (isHelper ? /\s/.test(value) : SECRET_SETTING.test(key)) {
+      word(value);
+      word(quoteConfig(value).slice(1, -1));
+    }
+    for (const [, double, single, plain] of value.matchAll(GIVEN)) {
+      const secret = double ?? single ?? plain!;
+      if (!secret.startsWith("$")) word(secret);
+    }
   }
   word(env.AGENTQ_TOKEN ?? "");
   const urls = [env.AGENTQ_REMOTE ?? "", ...config.flatMap(({ key, value }) => [key, value ?? ""])];

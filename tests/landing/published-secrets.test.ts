@@ -1,8 +1,10 @@
 /** Credentials of the environment and the clone's configuration aren't published with what a check says. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import fc from "fast-check";
 import { withoutSecrets } from "../../src/landing/published-secrets.ts";
+import { git, makeRepo } from "../helpers/git.ts";
 
 test("logins of proxies are hidden as they are written, decoded, and the password alone", () => {
   const env = {
@@ -73,4 +75,22 @@ test("whatever the password, neither it nor its url is left", () => {
       assert.ok(!shown.includes(password), shown);
     },
   ));
+});
+
+test("secret-like settings are hidden as git lists them and as it stores them", () => {
+  const dir = makeRepo();
+  const config = Object.entries({
+    "credential.helper": "!f(){ echo username=u; echo password=HIDDEN1; };f",
+    "credential.https://host.helper": '!printf "password=%s\\n" HIDDEN2',
+    "github.token": "HIDDEN3",
+    "sendemail.smtppass": 'HIDDEN"4',
+    "http.proxy": "me:HIDDEN5@proxy",
+    "alias.up": "!deploy --token HIDDEN6",
+    "credential.https://other.helper": "manager",
+  }).map(([key, value]) => ({ key, value }));
+  for (const { key, value } of config) git(dir, "config", key, value);
+  const said = git(dir, "config", "-l") + readFileSync(`${dir}/.git/config`, "utf8") + "HIDDEN1";
+  const shown = withoutSecrets(said, {}, config);
+  assert.doesNotMatch(shown, /HIDDEN/);
+  assert.match(shown, /helper=manager/);
 });
