@@ -37,6 +37,8 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly status: number;
   readonly headers: ReadonlyMap<string, string>;
+  /** The request carried a login for a proxy. */
+  readonly proxyLogin?: boolean;
   /** The decoded body; must be read to its end or closed. */
   readonly body: AsyncGenerator<Buffer, void, undefined>;
 }
@@ -141,7 +143,12 @@ export function createHttpClient(options: ClientOptions): HttpClient {
       const waits = /\btimeout=(\d{1,6})/i.exec(head.headers.get("keep-alive") ?? "")?.[1];
       if (waits !== undefined) keepMs = Math.min(REUSE_MS, Number(waits) * 500);
       const raw = bodyOf(connection, head, where, (reusable) => finish(reusable && keep));
-      return { status: head.status, headers: head.headers, body: decoded(raw, head, where) };
+      return {
+        status: head.status,
+        headers: head.headers,
+        proxyLogin: proxied?.["Proxy-Authorization"] !== undefined,
+        body: decoded(raw, head, where),
+      };
     } catch (error) {
       const stale = served > 0 && !connection.heard() && isCut(error);
       finish(false);

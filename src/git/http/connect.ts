@@ -4,6 +4,7 @@ import { AgentqError } from "../../errors.ts";
 import { abortReason } from "../../platform/clock.ts";
 import type { GitConfig } from "../config.ts";
 import { basic } from "./credentials.ts";
+import { proxyRefusal } from "./failure.ts";
 import { fixedAddresses, type HttpSettings, httpSettings, portOf, proxyFor } from "./settings.ts";
 import {
   type Connection,
@@ -75,7 +76,13 @@ export function connector(home: URL, options: ConnectOptions, always: SocketLimi
     const target = `${url.hostname}:${portOf(url)}`;
     const head = Object.entries({ Host: target, ...authorization })
       .map(([name, value]) => `${name}: ${value}\r\n`).join("");
-    await tunnel(toProxy, `CONNECT ${target} HTTP/1.1\r\n${head}\r\n`, proxyName, limits);
+    await tunnel(
+      toProxy,
+      `CONNECT ${target} HTTP/1.1\r\n${head}\r\n`,
+      proxyName,
+      proxy.login !== null,
+      limits,
+    );
     const host = bare(url.hostname);
     const socket = await startTls(toProxy, host, where, tls!, limits);
     return { connection: connection(socket, where, limits), proxied: null };
@@ -86,12 +93,15 @@ const bare = (hostname: string) => hostname.replace(/^\[(.*)\]$/, "$1");
 
 /** Connects to a url's host, or to the first that answers of the addresses configured for it. */
 async function reach(url: URL, settings: HttpSettings, where: string, limits: ConnectLimits) {
+  // These names mean this machine, whatever a resolver says (RFC 6761).
+  const hosts = /\.localhost\.?$/.test(url.hostname) ? ["127.0.0.1", "::1"] : [bare(url.hostname)];
   let failure: unknown;
-  for (const host of fixedAddresses(url, settings) ?? [bare(url.hostname)]) {
+  for (const host of fixedAddresses(url, settings) ?? hosts) {
     try {
       return await connectTcp(host, portOf(url), where, limits);
     } catch (error) {
-      failure = error;
+      if (limits.signal?.aborted) throw error;
+      failure ??= error;
     }
   }
   throw failure;
@@ -121,6 +131,7 @@ function tunnel(
   socket: Awaited<ReturnType<typeof connectTcp>>,
   request: string,
   proxyName: string,
+  hasLogin: boolean,
   limits: ConnectLimits,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -154,11 +165,7 @@ function tunnel(
       const status = /^HTTP\/1\.[01] (\d{3})/.exec(answer.toString("latin1", 0, 64))?.[1];
       // tinyproxy says 401 where 407 is meant: nobody but the proxy can answer here.
       if (status === "407" || status === "401") {
-        return settle(
-          new AgentqError("auth-required", `${proxyName} asks for a user name and password.`, {
-            hint: "Put them into the proxy's url (http.proxy or https_proxy).",
-          }),
-        );
+        return settle(proxyRefusal(proxyName, hasLogin));
       }
       if (!status?.startsWith("2")) {
         return settle(refused(`refused a tunnel (HTTP ${status ?? "?"})`));

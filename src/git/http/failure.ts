@@ -24,6 +24,23 @@ export function unauthorized(
   return new AgentqError("auth-required", `${name} ${what}.`, { details: { status: 401 } });
 }
 
+/** A proxy wants a login; `had`: it was given one. */
+export function proxyRefusal(
+  name: string,
+  had: boolean,
+  details?: Record<string, unknown>,
+): AgentqError {
+  const what = had
+    ? "does not accept the user name and password it was given"
+    : "asks for a user name and password";
+  return new AgentqError("auth-required", `${name} ${what}.`, {
+    hint: `${
+      had ? "Check them in" : "Put them into"
+    } the proxy's url (http.proxy, https_proxy or http_proxy).`,
+    ...(details && { details }),
+  });
+}
+
 /** The error of any other status. `what` was asked of it: "the push". */
 export async function failureOf(
   response: HttpResponse,
@@ -52,12 +69,7 @@ export async function failureOf(
       },
     );
   }
-  if (status === 407) {
-    return new AgentqError("auth-required", "The proxy asks for a user name and password.", {
-      details,
-      hint: "Put them into the proxy's url (http.proxy or http_proxy).",
-    });
-  }
+  if (status === 407) return proxyRefusal("The proxy", response.proxyLogin === true, details);
   if (status === 413) {
     return new AgentqError(
       "push-too-large",

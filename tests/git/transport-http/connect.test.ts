@@ -291,3 +291,17 @@ test("a stop is obeyed while a handshake or a proxy is waited for", async () => 
     silent.close();
   }
 });
+
+test("a proxy's rejected login is told from a missing one", async () => {
+  const proxy = await startProxy("me:right");
+  try {
+    for (const scheme of ["http", "https"]) {
+      for (const [login, said] of [["", /asks for/], ["me:wrong@", /does not accept/]] as const) {
+        const env = { all_proxy: `http://${login}127.0.0.1:${proxy.port}` };
+        await assert.rejects(readMain(`${scheme}://origin.example/x.git`, { env }), said);
+      }
+    }
+  } finally {
+    proxy.close();
+  }
+});

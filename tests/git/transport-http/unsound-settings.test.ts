@@ -189,3 +189,8 @@ test("a redirect's path that begins with two slashes names no host", () => {
     assert.equal(next.href, `http://a.example${wanted}`);
   }
 });
+
+test("a name below localhost is this machine", async () => {
+  const url = `http://git.localhost:${new URL(server.url).port}/repo.git`;
+  assert.equal(await read({}, {}, url), first);
+});
