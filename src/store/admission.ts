@@ -12,6 +12,7 @@ import {
   isUnchanged,
 } from "./admit.ts";
 import { orDamaged } from "./damage.ts";
+import { shellWord } from "./shell-word.ts";
 import type { StoreState } from "./state.ts";
 import { parseFormat, parseState } from "./state-file.ts";
 import type { StoreContext } from "./transaction.ts";
@@ -38,19 +39,28 @@ export function admit(context: StoreContext): Admitted {
   const namespace = admitDirectory(files, paths.namespace, policy);
   admitFormat(context);
   const state = admitState(context);
-  admitObjects(context);
+  admitObjects(context, state.state);
   return { ...state, namespace };
 }
 
 /** Without it every payload would look lost, and through a link payloads would go elsewhere. */
-function admitObjects({ paths, policy, platform: { files } }: StoreContext): void {
+function admitObjects(
+  { paths, policy, platform: { files } }: StoreContext,
+  state: StoreState,
+): void {
   try {
     admitDirectory(files, paths.objects, policy);
   } catch (error) {
     if (!isAgentqError(error, "io-error") || error.details?.errno !== "ENOENT") throw error;
+    // Not made here: readers come this way too, without the lock, and change nothing.
+    const isEmpty = state.slots === 0 && state.failed.size === 0;
     throw new AgentqError("store-invalid", `${paths.objects} is missing`, {
       cause: error,
-      hint: "The payloads are gone: restore the directory from a copy.",
+      hint: isEmpty
+        ? `The store holds no messages, so nothing is lost. Make the directory again: mkdir -m 700 ${
+          shellWord(paths.objects)
+        }`
+        : "The payloads are gone: restore the directory from a copy.",
       details: { path: paths.objects },
     });
   }
