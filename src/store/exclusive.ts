@@ -139,7 +139,8 @@ export function assertHeld(platform: StorePlatform, held: ExclusiveFile): void {
 
 /**
  * Locks whose removal failed, by file system: they are this process's, which lives, so that nobody
- * could prove them stale. Whatever is done next here removes them first.
+ * could prove them stale. Whatever is done next here removes them first. A file system is known by its
+ * `unlink`, which variants of it (that sync in another way) share.
  */
 const unreleased = new WeakMap<object, Set<ExclusiveFile>>();
 
@@ -148,14 +149,14 @@ export function releaseOrKeep(platform: StorePlatform, held: ExclusiveFile): voi
   try {
     release(platform, held);
   } catch {
-    const left = unreleased.get(platform.files) ?? new Set();
-    unreleased.set(platform.files, left.add(held));
+    const left = unreleased.get(platform.files.unlink) ?? new Set();
+    unreleased.set(platform.files.unlink, left.add(held));
   }
 }
 
 /** Removes what {@link releaseOrKeep} had to leave. Throws `io-error` when that still fails. */
 export function releaseLeftovers(platform: StorePlatform): void {
-  const left = unreleased.get(platform.files);
+  const left = unreleased.get(platform.files.unlink);
   for (const held of left ?? []) {
     release(platform, held);
     left!.delete(held);

@@ -2,7 +2,7 @@
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { throwIfAborted } from "../platform/clock.ts";
 import { startWaiting, type Waiting } from "../platform/waiting.ts";
-import { type ExclusiveFile, tryExclusive } from "./exclusive.ts";
+import { type ExclusiveFile, releaseLeftovers, tryExclusive } from "./exclusive.ts";
 import { holderLiveness, type ObservedLock, observeLock } from "./observed-lock.ts";
 import { shellWord } from "./shell-word.ts";
 import { describeOwner, removeStaleLock } from "./stale.ts";
@@ -51,6 +51,8 @@ async function waitForLock(
   let provedToken: string | null = null;
   let observed: ObservedLock | null = null;
   while (true) {
+    // Each time: the holder that is waited for may be in this process, and fail to release.
+    releaseLeftovers(platform);
     // Trying costs files; while somebody visibly holds the lock, looking is enough.
     if (observed === null) {
       const held = tryExclusive(platform, path);

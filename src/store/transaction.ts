@@ -16,7 +16,7 @@ import type { FileStat } from "../platform/files.ts";
 import { admit, bytesToKnow, type KnownState } from "./admission.ts";
 import type { AdmissionPolicy } from "./admit.ts";
 import { collect, commit } from "./commit.ts";
-import { type ExclusiveFile, releaseLeftovers, releaseOrKeep } from "./exclusive.ts";
+import { type ExclusiveFile, releaseOrKeep } from "./exclusive.ts";
 import type { StorePaths } from "./layout.ts";
 import { acquireLock, type LockWait } from "./lock.ts";
 import { readObject } from "./payload.ts";
@@ -95,7 +95,6 @@ async function inTurn<T>(
   const wait = signal === undefined
     ? context.wait
     : { ...context.wait, signal: either(context.wait.signal, signal) };
-  releaseLeftovers(platform);
   const timeoutMs = Math.max(
     wait.timeoutMs - (performance.now() - asked),
     Math.min(wait.timeoutMs, LEAST_WAIT_MS),
