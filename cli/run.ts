@@ -8,6 +8,7 @@
  * without: 130, 143 and 129 mean that it was stopped.
  */
 import { AgentqError } from "../src/errors.ts";
+import { withHome } from "../src/platform/directory.ts";
 import { isHangupDeadly } from "../src/platform/hangup.ts";
 import { submissionInDoubt } from "../src/landing/under-way.ts";
 import { expectMuchWork } from "../src/platform/jit.ts";
@@ -136,7 +137,7 @@ async function runCommand(argv: readonly string[], keepAnswer?: KeepAnswer): Pro
     refuseChanged(argv, spec, parsed);
     const { args, given } = parsed;
     const named = given.repo ?? (process.env.AGENTQ_REPO || undefined);
-    const repo = typeof named === "string" ? named : undefined;
+    const repo = typeof named === "string" ? withHome(named) : undefined;
     const open = repositoryOpener(repo);
     const clone = spec.withoutClone
       ? (await import("./broken-clone.ts")).cloneOrConfig(open, repo)

@@ -3,6 +3,7 @@
  * Text becomes a value here, validated by the flag's kind, with an error that names where it came from.
  */
 import { AgentqError } from "../src/errors.ts";
+import { withHome } from "../src/platform/directory.ts";
 import type { Flags, FlagSpec } from "./spec.ts";
 
 /** `verify-cmd` → `AGENTQ_VERIFY_CMD`. */
@@ -48,7 +49,7 @@ function convert(spec: FlagSpec, given: string, source: string): string | number
   if (wrong !== null) return refuse(wrong);
   if (spec.multiple && given === "") return refuse("is empty");
   if (spec.kind === "text") return given;
-  if (spec.kind === "path") return given === "" ? refuse("is empty") : given;
+  if (spec.kind === "path") return given === "" ? refuse("is empty") : withHome(given);
   const number = Number(given);
   if (spec.min !== undefined && number < spec.min) return refuse(`is less than ${spec.min}`);
   return number;

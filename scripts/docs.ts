@@ -26,6 +26,7 @@ says nothing. A flag that takes several values (\`--drop\`) has them one a line 
 key in config. A flag without a value is \`true\`, \`yes\`, \`on\` or \`1\` there, or the contrary. A value that is
 none is an error (\`usage\`) that names where it stands. What names one thing or one delivery, or is an operator's word
 for one occasion, can be said on the command line alone: the help of each command tells which flags these are.
+A leading \`~/\` is the home directory in \`--repo\`, \`--state\`, \`--store\` and the path of \`--backend\`, wherever they are set.
 
 ${parts.join("\n")}`;
 }

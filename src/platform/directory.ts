@@ -6,6 +6,7 @@
 import { lstatSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { AgentqError } from "../errors.ts";
+import { nodeOs } from "./builtins.ts";
 import { errnoOf, ioError } from "./durable.ts";
 import { assertRepresentable } from "./representable.ts";
 
@@ -40,6 +41,24 @@ export function absolutePath(path: string): string {
   const absolute = isAbsolute(path) ? resolve(path) : resolve(currentDirectory(), path);
   assertRepresentable(absolute);
   return absolute;
+}
+
+/**
+ * `~` and `~/x` with the home directory put in: no shell does that after `store:` or `--state=`, or in a config file.
+ * @throws `usage` where there is no home
+ */
+export function withHome(path: string): string {
+  if (path !== "~" && !path.startsWith("~/")) return path;
+  let home = "";
+  try {
+    home = nodeOs().homedir();
+  } catch {
+    // HOME isn't set, and the user is in no passwd file.
+  }
+  if (home && isAbsolute(home)) return join(home, path.slice(1));
+  throw new AgentqError("usage", `there is no home directory for ${JSON.stringify(path)}`, {
+    hint: "Set HOME to an absolute path, or write the path in full.",
+  });
 }
 
 /** An absolute path without links, as far as there is something at it. @throws `io-error` */

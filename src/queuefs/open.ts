@@ -1,6 +1,7 @@
 /** From a backend's address to the backend; only the module that is needed is loaded. */
 import { type Stats, statSync } from "node:fs";
 import { AgentqError } from "../errors.ts";
+import { withHome } from "../platform/directory.ts";
 import type { QueueBackend } from "./contract.ts";
 
 export interface OpenOptions {
@@ -20,12 +21,12 @@ export interface OpenOptions {
 
 /**
  * Opens `memory:`, `store:DIR`, `sqlite:FILE`, `v1:DIR`, `redis://…` or `rediss://…`.
- * Throws `usage` for anything else, and what the backend throws.
+ * A path may begin with `~/`. Throws `usage` for anything else, and what the backend throws.
  */
 export async function openBackend(url: string, options: OpenOptions = {}): Promise<QueueBackend> {
   const colon = url.indexOf(":");
   const scheme = url.slice(0, Math.max(0, colon));
-  const rest = url.slice(colon + 1);
+  const rest = withHome(url.slice(colon + 1));
   const create = options.create ?? false;
   switch (scheme) {
     case "memory":
