@@ -226,6 +226,9 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
     path: ["flush"],
     brief: true,
     summary: "Deliver submissions kept while the origin was out of reach",
+    details:
+      "Each goes to the queue that it was kept for. --remote, --branch and --namespace on the command\n" +
+      "line restrict which are delivered; in the environment or git config they don't.",
     flags: [
       {
         name: "drop",

@@ -13,6 +13,7 @@ import { mayBeSame } from "../../src/landing/submit-request.ts";
 import type { Context } from "../context.ts";
 import { dropCommand } from "../clone-of-record.ts";
 import { deliverOne, orderOf } from "../deliver.ts";
+import { flushScope } from "../flush-scope.ts";
 import { warnOfDamaged } from "../landing.ts";
 import { toAgentqError } from "../output/errors.ts";
 import { atItsOrigin, atItsUrl } from "../origin-of-record.ts";
@@ -30,10 +31,19 @@ export async function run(
   const warnings: string[] = [];
   const submissions = await openSubmissions(context.stateDirectory);
   const order = submissions && await orderOf(context, submissions);
-  for (const record of await submissions?.list({ undelivered: true }) ?? []) {
+  const records = await submissions?.list({ undelivered: true }) ?? [];
+  const isMeant = flushScope(context, flags, records);
+  for (const record of records) {
     if (record.ticket !== null) continue;
     const { submission, candidate } = record;
     try {
+      if (!await isMeant(record)) {
+        const warning = `${candidate.slice(0, 12)} stays kept for another queue: ` +
+          `${record.branch ?? "HEAD"} of ${record.url}, in ${record.namespace}`;
+        context.progress.warn(warning);
+        warnings.push(warning);
+        continue;
+      }
       const one = await order!.inTurn(record, () =>
         atItsOrigin(
           context,
