@@ -8,6 +8,7 @@ import { isOfConnection } from "../src/landing/patience.ts";
 import type { SubmitPlace, SubmitRequest } from "../src/landing/submit-request.ts";
 import { createSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
+import { dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
 import { placeOf, warnOfDamaged } from "./landing.ts";
 import { isAnswerWhole } from "./output/write.ts";
@@ -84,6 +85,10 @@ export async function keepForLater(
     const document = documentOfQueued(record, ticket, "queued", NOT_KNOWN);
     context.print({ ...document, warnings: [...lacks, before] }, () => before);
   } else {
+    context.progress.line(
+      `exactly ${commit} goes out, even if you amend, rebase or reset it; ` +
+        `to take it back: ${dropCommand(context, record)}`,
+    );
     const document = documentOfQueued(record, null, "offline");
     context.print(
       document,

@@ -186,7 +186,8 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["cancel"],
     brief: true,
-    summary: "Cancel a ticket: it never lands afterwards",
+    summary: "Cancel a ticket: it is refused in its turn",
+    details: "Its commit can still land with another ticket that contains it.",
     arguments: [TICKET],
     examples: ["agentq cancel 7"],
     load: () => import("./commands/cancel.ts"),

@@ -1,15 +1,17 @@
-/** `agentq cancel TICKET`: from here on it never lands. */
+/** `agentq cancel TICKET`: the ticket is refused in its turn. */
 import { cancelTicket, isOnBranch } from "../../src/landing/operator.ts";
 import { documentOfResult } from "../../src/landing/documents.ts";
 import { participantId } from "../../src/landing/participant.ts";
 import { systemClock } from "../../src/platform/clock.ts";
+import { carriersOfCancelled } from "../carried-along.ts";
 import type { Context } from "../context.ts";
 import { openSession, ticketNumber } from "../landing.ts";
 import { describeResult } from "../output/landing.ts";
 
 export async function run(context: Context, args: readonly string[]): Promise<number> {
   const ticket = ticketNumber(args[0]);
-  const { queue, snapshot } = await openSession(context);
+  const session = await openSession(context);
+  const { queue, snapshot } = session;
   if (await isOnBranch(queue, snapshot, ticket, context.signal)) {
     context.print(
       { schema: "agentq.cancel/1", ticket, cancelled: false },
@@ -23,14 +25,21 @@ export async function run(context: Context, args: readonly string[]): Promise<nu
     by: participantId(),
     signal: context.signal,
   });
-  if (result === null) {
+  const document = result && documentOfResult(result);
+  const isCancelled = document === null || document.reason === "cancelled";
+  const warnings = isCancelled ? await carriersOfCancelled(context, session, ticket) : [];
+  const warned = warnings.length > 0 && { warnings };
+  if (document === null) {
     context.print(
-      { schema: "agentq.cancel/1", ticket, cancelled: true },
-      () => `ticket ${ticket} is cancelled: it gets that result in its turn and never lands`,
+      { schema: "agentq.cancel/1", ticket, cancelled: true, ...warned },
+      () =>
+        `ticket ${ticket} is cancelled: it gets that result in its turn; its commit can still land with another ticket that contains it`,
     );
     return 0;
   }
-  const document = documentOfResult(result);
-  context.print(document, () => `too late, it is done already\n${describeResult(document)}`);
-  return document.reason === "cancelled" ? 0 : 1;
+  context.print(
+    { ...document, ...warned },
+    () => `too late, it is done already\n${describeResult(document)}`,
+  );
+  return isCancelled ? 0 : 1;
 }

@@ -109,7 +109,12 @@ async function drop(context: Context, id: string, force: boolean): Promise<numbe
     kept: [],
     dropped: [id],
   };
-  const warnings = [...doubts, ...await keptStill(context, submissions!, record)];
+  const { carriersOfDropped } = await import("../carried-along.ts");
+  const warnings = [
+    ...doubts,
+    ...await keptStill(context, submissions!, record),
+    ...await carriersOfDropped(context, submissions!, record),
+  ];
   if (warnings.length > 0) document.warnings = warnings;
   const commit = record.candidate.slice(0, 12);
   context.print(

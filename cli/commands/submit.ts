@@ -210,6 +210,7 @@ async function waitForIt(
       timeout: Number(flags["wait-timeout"]) * 1000,
       candidate: record.candidate,
       onWaiting: (text) => waits = text,
+      onNote: (text) => context.progress.line(text),
     },
   );
   return result === null ? waits : documentOfResult(result);

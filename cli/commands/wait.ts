@@ -46,6 +46,7 @@ export async function run(
     ...dutyOf(context, flags, session),
     timeout: Number(flags["wait-timeout"]) * 1000,
     onWaiting: (text) => waits = text,
+    onNote: (text) => context.progress.line(text),
   });
   kept?.save();
   if (result === null) {

@@ -117,6 +117,8 @@ export const cancelDocument = z.object({
   ticket: count,
   /** It will get the result `cancelled` in its turn; false: too late, the branch is at what it wants. */
   cancelled: z.boolean(),
+  /** Other submissions that contain its commit, where any are known. */
+  warnings: z.optional(z.array(z.string())),
 });
 
 export const controlDocument = z.object({

@@ -108,7 +108,7 @@ async function seemsRewound(
 }
 
 /** The oldest tickets without a result, in order. */
-async function oldestTickets(
+export async function oldestTickets(
   queue: Queue,
   snapshot: Snapshot,
   limit: number,

@@ -26,6 +26,8 @@ export async function waitForTicket(
     readonly candidate?: Oid;
     /** Told what the ticket waits for, or what is being done, as often as that changes. */
     readonly onWaiting?: (text: string) => void;
+    /** Told of other tickets that this run refuses on the way: nobody may be waiting for them. */
+    readonly onNote?: (text: string) => void;
   },
 ): Promise<ResultEntry | null> {
   const { clock } = options;
@@ -39,6 +41,12 @@ export async function waitForTicket(
     onProgress: (text) => {
       options.onProgress?.(text);
       options.onWaiting?.(text);
+    },
+    onResult: (entry) => {
+      options.onResult?.(entry);
+      if (numberOf(entry) !== ticket && !entry.message.landed) {
+        options.onNote?.(refusal(queue, entry));
+      }
     },
   };
   const watcher = createWatcher(queue, bounded);
@@ -114,6 +122,13 @@ export async function waitForTicket(
   } finally {
     ended.abort();
   }
+}
+
+function refusal(queue: Queue, { message: { ticket, candidate, reason } }: ResultEntry): string {
+  return `ticket ${ticket}: refused ${candidate.slice(0, 12)}: ${reason} ` +
+    `(agentq show ${ticket}${
+      queue.options ?? ""
+    }); a later ticket that contains the commit can still land it`;
 }
 
 /** Its number has become another's, or nobody's. `gone`: the origin shows no queue at all. */
