@@ -1,6 +1,7 @@
 /** Whether a path's content, there as a file of the right type, lacks what a side did to it. */
 import { isRegular, isSubmodule } from "../entry.ts";
 import { withAdapted } from "./adapted.ts";
+import { isMergedByWords } from "./by-words.ts";
 import { cutsOf, type Merged, mergedText } from "./cuts.ts";
 import { withoutCommented } from "./commented.ts";
 import { inUtf8 } from "./encoding.ts";
@@ -23,8 +24,9 @@ export function* findContentLoss(
   if (!texts) return findOpaqueLoss(versions, lost);
   const merged = textOf(context.db, expected);
   const found = yield* findLossIn(context, versions, texts, merged, lost);
-  // Only a merge that wrote something itself can have run a formatter.
+  // Only a merge that wrote something itself can have joined both edits of a line, or run a formatter.
   if (!found || [base, ours, theirs].some(({ oid }) => oid === result.oid)) return found;
+  if (versions.conflicted && isMergedByWords(texts)) return null;
   const plain = texts.map((text) => respelled(path, text));
   if (plain.every((text, i) => text === texts[i])) return found;
   return (yield* findLossIn(context, versions, plain, merged && respelled(path, merged), lost)) &&

@@ -7,8 +7,8 @@ import type { Hunk } from "../text/hunks.ts";
 import { isFresh, type Layout, lineOf, type LostHunk, lostLine, placeOf } from "./layout.ts";
 
 const NAME = /[\w./@-]+/g;
-/** A name, perhaps after a bullet, in quotes, with a version or a comma. */
-const ENTRY = /^(?:- )?["']?([\w./@-]+)["']?(?: ?[:=<>~][ "'=<>~^]*\d[\w.]*["']?)?,?$/;
+/** A name, perhaps after a bullet, in quotes, as a pattern, with a version or a comma. */
+const ENTRY = /^(?:- )?["']?!?\*?([\w./@-]+)["']?(?: ?[:=<>~][ "'=<>~^]*\d[\w.]*["']?)?,?$/;
 
 /** Other numbers are another answer to one question, and `dist/` is `dist`. */
 const plain = (name: string): string => name.replace(/\d+/g, "0").replace(/^\/|\/$/g, "");

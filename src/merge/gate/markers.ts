@@ -145,6 +145,17 @@ export function newMarkers(
   return [...found].filter(([, line]) => !known.has(line)).map(([line]) => line);
 }
 
+/** The marker lines, 1-based, but for rows of `=` in prose that are just as long as the heading above them. */
+export function withoutUnderlines(path: string, data: Uint8Array, markers: number[]): number[] {
+  if (markers.length === 0 || !/\.(?:rst|md|markdown|adoc)$/i.test(path)) return markers;
+  const lines = linesOf(data);
+  return markers.filter((n) => {
+    const [gap = "", heading = "", row = ""] = [lines[n - 3], lines[n - 2], lines[n - 1]];
+    return !(row.startsWith("=") && heading.length === row.length && /^\w/.test(heading) &&
+      gap === "");
+  });
+}
+
 const plain = (data: Uint8Array): string =>
   Buffer.from(data.buffer, data.byteOffset, data.length).toString("latin1");
 

@@ -14,7 +14,7 @@ import { isRegular, sameVersion, type Version } from "../entry.ts";
 import { findContentLoss, findOverwritten } from "./content.ts";
 import { findCopied } from "./copied.ts";
 import { type Loss, lossAt, type Lost, type PathContext, type PathVersions } from "./loss.ts";
-import { newMarkers, newMarkerSets } from "./markers.ts";
+import { newMarkers, newMarkerSets, withoutUnderlines } from "./markers.ts";
 import { BARELY, readTexts, textOf } from "./texts.ts";
 import { prepare } from "./prepared.ts";
 import { wordsKept } from "./survival.ts";
@@ -117,7 +117,11 @@ function markersIn(context: PathContext, versions: PathVersions, lost: Lost): Lo
     (readTexts(context.db, [ours, theirs]) && context.db.read(result.oid).data);
   if (data === null) return null;
   const sources = contents(context, [base, ours, theirs]);
-  const lines = newMarkers(data, sources, markerSize, conflicted);
+  const lines = withoutUnderlines(
+    versions.path,
+    data,
+    newMarkers(data, sources, markerSize, conflicted),
+  );
   lines.push(...newMarkerSets(data, () => sources, markerSize).flat());
   return lines.length > 0 ? marked(lines, lost) : null;
 }

@@ -16,7 +16,7 @@ import { inNumbers, numbersOf } from "./numbers.ts";
 import { undoneSigns } from "./signs.ts";
 import { isBackAgain, isEnough, mergedOf, timesIn } from "./tally.ts";
 import { tokensOf } from "./tokens.ts";
-import { overwrittenEdits } from "./wordless.ts";
+import { overwrittenEdits } from "./overwritten.ts";
 import { countOf, type Counts, shared, wordCounts } from "./words.ts";
 import type { Steps } from "../steps.ts";
 import type { Hunk } from "../text/hunks.ts";

@@ -40,3 +40,8 @@ for (
     passes(merged({ [path]: base }, { [path]: raw }, { x: "x\n" }, { [path]: formatted }));
   });
 }
+
+test("the underline of a heading of seven letters is no marker", () => {
+  const page = (title: string) => ({ "a.rst": `${title}\n${"=".repeat(title.length)}\n\nText.\n` });
+  passes(merged(page("API"), page("API 2"), page("C API"), page("C API 2")));
+});

@@ -1,5 +1,5 @@
 /**
- * Edits without a word, of a line that the other side edited too, where the merge took the other side's line.
+ * Edits without a word of their own, of a line that the other side edited too, where the merge took the other side's line.
  *
  * ```text
  *  base               the side             the other side, and the merge
@@ -11,14 +11,15 @@
  */
 import type { Hunk } from "../text/hunks.ts";
 import type { Lines } from "../text/lines.ts";
-import { type Layout, lineOf, type LostHunk, lostLine, placeOf } from "./layout.ts";
+import { isMisplaced } from "./by-words.ts";
+import { type Layout, lineOf, type LostHunk, lostLine, placeOf, slice } from "./layout.ts";
 import { pairsIn } from "./pairs.ts";
 import { isEnough } from "./tally.ts";
 
 /** Longer lines are generated, and their gaps would be compared each with each. */
 const LONGEST = 1000;
 
-/** The side's edits of punctuation or indentation in a conflict that the other side's version of a line overwrote. */
+/** The side's edits of that kind in a conflict that the other side's version of a line overwrote. */
 export function overwrittenEdits(layout: Layout, hunk: Hunk): LostHunk[] {
   const { texts, base, other, side, result, keys } = layout;
   const others = pairsIn(base, other, layout.otherChanges, hunk);
@@ -39,7 +40,8 @@ export function overwrittenEdits(layout: Layout, hunk: Hunk): LostHunk[] {
       ? lacksBlanks(was, mine, now) ||
         lacksIndent(stepOf(base, old), stepOf(side, own), stepOf(result, stands)) &&
           indentOf(now) === indentOf(was) && indentOf(mine) !== indentOf(was)
-      : lacksSigns(was, mine, now);
+      : lacksSigns(was, mine, now) ||
+        isMisplaced(slice(base, old, 1), slice(side, own, 1), slice(result, stands, 1));
     if (isLost) lost.push({ ...lostLine(side, own, place), isLayout });
   }
   return lost;

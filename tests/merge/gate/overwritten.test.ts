@@ -1,4 +1,4 @@
-/** Edits of punctuation or indentation alone, in a line that the other side edited too. */
+/** Edits that bring no word of their own, in a line that the other side edited too. */
 import { describe, test } from "node:test";
 import { passes, refused, type Texts, within } from "../settled.ts";
 
@@ -23,6 +23,24 @@ describe("the other side's line, taken as it is", () => {
       ["a.push(all)", "a.push(...all)", "b.push(all)", "b.push(...all)"],
       ['a.join("")', 'a.join(" ")', 'b.join("")', 'b.join(" ")'],
       ["rm /usr /lib/a", "rm /usr/lib/a", "sudo rm /usr /lib/a", "sudo rm /usr/lib/a"],
+      [
+        "send(recipient: any, subject: any)",
+        "send(recipient: string, subject: any)",
+        "send(recipient: any, subject: string)",
+        "send(recipient: string, subject: string)",
+      ],
+      [
+        "def get(url, wait)",
+        "def get(url, wait=None)",
+        "def get(url, wait, auth=None)",
+        "def get(url, wait=None, auth=None)",
+      ],
+      [
+        "grant(user, False, False)",
+        "grant(user, True, False)",
+        "grant(user, False, True)",
+        "grant(user, True, True)",
+      ],
       ["on(key, go())", "on(key, go)", "once(key, go())", "once(key, go)"],
       [
         `${loop}    flush(out)`,
@@ -59,6 +77,7 @@ describe("an entry of a list isn't said by a longer or shorter name", () => {
   for (
     const [short, long] of [
       [".env", ".env.local"],
+      ["log/", "*.log"],
       ["pytest", "pytest-cov"],
       ['  "react": "^18.2.0",', '  "react-dom": "^18.2.0",'],
     ] as const
@@ -71,4 +90,12 @@ describe("an entry of a list isn't said by a longer or shorter name", () => {
       passes(texts, settled(`first\n${long}\n${short}`));
     });
   }
+});
+
+test("opposite edits in one line, both kept, pass", () => {
+  const field = (a: string, b: string): string => within(`name = Field(null=${a}, unique=${b})\n`);
+  passes(
+    [field("True", "False"), field("False", "False"), field("True", "True")],
+    field("False", "True"),
+  );
 });
