@@ -11,7 +11,7 @@ import { staysAsItIs } from "../src/landing/as-asked.ts";
 import { deliver } from "../src/landing/resume.ts";
 import { isForQueue, isFromHere } from "../src/landing/submit-request.ts";
 import type { FlushDocument } from "../src/landing/schemas.ts";
-import type { SubmissionRecord, Submissions } from "../src/landing/submissions.ts";
+import { isDue, type SubmissionRecord, type Submissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
@@ -46,7 +46,7 @@ export async function deliverKept(
   const all = await submissions.list({ undelivered: true });
   warnOfFormerHead(context, all, place);
   warnOfDamaged(context, submissions);
-  const due = all.filter((one) => one.ticket === null && isDue(one) && isForQueue(one, place));
+  const due = all.filter((one) => isDue(one) && isForQueue(one, place));
   if (due.length === 0) return { snapshot: session.snapshot, failed: [], obstacle: null };
   const isCallers = (one: SubmissionRecord) => one.candidate === except && isFromHere(one, place);
   const at = due.findIndex(isCallers);
@@ -118,11 +118,6 @@ async function deliverEach(
     }
   }
   return failed;
-}
-
-/** True for one that was kept, whatever became of attempts to deliver it. */
-function isDue({ kept, since }: SubmissionRecord): boolean {
-  return kept === true || since === undefined;
 }
 
 /**

@@ -11,7 +11,9 @@
  */
 import type { Oid } from "../git/types.ts";
 import { asAsked } from "./as-asked.ts";
+import { numberOf } from "./chain.ts";
 import { findSubmission } from "./enqueue.ts";
+import { submissionId } from "./participant.ts";
 import { withdraw } from "./resume.ts";
 import type { Queue, Snapshot } from "./snapshot.ts";
 import type { SubmitOptions } from "./submit.ts";
@@ -46,7 +48,7 @@ export async function joinKept(
   options: JoinOptions,
   request?: SubmitRequest,
 ): Promise<SubmissionRecord | null> {
-  if (kept.length === 1) return kept[0]!;
+  if (kept.length === 1) return await afterAttempt(queue, snapshot, kept[0]!, options);
   if (kept.some(isUnderWay)) return null;
   const last = kept.reduce((a, b) => (b.submittedAt >= a.submittedAt ? b : a));
   const left = await mayBePushed(queue, snapshot, kept, options) ?? last;
@@ -65,7 +67,33 @@ export async function joinKept(
   for (const other of kept) {
     if (other !== left && !await withdraw(queue, other, options)) return null;
   }
-  return joined;
+  return await afterAttempt(queue, snapshot, joined, options);
+}
+
+/**
+ * What is to be delivered for a record that `--again` kept after an attempt: itself, or a new one where the attempt got
+ * through. Cut off before the old one has its number, the two are joined, and this is done once more.
+ */
+async function afterAttempt(
+  queue: Queue,
+  snapshot: Snapshot,
+  wanted: SubmissionRecord,
+  { submissions, signal }: JoinOptions,
+): Promise<SubmissionRecord | null> {
+  if (!wanted.again) return wanted;
+  return await submissions.exclusively(wanted, async ({ again, ...record }, learn) => {
+    if (!again || record.ticket !== null) return null;
+    const { since = null, by: _by, ...untried } = record;
+    const got = await findSubmission(queue, snapshot, record.submission, since, signal);
+    if (!got) {
+      await learn.change(record);
+      return record;
+    }
+    const second = { ...untried, submission: submissionId() };
+    await submissions.record(second);
+    await learn.ticket(numberOf(got));
+    return second;
+  });
 }
 
 /** One that got through unseen; else the oldest that may have been tried. */

@@ -4,7 +4,7 @@ import { patientWithOthers } from "./others-delivery.ts";
 import { withdraw } from "./resume.ts";
 import type { SubmitOptions, Submitted } from "./submit.ts";
 import { isSame, newRecord, type SubmitPlace, type SubmitRequest } from "./submit-request.ts";
-import { isUnderWay, type SubmissionRecord } from "./submissions.ts";
+import { isDue, isUnderWay, type SubmissionRecord } from "./submissions.ts";
 
 type KeepOptions =
   & Pick<SubmitOptions, "clock" | "me" | "submissions" | "signal" | "onNote">
@@ -25,7 +25,10 @@ export async function keep(
   if (!options.again) {
     const all = await submissions.list({ candidate: request.candidate });
     const queued = all.find((record) => record.ticket !== null && mine(record));
-    if (queued) return { record: queued, fresh: false };
+    // One that `--again` kept beside it is still to go out, as it is asked for last.
+    if (queued && !all.some((record) => isDue(record) && mine(record))) {
+      return { record: queued, fresh: false };
+    }
   }
   const waiting = await submissions.list({ candidate: request.candidate, undelivered: true });
   // What is asked for last counts where records turn out to be one submission, whatever the clock says by then.
@@ -42,6 +45,13 @@ export async function keep(
   }
   const record = newRecord(request, place, { submitter: me, now: at });
   await submissions.record(record);
+  // Two runs at the same moment both looked before either recorded: the later one gives way.
+  const first = (await submissions.list({ candidate: request.candidate, undelivered: true })).find(
+    mine,
+  );
+  if (first && first.submission !== record.submission && await withdraw(null, record, options)) {
+    return await keep(request, place, options);
+  }
   return { record, fresh: true };
 }
 
@@ -65,8 +75,15 @@ async function keepAgain(
       ? null
       : await submissions.exclusively(record, async (recorded, learn) => {
         if (recorded.ticket !== null) return recorded;
-        if (recorded.kept && isOnly && !asksOtherwise(recorded, request)) return recorded;
-        const changed = { ...asAsked(recorded, request, { at, me }), kept: true };
+        const isSecond = again && recorded.since !== undefined && recorded.submitter !== me;
+        if (
+          recorded.kept && isOnly && !isSecond && !asksOtherwise(recorded, request)
+        ) return recorded;
+        const changed = {
+          ...asAsked(recorded, request, { at, me }),
+          kept: true,
+          ...(isSecond && { again }),
+        };
         await learn.change(changed);
         return changed;
       });

@@ -54,6 +54,8 @@ export interface SubmissionRecord {
   readonly createBranch?: boolean;
   /** Accepted as kept on this machine: whoever comes next delivers it, also after attempts that failed. */
   readonly kept?: boolean;
+  /** Kept with `--again` after an attempt: should that have got through, a second ticket is wanted. */
+  readonly again?: boolean;
   /** The process that recorded it to push it itself. */
   readonly by?: Json;
   /** Who had it, to deliver it, when it was listed. Not written. */
@@ -85,6 +87,7 @@ const isShapeOfRecord = shape({
   since: maybe(isOid),
   isDefault: optional((value) => typeof value === "boolean"),
   kept: optional((value) => typeof value === "boolean"),
+  again: optional((value) => typeof value === "boolean"),
   createBranch: optional((value) => typeof value === "boolean"),
   clone: optional(isText),
   view: optional(isText),
@@ -145,6 +148,11 @@ export function isOurs(note: Json | null): boolean {
   const me = processIdentity();
   return found !== null && found.pid === me.pid && found.startTime === me.startTime &&
     found.bootId === me.bootId && found.pidNamespace === me.pidNamespace;
+}
+
+/** True for one that was kept and has no ticket, whatever became of attempts to deliver it. */
+export function isDue({ kept, since, ticket }: SubmissionRecord): boolean {
+  return ticket === null && (kept === true || since === undefined);
 }
 
 /** True while the process that recorded a submission may be pushing it still. */

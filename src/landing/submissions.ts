@@ -27,7 +27,13 @@ import { storePaths } from "../store/layout.ts";
 import { onStore, type Submissions } from "./submission-store.ts";
 import { ticketNotes, ticketNotesDirectory } from "./ticket-notes.ts";
 
-export { draftOf, isBeingSent, isUnderWay, type SubmissionRecord } from "./submission-record.ts";
+export {
+  draftOf,
+  isBeingSent,
+  isDue,
+  isUnderWay,
+  type SubmissionRecord,
+} from "./submission-record.ts";
 export type { Learn, SubmissionFilter, Submissions } from "./submission-store.ts";
 
 /** While an intent is made to last a push is prepared: so other threads make all its syncs. */

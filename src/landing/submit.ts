@@ -14,7 +14,13 @@ import { resume, whileRecorded, withdraw } from "./resume.ts";
 import { foundAfterStop, isRefusedForGood } from "./push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 import { owner } from "./submission-record.ts";
-import { draftOf, isUnderWay, type SubmissionRecord, type Submissions } from "./submissions.ts";
+import {
+  draftOf,
+  isDue,
+  isUnderWay,
+  type SubmissionRecord,
+  type Submissions,
+} from "./submissions.ts";
 import {
   isOwn,
   isSame,
@@ -63,7 +69,7 @@ export async function submit(
     // What was recorded before and never came through is not to come after this one: this one takes its place.
     const left = (await submissions.list({ candidate: request.candidate, undelivered: true }))
       .filter((record) => mine(record) && !isUnderWay(record));
-    const one = left.length > 1 && await joinKept(queue, snapshot, left, options, request);
+    const one = left.length > 0 && await joinKept(queue, snapshot, left, options, request);
     let taken: Submitted | null = null;
     for (const record of one ? [one] : left) {
       if (taken) {
@@ -79,16 +85,17 @@ export async function submit(
       (await submissions.list({ candidate: request.candidate })).filter(mine);
     let earlier = await list();
     const kept = earlier.filter(({ ticket }) => ticket === null);
-    if (kept.length > 1) {
+    if (kept.length > 1 || kept[0]?.again) {
       await joinKept(queue, snapshot, kept, options, request);
       earlier = await list();
     }
-    // Outstanding ones first, the oldest of them; else the newest whose result nobody asked for yet. What a clone
-    // that is gone has left comes after all of this one's own.
+    // What is kept first, then the oldest outstanding one; else the newest whose result nobody asked for yet. What a
+    // clone that is gone has left comes after all of this one's own.
     const outstanding = (record: SubmissionRecord) =>
       record.ticket === null || record.ticket >= snapshot.next;
     const ordered = (records: readonly SubmissionRecord[]) => [
-      ...records.filter(outstanding),
+      ...records.filter(isDue),
+      ...records.filter((record) => outstanding(record) && !isDue(record)),
       ...records.filter((record) => !outstanding(record)).reverse(),
     ];
     const own = (record: SubmissionRecord) => isOwn(record, place);

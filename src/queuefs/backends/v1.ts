@@ -39,7 +39,8 @@ import { inPart, readBytes, readJson, toV1Payload } from "./v1-payload.ts";
 const UNNAMED = "queue";
 /** What an operator can do about a claim that nobody will end. */
 const AGAIN =
-  "To have it given out again enqueue what it holds (queue messages NAME) with its --id, then ack the old one. ";
+  "To have it given out again enqueue what it holds (queue messages NAME) with its --id, then ack the old one. " +
+  "Where that id is pending too, only ack: enqueueing would replace the newer message. ";
 const NO_REASON = "v1 keeps no reason";
 
 /** Opens the v1 queues below (or in) `root`. Throws `backend-missing`, `v2-directory`, `helper-unavailable`. */
