@@ -2,6 +2,8 @@
 import { AgentqError } from "../errors.ts";
 
 export interface ConfigEntry {
+  /** Of an include that was followed: the file's absolute path. */
+  readonly includes?: string;
   /** `section.key` or `section.sub.section.key`; section and key in lower case. */
   readonly key: string;
   /** null for a key without `=`, which as a boolean means true. */

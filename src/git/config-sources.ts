@@ -126,6 +126,7 @@ export function createLoader(
       const path = resolve(dirname(realOr(file)), expandHome(value, env));
       const text = readConfigFile(path);
       if (text !== null) {
+        result[result.length - 1] = { ...entry, includes: path };
         result.push(...expand(parseConfig(text, path), path, depth + 1, conditions));
       }
     }

@@ -78,7 +78,7 @@ function configure(
   const text = remote + `\tfetch = ${quoteConfig(`+refs/heads/*:refs/remotes/${name}/*`)}\n` +
     // Fetching takes the first url. Submodules take the last and store it, so that one has no password either.
     (clone
-      ? `[include]\n\tpath = ${quoteConfig(join(clone.commonDir, "config"))}\n${remote}`
+      ? filesOf(clone).map((path) => `[include]\n\tpath = ${quoteConfig(path)}\n`).join("") + remote
       : "") +
     "[core]\n\tbare = false\n\tsparseCheckout = false\n";
   try {
@@ -92,6 +92,15 @@ function configure(
   }
 }
 
+/** The clone's config, between the files that apply only for where the clone lies: here their conditions don't hold. */
+function filesOf({ config, commonDir }: Repository): string[] {
+  const included = (...levels: string[]): string[] =>
+    config.entries().flatMap(({ key, level, includes }) =>
+      includes && key.startsWith("includeif.gitdir") && levels.includes(level) ? [includes] : []
+    );
+  return [...included("system", "global"), join(commonDir, "config"), ...included("local")];
+}
+
 /** A password in the clone's url is read from there when the server asks for it. */
 function loginOf({ config, commonDir }: Repository, name: string): ConfigEntry[] {
   return config.entries().flatMap(({ key, value, level }) => {
@@ -99,10 +108,12 @@ function loginOf({ config, commonDir }: Repository, name: string): ConfigEntry[]
       return [];
     }
     const url = URL.parse(value ?? "");
-    if (!url?.password || !/^https?:$/.test(url.protocol)) return [];
+    if (!url || url.username + url.password === "" || !/^https?:$/.test(url.protocol)) return [];
     const read = `git config --includes -f ${shellWord(join(commonDir, "config"))} ${
       shellWord(key)
     }`;
-    return soleCredentialHelper(url, `printf 'url=%s\\n' "$(${read})"`);
+    if (url.password) return soleCredentialHelper(url, `printf 'url=%s\\n' "$(${read})"`);
+    // A user alone may be a token: it is asked last, and the other helpers stay.
+    return soleCredentialHelper(url, `printf 'url=%s\\npassword=\\n' "$(${read})"`).slice(1);
   });
 }

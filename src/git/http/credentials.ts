@@ -1,7 +1,7 @@
 /**
  * Who we are to a web server. Known from the start: user and password in the url, AGENTQ_TOKEN,
  * http.extraHeader. Only when the server asks, in git's order: ~/.netrc, the credential helpers,
- * ~/.git-credentials, GIT_ASKPASS. Never asked for on a terminal; never part of an error, a log or a
+ * ~/.git-credentials, the url's user alone, GIT_ASKPASS. Never asked for on a terminal; never part of an error, a log or a
  * process's arguments.
  *
  *   get ▶ helper 1 ▶ helper 2 … ▶ askpass ──▶ 200: every helper is told to store what was found
@@ -92,6 +92,10 @@ export async function* storedCredentials(
     const unused = !helpers.some(isStore);
     const kept = unused ? lookUp(await storeFiles("store", context), place) : null;
     if (kept) yield { ...kept, helped: false };
+  }
+  // `https://TOKEN@host`. After the helpers, so that a mere user name costs no failed login where they know its password.
+  if (url.username !== "" && url.password === "") {
+    yield { username: decode(url.username), password: "", helped: false };
   }
   const asked = await fromAskpass(url, place, context);
   if (asked) yield { ...asked, helped: true };
