@@ -160,6 +160,7 @@ export async function deliverOne(
           remotes: [context.remote, record.remote],
           signal: context.signal,
           onNote: context.progress.line,
+          onWarning: context.progress.warn,
         }),
       },
     );

@@ -156,11 +156,11 @@ export const ERROR_KINDS = {
   "chain-unsupported": { hint: "Update agentq: this queue was written by a newer one." },
   "lfs-upload-failed": {
     hint:
-      "No ticket was made. Install or repair git-lfs and try again; GIT_LFS_SKIP_PUSH=1 submits the pointers without their content.",
+      "No ticket was made. See that git lfs push works here (the program, its credentials, the content) and try again; GIT_LFS_SKIP_PUSH=1 submits the pointers without their content.",
   },
   "submodule-unpushed": {
     hint:
-      "Run git push in the submodule and try again: agentq pushes no submodules, not on demand either. push.recurseSubmodules=no turns this check off.",
+      "Run git push in the submodule (git fetch, where agentq has landed that commit) and try again: agentq pushes no submodules, not on demand either. push.recurseSubmodules=no turns this check off.",
   },
   "push-refused": {
     hint: "The origin's words above say why; ask who runs it. Nothing was changed.",

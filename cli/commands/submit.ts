@@ -137,6 +137,7 @@ async function enqueueOnce(
         remotes: [context.remote],
         signal: context.signal,
         onNote: context.progress.line,
+        onWarning: context.progress.warn,
       }),
       submissions,
       again: flags.again === true || attempt > 1,

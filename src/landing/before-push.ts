@@ -17,6 +17,7 @@ export interface PushTarget {
   /** Names of remotes, or urls, to prefer where they lead to the origin. */
   readonly remotes: readonly string[];
   readonly signal?: AbortSignal;
+  readonly onWarning?: (text: string) => void;
   readonly onNote?: (text: string) => void;
 }
 

@@ -21,15 +21,18 @@ const UNNAMED = "agentq-lfs";
 /**
  * @param remote a name or url
  * @param ids SHA-256 of content in the clone's LFS store
+ * @param incomplete a commit with pointers to content that isn't there: the origin has to have it
  * @throws `lfs-upload-failed`
  */
 export async function uploadLfs(
   clone: Repository,
   remote: string,
-  ids: readonly string[],
+  { ids, incomplete }: { readonly ids: readonly string[]; readonly incomplete: string | null },
   { signal, onNote }: PushTarget,
 ): Promise<void> {
-  const what = `${ids.length} Git LFS object${ids.length === 1 ? "" : "s"}`;
+  const what = incomplete
+    ? "Git LFS content"
+    : `${ids.length} Git LFS object${ids.length === 1 ? "" : "s"}`;
   const failure = (why: string) =>
     new AgentqError(
       "lfs-upload-failed",
@@ -57,12 +60,18 @@ export async function uploadLfs(
   };
 
   onNote?.(`uploading ${what}`);
+  const to = shellWord(name ?? UNNAMED);
+  const pushes: string[] = [];
   for (let at = 0; at < ids.length; at += BATCH) {
-    const words = [shellWord(name ?? UNNAMED), ...ids.slice(at, at + BATCH)].join(" ");
+    pushes.push(`--object-id -- ${to} ${ids.slice(at, at + BATCH).join(" ")}`);
+  }
+  // Only when it pushes a commit does git-lfs ask the server for what it lacks itself.
+  if (incomplete) pushes.push(`-- ${to} ${incomplete}`);
+  for (const words of pushes) {
     // Content may be of any size; git-lfs ends connections that are silent.
     const options = { cwd, env, timeoutMs: Infinity, ...(signal && { signal }) };
     const { exit, killedBy, tail } = await runCommand(
-      `git-lfs push --object-id -- ${words}`,
+      `git-lfs push ${words}`,
       options,
     );
     if (exit === 0) continue;

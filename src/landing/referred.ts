@@ -1,16 +1,18 @@
 /** Finds the LFS content and the submodule commits that a candidate's new commits refer to (before-push.ts). */
-import { existsSync } from "node:fs";
+import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { isAgentqError } from "../errors.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import { lfsPointer } from "../git/lfs-pointer.ts";
 import { newLeaves } from "../git/new-leaves.ts";
 import { pacer } from "../git/pacer.ts";
+import { quotePath } from "../git/path-quote.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import { isGitlinkMode } from "../git/tree.ts";
 import type { ObjectReader, Oid, Origin } from "../git/types.ts";
 import type { PushTarget } from "./before-push.ts";
 import { leadsTo } from "./leads-to.ts";
 import { uploadLfs } from "./lfs-upload.ts";
+import { isInstalled } from "./sandbox.ts";
 import { assertSubmodulePushed } from "./submodule-pushed.ts";
 import { createWorkingObjects } from "./working-objects.ts";
 
@@ -34,22 +36,54 @@ export async function provideReferred(
   const published = [...(tip === null ? [] : [tip]), ...refs.values()];
   const objects = await withTip(repository, origin, tip, target.signal);
   const content = new Set<string>();
+  const absent = new Set<string>();
   const pause = pacer(target.signal);
   for (const leaf of newLeaves(objects, candidate, published, shallow)) {
     if (isGitlinkMode(leaf.mode)) {
       if (what.submodules) assertSubmodulePushed(clone, leaf);
     } else if (lfsStore !== null) {
-      const id = lfsPointer(objects, leaf.oid)?.sha256;
-      if (id && existsSync(join(lfsStore, id.slice(0, 2), id.slice(2, 4), id))) content.add(id);
+      const pointer = lfsPointer(objects, leaf.oid);
+      if (pointer && isStored(lfsStore, pointer, leaf.path)) content.add(pointer.sha256);
+      else if (pointer) absent.add(leaf.path);
     }
     await pause();
   }
-  if (content.size === 0) return;
+  const canAsk = absent.size > 0 && isInstalled("git-lfs") && isInstalled("git");
+  if (absent.size > 0 && !canAsk) {
+    const more = absent.size > 1 ? ` and ${absent.size - 1} more` : "";
+    target.onWarning?.(
+      `this clone lacks the LFS content of ${quotePath([...absent][0]!)}${more}; ` +
+        "without git-lfs it isn't checked that the origin has it",
+    );
+  }
+  if (content.size === 0 && !canAsk) return;
+  const remote = target.remotes.find(leadsThere) ?? named[0] ?? target.url;
   await uploadLfs(
     clone,
-    target.remotes.find(leadsThere) ?? named[0] ?? target.url,
-    [...content],
+    remote,
+    { ids: [...content], incomplete: canAsk ? candidate : null },
     target,
+  );
+}
+
+/** @throws `lfs-upload-failed` for content that was cut short, which git-lfs would upload as it is */
+function isStored(
+  store: string,
+  { sha256, size }: { sha256: string; size: number },
+  path: string,
+): boolean {
+  const file = join(store, sha256.slice(0, 2), sha256.slice(2, 4), sha256);
+  const found = statSync(file, { throwIfNoEntry: false })?.size;
+  if (found === undefined || found === size) return found === size;
+  throw new AgentqError(
+    "lfs-upload-failed",
+    `the LFS content of ${
+      quotePath(path)
+    } is damaged: ${file} has ${found} bytes instead of ${size}`,
+    {
+      hint:
+        "No ticket was made. Remove that file, store the content again (git add --renormalize PATH) and submit again.",
+    },
   );
 }
 

@@ -1,6 +1,7 @@
 /** No ticket refers to LFS content or a submodule commit that only its submitter has. */
 import assert from "node:assert/strict";
-import { readFileSync, renameSync, rmSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { commit, git, tempDir } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson, toolPath } from "./harness/agent.ts";
@@ -46,7 +47,39 @@ scenario(
     agentCommit(a, { "y.bin": "y" });
     // The SHA-256 of "y" begins so.
     rmSync(join(a.dir, ".git/lfs/objects/a1"), { recursive: true });
-    await runJson(a, ["submit"], 0, NO_GIT);
+    const landed = await run(a, ["submit", "--quiet"], NO_GIT);
+    assert.equal(landed.status, 0);
+    assert.match(landed.stderr, /lacks the LFS content of y.bin/);
+  },
+);
+
+scenario(
+  "LFS content that is cut short or gone gets no ticket, unless the origin has it",
+  async () => {
+    const origin = lfsOrigin();
+    const a = lfsAgent(origin);
+    agentCommit(a, { "x.bin": "weights" });
+    const id = createHash("sha256").update("weights").digest("hex");
+    const file = join(a.dir, ".git/lfs/objects", id.slice(0, 2), id.slice(2, 4), id);
+    writeFileSync(file, "wei");
+    assert.match((await runJson(a, ["submit"], 2)).error.message, /3 bytes instead of 7/);
+    rmSync(file);
+    git(a.dir, "add", "--renormalize", "x.bin");
+    await runJson(a, ["submit"]);
+    assert.ok(holds(origin, "weights"));
+    // An origin on disk has no server to ask: git-lfs goes by the tracking branches.
+    git(a.dir, "fetch", "-q");
+    git(a.dir, "mv", "x.bin", "moved.bin");
+    const moved = agentCommit(a, {});
+    const lost = agentCommit(a, { "y.bin": "only here" });
+    git(a.dir, "reset", "-q", "--hard", origin.initial);
+    rmSync(join(a.dir, ".git/lfs/objects"), { recursive: true });
+    mkdirSync(join(a.dir, ".git/lfs/objects"));
+    await runJson(a, ["submit", "--candidate", moved]);
+    assert.equal(
+      (await runJson(a, ["submit", "--candidate", lost], 2)).error.code,
+      "lfs-upload-failed",
+    );
   },
 );
 

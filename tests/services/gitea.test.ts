@@ -79,10 +79,18 @@ for (const way of ["http", "ssh"] as const) {
     git(agent.dir, "lfs", "track", "*.bin");
     agentCommit(agent, { "model.bin": `weights by ${way}\n` });
     await runJson(agent, ["submit"]);
+    git(agent.dir, "mv", "model.bin", "moved.bin");
+    const moved = agentCommit(agent, {});
+    const lost = agentCommit(agent, { "lost.bin": `only here ${way}\n` });
+    git(agent.dir, "reset", "-q", "--hard", "origin/main");
+    git(agent.dir, "lfs", "prune");
+    await runJson(agent, ["submit", "--candidate", moved]);
+    const { error } = await runJson(agent, ["submit", "--candidate", lost], 2);
+    assert.equal(error.code, "lfs-upload-failed");
     const fresh = tempDir();
     git(fresh, "clone", "-q", "-c", `core.sshCommand=${ssh}`, `${gitea.ssh}/lfs-${way}.git`, ".");
     git(fresh, "lfs", "install", "--local");
     git(fresh, "lfs", "pull");
-    assert.equal(readFileSync(join(fresh, "model.bin"), "utf8"), `weights by ${way}\n`);
+    assert.equal(readFileSync(join(fresh, "moved.bin"), "utf8"), `weights by ${way}\n`);
   });
 }
