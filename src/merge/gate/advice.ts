@@ -149,8 +149,10 @@ function* advise(
   }
   for (const { judged, loss } of others.slice(0, JUDGED)) {
     if (told.has(judged.path)) continue;
-    // What is known was judged by the merge's own tree.
-    const now = draft.tree === tree ? loss : yield* mend.judge(judged);
+    // What is known was judged by the merge's own tree; a later file that is alike doesn't stand for one that is gone.
+    const isGone = loss.kind === "missing" && !judged.scene.conflicted &&
+      draft.at(loss.path).mode === 0;
+    const now = draft.tree === tree || isGone ? loss : yield* mend.judge(judged);
     if (now === null) continue;
     const said = now.kind === "back"
       ? removal(scope, judged, now.parent, twins.get(judged.path))

@@ -1,7 +1,7 @@
 /** Commands of git's, as a shell takes them. */
 import { quotePath, shellPath } from "../../git/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
-import { directoryOf, type Version } from "../entry.ts";
+import { directoryOf, isSubmodule, type Version } from "../entry.ts";
 
 /** A path for git's command line: what git would take for a pattern is marked as a name. */
 export const pathspec = (path: string): string =>
@@ -46,7 +46,15 @@ export function bringFile(
   { mode }: Version,
   hasDirectory: (path: string) => boolean,
 ): string {
-  if (name === path) return `git checkout ${commit} -- ${pathspec(path)}`;
+  if (name === path) {
+    const checkout = `git checkout ${commit} -- ${pathspec(path)}`;
+    // A submodule that stays checked out at the old commit is staged again by the next `git add -A`.
+    return isSubmodule(mode)
+      ? `${checkout} && { ! test -e ${shellPath(`${path}/.git`)} || git submodule update -- ${
+        pathspec(path)
+      }; }`
+      : checkout;
+  }
   if (mode === 0o100644) {
     return makeDirectory(path, hasDirectory) +
       writeBlob(inCommit(commit, name), path);

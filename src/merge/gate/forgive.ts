@@ -15,6 +15,7 @@ import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { around } from "./around.ts";
+import { isBroughtBack, movedMarkers } from "./later-files.ts";
 import type { Place } from "./layout.ts";
 import { markersStand } from "./markers.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
@@ -26,7 +27,7 @@ import { shared, wordCounts, wordList } from "./words.ts";
 import { diffLines } from "../text/diff.ts";
 import { classifyLines, splitLines } from "../text/lines.ts";
 import type { Steps } from "../steps.ts";
-import { treePaths } from "../tree-paths.ts";
+import { type Difference, treePaths } from "../tree-paths.ts";
 
 /** Less of a text's words than this are left: it was written anew. */
 const REWRITTEN = 0.5;
@@ -50,6 +51,9 @@ export function forgiveness(
   const lookup = treePaths(db);
   const at = (commit: Oid, path: string): Version => lookup.at(commitTree(db, commit), path);
   const text = (version: Version): Uint8Array => textOf(db, version) ?? db.read(version.oid).data;
+  let differences: Difference[] | undefined;
+  const since = () =>
+    differences ??= lookup.differences(commitTree(db, merge), commitTree(db, tip));
 
   const sameWords = (a: Version, b: Version): boolean => {
     if (!isRegular(a.mode) || a.mode !== b.mode) return false;
@@ -70,13 +74,12 @@ export function forgiveness(
    * that it was changed is no answer, as taking the markers out changes it.
    */
   const unmarked = function* (loss: JudgedLoss): Steps<Loss | null> {
-    const merged = at(merge, loss.path);
-    let now = at(tip, loss.path);
-    if (now.mode === 0) {
-      const differences = lookup.differences(commitTree(db, merge), commitTree(db, tip));
-      now = moves(db)(merged, differences)?.right ?? NOTHING;
-    }
+    const merged = at(merge, loss.where ?? loss.path);
+    let now = at(tip, loss.where ?? loss.path);
+    if (now.mode === 0) now = moves(db)(merged, since())?.right ?? NOTHING;
     if (isRegular(now.mode) && markersStand(text(merged), loss.regions, text(now))) return loss;
+    const moved = !loss.isTorn && movedMarkers(db, loss, text(merged), since());
+    if (moved) return moved;
     const left = yield* loss.again(commitTree(db, tip));
     if (left === null || left.kind === "markers") return left;
     // Deleted on purpose; or all of it stood there, and was changed later.
@@ -109,10 +112,16 @@ export function forgiveness(
     return reaches(old, current, loss.places);
   };
 
+  /** A file that no later commit has can't have been renamed by one. */
+  const isStillDropped = ({ kind, path, scene }: JudgedLoss): boolean =>
+    kind === "missing" && !scene.conflicted && later.every(({ oid }) => at(oid, path).mode === 0) &&
+    !isBroughtBack(scene.db, scene.expected, since());
+
   return function* (loss) {
     yield;
     if (loss.kind === "markers" || loss.isTorn) return yield* unmarked(loss);
     const left = yield* loss.again(commitTree(db, tip));
+    if (left === null && isStillDropped(loss)) return loss;
     // Markers are what a repair that went wrong leaves, and no change on purpose.
     if (left === null || left.kind === "markers") return left;
     if (isForgiven(loss)) return null;

@@ -1,11 +1,13 @@
 /** Files that stand under another name in a merge. */
 import type { ObjectReader, Oid } from "../../git/types.ts";
+import { hash } from "../../platform/hash.ts";
 import { isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { findLoss } from "./path.ts";
 import type { FileSpec } from "../rename-state.ts";
 import { textOf } from "./texts.ts";
+import { wordList } from "./words.ts";
 import { bareLines } from "./written.ts";
-import { RENAME_SCORE, similarity } from "../similarity.ts";
+import { FULL_SCORE, RENAME_SCORE, similarity } from "../similarity.ts";
 import type { Difference } from "../tree-paths.ts";
 
 /** The new file that has most of a version's content, half at least, among some differences. */
@@ -25,6 +27,19 @@ export function moves(db: ObjectReader): FindMoved {
     if (!spec) specs.set(oid, spec = { path: "", mode, oid, used: false });
     return spec;
   };
+  const digests = new Map<Oid, string>();
+  /** The same for a text in any layout: indented anew, it has no line in common with what it was. */
+  const wordsOf = (version: Version): string => {
+    let digest = digests.get(version.oid);
+    if (digest === undefined) {
+      const words = wordList(textOf(db, version) ?? new Uint8Array());
+      digests.set(
+        version.oid,
+        digest = words.length === 0 ? version.oid : hash("sha256", words.join(" ")),
+      );
+    }
+    return digest;
+  };
   return (version, differences, isPlace = () => true) => {
     if (version.mode === 0) return undefined;
     let best: Difference | undefined;
@@ -34,7 +49,9 @@ export function moves(db: ObjectReader): FindMoved {
       if (left.mode !== 0 || right.mode === 0 || !isPlace(path)) continue;
       if (right.oid === version.oid) return difference;
       if (!isRegular(right.mode) || !isRegular(version.mode)) continue;
-      const found = compare.score(specOf(version), specOf(right), RENAME_SCORE);
+      const found = wordsOf(version) === wordsOf(right)
+        ? FULL_SCORE
+        : compare.score(specOf(version), specOf(right), RENAME_SCORE);
       if (found > score) [best, score] = [difference, found];
     }
     return best;

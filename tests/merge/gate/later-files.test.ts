@@ -1,0 +1,62 @@
+/** Files under other names: which of them are the merge's, and which are only alike. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { commit, git, makeRepo, write } from "../../helpers/git.ts";
+import { follow } from "./follow.ts";
+import { apart, merge, merged, passes, refused, refuses, step } from "./repo.ts";
+
+const migration = (model: string, field: string): string =>
+  `class Migration(migrations.Migration):
+    dependencies = [("shop", "0001_initial")]
+    operations = [
+        migrations.AddField(
+            model_name="${model}",
+            name="${field}",
+        ),
+    ]
+`;
+const USER = migration("user", "verified");
+
+test("a dropped file isn't made good by a later one that is alike, but by itself under any name", () => {
+  for (const isAdvised of [true, false]) {
+    const dir = apart({}, { "2_user.py": USER }, { x: "x\n" });
+    merge(dir, ["-s", "ours"]);
+    step(dir, { "2_order.py": migration("order", "coupon") });
+    refuses(dir, ["2_user.py"]);
+    if (isAdvised) follow(dir, refused(dir).report);
+    else step(dir, { "3_user.py": USER.replace("0001_initial", "0002_order") });
+    passes(dir);
+  }
+});
+
+test("a file that the merge renames and indents anew passes", () =>
+  passes(merged({}, { "a.py": USER }, { x: "x\n" }, (dir) => {
+    git(dir, "mv", "a.py", "b.py");
+    write(dir, "b.py", USER.replaceAll("    ", "  "));
+  })));
+
+test("markers that a later commit copies elsewhere are refused there; a fixture's are not", () => {
+  const dir = merged({ f: "start\n" }, { f: "start\nlogin()\n" }, { f: "start\naudit()\n" }, {});
+  step(dir, { "f.bak": readFileSync(join(dir, "f"), "utf8"), f: "start\nlogin()\naudit()\n" });
+  refuses(dir, ["f.bak"], /conflict markers/);
+  step(dir, { "f.bak": "<<<<<<< HEAD\nleft\n=======\nright\n>>>>>>> main\n" });
+  passes(dir);
+});
+
+test("the advice for a submodule that was staged at its old commit moves its checkout too", () => {
+  const library = makeRepo();
+  const old = commit(library, "one");
+  let newer = "";
+  const dir = merged(
+    (dir) => git(dir, "-c", "protocol.file.allow=always", "submodule", "add", library, "sub"),
+    (dir) => newer = commit(join(dir, "sub"), "two"),
+    { x: "x\n" },
+    (dir) => git(join(dir, "sub"), "checkout", "-q", old),
+  );
+  follow(dir, refused(dir).report);
+  step(dir, {});
+  assert.equal(git(dir, "rev-parse", "HEAD:sub"), newer);
+  passes(dir);
+});
