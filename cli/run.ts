@@ -72,7 +72,8 @@ function cutOff(signal: string): AgentqError {
     );
   }
   return new AgentqError("interrupted", `cut off by a second ${signal}`, {
-    hint: "Look at what was done before you run it again; messages it held come back in time.",
+    hint:
+      "Look at what was done before you run it again; messages it held come back in time (not in a v1 queue: see queue messages).",
     retryable: false,
   });
 }

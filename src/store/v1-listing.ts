@@ -3,7 +3,7 @@ import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { errnoOf, ioError } from "../platform/durable.ts";
 import { v1Contents } from "./v1-contents.ts";
-import { isSame, lookAt } from "./v1-remains.ts";
+import { isSame, lookAt, messageFiles } from "./v1-remains.ts";
 
 export interface V1Counts {
   readonly pending: number;
@@ -40,13 +40,16 @@ export function v1Listing(
       .map(({ id }) => id);
   /** One message has both names for a moment while it is claimed; else a newer one waits for the older's end. */
   const isAnother = (id: string) => {
-    const json = lookAt(join(queueDir, `${id}.json`));
-    return json !== undefined && !isSame(json, lookAt(join(queueDir, `${id}.processing`)));
+    const files = messageFiles(queueDir, failedDir, id);
+    // A claim moves aside what was enqueued in its midst, and one that is killed leaves it there.
+    const json = lookAt(files.pending) ?? lookAt(files.retired);
+    return json !== undefined && !isSame(json, lookAt(files.processing));
   };
   const unacked = () => {
     const { json, processing } = listed();
     const claimed = new Set(processing);
-    return { processing, pending: json.filter((id) => !claimed.has(id) || isAnother(id)), claimed };
+    const pending = [...json.filter((id) => !claimed.has(id)), ...processing.filter(isAnother)];
+    return { processing, pending, claimed };
   };
   const pending = () => {
     const { pending, claimed } = unacked();

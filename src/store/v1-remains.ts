@@ -11,7 +11,12 @@ import { type BigIntStats, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { errnoOf, ioError } from "../platform/durable.ts";
+import { readPlainFile } from "../platform/plain-file.ts";
 import { shellWord } from "./shell-word.ts";
+import type { Json } from "./types.ts";
+
+/** The largest file that fs-safe reads back. */
+export const MAX_FILE_BYTES = 16 * 1024 * 1024;
 
 export type MessageFiles = Readonly<
   Record<"pending" | "processing" | "retired" | "failed", string>
@@ -25,6 +30,25 @@ export function messageFiles(queueDir: string, failedDir: string, id: string): M
     retired: join(queueDir, ".fs-safe-retirements", `${id}.json`, "entry"),
     failed: join(failedDir, `${id}.json`),
   };
+}
+
+/** A second name is accepted where it is one that fs-safe gives the same message on its way. */
+export function readBytes(files: MessageFiles, which: keyof MessageFiles): Uint8Array | null {
+  return readPlainFile(files[which], { limit: MAX_FILE_BYTES, aliases: Object.values(files) });
+}
+
+/** The payload of the message that was `pending`, where a claim that failed has linked it all the same. */
+export function claimedAnyway(
+  files: MessageFiles,
+  pending: BigIntStats | undefined,
+): Json | undefined {
+  try {
+    const bytes = pending && isSame(pending, lookAt(files.processing)) &&
+      readBytes(files, "processing");
+    return bytes ? JSON.parse(new TextDecoder().decode(bytes)) : undefined;
+  } catch {
+    return undefined; // The claim's own error is the one to tell.
+  }
 }
 
 /** A claim was begun and has not come to its end. */

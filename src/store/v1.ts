@@ -17,7 +17,13 @@ import type { Json } from "./types.ts";
 import { toTyped, typed, unsure, versionOf, wasPublished, wasTaken } from "./v1-errors.ts";
 import { v1Listing } from "./v1-listing.ts";
 import { locking, lockState, messageLocked, untilUnlocked } from "./v1-lock.ts";
-import { isHalfClaimed, messageFiles, obstacleToClaim } from "./v1-remains.ts";
+import {
+  claimedAnyway,
+  isHalfClaimed,
+  lookAt,
+  messageFiles,
+  obstacleToClaim,
+} from "./v1-remains.ts";
 import { requireV1Place } from "./v1-probe.ts";
 import type { NativeMode, V1Claim, V1Options, V1Queue } from "./v1-types.ts";
 import { refuseStore } from "./v2-marks.ts";
@@ -106,9 +112,11 @@ export async function openV1Queue(directory: string, options: V1Options = {}): P
     let fault: unknown;
     let locked: string | undefined;
     for (const id of listing.pending()) {
-      if (claims.length >= count) break;
+      if (claims.length >= count || claims.length > 0 && options.signal?.aborted) break;
+      let pending;
       try {
         const { jsonPath } = pathsOf(id);
+        pending = lookAt(jsonPath);
         const lock = lockState(jsonPath);
         if (lock === "standing") options.onLocked?.(messageLocked(jsonPath));
         if (lock !== "free") locked ??= jsonPath;
@@ -116,6 +124,11 @@ export async function openV1Queue(directory: string, options: V1Options = {}): P
         if (claim !== null) claims.push(claim);
       } catch (error) {
         fault ??= error;
+        // A full disk can stop a claim after its link. Ending the message completes it.
+        const payload = isAgentqError(error, "io-error")
+          ? claimedAnyway(filesOf(id), pending)
+          : undefined;
+        if (payload !== undefined) claims.push({ id, payload, unreadable: null });
         // What is wrong with one message holds up no other. What else went wrong does, but what was
         // claimed before it has no way back and must be handed out.
         if (!isAgentqError(error, "identity-changed", "store-locked")) break;

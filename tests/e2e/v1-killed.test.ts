@@ -1,7 +1,16 @@
 /** A v1 command is killed before each change it makes; whoever follows the advice loses nothing. */
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
-import { readdirSync, readFileSync, realpathSync, renameSync, rmSync, utimesSync } from "node:fs";
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { tempDir } from "../helpers/git.ts";
 import { makeAgent, type Run, run } from "./harness/agent.ts";
@@ -43,6 +52,7 @@ async function place(...commands: string[][]) {
   return {
     at: (name: string) => join(root, "j", name),
     queue,
+    traced,
     advised,
     /** By call and path, since strace counts by thread and any thread may make them. */
     async changes(words: string[]) {
@@ -145,3 +155,29 @@ scenario("a dequeue warns of the locked v1 message that it passes over", async (
     /"a" is locked by .*\(owner [\w-]{36}, since .* run: rm '.*\.lock'$/m,
   );
 });
+
+scenario(
+  "a claim that the disk stops after its link is handed out, and can be acknowledged",
+  async () => {
+    for (const errno of ["ENOSPC", "EIO"]) {
+      const { traced, advised } = await place(ENQUEUE);
+      const taken = await traced(DEQUEUE, "-e", `inject=/^rename:error=${errno}`);
+      assert.deepEqual(lines(taken), [A], taken.stderr);
+      await advised("ack", "j", "a");
+      assert.deepEqual(lines(await advised("messages", "j")), []);
+    }
+  },
+);
+
+scenario(
+  "a newer message that a killed claim had moved aside is listed, and comes next",
+  async () => {
+    const { at, advised } = await place(ENQUEUE, DEQUEUE);
+    mkdirSync(at(".fs-safe-retirements/a.json"), { recursive: true, mode: 0o700 });
+    writeFileSync(at(".fs-safe-retirements/a.json/entry"), "2", { mode: 0o600 });
+    const listed = lines(await advised("messages", "j")).map(({ state, data }) => [state, data]);
+    assert.deepEqual(listed, [["processing", A.data], ["pending", "2"]]);
+    await advised("ack", "j", "a");
+    assert.deepEqual(lines(await advised(...DEQUEUE)), [{ id: "a", data: "2" }]);
+  },
+);

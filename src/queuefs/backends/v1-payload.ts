@@ -5,13 +5,9 @@
  */
 import { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import { readPlainFile } from "../../platform/plain-file.ts";
 import type { Json } from "../../store/mod.ts";
-import type { MessageFiles } from "../../store/v1-remains.ts";
+import { MAX_FILE_BYTES, type MessageFiles, readBytes } from "../../store/v1-remains.ts";
 import { bytesOf, textOf } from "../payload.ts";
-
-/** The largest file that fs-safe reads back. */
-export const MAX_FILE_BYTES = 16 * 1024 * 1024;
 
 /** Throws `payload-invalid`, `limit-exceeded`. */
 export function toV1Payload(data: Uint8Array): Json {
@@ -148,9 +144,4 @@ export function readJson(files: MessageFiles, which: keyof MessageFiles): Uint8A
   } catch {
     return null;
   }
-}
-
-/** A second name is accepted where it is one that fs-safe gives the same message on its way. */
-export function readBytes(files: MessageFiles, which: keyof MessageFiles): Uint8Array | null {
-  return readPlainFile(files[which], { limit: MAX_FILE_BYTES, aliases: Object.values(files) });
 }

@@ -13,6 +13,7 @@ import { basename, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { absolutePath, withoutLinks } from "../../platform/directory.ts";
 import { openV1Queue, type V1Queue } from "../../store/v1.ts";
+import { readBytes } from "../../store/v1-remains.ts";
 import { refuseStore } from "../../store/v2-marks.ts";
 import type { DeadLetter, Delivery, QueueBackend, QueueCounts } from "../contract.ts";
 import { checkMessageId, isInTree, quoted } from "../names.ts";
@@ -33,7 +34,7 @@ import {
 } from "./v1-directories.ts";
 import { settle, take } from "./v1-deliveries.ts";
 import { inTurn } from "./v1-turns.ts";
-import { inPart, readBytes, readJson, toV1Payload } from "./v1-payload.ts";
+import { inPart, readJson, toV1Payload } from "./v1-payload.ts";
 
 /** The queue that is the directory itself, where the directory's name can't be a queue's. */
 const UNNAMED = "queue";
@@ -205,7 +206,7 @@ export function v1Backend(
       const older = new Set(claimed);
       // One that is claimed meanwhile has both names for a moment, then the other, which may be an older one's.
       const waiting = (id: string) =>
-        readJson(queue.filesOf(id), "pending") ??
+        readJson(queue.filesOf(id), "pending") ?? readJson(queue.filesOf(id), "retired") ??
           (older.has(id) && existsSync(queue.filesOf(id).pending) ? null : processing(id));
       return [
         ...claimed.map((id) => ({ id, state: "processing" as const, data: processing(id) })),
