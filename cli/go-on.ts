@@ -12,20 +12,30 @@ export function upstreamName({ remote }: Context, branch: string): string {
 export function goOnBy(context: Context, branch: string, document: ResultDocument): void {
   // Without paths it is no conflict: what has no commit in common can't be merged.
   if (document.reason !== "merge refused" || document.files.length === 0) return;
-  const remote = printableRemote(context);
-  // Names that a shell would take apart are left to whoever types them.
-  const [from, to] = [remote, branch].map((name, i) =>
-    /^[\w./@:+,=~-]+$/.test(name) && !name.startsWith("-") ? name : ["REMOTE", "BRANCH"][i]!
-  ) as [string, string];
-  const commands = isName(context.remote)
-    ? `git fetch ${from} && git merge ${from}/${to}`
-    : `git fetch ${from} ${to} && git merge FETCH_HEAD`;
+  const commands = mergeCommands(context, branch);
   context.progress.line(
     `to go on, with ${
       document.candidate.slice(0, 12)
     } checked out: ${commands}; settle it so that ` +
       `both sides' changes are in it, git commit, submit again`,
   );
+}
+
+/** The commands that merge the origin's branch in this clone. */
+export function mergeCommands(context: Context, branch: string): string {
+  const remote = printableRemote(context);
+  // Names that a shell would take apart are left to whoever types them.
+  const [from, to] = [remote, branch].map((name, i) =>
+    /^[\w./@:+,=~-]+$/.test(name) && !name.startsWith("-") ? name : ["REMOTE", "BRANCH"][i]!
+  ) as [string, string];
+  // A clone of a single branch fetches no other by itself.
+  const isTracked = context.repositoryOrNull()?.config.getAll(`remote.${context.remote}.fetch`)
+    .some((spec) =>
+      ["*", branch].some((name) => spec.endsWith(`:refs/remotes/${context.remote}/${name}`))
+    );
+  return isTracked
+    ? `git fetch ${from} && git merge ${from}/${to}`
+    : `git fetch ${from} ${to} && git merge FETCH_HEAD`;
 }
 
 /** A remote's name and no url or path. */

@@ -4,7 +4,7 @@ import type { Repository } from "../src/git/repository.ts";
 import type { ResultDocument } from "../src/landing/schemas.ts";
 import { readSnapshot } from "../src/landing/snapshot.ts";
 import type { Context } from "./context.ts";
-import { goOnBy, upstreamName } from "./go-on.ts";
+import { goOnBy, mergeCommands, upstreamName } from "./go-on.ts";
 import type { LandingSession } from "./landing.ts";
 
 /**
@@ -39,7 +39,7 @@ export async function offerResolution(
       // The lander met the very same: a submodule that is checked out here, a merge driver of this clone alone.
       context.progress.line(
         `the merge with ${label} is clean in this clone, by what only this clone has: ` +
-          `git fetch && git merge ${label}, submit again`,
+          `${mergeCommands(context, queue.names.branchName)}, submit again`,
       );
     } else if (left.reason === "clean") {
       context.progress.line(`${left.message} Submitting it again.`);

@@ -7,6 +7,7 @@ import { givenCredential } from "../git/http/credentials.ts";
 import { parseRemoteUrl, resolveRemote } from "../git/remote.ts";
 import type { Repository } from "../git/repository.ts";
 import { runCommand } from "../platform/process.ts";
+import { whileWaiting } from "../platform/waiting.ts";
 import { shellWord } from "../store/shell-word.ts";
 import type { PushTarget } from "./before-push.ts";
 import { withoutSecrets } from "./published-secrets.ts";
@@ -70,9 +71,9 @@ export async function uploadLfs(
   for (const words of pushes) {
     // Content may be of any size; git-lfs ends connections that are silent.
     const options = { cwd, env, timeoutMs: Infinity, ...(signal && { signal }) };
-    const { exit, killedBy, tail } = await runCommand(
-      `git-lfs push ${words}`,
-      options,
+    const { exit, killedBy, tail } = await whileWaiting(
+      "waiting for git-lfs to upload",
+      runCommand(`git-lfs push ${words}`, options),
     );
     if (exit === 0) continue;
     const said = withoutSecrets(Buffer.from(tail).toString(), process.env, [

@@ -39,3 +39,15 @@ export function startWaiting(): Waiting {
     },
   };
 }
+
+/** Gives what `work` gives, and tells `what` for as long as that takes. */
+export async function whileWaiting<T>(what: string, work: Promise<T>): Promise<T> {
+  const waiting = startWaiting();
+  const timer = setInterval(() => waiting.still(() => what), PATIENCE_MS / 4);
+  try {
+    return await work;
+  } finally {
+    clearInterval(timer);
+    waiting.over();
+  }
+}

@@ -8,7 +8,7 @@ import { basename, dirname, join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { systemClock } from "../platform/clock.ts";
 import { readPlainFile } from "../platform/plain-file.ts";
-import { startWaiting } from "../platform/waiting.ts";
+import { startWaiting, whileWaiting } from "../platform/waiting.ts";
 import { shellWord } from "./shell-word.ts";
 import { lookAt } from "./v1-remains.ts";
 
@@ -46,19 +46,13 @@ export async function untilUnlocked(jsonPath: string, signal?: AbortSignal): Pro
 
 /** Makes a call of fs-safe's that takes the lock, and so waits by itself where somebody has just been faster. */
 export async function locking<T>(jsonPath: string, call: () => Promise<T>): Promise<T> {
-  const waiting = startWaiting();
-  const what = () => `waiting for fs-safe, at the lock ${lockOf(jsonPath)}`;
-  const timer = setInterval(() => waiting.still(what), 250);
   try {
-    return await call();
+    return await whileWaiting(`waiting for fs-safe, at the lock ${lockOf(jsonPath)}`, call());
   } catch (error) {
     const { code } = error as { code?: unknown };
     throw code === "file_lock_stale" || code === "file_lock_timeout"
       ? messageLocked(jsonPath)
       : error;
-  } finally {
-    clearInterval(timer);
-    waiting.over();
   }
 }
 

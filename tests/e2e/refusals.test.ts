@@ -171,6 +171,9 @@ scenario("an untracked file in the way of the merge is kept", async () => {
     /^to go on, with [0-9a-f]{12} checked out: git fetch origin && git merge origin\/main; /m;
   assert.match(result.stderr, onward);
   assert.match((await run(b, ["wait", String(result.json.ticket)])).stderr, onward);
+  git(b.dir, "remote", "set-branches", "origin", "feat/other");
+  const single = await run(b, ["wait", String(result.json.ticket)]);
+  assert.match(single.stderr, /git fetch origin main && git merge FETCH_HEAD/);
   checkLaws(origin, { done: results(origin).length });
 });
 
@@ -418,7 +421,7 @@ scenario(
     assert.equal(refused.json.ticket, 2, "one ticket, not several");
     assert.match(
       refused.stderr,
-      /is clean in this clone.*: git fetch && git merge origin\/main, submit/,
+      /is clean in this clone.*: git fetch origin && git merge origin\/main, submit/,
     );
     git(a.dir, "fetch", "-q");
     git(a.dir, "merge", "-q", "--no-edit", "origin/main");

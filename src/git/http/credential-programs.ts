@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { accessSync, constants } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
+import { whileWaiting } from "../../platform/waiting.ts";
 import type { Env } from "../config-sources.ts";
 import { programFrom, runFrom } from "../run-from.ts";
 
@@ -51,14 +52,18 @@ export async function shellWords(line: string, context: ProgramContext): Promise
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
-/** Runs a program and returns what it printed; null when it failed. Its own complaints are dropped. */
+/** Time enough for a login in a browser. A locked keyring on a machine without people never answers. */
+const LIMIT_MS = 120_000;
+
+/** Runs a program and returns what it printed; null when it failed or took too long. Its own complaints are dropped. */
 export function run(
   program: string,
   args: readonly string[],
   input: string,
   { env, base, signal }: ProgramContext,
+  limitMs = LIMIT_MS,
 ): Promise<string | null> {
-  return new Promise((resolve) => {
+  const answer = new Promise<string | null>((resolve) => {
     let piped;
     try {
       piped = spawnPiped(programFrom(base, program), args, {
@@ -74,10 +79,17 @@ export function run(
     let status: number | null = null;
     const chunks: Buffer[] = [];
     let size = 0;
-    const kill = () => child.kill("SIGKILL");
+    const kill = () => {
+      child.kill("SIGKILL");
+      // What it has started may keep the pipe open.
+      stdout!.destroy();
+      settle(null);
+    };
+    const timer = setTimeout(kill, limitMs);
     signal?.addEventListener("abort", kill, { once: true });
     const settle = (value: string | null) => {
       signal?.removeEventListener("abort", kill);
+      clearTimeout(timer);
       resolve(value);
     };
     child.on("error", () => settle(null));
@@ -88,4 +100,5 @@ export function run(
     });
     closed.then(() => settle(status === 0 ? Buffer.concat(chunks).toString("utf8") : null));
   });
+  return whileWaiting("waiting for a credential helper or askpass program", answer);
 }

@@ -78,7 +78,20 @@ function publicKey(ssh2: Ssh2Agents, file: string): Buffer | null {
     return null;
   }
   const parsed = ssh2.utils.parseKey(fromPkcs8(data));
-  return parsed instanceof Error ? null : publicBytes(ssh2, parsed);
+  return parsed instanceof Error ? publicOfEncrypted(data) : publicBytes(ssh2, parsed);
+}
+
+/** OpenSSH's format has the public key in the clear, behind the cipher, the KDF, its options and a count (PROTOCOL.key). */
+function publicOfEncrypted(data: Buffer): Buffer | null {
+  const encoded = /-BEGIN OPENSSH PRIVATE KEY-+([^-]*)/.exec(data.toString("latin1"))?.[1];
+  const key = Buffer.from(encoded ?? "", "base64");
+  try {
+    let at = "openssh-key-v1\0".length;
+    for (let field = 0; field < 3; field++) at += 4 + key.readUInt32BE(at);
+    return key.subarray(at + 8, at + 8 + key.readUInt32BE(at + 4));
+  } catch {
+    return null;
+  }
 }
 
 /** Of a key in whatever form the agent lists it. */

@@ -175,6 +175,17 @@ test("an agent with more keys than a server wants to see is no server that can't
     });
     assert.equal((await origin.refs(["refs/heads/"])).refs.size, 1);
     origin.close();
+
+    // So it is where its file is encrypted, and has no .pub beside it.
+    rmSync(join(home, "right.pub"));
+    copyFileSync(sshd.key, join(home, "right"));
+    assert.equal(
+      spawnSync("ssh-keygen", ["-p", "-P", "", "-N", "secret", "-f", join(home, "right")]).status,
+      0,
+    );
+    const again = await openOrigin(urlOf(sshd), { env: { PATH: "", HOME: home, SSH_AUTH_SOCK } });
+    assert.equal((await again.refs(["refs/heads/"])).refs.size, 1);
+    again.close();
   } finally {
     process.kill(pid);
   }

@@ -1,0 +1,24 @@
+/** A credential helper that never answers. */
+import assert from "node:assert/strict";
+import process from "node:process";
+import { test } from "node:test";
+import { run } from "../../../src/git/http/credential-programs.ts";
+import { whenWaiting } from "../../../src/platform/waiting.ts";
+
+const STUCK = ["-c", "(while echo; do sleep 0.1; done); echo password=late"];
+const context = { env: { PATH: process.env.PATH }, base: "/" };
+
+test("it is given up, though a child of its keeps the pipe open", async () => {
+  assert.equal(await run("sh", STUCK, "", context, 200), null);
+});
+
+test("it is named while it is waited for", { timeout: 60_000 }, async () => {
+  const stop = new AbortController();
+  whenWaiting((what) => stop.abort(what));
+  try {
+    await run("sh", STUCK, "", { ...context, signal: stop.signal });
+    assert.match(stop.signal.reason, /credential helper/);
+  } finally {
+    whenWaiting(null);
+  }
+});
