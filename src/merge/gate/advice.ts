@@ -16,7 +16,7 @@
 import { type CommitReader, isAncestor } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, NOTHING, sameVersion } from "../entry.ts";
-import { dropFlag, inTop, moveFile, unlessChanged, unlessThere } from "./commands.ts";
+import { dropFlag, inTop, moveFile, unlessChanged, unlessFilled, unlessThere } from "./commands.ts";
 import { draftOf } from "./draft.ts";
 import { holders } from "./holders.ts";
 import type { Loss } from "./loss.ts";
@@ -66,6 +66,7 @@ export function* adviceOn(
   const lookup = treePaths(db);
   const guard = (path: string): string => {
     const version = lookup.at(tip, path);
+    if (isDirectory(version.mode) && draft.at(path).mode === 0) return unlessFilled(path);
     // What earlier advice made of a path is no change of anybody's.
     if (!sameVersion(draft.at(path), version)) return "";
     return version.mode === 0 ? unlessThere(path) : unlessChanged(candidate, path);
@@ -147,7 +148,15 @@ function* advise(
     add(advice, said);
     told.add(file.to);
   }
-  for (const { judged, loss } of others.slice(0, JUDGED)) {
+  // A file that is back where a directory belongs, or the other way round, goes first.
+  const missing = others.filter(({ loss }) => loss.kind === "missing").slice(0, JUDGED);
+  const isInTheWay = ({ loss: { kind, path } }: StandingLoss): boolean =>
+    kind === "back" &&
+    missing.some(({ loss }) =>
+      path.startsWith(`${loss.path}/`) || loss.path.startsWith(`${path}/`)
+    );
+  const ordered = [...others.filter(isInTheWay), ...others.filter((one) => !isInTheWay(one))];
+  for (const { judged, loss } of ordered.slice(0, JUDGED)) {
     if (told.has(judged.path)) continue;
     // What is known was judged by the merge's own tree; a later file that is alike doesn't stand for one that is gone.
     const isGone = loss.kind === "missing" && !judged.scene.conflicted &&

@@ -19,6 +19,11 @@ export const inTop = (command: string): string =>
 export const unlessChanged = (commit: Oid, path: string): string =>
   `git diff --quiet ${commit.slice(0, 12)} -- ${pathspec(path)} && `;
 export const unlessThere = (path: string): string => `test ! -e ${shellPath(path)} && `;
+/** Removes a directory that has no files left, and stops at one that has: git would delete those unasked. */
+export const unlessFilled = (path: string): string => {
+  const name = shellPath(`./${path}`);
+  return `{ test ! -e ${name} || find ${name} -depth -exec rmdir {} +; } && `;
+};
 export const unlessFile = (path: string): string => `test ! -f ${shellPath(path)} && `;
 
 /** A path as `--drop` takes it for that path alone: no glob is meant by what stands between double quotes. */
@@ -79,7 +84,7 @@ export function moveFile(
   }
   if (from.startsWith(`${to}/`)) {
     const aside = shellPath(`${to}.aside`);
-    return `git mv -- ${a} ${aside} && rm -rf -- ${b} && git mv -- ${aside} ${b}`;
+    return `git mv -- ${a} ${aside} && ${unlessFilled(to)}git mv -- ${aside} ${b}`;
   }
   return `${makeDirectory(to, hasDirectory)}git mv -- ${a} ${b}`;
 }

@@ -13,7 +13,7 @@
 import { Buffer } from "node:buffer";
 import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
-import { isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
+import { isDirectory, isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { around } from "./around.ts";
 import { isBroughtBack, movedMarkers } from "./later-files.ts";
 import type { Place } from "./layout.ts";
@@ -49,7 +49,11 @@ export function forgiveness(
     };
   }
   const lookup = treePaths(db);
-  const at = (commit: Oid, path: string): Version => lookup.at(commitTree(db, commit), path);
+  const at = (commit: Oid, path: string): Version => {
+    const version = lookup.at(commitTree(db, commit), path);
+    // What is done to a directory of that name isn't done to the file.
+    return isDirectory(version.mode) ? NOTHING : version;
+  };
   const text = (version: Version): Uint8Array => textOf(db, version) ?? db.read(version.oid).data;
   let differences: Difference[] | undefined;
   const since = () =>

@@ -1,6 +1,6 @@
 /** Files under other names: which of them are the merge's, and which are only alike. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { commit, git, makeRepo, write } from "../../helpers/git.ts";
@@ -60,3 +60,33 @@ test("the advice for a submodule that was staged at its old commit moves its che
   assert.equal(git(dir, "rev-parse", "HEAD:sub"), newer);
   passes(dir);
 });
+
+for (const [how, text] of [["another file", "a stub\n"], ["its own file", USER]] as const) {
+  const dropped = (): string => {
+    const dir = apart({ "d/e/g": USER }, (dir) => {
+      rmSync(join(dir, "d"), { recursive: true });
+      write(dir, "d", text);
+    }, { x: "x\n" });
+    merge(dir, ["-s", "ours"]);
+    return dir;
+  };
+
+  // Its own file merely has the old name: to delete that later is a decision.
+  if (text !== USER) {
+    test(`a directory replaced by ${how}: removing the directory forgives nothing`, () => {
+      const dir = dropped();
+      step(dir, () => git(dir, "rm", "-qr", "d"));
+      refuses(dir, ["d"]);
+    });
+  }
+
+  test(`a directory replaced by ${how}: the advice works, and deletes nothing untracked`, () => {
+    const [clean, used] = [dropped(), dropped()];
+    follow(clean, refused(clean).report);
+    assert.equal(readFileSync(join(clean, "d"), "utf8"), text);
+    passes(clean);
+    write(used, "d/.env", "precious\n");
+    assert.throws(() => follow(used, refused(used).report), /rmdir/);
+    assert.equal(readFileSync(join(used, "d/.env"), "utf8"), "precious\n");
+  });
+}
