@@ -1,5 +1,7 @@
 /** Uploads LFS content with the installed git-lfs, which `git push` does through its pre-push hook. */
 import { Buffer } from "node:buffer";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { childEnvironment, soleCredentialHelper } from "../git/child-environment.ts";
 import { commandEntries } from "../git/config-command.ts";
@@ -54,8 +56,9 @@ export async function uploadLfs(
   if (login) settings.push(...soleCredentialHelper(location.url, 'printf %s "$AGENTQ_LFS_LOGIN"'));
   const env = {
     ...childEnvironment(process.env, settings),
-    GIT_DIR: clone.gitDir,
-    GIT_WORK_TREE: clone.workTree ?? undefined,
+    // Only where git wouldn't find it: with GIT_DIR, git-lfs takes the clone's lfs.storage for that of an origin on disk.
+    ...(clone.workTree !== null && !existsSync(join(cwd, ".git")) &&
+      { GIT_DIR: clone.gitDir, GIT_WORK_TREE: cwd }),
     GIT_TERMINAL_PROMPT: "0",
     ...(login && { AGENTQ_LFS_LOGIN: `username=${login.username}\npassword=${login.password}\n` }),
   };

@@ -83,6 +83,17 @@ scenario(
   },
 );
 
+scenario("the clone's lfs.storage isn't taken for the origin's", async () => {
+  for (const storage of [tempDir(), "elsewhere"]) {
+    const origin = lfsOrigin();
+    const a = lfsAgent(origin);
+    git(a.dir, "config", "lfs.storage", storage);
+    agentCommit(a, { "x.bin": "x" });
+    await runJson(a, ["submit"]);
+    assert.ok(holds(origin, "x"), storage);
+  }
+});
+
 scenario("a kept submission stays kept until its LFS content is uploaded", async () => {
   const origin = lfsOrigin();
   const a = lfsAgent(origin);

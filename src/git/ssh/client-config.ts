@@ -34,15 +34,28 @@ export function sshWords(files: readonly string[], asked: Asked): SshWords {
   const words = new Map<string, string[]>();
   if (asked.user !== null) words.set("user", [asked.user]);
   if (asked.port !== null) words.set("port", [String(asked.port)]);
-  for (const file of files) readInto(words, file, dirname(file), asked, true, 0);
+  const read = (pass: Pass): Pass => {
+    for (const file of files) readInto(words, file, dirname(file), pass, true, 0);
+    return pass;
+  };
+  if (read({ ...asked }).wantsFinal) {
+    if (!words.has("hostname")) words.set("hostname", ["%h"]);
+    read({ ...asked, finalHost: hostName(words, asked.host) });
+  }
   return words;
+}
+
+/** One reading of the files. `Match final` asks for a second, about the host name that the first one gave. */
+interface Pass extends Asked {
+  wantsFinal?: boolean;
+  readonly finalHost?: string;
 }
 
 function readInto(
   words: Map<string, string[]>,
   file: string,
   directory: string,
-  asked: Asked,
+  asked: Pass,
   outer: boolean,
   depth: number,
 ): void {
@@ -60,7 +73,7 @@ function readInto(
     if (values.length === 0) throw invalid(file, i + 1, `${word} has no value`);
     switch (word) {
       case "host":
-        active = outer && namesHost(values, asked.host);
+        active = outer && namesHost(values, asked.finalHost ?? asked.host);
         break;
       case "match":
         active = outer && fits(values, words, asked, () => invalid(file, i + 1, "unclear Match"));
@@ -109,7 +122,7 @@ function namesHost(patterns: readonly string[], host: string): boolean {
 function fits(
   values: readonly string[],
   words: SshWords,
-  asked: Asked,
+  asked: Pass,
   unclear: () => AgentqError,
 ): boolean {
   let all = true;
@@ -117,12 +130,12 @@ function fits(
     const negated = values[i]!.startsWith("!");
     const name = values[i]!.replace(/^!/, "").toLowerCase();
     if (name === "all") {
-      if (values.length > 1) throw unclear();
-      return !negated;
+      if (i > 1 || i + 1 < values.length) throw unclear();
+      return all && !negated;
     }
-    // There is one pass only; a second one comes with what isn't supported.
     if (name === "canonical" || name === "final") {
-      all &&= negated;
+      asked.wantsFinal ||= name === "final";
+      all &&= negated === (asked.finalHost === undefined);
       continue;
     }
     const of = {

@@ -90,6 +90,9 @@ test("words, patterns, quotes and Match as ssh reads them", () => {
   );
   agree(`Match originalhost a,git.* !host ab user "${me}"\n Port 9\nMatch !user ${me}\n Port 8\n`);
   agree(`Match localuser ${me} host a\n User x\nMatch user x\n Port 5\n`);
+  agree(
+    "Match final all\n Port 4\n HostName late\nHost a\n HostName real\n Port 5\nHost real\n User x\n",
+  );
   agree("IdentityFile /1\nHost a\nIdentityFile /2\nIdentityFile /1\nHost *\nIdentityFile /3\n");
 });
 
