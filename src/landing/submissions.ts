@@ -132,7 +132,9 @@ async function initialise(
   root: string,
   found: unknown,
 ): Promise<void> {
-  if (!isAgentqError(found, "store-missing", "init-incomplete")) throw found;
+  // Files that go away under the look are being moved aside by another, for whom initialising waits.
+  const isMoving = isAgentqError(found) && found.details?.errno === "ENOENT";
+  if (!isMoving && !isAgentqError(found, "store-missing", "init-incomplete")) throw found;
   const options = {
     recoverStale: true,
     resumeAfterInspection: isAgentqError(found, "init-incomplete"),

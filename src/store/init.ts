@@ -13,11 +13,12 @@ import { dirname, join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { absolutePath, madeThroughNothing } from "../platform/directory.ts";
 import { errnoOf, ioError, syncError } from "../platform/durable.ts";
+import { inTurn } from "../platform/turns.ts";
 import { assertUsableUmask } from "../platform/umask.ts";
 import { admitRoot, lstatOrNull, wrongKind } from "./admit.ts";
 import { type ExclusiveFile, releaseLeftovers, releaseOrKeep, tryExclusive } from "./exclusive.ts";
 import { DIRECTORY_MODE, FILE_MODE, NAMESPACE, type StorePaths, storePaths } from "./layout.ts";
-import { readIdentity } from "./open.ts";
+import { beingMade, readIdentity } from "./open.ts";
 import { storePlatform, storeWait } from "./platform.ts";
 import { moveAside, withRemains } from "./remains.ts";
 import { emptyState } from "./state.ts";
@@ -50,9 +51,26 @@ export async function initStore(root: string, options: InitOptions = {}): Promis
   refuseInsideStore(paths.root);
   const platform = storePlatform(options);
   releaseLeftovers(platform);
-  const openModes = options.allowOpenModes === true;
   if (platform.files.hasModes) assertUsableUmask(paths.root);
   const fresh = ensureRoot(platform, paths.root);
+  // The store's own lock is among what is moved aside: without turns, a slow process would go on to move the files
+  // of the store that a faster one has made since.
+  const turn = {
+    ...storeWait(paths.root, options),
+    what: `waiting for the store in ${paths.root}, which another initialises`,
+    late: () => beingMade(paths),
+  };
+  return await inTurn(paths.root, turn, () => initRoot(platform, paths, fresh, options));
+}
+
+/** @param fresh the root was made just now */
+async function initRoot(
+  platform: StorePlatform,
+  paths: StorePaths,
+  fresh: boolean,
+  options: InitOptions,
+): Promise<InitReport> {
+  const openModes = options.allowOpenModes === true;
   let movedAside: string | null = null;
   if (!fresh) {
     if (lstatOrNull(platform.files, paths.namespace) !== null) {

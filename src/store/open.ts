@@ -131,7 +131,7 @@ function isBeginning(platform: StorePlatform, { namespace }: StorePaths): boolea
     );
 }
 
-function beingMade({ root }: StorePaths): AgentqError {
+export function beingMade({ root }: StorePaths): AgentqError {
   return new AgentqError("store-locked", `${root} is still being initialised by another`, {
     hint: "Wait and try again.",
     details: { path: root },

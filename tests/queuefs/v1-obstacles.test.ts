@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } 
 import { join } from "node:path";
 import { test } from "node:test";
 import { whenWaiting } from "../../src/platform/waiting.ts";
-import { inTurn } from "../../src/queuefs/backends/v1-turns.ts";
+import { asConsumer } from "../../src/queuefs/backends/v1-turns.ts";
 import { openBackend } from "../../src/queuefs/open.ts";
 import { bytesOf } from "../../src/queuefs/payload.ts";
 import { tempDir } from "../helpers/git.ts";
@@ -32,7 +32,7 @@ async function queueOf(...ids: string[]) {
 test("a signal ends the wait for a message's lock and for a turn", async () => {
   const { stop, at, take, lock } = await queueOf("a");
   stop.abort(new Error("stopped"));
-  await inTurn(at(""), () => assert.rejects(take(), /stopped/));
+  await asConsumer(at(""), () => assert.rejects(take(), /stopped/));
   lock();
   await assert.rejects(take(), /stopped/);
 });

@@ -108,7 +108,11 @@ describe("initStore()", () => {
 
   test("waits for another that is just making the store, and takes that one", async () => {
     const done = join(tempDir(), "store");
-    await assert.rejects(overtaken(done, () => void initStore(done)), { code: "store-exists" });
+    // By one who takes no turns with this process, as on another machine.
+    const { root: made } = await initStore(join(tempDir(), "store"));
+    const arrive = () =>
+      renameSync(join(made, ".fs-safe-queue-v2"), join(done, ".fs-safe-queue-v2"));
+    await assert.rejects(overtaken(done, arrive), { code: "store-exists" });
 
     // Stopped between its steps for longer than anybody looks again without a reason.
     for (const step of ["its directory is there", "it has announced itself", "it has the lock"]) {

@@ -33,7 +33,7 @@ import {
   requireDirectory,
 } from "./v1-directories.ts";
 import { settle, take } from "./v1-deliveries.ts";
-import { inTurn } from "./v1-turns.ts";
+import { asConsumer } from "./v1-turns.ts";
 import { inPart, readJson, toV1Payload } from "./v1-payload.ts";
 
 /** The queue that is the directory itself, where the directory's name can't be a queue's. */
@@ -125,7 +125,7 @@ export function v1Backend(
   const dequeue = async (name: string, count: number): Promise<Delivery[]> => {
     const queue = await open(name);
     passed.clear();
-    return count === 0 ? [] : await inTurn(queue.directory, () => take(queue, count), signal);
+    return count === 0 ? [] : await asConsumer(queue.directory, () => take(queue, count), signal);
   };
 
   const noWayBack = cannot("put a message back", AGAIN);
