@@ -3,7 +3,14 @@ import type { BigIntStats } from "node:fs";
 import { createHash } from "../platform/hash.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { conversionFor, convertsNothing, toRepository, toWorkTree } from "./eol.ts";
-import { isRacy, isStatOf, type StatData, statData, type Timestamp } from "./file-stat.ts";
+import {
+  isPlainlySame,
+  isRacy,
+  isStatOf,
+  type StatData,
+  statData,
+  type Timestamp,
+} from "./file-stat.ts";
 import type { IndexEntry } from "./index-format.ts";
 import { lfsPointer } from "./lfs-pointer.ts";
 import { hashObject } from "./oid.ts";
@@ -40,6 +47,7 @@ const SAME: FileState = { state: "same", stat: null };
 /** Compares one entry (stage 0, not skipped) with its file. Submodules are not looked into. */
 export function compareFile(context: FileComparison, entry: IndexEntry): FileState {
   const { files, settings } = context;
+  if (isUntouched(context, entry)) return SAME;
   const stat = files.lstat(entry.path);
   if (isGitlinkMode(entry.mode)) {
     if (stat === null || stat.isDirectory()) return SAME;
@@ -62,6 +70,19 @@ export function compareFile(context: FileComparison, entry: IndexEntry): FileSta
   }
   return compareContent(context, entry, stat);
 }
+
+/** The usual case, told without big integers: a file whose stat is what the entry remembers, whatever the settings. */
+function isUntouched(
+  { files, timestamp }: FileComparison,
+  { path, mode, stat }: IndexEntry,
+): boolean {
+  if (stat.size === 0 || isRacy(stat, timestamp)) return false;
+  const now = files.glance(path);
+  return now !== null && ((now.mode ^ mode) & TYPE_AND_EXECUTABLE) === 0 &&
+    isPlainlySame(stat, now);
+}
+
+const TYPE_AND_EXECUTABLE = 0o170100;
 
 function hasEntryType(stat: BigIntStats, mode: number, symlinks: boolean): boolean {
   if (!isSymlinkMode(mode)) return stat.isFile();

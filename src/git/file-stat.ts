@@ -2,7 +2,7 @@
  * What the index remembers about a file so that it needn't be read again: "the same stat" means "the
  * same content", except for the files that changed in the same instant as the index (racily clean).
  */
-import type { BigIntStats } from "node:fs";
+import type { BigIntStats, Stats } from "node:fs";
 
 /** The stat fields of an index entry, each cut to 32 bits as the format has it. */
 export interface StatData {
@@ -92,6 +92,14 @@ export function isStatOf(entry: StatData, stat: BigIntStats, trust: StatTrust): 
     isMoment(stat.mtimeNs, entry.mtimeSec, entry.mtimeNsec) &&
     (!trust.ctime || isMoment(stat.ctimeNs, entry.ctimeSec, entry.ctimeNsec)) &&
     low32(stat.ino) === entry.ino && low32(stat.uid) === entry.uid && low32(stat.gid) === entry.gid;
+}
+
+/** Whether all fields are the same, times to the microsecond: a number of milliseconds holds no more. */
+export function isPlainlySame(entry: StatData, stat: Stats): boolean {
+  const modified = stat.mtimeMs - (entry.mtimeSec * 1e3 + entry.mtimeNsec / 1e6);
+  const changed = stat.ctimeMs - (entry.ctimeSec * 1e3 + entry.ctimeNsec / 1e6);
+  return stat.size === entry.size && stat.ino >>> 0 === entry.ino && stat.uid === entry.uid &&
+    stat.gid === entry.gid && Math.abs(modified) < 1e-3 && Math.abs(changed) < 1e-3;
 }
 
 /** Whether `ns` since 1970 is that second and that nanosecond; any of the second's where that is 0. */

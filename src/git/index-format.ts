@@ -13,6 +13,7 @@
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../errors.ts";
 import { createHash } from "../platform/hash.ts";
+import { expectMuchWork } from "../platform/jit.ts";
 import { type CacheTree, parseCacheTree } from "./cache-tree.ts";
 import type { StatData } from "./file-stat.ts";
 import { type IndexLink, joinSplit, parseLink } from "./split-index.ts";
@@ -140,6 +141,8 @@ function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
   }
 
   const count = data.readUInt32BE(8);
+  // Each entry is parsed, and mostly compared with its file: from here on compiling pays.
+  if (count > 1000) expectMuchWork();
   if (12 + count * 64 > end) throw corrupt("is cut off");
   const entries: IndexEntry[] = new Array(count);
   let at = 12;

@@ -6,7 +6,7 @@
  * system call a directory, not one a file, and a WorkTree lasts for one operation only. Files are created with O_EXCL and O_NOFOLLOW. What this
  * doesn't guard against is a process that exchanges directories for links at the same moment.
  */
-import fs, { type BigIntStats, constants } from "node:fs";
+import fs, { type BigIntStats, constants, type Stats } from "node:fs";
 import { Buffer } from "node:buffer";
 import { errnoOf, ioError } from "../platform/durable.ts";
 import { byteString, fsBytes, type FsPath, fsPath } from "../platform/path-bytes.ts";
@@ -18,6 +18,8 @@ export interface WorkTree {
   readonly root: string;
   /** lstat; null when nothing is there or the way there leads through something that is no directory. */
   lstat(path: string): BigIntStats | null;
+  /** The same in plain numbers, which are cheaper to make and compare; null also where it fails. */
+  glance(path: string): Stats | null;
   /** A file's content, read without following links. */
   readFile(path: string): Buffer;
   readLink(path: string): Buffer;
@@ -170,6 +172,14 @@ export function openWorkTree(root: string): WorkTree {
     root,
     list,
     makeDirectory,
+    glance(path) {
+      if (!isReal(parentOf(path))) return null;
+      try {
+        return fs.lstatSync(at(path), { throwIfNoEntry: false }) ?? null;
+      } catch {
+        return null;
+      }
+    },
     lstat: (path) => isReal(parentOf(path)) ? lookAt(path) : null,
     readFile: (path) =>
       guarded("read", path, () => {
