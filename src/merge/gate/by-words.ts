@@ -37,12 +37,14 @@ export function isMisplaced(old: Uint8Array, own: Uint8Array, now: Uint8Array): 
     const put = edit.side.slice(theirs, theirs + theirsCount);
     const removed = edit.base.slice(base, base + baseCount);
     const name = edit.base.slice(0, base).findLastIndex(isWord);
-    if (name < 0 || !put.some(isWord) || !put.every((token) => there.includes(token))) return false;
+    if (
+      name < 0 || !put.some(isWord) || !put.filter(isWord).every((token) => there.includes(token))
+    ) return false;
     const before = edit.base.slice(name, base);
     if (times([...before, ...put]) > 0) return false;
     // An item that both added to a list may stand anywhere in it.
     return removed.length > 0
       ? times([...before, ...removed]) > 0
-      : /^[=:]$/.test(put[0]!) && there.includes(before[0]!);
+      : /^[=:|]$/.test(put[0]!) && there.includes(before[0]!);
   });
 }

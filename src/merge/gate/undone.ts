@@ -9,7 +9,7 @@
 import { around, aroundHunk } from "./around.ts";
 import { type BesideLines, linesBeside } from "./beside.ts";
 import { undoneEditsOf } from "./edits.ts";
-import { shadowedEntries } from "./entries.ts";
+import { shadowedLines } from "./shadowed.ts";
 import type { Change } from "../text/diff.ts";
 import { hasWord, type Layout, type LostHunk, placeOf, SHOWN_LINES, slice } from "./layout.ts";
 import { inNumbers, numbersOf } from "./numbers.ts";
@@ -32,7 +32,7 @@ export function* undoneEdits(layout: Layout): Steps<LostHunk[]> {
       ...undoneLines(layout, hunk),
       ...undoneSigns(layout, hunk, uncontested(layout, hunk)),
       ...undoneNumbers(layout, hunk),
-      ...shadowedEntries(layout, hunk),
+      ...shadowedLines(layout, hunk),
       ...edits,
       ...overwrittenEdits(layout, hunk).filter((one) =>
         !edits.some(({ first, last }) => first <= one.first && one.last <= last)

@@ -41,6 +41,12 @@ describe("the other side's line, taken as it is", () => {
         "grant(user, False, True)",
         "grant(user, True, True)",
       ],
+      [
+        "get(id: int)",
+        "get(id: int | None)",
+        "get(id: int, cache=None)",
+        "get(id: int | None, cache=None)",
+      ],
       ["on(key, go())", "on(key, go)", "once(key, go())", "once(key, go)"],
       [
         `${loop}    flush(out)`,
@@ -73,11 +79,18 @@ describe("the other side's line, taken as it is", () => {
   }
 });
 
-describe("an entry of a list isn't said by a longer or shorter name", () => {
+describe("a line isn't said by another that has its words", () => {
   for (
     const [short, long] of [
       [".env", ".env.local"],
       ["log/", "*.log"],
+      ["validate(user)", "# TODO: validate user"],
+      ["db.commit()", 'log.debug("before db commit")'],
+      ["export * from './user';", "export * from './admin/user';"],
+      ["import datetime", "from datetime import timedelta"],
+      ["#include <time.h>", "#include <sys/time.h>"],
+      ["app.get('/users', users.get);", "app.get('/users/:id', users.get);"],
+      ["width: 100%;", "max-width: 100%;"],
       ["pytest", "pytest-cov"],
       ['  "react": "^18.2.0",', '  "react-dom": "^18.2.0",'],
     ] as const
