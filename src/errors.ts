@@ -53,7 +53,7 @@ export const ERROR_KINDS = {
     hint: "Restore the file that the message names from a copy of the same store.",
   },
   "store-locked": {
-    hint: "Wait and try again; agentq store check names the owner.",
+    hint: "Wait and try again; agentq store check --store DIR names the owner.",
     retryable: true,
   },
   "unlock-refused": { hint: "Make sure that the owner has ended before removing its lock." },

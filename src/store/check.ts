@@ -11,6 +11,7 @@ import { LOCK_NAME, TOKEN_PATTERN } from "./layout.ts";
 import { readState } from "./inspect.ts";
 import { readObject } from "./payload.ts";
 import { describeOwner, findLocks, isRecoveryName } from "./stale.ts";
+import { shellWord } from "./shell-word.ts";
 import type { StoreState } from "./state.ts";
 import { encodeState } from "./state-file.ts";
 import { type StoreContext, typed } from "./transaction.ts";
@@ -58,7 +59,9 @@ function audit(context: StoreContext): CheckReport {
     findings.push({
       level: "note",
       path: paths.objects,
-      message: `${orphans} objects belong to nothing; agentq store gc removes them`,
+      message: `${orphans} objects belong to nothing; to remove them: agentq store gc --store ${
+        shellWord(context.paths.root)
+      }`,
     });
   }
   for (const audit of [auditFailed(context, state), auditText(context), auditNamespace(context)]) {
