@@ -114,7 +114,7 @@ export function parseRemoteUrl(
   if (scheme === "file") return { kind: "file", path: filePath(url) };
   let parsed: URL;
   try {
-    parsed = new URL(url);
+    parsed = new URL(withLiteralPath(url));
   } catch {
     throw unsupported(url, "it is malformed");
   }
@@ -133,11 +133,20 @@ export function parseRemoteUrl(
         host: decoded(parsed.hostname.replace(/^\[(.*)\]$/, "$1"), url),
         user: parsed.username === "" ? null : decoded(parsed.username, url),
         port: parsed.port === "" ? null : Number(parsed.port),
-        path: decoded(parsed.pathname, url).replace(/^\/~/, "~"),
+        path: decoded(NOT_OF_THE_WEB.exec(url)?.[2] ?? "", url).replace(/^\/~/, "~"),
       }, url);
     default:
       throw unsupported(url, `${scheme}:// is not supported`);
   }
+}
+
+/** A url's scheme and authority, and its path, of which `#`, `?` and `..` are parts like any other to git. */
+const NOT_OF_THE_WEB = /^((?:file|git|ssh|git\+ssh|ssh\+git):\/\/[^/?#]*)(\/.*)$/is;
+
+/** Escapes what a parser of web urls would cut such a path off at, which could leave another repository's. */
+function withLiteralPath(url: string): string {
+  const [, start, path] = NOT_OF_THE_WEB.exec(url) ?? [];
+  return path === undefined ? url : start + path.replace(/[#?]/g, encodeURIComponent);
 }
 
 function decoded(text: string, url: string): string {
@@ -191,7 +200,9 @@ function atHome(path: string, env: Readonly<Record<string, string | undefined>>)
 
 function filePath(url: string): string {
   try {
-    return nodeUrl().fileURLToPath(url.replace(/^file:\/\/localhost\//i, "file:///"));
+    return nodeUrl().fileURLToPath(
+      withLiteralPath(url).replace(/^file:\/\/localhost\//i, "file:///"),
+    );
   } catch {
     // Git takes everything behind file:// as it stands, percent signs and all.
     const path = url.slice("file://".length);
@@ -209,7 +220,7 @@ function unsupported(url: string, why: string): AgentqError {
  * or a character that should have been escaped: there all from a colon to an at sign goes.
  */
 export function redactUrl(url: string): string {
-  const match = /^([A-Za-z][A-Za-z0-9+.-]*:\/\/)([^/?#]*)([^?#]*)(.*)$/s.exec(url);
+  const match = /^([A-Za-z][A-Za-z0-9+.-]*:\/\/)([^/?#]*)([^?#]*)(.*)$/s.exec(withLiteralPath(url));
   // `host:path@more` is an address like any other, and so is a path.
   if (!match) return /\/\/|:\/|@[^/]*:/.test(url) ? url.replace(/:(?![:/\\])[^@]*@/s, ":…@") : url;
   const [, scheme, authority, path, rest] = match;

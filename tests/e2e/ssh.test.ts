@@ -122,6 +122,26 @@ for (const [name, make] of Object.entries(ways)) {
   });
 }
 
+for (const way of ["ssh://", "ssh without a program", "git://", "file://"]) {
+  scenario(
+    `# and ? are part of the path over ${way}: the repository before them isn't touched`,
+    async () => {
+      const { origin, env } = await ways[way]?.() ?? { origin: makeOrigin(), env: {} };
+      const url = way === "file://" ? way + origin.dir : origin.url;
+      for (const end of ["#2", "?2"]) {
+        git("/", "clone", "-q", "--bare", origin.dir, origin.dir + end);
+        const agent = makeAgent({ ...origin, url: url + end }, { env });
+        const candidate = agentCommit(agent, { f: "1\n" });
+        await runJson(agent, ["submit"]);
+        assert.deepEqual([git(origin.dir + end, "rev-parse", "main"), tipOf(origin)], [
+          candidate,
+          origin.initial,
+        ]);
+      }
+    },
+  );
+}
+
 scenario("an ssh that fails is an error with its reason, not a hang or a prompt", async () => {
   const { origin, env } = await ways["ssh://"]!();
   const a = makeAgent(origin, { env });
