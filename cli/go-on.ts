@@ -33,9 +33,11 @@ export function mergeCommands(context: Context, branch: string): string {
     .some((spec) =>
       ["*", branch].some((name) => spec.endsWith(`:refs/remotes/${context.remote}/${name}`))
     );
+  // Where the branches part may lie behind what a shallow clone has.
+  const fetch = context.repositoryOrNull()?.shallow.size ? "git fetch --unshallow" : "git fetch";
   return isTracked
-    ? `git fetch ${from} && git merge ${from}/${to}`
-    : `git fetch ${from} ${to} && git merge FETCH_HEAD`;
+    ? `${fetch} ${from} && git merge ${from}/${to}`
+    : `${fetch} ${from} ${to} && git merge FETCH_HEAD`;
 }
 
 /** A remote's name and no url or path. */

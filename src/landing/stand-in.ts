@@ -11,6 +11,7 @@ import { isAgentqError } from "../errors.ts";
 import { soleCredentialHelper } from "../git/child-environment.ts";
 import { type ConfigEntry, quoteConfig } from "../git/config-file.ts";
 import { setSymbolicRef, updateRef } from "../git/ref-update.ts";
+import { resolveRemote } from "../git/remote.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
 import { ioError } from "../platform/durable.ts";
@@ -101,17 +102,16 @@ function filesOf({ config, commonDir }: Repository): string[] {
   return [...included("system", "global"), join(commonDir, "config"), ...included("local")];
 }
 
-/** A password in the clone's url is read from there when the server asks for it. */
-function loginOf({ config, commonDir }: Repository, name: string): ConfigEntry[] {
-  return config.entries().flatMap(({ key, value, level }) => {
-    if (level !== "local" || ![`remote.${name}.url`, `remote.${name}.pushurl`].includes(key)) {
-      return [];
-    }
-    const url = URL.parse(value ?? "");
+/** A login in the clone's url, or in what `insteadOf` makes of it, is read from there when the server asks for it. */
+function loginOf({ config, gitDir }: Repository, name: string): ConfigEntry[] {
+  if (config.get(`remote.${name}.url`) === null) return [];
+  const { fetchUrl, pushUrl } = resolveRemote(config, name, gitDir, true);
+  return [...new Set([fetchUrl, pushUrl])].flatMap((text) => {
+    const url = URL.parse(text);
     if (!url || url.username + url.password === "" || !/^https?:$/.test(url.protocol)) return [];
-    const read = `git config --includes -f ${shellWord(join(commonDir, "config"))} ${
-      shellWord(key)
-    }`;
+    const read = `git --git-dir=${shellWord(gitDir)} remote get-url ${
+      text === fetchUrl ? "" : "--push "
+    }-- ${shellWord(name)}`;
     if (url.password) return soleCredentialHelper(url, `printf 'url=%s\\n' "$(${read})"`);
     // A user alone may be a token: it is asked last, and the other helpers stay.
     return soleCredentialHelper(url, `printf 'url=%s\\npassword=\\n' "$(${read})"`).slice(1);

@@ -18,6 +18,11 @@ function includeIn(config: string, agent: Agent): void {
 const WAYS: Record<string, (agent: Agent, url: string) => void> = {
   "as the url's user": (agent, url) =>
     git(agent.dir, "remote", "set-url", "origin", url.replace("//", `//${TOKEN}@`)),
+  "in what insteadOf gives": (agent, url) => {
+    git(agent.dir, "remote", "set-url", "origin", "git@forge:origin.git");
+    const key = `url.${dirname(url).replace("//", `//${TOKEN}@`)}/.insteadOf`;
+    git("/", "config", "-f", join(agent.env.HOME!, ".gitconfig"), key, "git@forge:");
+  },
   "included by the clone": (agent) => includeIn(join(agent.dir, ".git/config"), agent),
   "included by the user": (agent) => includeIn(join(agent.env.HOME!, ".gitconfig"), agent),
 };
