@@ -7,6 +7,7 @@ import { branchRewound } from "../../src/landing/rewound.ts";
 import { readSnapshot } from "../../src/landing/snapshot.ts";
 import type { Context } from "../context.ts";
 import { deliverKept } from "../deliver.ts";
+import { keepDelivering } from "../keep-delivering.ts";
 import {
   dutyOf,
   type LandingSession,
@@ -38,6 +39,7 @@ export async function run(
   const end = await landQueue(session.queue, snapshot, {
     ...dutyOf(context, flags, session),
     watch: flags.watch === true,
+    ...(flags.watch === true && { beforeTurn: keepDelivering(context, session) }),
     ...(flags.max !== undefined && { max: Number(flags.max) }),
     onResult: (entry) => {
       const document = documentOfResult(entry);

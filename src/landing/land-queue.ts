@@ -19,7 +19,12 @@ export type LandEnd =
 export async function landQueue(
   queue: Queue,
   snapshot: Snapshot,
-  options: DutyOptions & { readonly watch: boolean; readonly max?: number },
+  options: DutyOptions & {
+    readonly watch: boolean;
+    readonly max?: number;
+    /** Run before each turn; what it enqueues is seen in the next. */
+    readonly beforeTurn?: () => Promise<void>;
+  },
 ): Promise<LandEnd> {
   let count = 0;
   const counting: DutyOptions = {
@@ -36,6 +41,7 @@ export async function landQueue(
   for (;;) {
     const left = options.max === undefined ? undefined : options.max - count;
     if (left !== undefined && left <= 0) return { why: "max" };
+    if (options.beforeTurn) await options.beforeTurn();
     let fresh: Snapshot | null = null;
     let pause = 0;
     try {

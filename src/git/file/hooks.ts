@@ -159,6 +159,8 @@ function runProgram(
           }
           end(code, killedBy);
         }, LAST_WORDS_MS);
+        // A signal to the process group can end the hook before it is heard here: that is no refusal.
+        if (killedBy !== null && !signal?.aborted) return;
         closed.then(() => {
           clearTimeout(timer);
           end(code, killedBy);
