@@ -7,7 +7,8 @@ const WAIT_FLAGS: readonly FlagSpec[] = [
     kind: "seconds",
     value: "S",
     default: "3600",
-    description: "stop waiting after S seconds (exit 3, the ticket stays queued)",
+    description:
+      "stop waiting after S seconds (exit 3, the ticket stays queued); delivering what is kept offline comes on top",
   },
 ];
 

@@ -99,7 +99,12 @@ async function drop(context: Context, id: string, force: boolean): Promise<numbe
     throw await submissions!.takenAway(record) ?? new AgentqError(
       "submission-busy",
       `another process is delivering the submission ${id}`,
-      { hint: "agentq status tells its ticket; agentq cancel TICKET ends that.", retryable: false },
+      {
+        hint:
+          "Once agentq status tells its ticket, agentq cancel TICKET ends that. If it gets none, the process may have " +
+          "been killed in another container: drop it again after a minute (agentq pause keeps it from landing meanwhile).",
+        retryable: false,
+      },
     );
   }
   for (const doubt of doubts) context.progress.warn(doubt);
