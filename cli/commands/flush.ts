@@ -1,6 +1,7 @@
 /** `agentq flush`: deliver submissions that this machine kept while the origin was out of reach. */
 import { AgentqError } from "../../src/errors.ts";
 import { findSubmission } from "../../src/landing/enqueue.ts";
+import { recentTicket } from "../../src/landing/resume.ts";
 import type { FlushDocument } from "../../src/landing/schemas.ts";
 import {
   isUnderWay,
@@ -81,7 +82,7 @@ async function drop(context: Context, id: string, force: boolean): Promise<numbe
     ? null
     : await submissions!.exclusively(record, async (held, learn) => {
       if (held.ticket !== null) throw hasTicket(held, held.ticket);
-      const doubt = held.since === undefined ? null : await doubtAbout(context, held);
+      const doubt = await doubtAbout(context, held);
       if (doubt !== null && !force) {
         throw new AgentqError("push-unknown", `it can't be taken back: ${doubt}`, {
           hint: "agentq flush finds or makes its one ticket, and agentq cancel TICKET ends that. " +
@@ -131,21 +132,26 @@ async function drop(context: Context, id: string, force: boolean): Promise<numbe
 
 /**
  * Why nobody knows what becomes of one that was pushed: a server goes on with a push whose sender is gone, so a
- * queue without its ticket proves nothing. @throws `submission-busy` where it has a ticket
+ * queue without its ticket proves nothing. Null for one that was never pushed, of which the origin is asked too: the
+ * state may be from a backup. @throws `submission-busy` where it has a ticket
  */
-async function doubtAbout(context: Context, record: SubmissionRecord): Promise<string> {
-  const { candidate, submission, branch, since = null } = record;
+async function doubtAbout(context: Context, record: SubmissionRecord): Promise<string | null> {
+  const { candidate, submission, branch, since } = record;
   let why = "may yet come through";
   const found = await atItsUrl(
     context,
     record,
-    ({ queue, snapshot }) => findSubmission(queue, snapshot, submission, since, context.signal),
+    ({ queue, snapshot }) =>
+      since === undefined
+        ? recentTicket(queue, snapshot, record, context.signal)
+        : findSubmission(queue, snapshot, submission, since, context.signal),
   ).catch((error) => {
     context.signal.throwIfAborted();
     why = `the origin can't be asked: ${toAgentqError(error).message}`;
     return null;
   });
   if (found) throw hasTicket(record, found.message.ticket);
+  if (since === undefined) return null;
   return `a push of ${candidate.slice(0, 12)} for ${branch} had no definite answer, and ${why}`;
 }
 

@@ -193,7 +193,7 @@ const RECENT = { tickets: 256, ms: 3_600_000 };
  * The ticket that such a submission has all the same: where the state directory was put back to what it was before
  * the delivery. Tickets that were submitted an hour before it, by their clocks, are where the search ends.
  */
-async function recentTicket(
+export async function recentTicket(
   queue: Queue,
   snapshot: Snapshot,
   { submission, submittedAt }: SubmissionRecord,
