@@ -19,12 +19,11 @@ import { until } from "./helpers/redis.ts";
 const path = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 const main = path("../../cli/main.ts");
 const hook = `--preload=${path("signal-hook.ts")}`;
+const listening = `--preload=${path("listening-hook.ts")}`;
 const deno = process.versions.deno !== undefined;
 const start = (...flags: string[]) =>
   deno ? ["run", "-A", "--no-check", "--quiet", ...flags, main] : [...flags, main];
 /** Deno shows such an exit status as the signal. */
-/** In SigCgt. */
-const BIT = { SIGTERM: 1 << 14, SIGHUP: 1 } as const;
 const EXIT = { SIGTERM: 143, SIGHUP: 129 };
 const LONG = { timeout: 120_000 };
 
@@ -90,8 +89,8 @@ describe("a signal", () => {
       const fifo = join(state, "fifo");
       assert.equal(spawnSync("mkfifo", [fifo]).status, 0);
       const input = openSync(fifo, "r+");
-      const child = spawn(process.execPath, [...start(), "queue", ...words.split(" ")], {
-        env,
+      const child = spawn(process.execPath, [...start(listening), "queue", ...words.split(" ")], {
+        env: { ...env, LISTENING_DIR: state },
         stdio: [input, "pipe", "inherit"],
       });
       let out = "";
@@ -102,8 +101,7 @@ describe("a signal", () => {
           (code, signal) => resolve(signal === null ? code : EXIT[signal as "SIGTERM"]),
         );
       });
-      // It has begun: it looks at the files of the store, or has its handlers.
-      await until(() => handles(child.pid!, sent));
+      await until(() => existsSync(join(state, sent)));
       if (locked) await new Promise((resolve) => setTimeout(resolve, 300));
       child.kill(sent);
       assert.equal(await ended, EXIT[sent]);
@@ -161,13 +159,3 @@ describe("messages that are taken for an answer", () => {
     assert.deepEqual(given.seen, ["take", "print message", "give back message"]);
   });
 });
-
-/** Whether the process catches SIGTERM (bit 15 of SigCgt). */
-function handles(pid: number, sent: "SIGTERM" | "SIGHUP"): boolean {
-  try {
-    const caught = /^SigCgt:\s*([0-9a-f]+)$/m.exec(readFileSync(`/proc/${pid}/status`, "latin1"));
-    return caught !== null && (parseInt(caught[1]!.slice(-4), 16) & BIT[sent]) !== 0;
-  } catch {
-    return false;
-  }
-}
