@@ -4,6 +4,7 @@
  * ```text
  *  every merge commit of the candidate that the branch lacks ─▶ merge its parents again, compare
  *  the lander's own merge of tip and candidate ──────────────▶ clean, and nothing lost
+ *  files that the candidate changes ─────────────────────────▶ no markers of a rebase
  * ```
  *
  * A loss is forgiven when a later commit of the candidate brings the work back or changes its place on
@@ -15,10 +16,12 @@ import { compileWildmatch } from "../git/wildmatch.ts";
 import type { Oid } from "../git/types.ts";
 import { commitTree, compareMerge, inspectMerge } from "./gate/merge.ts";
 import { forgiveness } from "./gate/forgive.ts";
+import { markedFiles } from "./gate/rebased.ts";
 import type { Loss } from "./gate/loss.ts";
 import { adviceOn, type LossyMerge, oldestFirst, type StandingLoss } from "./gate/advice.ts";
 import {
   type LaterMerges,
+  markersReport,
   type MergeCommit,
   mergeReport,
   refusalReport,
@@ -80,7 +83,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   const scratch = overlay(db);
   if (contained) {
     if (request.tree === undefined || request.tree === commitTree(db, candidate)) {
-      return { ok: true };
+      return yield* inspectMarkers(db, commitTree(db, tip), candidate, declared);
     }
   }
   const merge = request.merge ?? (yield* mergeSteps(scratch, tip, candidate, {
@@ -102,11 +105,32 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   }
   const losses = (yield* compareMerge(scratch, graph, merge, request.tree ?? merge.tree, options))
     .filter((loss) => counts(loss, declared));
-  return losses.length === 0 ? { ok: true } : refuse("merge refused", [{
+  if (losses.length === 0) {
+    return yield* inspectMarkers(scratch, merge.baseTree, candidate, declared);
+  }
+  return refuse("merge refused", [{
     merge: null,
     losses: losses.map((loss) => ({ ...loss, isConflict: false })),
     advice: [],
   }]);
+}
+
+/** Markers that ordinary commits put in since the tree `base`. These can be declared: they may be an example. */
+function* inspectMarkers(
+  db: CommitReader,
+  base: Oid,
+  candidate: Oid,
+  declared: (path: string) => boolean,
+): Steps<GateVerdict> {
+  const marked = (yield* markedFiles(db, base, commitTree(db, candidate)))
+    .filter(({ path }) => !declared(path));
+  return marked.length === 0 ? { ok: true } : {
+    ok: false,
+    reason: "a merge on the branch was refused",
+    files: marked.map(({ path }) => pathText(path)),
+    regions: marked.flatMap(({ path, regions }) => regions.map((r) => `${pathText(path)}:${r}`)),
+    report: markersReport(marked),
+  };
 }
 
 /** Conflict markers are nobody's wish: declared or not, they aren't published. */

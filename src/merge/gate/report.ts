@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { shownPath, shownSentence } from "../../git/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
 import type { Loss } from "./loss.ts";
+import type { MarkedFile } from "./rebased.ts";
 import { linesOfText } from "./texts.ts";
 import { pathText } from "../state.ts";
 import type { MergeResult } from "../types.ts";
@@ -37,6 +38,19 @@ export function mergeReport(merge: MergeResult): string {
     "files, `git add` them (`git rm` those that are to be gone), `git commit`.",
   ];
   return lines.join("\n") + "\n";
+}
+
+/** Ordinary commits of the candidate put conflict markers in. */
+export function markersReport(marked: readonly MarkedFile[]): string {
+  return [
+    "The candidate has conflict markers of a rebase, cherry-pick, revert or stash:",
+    ...list(
+      marked.map(({ path, regions }) => `${shownPath(pathText(path))} (${linesOfText(regions)})`),
+    ),
+    "",
+    "Next: take the markers out so that both sides' changes are in it, commit, submit again.",
+    "If a file is meant to show them, say so: submit with --drop PATH.",
+  ].join("\n") + "\n";
 }
 
 export type LaterMerges = "none" | "plain" | "adapted";
@@ -115,6 +129,9 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
         ]
         : [],
       "If the loss is meant, say so: submit with --drop PATH for each path (globs allowed).",
+      ...adaptable.some(({ isConflict }) => isConflict)
+        ? ["That is also the way where only one side can win, as with two values for one setting."]
+        : [],
     );
   }
   if (marked && others.length > 0) next.push("Markers can't be dropped.");

@@ -1,0 +1,53 @@
+/** Conflict markers that git wrote and that were committed without a merge commit. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { git, tryGit, write } from "../../helpers/git.ts";
+import { apart, passes, refused, step } from "./repo.ts";
+
+const start = () => apart({ f: "a\nold\nz\n" }, { f: "a\nhers\nz\n" }, { f: "a\nhis\nz\n" });
+
+const WAYS: Record<string, (dir: string) => void> = {
+  rebase(dir) {
+    tryGit(dir, ["rebase", "main"]);
+  },
+  "cherry-pick"(dir) {
+    git(dir, "checkout", "-q", "--detach", "main");
+    tryGit(dir, ["cherry-pick", "feat"]);
+  },
+  revert(dir) {
+    git(dir, "checkout", "-q", "--detach", "main");
+    tryGit(dir, ["revert", "feat"]);
+  },
+  stash(dir) {
+    write(dir, "f", "a\nunfinished\nz\n");
+    git(dir, "stash");
+    git(dir, "checkout", "-q", "--detach", "main");
+    tryGit(dir, ["stash", "pop"]);
+  },
+};
+
+for (const [name, conflict] of Object.entries(WAYS)) {
+  test(`markers of a ${name} are refused until they are out or declared`, () => {
+    const dir = start();
+    step(dir, conflict);
+    assert.deepEqual(refused(dir).regions, ["f:2-6"]);
+    const ahead = git(dir, "commit-tree", "-p", "main", "-m", "more", "main^{tree}");
+    git(dir, "update-ref", "refs/heads/main", ahead);
+    assert.deepEqual(refused(dir).regions, ["f:2-6"]);
+    passes(dir, ["f"]);
+    step(dir, { f: "a\nhers\nhis\nz\n" });
+    passes(dir);
+  });
+}
+
+test("examples of markers pass: hand-written, in a new file, or there before", () => {
+  const example = (label: string) => `<<<<<<< HEAD\na\n=======\nb\n>>>>>>> ${label}\n`;
+  const real = example("1234abc (Fix it)");
+  passes(
+    apart({ guide: "text\n", old: real }, {}, {
+      guide: example("topic"),
+      fixture: real,
+      old: `more\n${real}`,
+    }),
+  );
+});
