@@ -53,3 +53,9 @@ export function passes([base, hers, his]: Texts, result: string): void {
     assert.deepEqual(judge([base, a, b, result]), { ok: true });
   }
 }
+
+/** One side's answer overrules the other's: refused for just that, and let through when declared. */
+export function overrules(texts: Texts, result: string): void {
+  refused(texts, result, /the other side was taken as it stands/);
+  assert.deepEqual(judge([...texts, result], ["f"]), { ok: true });
+}

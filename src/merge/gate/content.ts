@@ -7,6 +7,7 @@ import { withoutCommented } from "./commented.ts";
 import { inUtf8 } from "./encoding.ts";
 import type { Loss, Lost, PathContext, PathVersions } from "./loss.ts";
 import { isNumberedOn } from "./numbers.ts";
+import { findOneSided } from "./one-side.ts";
 import { type PathTexts, prepare } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
 import { respelled } from "./spelling.ts";
@@ -19,9 +20,22 @@ export function* findContentLoss(
   versions: PathVersions,
   lost: Lost,
 ): Steps<Loss | null> {
-  const { path, base, ours, theirs, expected, result } = versions;
+  const { base, ours, theirs, result, conflicted, isPartial } = versions;
   const texts = readTexts(context.db, [base, ours, theirs, result]);
   if (!texts) return findOpaqueLoss(versions, lost);
+  const found = yield* findLossOfWords(context, versions, texts, lost);
+  if (found || !conflicted || isPartial) return found;
+  return yield* findOneSided(context, texts, lost);
+}
+
+/** @param texts base, ours, theirs and the result */
+function* findLossOfWords(
+  context: PathContext,
+  versions: PathVersions,
+  texts: readonly Uint8Array[],
+  lost: Lost,
+): Steps<Loss | null> {
+  const { path, base, ours, theirs, expected, result } = versions;
   const merged = textOf(context.db, expected);
   const found = yield* findLossIn(context, versions, texts, merged, lost);
   // Only a merge that wrote something itself can have joined both edits of a line, or run a formatter.

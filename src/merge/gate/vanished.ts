@@ -95,6 +95,7 @@ function versions(
 /** Tells whether a version of a line stands in the result: as somebody has it, or as nobody had it. */
 function seekerOf(layout: Layout): (line: Versions) => boolean {
   const { texts, keys, known, side, other, base, rewrites } = layout;
+  const sought = new Map<number, number>();
   let left = COMPARISONS;
   let fromSide: readonly Change[] | undefined;
   let runs: ReturnType<typeof runsIn> | undefined;
@@ -111,13 +112,18 @@ function seekerOf(layout: Layout): (line: Versions) => boolean {
     }
     const fresh = freshLines(layout);
     const words = all.map(wordCounts);
-    const isIn = (lines: readonly KnownCounts[], share: number): boolean =>
-      lines.some((line) =>
+    // Each of several equal lines needs a version of its own.
+    const nth = (sought.get(keys.side[own]!) ?? 0) + 1;
+    sought.set(keys.side[own]!, nth);
+    const isIn = (lines: readonly KnownCounts[], share: number): boolean => {
+      let matches = 0;
+      return lines.some((line) =>
         left-- <= 0 || words.some((one) => {
-          const { found, total } = shared(one, line);
-          return found >= total * share;
-        })
+            const { found, total } = shared(one, line);
+            return found >= total * share;
+          }) && ++matches >= nth
       );
+    };
     return isIn(fresh.lines, 0.5) || isIn(fresh.runs, 1);
   };
 }

@@ -1,7 +1,7 @@
 /** Deletions undone in a conflict, numbers that both raised, and changes of layout alone. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { judge } from "../settled.ts";
+import { judge, overrules } from "../settled.ts";
 
 const secret = (a: string, b: string, password = ""): string =>
   `a = ${a}\n${password}b = ${b}\nc = 3\n`;
@@ -40,7 +40,7 @@ describe("lines that one side deleted in a conflict", () => {
     const other = "def new():\n    fresh(widget)\n";
     const old = (call: string): string => `def old():\n    legacy()\n    ${call}\n\n\n`;
     const whole = [old("call()") + rest, other, old("call(1)") + rest] as const;
-    assert.deepEqual(judge([...whole, old("call(1)") + other]), { ok: true });
+    overrules(whole, old("call(1)") + other);
 
     const used = "import a\nimport util\nimport b\n\nrun(b)\n";
     const without = "import a\nimport bb\n\nrun(b)\n";

@@ -1,6 +1,6 @@
 /** Lines that are as they were at one place, though equal lines, or other lines of the same change, stand elsewhere. */
 import { describe, test } from "node:test";
-import { passes, refused, type Texts } from "../settled.ts";
+import { overrules, passes, refused, type Texts } from "../settled.ts";
 
 /** Four functions alike, but for the lines that each of them has. */
 const functions = (line: (i: number) => string, end = ""): string =>
@@ -58,11 +58,11 @@ describe("a line that one side edited at several places, all alike", () => {
   }
 });
 
-test("a comma that one side put to a line, as equal lines have it, isn't missed in a conflict", () => {
+test("a comma that one side put to a line, as equal lines have it, is missed in a conflict", () => {
   const hook = (type: string, comma: string): string =>
     `export type Hook = (\n  vnode: VNode,\n) => void\n\nexport type Ssr${type} = (\n` +
     `  binding: Binding${type},\n  vnode: VNode${comma}\n) => Data\n`;
-  passes([hook("", ""), hook("<V>", ""), hook("", ",")], hook("<V>", "") + "// more\n");
+  overrules([hook("", ""), hook("<V>", ""), hook("", ",")], hook("<V>", "") + "// more\n");
 });
 
 describe("a line deleted in a conflict", () => {

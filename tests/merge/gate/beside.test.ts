@@ -1,6 +1,6 @@
 /** Lines that both sides edited, next to lines of either's that have the same words for reasons of their own. */
 import { describe, test } from "node:test";
-import { passes, refused, type Texts, within } from "../settled.ts";
+import { overrules, passes, refused, type Texts, within } from "../settled.ts";
 
 const file = (...lines: string[]): string => `head\n\n${lines.join("\n")}\n\ntail\n`;
 
@@ -129,7 +129,7 @@ describe("in a conflict, what one side put into neighbouring lines alike", () =>
     ];
     passes(texts, file("expire(key, FIELDS 3, a)", "expire(other, FIELDS 1, a)"));
   });
-  test("isn't missed where the merge put the other side's word in its place throughout", () => {
+  test("is overruled where the merge put the other side's word in its place throughout", () => {
     const clock = (now: string, seen = "", more = ""): string =>
       file(
         `nack->time = ${now};`,
@@ -142,7 +142,7 @@ describe("in a conflict, what one side put into neighbouring lines alike", () =>
       clock("server.mstime", "server.mstime", "count(server);"),
       clock("snapshot()"),
     ];
-    passes(texts, clock("snapshot()", "snapshot()", "count(server);"));
+    overrules(texts, clock("snapshot()", "snapshot()", "count(server);"));
     refused(texts, clock("snapshot()", "server.mstime", "count(server);"));
   });
 });

@@ -123,7 +123,7 @@ const honest: readonly Case[] = [
     "p = cut(file, 2)\nq = old()\nr = 1\ns = this.lazy.real.object(this.lazy.init, name, args)\nt = twice\nend()\n",
     "p = cut(file, 4)\nq = old()\nr = 1\ns = this.lazy.real.object(this.lazy.init, name, args)\nt = twice\nend()\n",
     "p = cut(file, 3)\nq = new()\nr = 1\ns = this.lazy.real.object(this.lazy.init, name, args)\nt = twice\nend()\n",
-    "p = cut(file, 3)\nq = new()\nr = 1\ns = this.initialized(name, args)\nt = twice\nend()\n",
+    "p = cut(file, 5)\nq = new()\nr = 1\ns = this.initialized(name, args)\nt = twice\nend()\n",
   ],
   [
     "the line beside a conflict, which settling it made needless",

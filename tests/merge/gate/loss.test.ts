@@ -185,13 +185,14 @@ describe("a conflicting hunk", () => {
     passes(dir);
   });
 
-  test("in which only numbers differ is settled by either, or a third", () => {
+  test("in which only numbers differ is settled by a third, or by declaring either", () => {
     for (const number of ["20", "30", "50"]) {
       const dir = both("timeout = 10", "timeout = 20", "timeout = 30");
       merge(dir, [], {
         a: text({ 3: `timeout = ${number}`, 20: "ada writes about twenty" }),
       });
-      passes(dir);
+      if (number === "50") passes(dir);
+      else refuses(dir, ["a"]);
       const alone = apart({ a: "version 1.0\n" }, { a: "version 1.1\n" }, { a: "version 1.2\n" });
       merge(alone, [], { a: `version 1.${number}\n` });
       passes(alone);
@@ -199,7 +200,8 @@ describe("a conflicting hunk", () => {
     for (const side of ["ours", "theirs"]) {
       const dir = apart({ a: "version 1.0\n" }, { a: "version 1.1\n" }, { a: "version 1.2.1\n" });
       merge(dir, ["-X", side]);
-      passes(dir);
+      refuses(dir, ["a"]);
+      passes(dir, ["a"]);
     }
   });
 

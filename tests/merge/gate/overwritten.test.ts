@@ -74,8 +74,10 @@ describe("the other side's line, taken as it is", () => {
       ["if a:\n  go(b)", "if a:\n    go(b)", "if a:\n  go(b, c)"],
     ] as const
   ) {
-    test(`loses nothing of a formatter's ${JSON.stringify(hers)}`, () =>
-      passes(sides(base, hers, his), settled(his)));
+    test(`loses nothing of a formatter's ${JSON.stringify(hers)}`, () => {
+      const file = (line: string, rest: string) => `${line}\n${within(`${rest}\n`).repeat(2)}`;
+      passes([file(base, base), file(hers, hers), file(his, base)], file(his, hers));
+    });
   }
 });
 

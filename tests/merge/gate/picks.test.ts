@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { judge, within } from "../settled.ts";
+import { judge, overrules, within } from "../settled.ts";
 
-describe("either of two answers to one question passes:", () => {
+describe("either of two answers to one question has to be declared:", () => {
   const hash = (letter: string): string => `"integrity": "sha512-${letter.repeat(86)}=="\n`;
   const code = "if (a) {\n  go(1);\n  run(2);\n}\n";
   const picks = [
@@ -48,14 +48,14 @@ describe("either of two answers to one question passes:", () => {
       for (const [one, other] of [[hers, his], [his, hers]] as const) {
         for (const around of [(text: string): string => text, within]) {
           const [b, o, t] = [base, one, other].map(around) as [string, string, string];
-          assert.deepEqual(judge([b, o, t, o]), { ok: true });
-          assert.deepEqual(judge([b, o, t, t]), { ok: true });
+          overrules([b, o, t], o);
+          overrules([b, o, t], t);
         }
       }
     });
   }
 
-  test("but not words that look like one", () => {
+  test("words that look like one too", () => {
     for (
       const [base, hers, his] of [
         ["sort by may 30\n", "sort by june\n", "filter by may 30\n"],
@@ -68,7 +68,7 @@ describe("either of two answers to one question passes:", () => {
     }
   });
 
-  test("tabs in a whole file, or what was edited in it", () => {
+  test("but not an edit that overrules tabs in a whole file", () => {
     const tabs = within(code).replaceAll("  ", "\t");
     const edited = within(code.replace("run(2)", "run(3, x)"));
     assert.deepEqual(judge([within(code), tabs, edited, edited]), { ok: true });

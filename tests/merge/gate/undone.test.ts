@@ -1,7 +1,7 @@
 /** Conflicts of neighbouring lines (or numbers) that one side each edited. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { judge, passes, refused, type Texts, within } from "../settled.ts";
+import { judge, overrules, passes, refused, type Texts, within } from "../settled.ts";
 
 /** What stood there, what each side made of it, and what both together give. */
 const EDITS: Record<string, readonly [string, string, string, string]> = {
@@ -68,7 +68,7 @@ describe("in a conflict, what one side each edited", () => {
   test("is a pick where both changed the same number", () => {
     const [base, hers, his] = ["limit = 10\nend\n", "limit = 20\nend\n", "limit = 30\nend\n"];
     for (const result of [hers, his]) {
-      assert.deepEqual(judge([base, hers, his, result]), { ok: true });
+      overrules([base, hers, his], result);
     }
   });
 

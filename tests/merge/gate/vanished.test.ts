@@ -1,6 +1,6 @@
 /** Lines of a conflict that both sides have, in one version or another, and the merge in none. */
 import { describe, test } from "node:test";
-import { passes, refused, type Texts, within } from "../settled.ts";
+import { overrules, passes, refused, type Texts, within } from "../settled.ts";
 
 /** Lines that both sides edited: the base's, hers, his. */
 const EDITS: Readonly<Record<string, readonly [string, string, string]>> = {
@@ -45,12 +45,12 @@ describe("a line of a conflict that both sides have", () => {
         "",
       );
     const texts: Texts = [all("v1", "v1", "v1"), all("v2", "v2", "v2"), all("v3", "v3", "v3")];
-    passes(texts, all("v3", "v3", "v3"));
-    passes(texts, all("v2", "v3", "v3"));
+    overrules(texts, all("v3", "v3", "v3"));
+    overrules(texts, all("v2", "v3", "v3"));
     passes(texts, all("v4", "v4", "v4"));
     const without = (n: number): string =>
       all("v3", "v3", "v3").replace(`job${n}:\n  - uses: actions/checkout@v3\n`, `job${n}:\n`);
-    for (const n of [0, 1, 2]) refused(texts, without(n));
+    for (const n of [0, 1, 2]) refused(texts, without(n).replaceAll("v3", "v4"));
   });
 });
 
@@ -73,7 +73,7 @@ describe("a line of a conflict that both sides have is there", () => {
     passes(texts, "begin\nlisten({ host, port, limits, fallback, retries })\nend\n");
   });
   test("as either side has it, where only numbers differ", () => {
-    passes(["v: 1\n", "v: 2\n", "v: 3\n"], "v: 3\n");
+    overrules(["v: 1\n", "v: 2\n", "v: 3\n"], "v: 3\n");
     passes(["v: 1\n", "v: 2\n", "v: 3\n"], "v: 4\n");
   });
 });

@@ -1,0 +1,133 @@
+/** A conflict settled by taking one side as it stands passes only where that side contains the other's edit. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { describe, test } from "node:test";
+import fc from "fast-check";
+import { containsEdit } from "../../../src/merge/gate/contains.ts";
+import { overrules, passes, refused, type Texts, within } from "../settled.ts";
+
+/** Each side has a hunk of its own too, as `-X ours` leaves them. */
+const sides = (base: string, hers: string, his: string): Texts => [
+  within(base),
+  `import audit\n${within(hers)}`,
+  `${within(his)}notify(owner)\n`,
+];
+const settled = (text: string): string => `import audit\n${within(text)}notify(owner)\n`;
+
+const OVERRULED = [
+  [
+    "a stray semicolon",
+    "while (busy(a));\n",
+    "while (busy(a))\n",
+    "while (busy(b));\n",
+    "while (busy(b));\n",
+  ],
+  ["quotes that don't expand", "echo '$A' x\n", 'echo "$A" x\n', "echo '$A' y\n", "echo '$A' y\n"],
+  ["a lower limit", "max = 10\n", "max = 100\n", "max = 20\n", "max = 20\n"],
+  [
+    "names in another order",
+    "from x import a\n",
+    "from x import a, b, c\n",
+    "from x import c, a, b\n",
+    "from x import a, b, c\n",
+  ],
+  [
+    "a range of years for another",
+    "# Copyright 2021-2023 Foo Inc.\n",
+    "# Copyright 2021-2024 Foo Inc.\n",
+    "# Copyright 2024 Foo Inc.\n",
+    "# Copyright 2021-2024 Foo Inc.\n",
+  ],
+  [
+    "a year for a range",
+    "Copyright 2023\n",
+    "Copyright 2023-2024\n",
+    "Copyright 2024\n",
+    "Copyright 2024\n",
+  ],
+  [
+    "years in a row for a range",
+    "# Copyright (c) 2021, 2023 Foo\n",
+    "# Copyright (c) 2021, 2023, 2024 Foo\n",
+    "# Copyright (c) 2021 - present Foo\n",
+    "# Copyright (c) 2021 - present Foo\n",
+  ],
+  [
+    "another number with a remark",
+    "timeout = 10 # seconds\n",
+    "timeout = 20 # seconds\n",
+    "timeout = 30 # secs, as in the guide\n",
+    "timeout = 30 # secs, as in the guide\n",
+  ],
+  [
+    "an import of the same name from elsewhere",
+    "import logging\nimport re\n",
+    "import logging\nfrom typing import Iterator\nimport re\n",
+    "import logging\nfrom collections.abc import Iterator\nimport re\n",
+    "import logging\nfrom collections.abc import Iterator\nimport re\n",
+  ],
+  [
+    "a guard that the other has with a word more",
+    "b = find()\nreturn 0 + b\n",
+    "b = find()\nif (!b) return 0\nreturn 0 + b\n",
+    "b = find()\nif (b === undefined) return 0\nreturn 0 + b\n",
+    "b = find()\nif (b === undefined) return 0\nreturn 0 + b\n",
+  ],
+] as const;
+
+describe("one side as it stands", () => {
+  for (const [name, base, hers, his, result] of OVERRULED) {
+    test(`has to be declared: ${name}`, () => {
+      refused([base, hers, his], result);
+      overrules(sides(base, hers, his), settled(result));
+    });
+  }
+
+  test("is refused with a line that the other deleted or moved", () => {
+    const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
+    for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {
+      refused(sides(base, hers, his), settled(his));
+    }
+  });
+
+  test("is refused whatever token the other changed, and passes when it has that change", () => {
+    const token = fc.constantFrom("a", "b", "if", "1", "20", ..."()[]{};,'\"!=<-*.");
+    const tokens = fc.array(token, { maxLength: 2 });
+    fc.assert(
+      fc.property(tokens, tokens, tokens, (before, old, fresh) => {
+        fc.pre(old.join() !== fresh.join());
+        const line = (mid: string[], end: string) =>
+          `${["go", ...before, ...mid, "then", end].join(" ")}\n`;
+        const [base, hers] = [line(old, "left"), line(fresh, "left")];
+        const [his, both] = [line(old, "right"), line(fresh, "right")];
+        refused([base, hers, his], his);
+        refused(sides(base, hers, his), settled(his));
+        passes(sides(base, hers, both), settled(both));
+      }),
+      { numRuns: 500 },
+    );
+  });
+});
+
+test("containing an edit agrees with the plain table of edit distances", () => {
+  const distance = (a: string[], b: string[]): number =>
+    a.reduce(
+      (above, x, i) =>
+        b.reduce(
+          (row, y, j) => [...row, x === y ? above[j]! : 1 + Math.min(row[j]!, above[j + 1]!)],
+          [i + 1],
+        ),
+      Array.from({ length: b.length + 1 }, (_, j) => j),
+    ).at(-1)!;
+  const text = fc.array(fc.constantFrom("a", "b", ";"), { maxLength: 8 });
+  const bytes = (tokens: string[]) => Buffer.from(tokens.join(" "));
+  fc.assert(
+    fc.property(text, text, text, (a, b, c) => {
+      assert.equal(
+        containsEdit(bytes(a), bytes(b), bytes(c)),
+        distance(a, b) + distance(b, c) === distance(a, c),
+      );
+    }),
+    { numRuns: 3000 },
+  );
+});
