@@ -3,7 +3,7 @@ import { isDue, openSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import type { Context } from "./context.ts";
 import { deliverKept } from "./deliver.ts";
-import type { LandingSession } from "./landing.ts";
+import { callerOf, type LandingSession } from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
 
 const LOOK_MS = 3000;
@@ -20,7 +20,7 @@ export function keepDelivering(context: Context, session: LandingSession): () =>
     if (now < lookAt) return;
     lookAt = now + LOOK_MS;
     try {
-      const submissions = await openSubmissions(context.stateDirectory);
+      const submissions = await openSubmissions(context.stateDirectory, callerOf(context));
       if (submissions === null) return;
       const due = (await submissions.list({ undelivered: true })).filter(isDue).map((
         { submission },

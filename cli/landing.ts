@@ -12,7 +12,7 @@ import { participantId } from "../src/landing/participant.ts";
 import { openQueue, type Queue, type Snapshot } from "../src/landing/snapshot.ts";
 import { directoryId, mountView } from "../src/platform/mount.ts";
 import type { SubmitPlace } from "../src/landing/submit-request.ts";
-import { openSubmissions, type Submissions } from "../src/landing/submissions.ts";
+import { type Caller, openSubmissions, type Submissions } from "../src/landing/submissions.ts";
 import type { Workshop } from "../src/landing/workshop.ts";
 import { expectMuchWork } from "../src/platform/jit.ts";
 import { systemClock } from "../src/platform/clock.ts";
@@ -133,13 +133,21 @@ export function placeOf(
   };
 }
 
+/** This run, for the refs that protect kept commits. */
+export function callerOf(context: Context): Caller {
+  return {
+    clone: () => context.repositoryOrNull()?.commonDir,
+    onWarning: (text) => context.progress.warn(text),
+  };
+}
+
 /** This machine's submissions; null, with a word on stderr, where they can't be read. */
 export async function submissionsOrNull(
   context: Context,
   onUnreadable: (what: string) => void = () => {},
 ): Promise<Submissions | null> {
   try {
-    return await openSubmissions(context.stateDirectory);
+    return await openSubmissions(context.stateDirectory, callerOf(context));
   } catch (error) {
     const reason = error instanceof AgentqError ? error.message : String(error);
     const what = `this machine's own submissions can't be read: ${reason}`;

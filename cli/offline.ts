@@ -10,7 +10,7 @@ import { createSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import { dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import { placeOf, warnOfDamaged } from "./landing.ts";
+import { callerOf, placeOf, warnOfDamaged } from "./landing.ts";
 import { isAnswerWhole } from "./output/write.ts";
 
 /** Nobody answered: the origin isn't there, or the way to it is cut. */
@@ -62,7 +62,7 @@ export async function keepForLater(
     readonly place?: SubmitPlace;
   },
 ): Promise<number> {
-  const submissions = await createSubmissions(context.stateDirectory);
+  const submissions = await createSubmissions(context.stateDirectory, callerOf(context));
   const { record, fresh } = await keep(request, place ?? await placeAsSet(context), {
     clock: systemClock,
     me,

@@ -15,7 +15,7 @@ import type { Context } from "../context.ts";
 import { dropCommand } from "../clone-of-record.ts";
 import { deliverOne, orderOf } from "../deliver.ts";
 import { flushScope } from "../flush-scope.ts";
-import { warnOfDamaged } from "../landing.ts";
+import { callerOf, warnOfDamaged } from "../landing.ts";
 import { toAgentqError } from "../output/errors.ts";
 import { atItsOrigin, atItsUrl } from "../origin-of-record.ts";
 import type { Flags } from "../spec.ts";
@@ -30,7 +30,7 @@ export async function run(
   if (force) throw new AgentqError("usage", "--force needs --drop ID");
   const document: FlushDocument = { schema: "agentq.flush/1", delivered: [], kept: [] };
   const warnings: string[] = [];
-  const submissions = await openSubmissions(context.stateDirectory);
+  const submissions = await openSubmissions(context.stateDirectory, callerOf(context));
   const order = submissions && await orderOf(context, submissions);
   const records = await submissions?.list({ undelivered: true }) ?? [];
   const isMeant = flushScope(context, flags, records);
@@ -73,7 +73,7 @@ export async function run(
 
 /** Takes one back that has no ticket. One whose push may yet come through can only be forgotten, by force. */
 async function drop(context: Context, id: string, force: boolean): Promise<number> {
-  const submissions = await openSubmissions(context.stateDirectory);
+  const submissions = await openSubmissions(context.stateDirectory, callerOf(context));
   const record = (await submissions?.list() ?? []).find(({ submission }) => submission === id);
   if (!record) return await setAside(context, submissions, id);
   warnOfDamaged(context, submissions);

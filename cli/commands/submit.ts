@@ -23,7 +23,7 @@ import type { Context } from "../context.ts";
 import { deliverKept, type Delivery } from "../deliver.ts";
 import { forgetKnown, forgetToldOf } from "../forget.ts";
 import { isToBeCancelled } from "../cancelled.ts";
-import { dutyOf, type LandingSession, openSession, placeOfQueue } from "../landing.ts";
+import { callerOf, dutyOf, type LandingSession, openSession, placeOfQueue } from "../landing.ts";
 import { describeResult } from "../output/landing.ts";
 import { isAnswerWhole } from "../output/write.ts";
 import { offerResolution } from "../offer-resolution.ts";
@@ -57,7 +57,7 @@ export async function run(
     const { assertBranchExists } = await import("../../src/landing/new-branch.ts");
     await assertBranchExists(session.queue, session.snapshot, context.signal);
   }
-  const submissions = await createSubmissions(context.stateDirectory);
+  const submissions = await createSubmissions(context.stateDirectory, callerOf(context));
   for (let attempt = 1;; attempt++) {
     let ticket: Enqueued;
     let kept: Delivery | undefined;

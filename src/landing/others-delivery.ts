@@ -7,7 +7,7 @@ import type { Oid } from "../git/types.ts";
 import type { Clock } from "../platform/clock.ts";
 import { PATIENCE_MS } from "./push.ts";
 import type { SubmissionRecord } from "./submission-record.ts";
-import type { Submissions } from "./submission-store.ts";
+import type { Submissions } from "./submission-types.ts";
 
 /** How often to look whether another process has got the ticket. */
 export const SHARED_POLL_MS = 50;

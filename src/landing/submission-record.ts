@@ -103,6 +103,9 @@ export function nameOf(record: { candidate: Oid; submission: string }): string {
   return `${record.candidate.slice(0, 16)}.${record.submission}`;
 }
 
+/** The submission's id in a record's name. */
+export const submissionIn = (name: string): string => name.slice(name.indexOf(".") + 1);
+
 /** The record in a message, with the ticket from its claim; null for a damaged one and one that a newer agentq wrote. */
 export function recordOf(claim: Claim): SubmissionRecord | null {
   if (claim.unreadable) return null;

@@ -1,6 +1,5 @@
 /** What is done with recorded submissions, as operations of the durable store. */
 import { AgentqError, isAgentqError } from "../errors.ts";
-import type { Oid } from "../git/types.ts";
 import { takenBy } from "./foreign-claim.ts";
 import type { Claim, Json, MessageInfo, Receipt, Store } from "../store/types.ts";
 import {
@@ -11,75 +10,25 @@ import {
   NEWER,
   owner,
   recordOf,
+  submissionIn,
   type SubmissionRecord,
   ticketIn,
   unusable,
 } from "./submission-record.ts";
-import type { TicketNotes } from "./ticket-notes.ts";
+import type { Caller, Submissions } from "./submission-types.ts";
+import { ticketNotes } from "./ticket-notes.ts";
 
 const QUEUE = "submissions";
 
 /** More than anybody has outstanding; a bound for what is read at once. */
 const MAX_RECORDS = 1000;
 
-export interface Submissions {
-  /** Those that `filter` lets through, oldest first. */
-  list(filter?: SubmissionFilter): Promise<SubmissionRecord[]>;
-  /** What can't be used of those that the listings of this run read: damaged, or written by a newer agentq. */
-  damaged(): readonly string[];
-  /** How many there were at the last listing, before it was filtered. */
-  listed(): number;
-  /** Records an intent. Durable when it returns. */
-  record(record: SubmissionRecord): Promise<void>;
-  /** Notes the ticket that a submission got. A power cut may take that away. @throws `io-error` */
-  settle(record: SubmissionRecord, ticket: number): void;
-  /**
-   * Moves one that can't be used to the store's dead letters, bytes and all, by its name or its
-   * submission's; its name, or null where there is none such. @throws `submission-busy` where a queue command has it
-   */
-  setAside(name: string): Promise<string | null>;
-  /**
-   * Notes whether the submitter was told what it asked for, the ticket alone: it doesn't wait for the result. A power
-   * cut may take that away.
-   */
-  tell(record: SubmissionRecord, told: boolean): void;
-  /** Forgets submissions whose result was told, or that are nothing any more. */
-  forget(records: readonly SubmissionRecord[]): Promise<void>;
-  /** Why nobody can deliver it, where that isn't another delivery: `submission-busy` with what helps; else null. */
-  takenAway(record: SubmissionRecord): Promise<AgentqError | null>;
-  /**
-   * Runs `deliver` while this process alone may deliver the submission; null when another process does
-   * already, or when it is gone. `deliver` says what it learns with the functions it is given.
-   */
-  exclusively<T>(
-    record: SubmissionRecord,
-    deliver: (record: SubmissionRecord, learn: Learn) => Promise<T>,
-  ): Promise<T | null>;
-}
+/** Loaded only where something is kept. */
+const keptRefs = () => import("./kept-ref.ts");
 
-/** Narrows a listing to what can be told without reading the records. */
-export interface SubmissionFilter {
-  readonly candidate?: Oid;
-  /** Only those that have no ticket yet. */
-  readonly undelivered?: boolean;
-  /** Only those with a ticket before this one. */
-  readonly before?: number;
-  /** Only those whose submitters wait for nothing more; false: only the others. */
-  readonly told?: boolean;
-  /** Not this one. */
-  readonly except?: SubmissionRecord;
-}
+export function onStore(store: Store, stateDirectory: string, caller: Caller): Submissions {
+  const notes = ticketNotes(stateDirectory);
 
-/** Makes what was learned about a submission durable. */
-export interface Learn {
-  /** The record as it is from here on, all at once. */
-  change(record: SubmissionRecord): Promise<void>;
-  /** That there is nothing to deliver: it is forgotten before another process can take it up. */
-  nothing(): Promise<void>;
-  ticket(ticket: number): Promise<void>;
-}
-
-export function onStore(store: Store, notes: TicketNotes): Submissions {
   /** Takes hold of a submission for this process; null when another living one has it. */
   async function hold(id: string): Promise<Claim | null> {
     for (let attempt = 0; attempt < 3; attempt++) {
@@ -160,12 +109,14 @@ export function onStore(store: Store, notes: TicketNotes): Submissions {
         return [{ ...record, ticket, ...(holder !== null && { holder }) }];
       });
     },
-    async record({ ticket: _none, ...record }) {
+    async record(intent) {
+      if (intent.kept) (await keptRefs()).protectCommit(intent, caller);
+      const { ticket: _none, ...record } = intent;
       await store.enqueue(QUEUE, nameOf(record), record as unknown as Json);
     },
     async setAside(name) {
       const found = (await store.messages({ queue: QUEUE }))
-        .find(({ id }) => id === name || id.slice(id.indexOf(".") + 1) === name);
+        .find(({ id }) => id === name || submissionIn(id) === name);
       const claim = found ? await hold(found.id) : null;
       if (claim === null) {
         const taken = found ? await takenAway(found.id) : null;
@@ -178,6 +129,7 @@ export function onStore(store: Store, notes: TicketNotes): Submissions {
         return null;
       }
       await store.quarantine(claim.receipt, { reason: problem });
+      (await keptRefs()).releaseCommit({ submission: submissionIn(claim.receipt.id) }, caller);
       return claim.receipt.id;
     },
     tell: (record, told) => notes.tell(nameOf(record), told),
@@ -198,6 +150,9 @@ export function onStore(store: Store, notes: TicketNotes): Submissions {
       // Stale: another process of ours has just done the same.
       if (receipts.length > 0) await unlessStale(store.ack(...receipts));
       notes.remove(wanted);
+      for (const record of records) {
+        if (record.kept) (await keptRefs()).releaseCommit(record, caller);
+      }
     },
     takenAway: (record) =>
       takenAway(nameOf(record), `the submission of commit ${record.candidate}`),
@@ -205,10 +160,14 @@ export function onStore(store: Store, notes: TicketNotes): Submissions {
       let claim = await hold(nameOf(wanted));
       if (claim === null) return null;
       const record = recordOf(claim);
+      let isKept = record?.kept;
       let done = ticketIn(claim.owner) !== null;
       try {
         if (record === null) return null;
-        const change = async ({ ticket: _none, ...changed }: SubmissionRecord) => {
+        const change = async (to: SubmissionRecord) => {
+          if (to.kept && !isKept) (await keptRefs()).protectCommit(to, caller);
+          isKept ||= to.kept;
+          const { ticket: _none, ...changed } = to;
           claim = await store.migrate(claim!, () => changed as unknown as Json)
             .catch((error) => {
               if (!isAgentqError(error, "stale-generation")) throw error;
@@ -232,6 +191,7 @@ export function onStore(store: Store, notes: TicketNotes): Submissions {
         });
       } finally {
         if (!done) await unlessStale(store.release([claim.receipt]));
+        else if (isKept) (await keptRefs()).releaseCommit(wanted, caller);
       }
     },
   };

@@ -24,8 +24,9 @@ import { nodeFiles } from "../platform/files.ts";
 import type { Input } from "../platform/inputs.ts";
 import { syncElsewhere } from "../platform/sync-elsewhere.ts";
 import { storePaths } from "../store/layout.ts";
-import { onStore, type Submissions } from "./submission-store.ts";
-import { ticketNotes, ticketNotesDirectory } from "./ticket-notes.ts";
+import { onStore } from "./submission-store.ts";
+import type { Caller, Submissions } from "./submission-types.ts";
+import { ticketNotesDirectory } from "./ticket-notes.ts";
 
 export {
   draftOf,
@@ -34,7 +35,7 @@ export {
   isUnderWay,
   type SubmissionRecord,
 } from "./submission-record.ts";
-export type { Learn, SubmissionFilter, Submissions } from "./submission-store.ts";
+export type { Caller, Learn, SubmissionFilter, Submissions } from "./submission-types.ts";
 
 /** While an intent is made to last a push is prepared: so other threads make all its syncs. */
 const patientFiles = { ...nodeFiles, syncAll: syncElsewhere };
@@ -48,12 +49,15 @@ export function submissionsDirectory(stateDirectory: string): string {
  * Opens the submissions, or gives null where there is none: a store without payloads has no records,
  * since a payload is durable before its record and goes only with it.
  */
-export async function openSubmissions(stateDirectory: string): Promise<Submissions | null> {
+export async function openSubmissions(
+  stateDirectory: string,
+  caller: Caller = {},
+): Promise<Submissions | null> {
   const root = submissionsDirectory(stateDirectory);
   if (!hasPayloads(stateDirectory, root)) return null;
   const { openStore } = await import("../store/mod.ts");
   try {
-    return onStore(await openStore(root, { recoverStale: true }), ticketNotes(stateDirectory));
+    return onStore(await openStore(root, { recoverStale: true }), stateDirectory, caller);
   } catch (error) {
     // Begun by a process that was killed: nothing was ever recorded in it.
     if (isAgentqError(error, "init-incomplete", "store-missing")) return null;
@@ -90,7 +94,10 @@ function hasPayloads(stateDirectory: string, root: string): boolean {
 }
 
 /** Opens the submissions, creating the store the first time. @throws `state-unavailable` */
-export async function createSubmissions(stateDirectory: string): Promise<Submissions> {
+export async function createSubmissions(
+  stateDirectory: string,
+  caller: Caller = {},
+): Promise<Submissions> {
   const root = submissionsDirectory(stateDirectory);
   try {
     const { initStore, openStore } = await import("../store/mod.ts");
@@ -98,7 +105,7 @@ export async function createSubmissions(stateDirectory: string): Promise<Submiss
       try {
         const platform = { files: patientFiles };
         const store = await openStore(root, { recoverStale: true, platform });
-        return onStore(store, ticketNotes(stateDirectory));
+        return onStore(store, stateDirectory, caller);
       } catch (error) {
         if (attempt >= 5) throw error;
         await initialise(initStore, root, error);

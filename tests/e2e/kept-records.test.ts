@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "
 import { join } from "node:path";
 import { git } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
-import { keeping } from "./harness/keeping.ts";
+import { keeping, keptRefs } from "./harness/keeping.ts";
 import { setHook } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 
@@ -94,6 +94,7 @@ for (const pushed of [false, true]) {
       setHook(origin, "pre-receive", "exit 1");
       await run(agent, ["submit", "--no-wait"]);
     }
+    git(agent.dir, "update-ref", "-d", keptRefs(agent)[0]!);
     git(agent.dir, "reset", "-q", "--hard", "HEAD^");
     git(agent.dir, "reflog", "expire", "--expire=now", "--all");
     git(agent.dir, "gc", "-q", "--prune=now");

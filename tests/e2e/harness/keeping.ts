@@ -1,5 +1,6 @@
 /** Submissions that are kept on their machine, as the origin was away. */
 import { renameSync } from "node:fs";
+import { git } from "../../helpers/git.ts";
 import { type Agent, agentCommit, makeAgent, runJson } from "./agent.ts";
 import { makeOrigin, type TestOrigin } from "./origin.ts";
 
@@ -23,4 +24,11 @@ export async function keeping(
   const candidate = agentCommit(agent, { "a.txt": "a\n" });
   await submitAway(agent, origin);
   return { agent, origin, candidate };
+}
+
+/** The refs that protect kept commits in the agent's clone. */
+export function keptRefs({ dir }: Agent): string[] {
+  return git(dir, "for-each-ref", "--format=%(refname)", "refs/agentq-kept").split("\n").filter(
+    Boolean,
+  );
 }
