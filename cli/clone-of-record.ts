@@ -10,7 +10,10 @@ import { cloneHere } from "./landing.ts";
 import { stateOption } from "./state.ts";
 
 /** The command that takes a submission back. */
-export function dropCommand(context: Context, { submission }: SubmissionRecord): string {
+export function dropCommand(
+  context: Context,
+  { submission }: Pick<SubmissionRecord, "submission">,
+): string {
   return `agentq flush --drop ${submission}${stateOption(context)}`;
 }
 

@@ -66,9 +66,10 @@ export async function run(
   }
   warnings.push(...warnOfDamaged(context, submissions));
   if (warnings.length > 0) document.warnings = warnings;
-  context.print(document, () => describe(document));
-  if (document.kept.length === 0) return 0;
-  return 2;
+  const unusable = submissions?.damagedNames() ?? [];
+  if (unusable.length > 0) document.unusable = unusable;
+  context.print(document, () => describe(context, document));
+  return document.kept.length + unusable.length === 0 ? 0 : 2;
 }
 
 /** Takes one back that has no ticket. One whose push may yet come through can only be forgotten, by force. */
@@ -210,13 +211,17 @@ async function setAside(
   return 0;
 }
 
-function describe(document: FlushDocument): string {
+function describe(context: Context, document: FlushDocument): string {
   const lines = [
     ...document.delivered.map(({ candidate, ticket, branch }) =>
       `delivered ${candidate.slice(0, 12)} as ticket ${ticket} of ${branch}`
     ),
     ...document.kept.map(({ candidate, error }) =>
       `kept ${candidate.slice(0, 12)}: ${error.message}${error.hint ? `\n  ${error.hint}` : ""}`
+    ),
+    ...(document.unusable ?? []).map((name) =>
+      `not delivered: the record ${name} can't be used\n  Its name begins with its commit. ` +
+      `Submit that again, and set the record aside: ${dropCommand(context, { submission: name })}`
     ),
   ];
   return lines.length === 0 ? "nothing to deliver" : lines.join("\n");

@@ -82,6 +82,7 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
   return {
     listed: () => listed,
     damaged: () => [...damaged.values()],
+    damagedNames: () => [...damaged.keys()],
     async list({ candidate, undelivered, before, told, except } = {}) {
       const prefix = candidate === undefined ? "" : `${candidate.slice(0, 16)}.`;
       const all = await store.messages({ queue: QUEUE, limit: MAX_RECORDS });

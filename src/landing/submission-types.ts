@@ -15,6 +15,8 @@ export interface Submissions {
   list(filter?: SubmissionFilter): Promise<SubmissionRecord[]>;
   /** What can't be used of those that the listings of this run read: damaged, or written by a newer agentq. */
   damaged(): readonly string[];
+  /** The names of those. */
+  damagedNames(): string[];
   /** How many there were at the last listing, before it was filtered. */
   listed(): number;
   /** Records an intent. Durable when it returns. */

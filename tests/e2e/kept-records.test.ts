@@ -14,7 +14,7 @@ scenario("a torn record of this machine is named and stops nothing", async () =>
   for (const name of readdirSync(objects)) truncateSync(join(objects, name, "payload.json"), 50);
   agentCommit(agent, { "b.txt": "b\n" });
   for (const args of [["status"], ["flush"]]) {
-    const { warnings } = await runJson(agent, args);
+    const { warnings } = await runJson(agent, args, args[0] === "flush" ? 2 : 0);
     assert.match(warnings[0], /is passed over: .*isn't JSON/);
   }
   for (const args of [["submit", "--no-wait"], ["land"], ["wait", "0"]]) {
@@ -29,7 +29,7 @@ scenario("a damaged submission is named until it is set aside, with its bytes", 
   const store = join(agent.state, "submissions");
   const objects = join(store, ".fs-safe-queue-v2", "objects");
   truncateSync(join(objects, readdirSync(objects)[0]!, "payload.json"), 50);
-  const warnings = (await runJson(agent, ["flush"])).warnings as string[];
+  const warnings = (await runJson(agent, ["flush"], 2)).warnings as string[];
   const [, name] = /agentq flush --drop (\S+) sets it aside/.exec(warnings.join("\n"))!;
   assert.deepEqual((await runJson(agent, ["flush", "--drop", name!])).dropped, [name]);
   assert.equal((await runJson(agent, ["flush"])).warnings, undefined);
@@ -55,7 +55,7 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
     const text = readFileSync(path, "utf8");
     writeFileSync(path, damage(text));
     assert.notEqual(readFileSync(path, "utf8"), text);
-    const { delivered, warnings } = await runJson(agent, ["flush"]);
+    const { delivered, warnings } = await runJson(agent, ["flush"], 2);
     assert.deepEqual(delivered, []);
     assert.match(warnings.join("\n"), /is passed over: .*--drop \S+ sets it aside/s);
     assert.equal((await runJson(makeAgent(origin), ["status"])).next, 0);
