@@ -16,7 +16,13 @@ import { systemClock } from "../src/platform/clock.ts";
 import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
 import { warnOfFormerHead } from "./former-head.ts";
-import { cloneHere, type LandingSession, placeOfQueue, warnOfDamaged } from "./landing.ts";
+import {
+  cloneHere,
+  type LandingSession,
+  placeOfQueue,
+  warnInto,
+  warnOfDamaged,
+} from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
 import { shellWord } from "../src/store/shell-word.ts";
 
@@ -131,6 +137,7 @@ export async function deliverOne(
   wanted: SubmissionRecord,
   warnings: string[] = [],
 ): Promise<Delivered | null> {
+  const onWarning = warnInto(context, warnings);
   const { repository, close } = cloneOf(context, wanted);
   try {
     const snapshot = await readSnapshot(session.queue, context.signal);
@@ -143,7 +150,11 @@ export async function deliverOne(
     }
     // One that isn't among them has been delivered since it was listed.
     const record = kept.some(({ submission }) => submission === wanted.submission)
-      ? await joinKept(session.queue, snapshot, kept, { submissions, signal: context.signal })
+      ? await joinKept(session.queue, snapshot, kept, {
+        submissions,
+        signal: context.signal,
+        onWarning,
+      })
       : wanted;
     if (record === null) return null;
     const ticket = await deliver(
@@ -165,10 +176,7 @@ export async function deliverOne(
       },
     );
     if (ticket === null) return null;
-    for (const warning of staysAsItIs(ticket, record)) {
-      context.progress.warn(warning);
-      warnings.push(warning);
-    }
+    for (const warning of staysAsItIs(ticket, record)) onWarning(warning);
     const { submission, candidate } = record;
     return {
       submission,

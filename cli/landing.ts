@@ -164,6 +164,14 @@ export function warnOfDamaged(context: Context, submissions: Submissions | null)
   return warnings;
 }
 
+/** Warns on stderr at once, and collects the text for the command's document. */
+export function warnInto(context: Context, warnings: string[]): (text: string) => void {
+  return (text) => {
+    context.progress.warn(text);
+    warnings.push(text);
+  };
+}
+
 /** How this run lands, from the flags that all landing commands share. */
 export function dutyOf(
   context: Context,

@@ -10,7 +10,7 @@ import { createSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import { dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import { callerOf, placeOf, warnOfDamaged } from "./landing.ts";
+import { callerOf, placeOf, warnInto, warnOfDamaged } from "./landing.ts";
 import { isAnswerWhole } from "./output/write.ts";
 
 /** Nobody answered: the origin isn't there, or the way to it is cut. */
@@ -63,6 +63,7 @@ export async function keepForLater(
   },
 ): Promise<number> {
   const submissions = await createSubmissions(context.stateDirectory, callerOf(context));
+  const warnings: string[] = [];
   const { record, fresh } = await keep(request, place ?? await placeAsSet(context), {
     clock: systemClock,
     me,
@@ -70,6 +71,7 @@ export async function keepForLater(
     again,
     signal: context.signal,
     onNote: (text) => context.progress.line(text),
+    onWarning: warnInto(context, warnings),
   });
   warnOfDamaged(context, submissions);
   context.progress.line(`${reason.message}`);
@@ -91,7 +93,7 @@ export async function keepForLater(
     );
     const document = documentOfQueued(record, null, "offline");
     context.print(
-      document,
+      { ...document, ...(warnings.length > 0 && { warnings }) },
       () =>
         `${commit} is kept on this machine${fresh || place ? "" : " already"}, for ${branch}; ` +
         `the next submit, wait, land or flush delivers it`,

@@ -23,7 +23,14 @@ import type { Context } from "../context.ts";
 import { deliverKept, type Delivery } from "../deliver.ts";
 import { forgetKnown, forgetToldOf } from "../forget.ts";
 import { isToBeCancelled } from "../cancelled.ts";
-import { callerOf, dutyOf, type LandingSession, openSession, placeOfQueue } from "../landing.ts";
+import {
+  callerOf,
+  dutyOf,
+  type LandingSession,
+  openSession,
+  placeOfQueue,
+  warnInto,
+} from "../landing.ts";
 import { describeResult } from "../output/landing.ts";
 import { isAnswerWhole } from "../output/write.ts";
 import { offerResolution } from "../offer-resolution.ts";
@@ -123,6 +130,7 @@ async function enqueueOnce(
   const { session, submissions, request, me } = what;
   const { queue } = session;
   const snapshot = attempt === 1 ? session.snapshot : await readSnapshot(queue, context.signal);
+  const lost: string[] = [];
   const { ticket, record, fresh } = await submit(
     queue,
     snapshot,
@@ -143,6 +151,7 @@ async function enqueueOnce(
       again: flags.again === true || attempt > 1,
       signal: context.signal,
       onNote: (text) => context.progress.line(text),
+      onWarning: warnInto(context, lost),
     },
   );
   const number = numberOf(ticket);
@@ -155,6 +164,7 @@ async function enqueueOnce(
   } else if (wait) context.progress.line(`queued ${commit} as ticket ${number}`);
   const warnings = staysAsItIs(ticket, request);
   for (const warning of warnings) context.progress.line(warning);
+  warnings.push(...lost);
   await what.kept?.rest?.().catch((error) => {
     throw whileQueued(error, number);
   });

@@ -42,6 +42,22 @@ export function ticketLacks(
   ];
 }
 
+/** Warns of each check that `records` had and that their commit now goes without. */
+export function warnOfLostCheck(
+  records: readonly SubmissionRecord[],
+  now: Asked,
+  { onWarning }: { readonly onWarning?: (text: string) => void },
+): void {
+  if (now.verifyCmd !== null) return;
+  for (const { candidate, verifyCmd } of records) {
+    if (verifyCmd === null) continue;
+    onWarning?.(
+      `${candidate.slice(0, 12)} was kept with --verify-cmd ${JSON.stringify(verifyCmd)} ` +
+        "and submitted again without it: that check is dropped",
+    );
+  }
+}
+
 /** A record that has no ticket yet, as it is asked for; `at`: when, in wall time. */
 export function asAsked(
   record: SubmissionRecord,

@@ -10,7 +10,7 @@
  * Cut off in between, what is left still asks for no less than that, and joining them again is right.
  */
 import type { Oid } from "../git/types.ts";
-import { asAsked } from "./as-asked.ts";
+import { asAsked, warnOfLostCheck } from "./as-asked.ts";
 import { numberOf } from "./chain.ts";
 import { findSubmission } from "./enqueue.ts";
 import { submissionId } from "./participant.ts";
@@ -20,7 +20,7 @@ import type { SubmitOptions } from "./submit.ts";
 import { isSame, type SubmitRequest } from "./submit-request.ts";
 import { isUnderWay, type SubmissionRecord } from "./submissions.ts";
 
-type JoinOptions = Pick<SubmitOptions, "submissions" | "signal">;
+type JoinOptions = Pick<SubmitOptions, "submissions" | "signal" | "onWarning">;
 
 /** All of this machine's that are the same submission as `record`, now that the queue is known; oldest first. */
 export async function sameKept(
@@ -64,6 +64,7 @@ export async function joinKept(
     return changed;
   });
   if (joined === null) return null;
+  warnOfLostCheck(kept, joined, options);
   for (const other of kept) {
     if (other !== left && !await withdraw(queue, other, options)) return null;
   }

@@ -1,5 +1,5 @@
 /** Submissions that stay on this machine for now. */
-import { asAsked, asksOtherwise } from "./as-asked.ts";
+import { asAsked, asksOtherwise, warnOfLostCheck } from "./as-asked.ts";
 import { patientWithOthers } from "./others-delivery.ts";
 import { withdraw } from "./resume.ts";
 import type { SubmitOptions, Submitted } from "./submit.ts";
@@ -7,7 +7,7 @@ import { isSame, newRecord, type SubmitPlace, type SubmitRequest } from "./submi
 import { isDue, isUnderWay, type SubmissionRecord } from "./submissions.ts";
 
 type KeepOptions =
-  & Pick<SubmitOptions, "clock" | "me" | "submissions" | "signal" | "onNote">
+  & Pick<SubmitOptions, "clock" | "me" | "submissions" | "signal" | "onNote" | "onWarning">
   & { readonly again?: boolean };
 
 /**
@@ -37,6 +37,7 @@ export async function keep(
   for (const record of same) {
     const now = await keepAgain(request, record, at, waiting.length === 1, options);
     if (now === null) continue;
+    if (now.ticket === null) warnOfLostCheck(same, now, options);
     // Kept before it was known that they are the same. One that may have been pushed stays, as the queue knows of it.
     for (const other of same) {
       if (other !== record && now.ticket === null) await withdraw(null, other, options);

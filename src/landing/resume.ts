@@ -4,7 +4,7 @@
  */
 import { AgentqError, isAgentqError } from "../errors.ts";
 import type { Oid } from "../git/types.ts";
-import { asAsked, asksOtherwise } from "./as-asked.ts";
+import { asAsked, asksOtherwise, warnOfLostCheck } from "./as-asked.ts";
 import { numberOf, type TicketEntry } from "./chain.ts";
 import { readControl } from "./control.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
@@ -121,7 +121,7 @@ export async function deliver(
   wanted: SubmissionRecord,
   options:
     & Pick<SubmitOptions, "clock" | "objects" | "submissions" | "signal">
-    & Partial<Pick<SubmitOptions, "me" | "again" | "beforePush">>,
+    & Partial<Pick<SubmitOptions, "me" | "again" | "beforePush" | "onWarning">>,
   request?: SubmitRequest,
 ): Promise<TicketEntry | null> {
   return await options.submissions.exclusively(wanted, async (recorded, learn) => {
@@ -150,6 +150,7 @@ export async function deliver(
         await learn.ticket(numberOf(got));
         return got;
       }
+      warnOfLostCheck([record], request, options);
       record = asAsked(record, request, { at: options.clock.wall(), me: options.me });
     }
     let isUntried = record.since === undefined;

@@ -42,6 +42,8 @@ export interface SubmitOptions {
   readonly signal?: AbortSignal;
   /** Told what went wrong beside the submission, which stands. */
   readonly onNote?: (text: string) => void;
+  /** Told where a check that was kept with the commit is dropped. */
+  readonly onWarning?: (text: string) => void;
 }
 
 export interface Submitted {
