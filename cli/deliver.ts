@@ -8,6 +8,7 @@ import { readSnapshot, type Snapshot } from "../src/landing/snapshot.ts";
 import type { Order } from "../src/landing/in-order.ts";
 import { joinKept, sameKept } from "../src/landing/join-kept.ts";
 import { staysAsItIs } from "../src/landing/as-asked.ts";
+import type { WaitBudget } from "../src/landing/others-delivery.ts";
 import { deliver } from "../src/landing/resume.ts";
 import { isForQueue, isFromHere } from "../src/landing/submit-request.ts";
 import type { FlushDocument } from "../src/landing/schemas.ts";
@@ -16,15 +17,10 @@ import { systemClock } from "../src/platform/clock.ts";
 import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
 import { warnOfFormerHead } from "./former-head.ts";
-import {
-  cloneHere,
-  type LandingSession,
-  placeOfQueue,
-  warnInto,
-  warnOfDamaged,
-} from "./landing.ts";
+import { cloneHere, type LandingSession, placeOfQueue, warnOfDamaged } from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
 import { shellWord } from "../src/store/shell-word.ts";
+import { warnInto } from "./submission-options.ts";
 
 type Delivered = FlushDocument["delivered"][number];
 
@@ -46,7 +42,7 @@ export async function deliverKept(
   context: Context,
   session: LandingSession,
   submissions: Submissions,
-  except?: Oid,
+  { except, budget }: { readonly except?: Oid; readonly budget?: WaitBudget } = {},
 ): Promise<Delivery> {
   const place = placeOfQueue(context, session.queue);
   const all = await submissions.list({ undelivered: true });
@@ -57,7 +53,7 @@ export async function deliverKept(
   const isCallers = (one: SubmissionRecord) => one.candidate === except && isFromHere(one, place);
   const at = due.findIndex(isCallers);
   const behind = at < 0 ? [] : due.splice(at).filter((one) => !isCallers(one));
-  const order = await orderOf(context, submissions);
+  const order = await orderOf(context, submissions, budget);
   const failed = await deliverEach(context, session, submissions, order, due);
   return {
     // The queue has moved by what was delivered, here or by another process.
@@ -74,12 +70,14 @@ export async function deliverKept(
 export async function orderOf(
   { signal, progress }: Context,
   submissions: Submissions,
+  budget?: WaitBudget,
 ): Promise<Order> {
   const { inOrder } = await import("../src/landing/in-order.ts");
   return inOrder({
     clock: systemClock,
     submissions,
     signal,
+    budget,
     onNote: (text) => progress.line(text),
   });
 }

@@ -3,8 +3,9 @@ import { isDue, openSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import type { Context } from "./context.ts";
 import { deliverKept } from "./deliver.ts";
-import { callerOf, type LandingSession } from "./landing.ts";
+import type { LandingSession } from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
+import { callerOf } from "./submission-options.ts";
 
 const LOOK_MS = 3000;
 /** What was tried and stays, refused by a hook perhaps, isn't pushed at every look. */

@@ -12,13 +12,14 @@ import { participantId } from "../src/landing/participant.ts";
 import { openQueue, type Queue, type Snapshot } from "../src/landing/snapshot.ts";
 import { directoryId, mountView } from "../src/platform/mount.ts";
 import type { SubmitPlace } from "../src/landing/submit-request.ts";
-import { type Caller, openSubmissions, type Submissions } from "../src/landing/submissions.ts";
+import { openSubmissions, type Submissions } from "../src/landing/submissions.ts";
 import type { Workshop } from "../src/landing/workshop.ts";
 import { expectMuchWork } from "../src/platform/jit.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import { hash } from "../src/platform/hash.ts";
 import type { Context } from "./context.ts";
 import type { Flags } from "./spec.ts";
+import { callerOf } from "./submission-options.ts";
 
 export interface LandingSession {
   readonly origin: Origin;
@@ -133,14 +134,6 @@ export function placeOf(
   };
 }
 
-/** This run, for the refs that protect kept commits. */
-export function callerOf(context: Context): Caller {
-  return {
-    clone: () => context.repositoryOrNull()?.commonDir,
-    onWarning: (text) => context.progress.warn(text),
-  };
-}
-
 /** This machine's submissions; null, with a word on stderr, where they can't be read. */
 export async function submissionsOrNull(
   context: Context,
@@ -162,14 +155,6 @@ export function warnOfDamaged(context: Context, submissions: Submissions | null)
   const warnings = [...submissions?.damaged() ?? []];
   for (const warning of warnings) context.progress.warn(warning);
   return warnings;
-}
-
-/** Warns on stderr at once, and collects the text for the command's document. */
-export function warnInto(context: Context, warnings: string[]): (text: string) => void {
-  return (text) => {
-    context.progress.warn(text);
-    warnings.push(text);
-  };
 }
 
 /** How this run lands, from the flags that all landing commands share. */

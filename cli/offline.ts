@@ -4,14 +4,16 @@ import { ticketLacks } from "../src/landing/as-asked.ts";
 import { documentOfQueued } from "../src/landing/documents.ts";
 import { keep } from "../src/landing/keep.ts";
 import { queueNames } from "../src/landing/names.ts";
+import type { WaitBudget } from "../src/landing/others-delivery.ts";
 import { isOfConnection } from "../src/landing/patience.ts";
 import type { SubmitPlace, SubmitRequest } from "../src/landing/submit-request.ts";
 import { createSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import { dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import { callerOf, placeOf, warnInto, warnOfDamaged } from "./landing.ts";
+import { placeOf, warnOfDamaged } from "./landing.ts";
 import { isAnswerWhole } from "./output/write.ts";
+import { callerOf, warnInto } from "./submission-options.ts";
 
 /** Nobody answered: the origin isn't there, or the way to it is cut. */
 export function isOutOfReach(error: unknown): boolean {
@@ -56,7 +58,8 @@ export async function keepForLater(
   request: SubmitRequest,
   me: string,
   reason: AgentqError,
-  { code, again, place }: {
+  { code, again, place, budget }: {
+    readonly budget: WaitBudget;
     readonly code: number;
     readonly again: boolean;
     readonly place?: SubmitPlace;
@@ -69,6 +72,7 @@ export async function keepForLater(
     me,
     submissions,
     again,
+    budget,
     signal: context.signal,
     onNote: (text) => context.progress.line(text),
     onWarning: warnInto(context, warnings),

@@ -8,7 +8,7 @@ const WAIT_FLAGS: readonly FlagSpec[] = [
     value: "S",
     default: "3600",
     description:
-      "stop waiting after S seconds (exit 3, the ticket stays queued); delivering what is kept offline comes on top",
+      "stop waiting after S seconds (exit 3, the ticket stays queued); waiting for another process's delivery counts, pushing doesn't",
   },
 ];
 

@@ -15,10 +15,11 @@ import type { Context } from "../context.ts";
 import { dropCommand } from "../clone-of-record.ts";
 import { deliverOne, orderOf } from "../deliver.ts";
 import { flushScope } from "../flush-scope.ts";
-import { callerOf, warnOfDamaged } from "../landing.ts";
+import { warnOfDamaged } from "../landing.ts";
 import { toAgentqError } from "../output/errors.ts";
 import { atItsOrigin, atItsUrl } from "../origin-of-record.ts";
 import type { Flags } from "../spec.ts";
+import { callerOf } from "../submission-options.ts";
 
 export async function run(
   context: Context,

@@ -2,11 +2,8 @@
 import type { AgentqError } from "../../src/errors.ts";
 import { beforePush } from "../../src/landing/before-push.ts";
 import { numberOf, type ResultEntry } from "../../src/landing/chain.ts";
-import {
-  documentOfCancelled,
-  documentOfQueued,
-  documentOfResult,
-} from "../../src/landing/documents.ts";
+import { documentOfCancelled, documentOfResult } from "../../src/landing/documents.ts";
+import type { WaitBudget } from "../../src/landing/others-delivery.ts";
 import { participantId } from "../../src/landing/participant.ts";
 import type { ResultDocument } from "../../src/landing/schemas.ts";
 import { staysAsItIs } from "../../src/landing/as-asked.ts";
@@ -23,21 +20,15 @@ import type { Context } from "../context.ts";
 import { deliverKept, type Delivery } from "../deliver.ts";
 import { forgetKnown, forgetToldOf } from "../forget.ts";
 import { isToBeCancelled } from "../cancelled.ts";
-import {
-  callerOf,
-  dutyOf,
-  type LandingSession,
-  openSession,
-  placeOfQueue,
-  warnInto,
-} from "../landing.ts";
-import { describeResult } from "../output/landing.ts";
+import { dutyOf, type LandingSession, openSession, placeOfQueue } from "../landing.ts";
 import { isAnswerWhole } from "../output/write.ts";
 import { offerResolution } from "../offer-resolution.ts";
 import { assertDeliverable, isCutOff, isOutOfReach, keepForLater } from "../offline.ts";
 import { whileQueued } from "../queued-error.ts";
 import type { Flags } from "../spec.ts";
+import { answer, queued } from "../submit-answer.ts";
 import { requestOf } from "../submit-request.ts";
+import { budgetOf, callerOf, warnInto } from "../submission-options.ts";
 
 export async function run(
   context: Context,
@@ -47,6 +38,7 @@ export async function run(
   const repository = context.repository();
   const request = requestOf(repository, flags);
   const me = participantId();
+  const budget = budgetOf(flags);
   let session: LandingSession;
   try {
     session = await openSession(context);
@@ -56,6 +48,7 @@ export async function run(
       return await keepForLater(context, request, me, error as AgentqError, {
         code: codeOfKept(flags),
         again: flags.again === true,
+        budget,
       });
     }
     throw error;
@@ -69,9 +62,14 @@ export async function run(
     let ticket: Enqueued;
     let kept: Delivery | undefined;
     try {
-      if (attempt === 1) kept = await deliverKept(context, session, submissions, request.candidate);
+      if (attempt === 1) {
+        kept = await deliverKept(context, session, submissions, {
+          except: request.candidate,
+          budget,
+        });
+      }
       if (kept?.obstacle) throw kept.obstacle;
-      const what = { session, submissions, request, me, kept };
+      const what = { session, submissions, request, me, kept, budget };
       ticket = await enqueueOnce(context, flags, what, attempt);
     } catch (error) {
       const isForLater = isCutOff(error) || error === kept?.obstacle;
@@ -80,11 +78,12 @@ export async function run(
       return await keepForLater(context, request, me, error as AgentqError, {
         code: codeOfKept(flags),
         again: flags.again === true || attempt > 1,
+        budget,
         place: placeOfQueue(context, queue),
       });
     }
     if (flags["no-wait"] === true) return ticket.answered;
-    const document = await waitForIt(context, flags, session, ticket, me)
+    const document = await waitForIt(context, flags, session, ticket, me, budget.left)
       .catch((error) => {
         throw whileQueued(error, ticket.number);
       });
@@ -124,6 +123,7 @@ async function enqueueOnce(
     request: SubmitRequest;
     me: string;
     kept: Delivery | undefined;
+    budget: WaitBudget;
   },
   attempt: number,
 ): Promise<Enqueued> {
@@ -148,6 +148,7 @@ async function enqueueOnce(
         onWarning: context.progress.warn,
       }),
       submissions,
+      budget: what.budget,
       again: flags.again === true || attempt > 1,
       signal: context.signal,
       onNote: (text) => context.progress.line(text),
@@ -188,20 +189,6 @@ async function enqueueOnce(
   return { number, record, warnings, answered };
 }
 
-function queued(
-  context: Context,
-  record: SubmissionRecord,
-  ticket: number,
-  code: number,
-  waits = "",
-  warnings: readonly string[] = [],
-): number {
-  const reason = code === 0 ? "queued" : "still queued";
-  const document = warned(documentOfQueued(record, ticket, reason, waits), warnings);
-  context.print(document, () => describeResult(document));
-  return code;
-}
-
 /** Its result, or what it waits for still. */
 async function waitForIt(
   context: Context,
@@ -209,6 +196,7 @@ async function waitForIt(
   session: LandingSession,
   { number: ticket, record }: Enqueued,
   me: string,
+  timeout: number,
 ): Promise<ResultDocument | string> {
   let waits = "";
   const { waitForTicket } = await import("../../src/landing/wait-for-ticket.ts");
@@ -218,25 +206,11 @@ async function waitForIt(
     ticket,
     {
       ...dutyOf(context, flags, session, me),
-      timeout: Number(flags["wait-timeout"]) * 1000,
+      timeout,
       candidate: record.candidate,
       onWaiting: (text) => waits = text,
       onNote: (text) => context.progress.line(text),
     },
   );
   return result === null ? waits : documentOfResult(result);
-}
-
-function warned(document: ResultDocument, warnings: readonly string[]): ResultDocument {
-  return warnings.length === 0 ? document : { ...document, warnings: [...warnings] };
-}
-
-function answer(
-  context: Context,
-  result: ResultDocument,
-  warnings: readonly string[],
-): number {
-  const document = warned(result, warnings);
-  context.print(document, () => describeResult(document));
-  return document.outcome === "landed" ? 0 : 1;
 }

@@ -27,6 +27,7 @@ import { goOnBy } from "../go-on.ts";
 import { describeResult } from "../output/landing.ts";
 import { isToBeCancelled } from "../cancelled.ts";
 import type { Flags } from "../spec.ts";
+import { budgetOf } from "../submission-options.ts";
 
 export async function run(
   context: Context,
@@ -38,13 +39,16 @@ export async function run(
   const session = await openSession(context, (origin) => kept = keptEntries(context, origin));
   const { queue } = session;
   const submissions = await submissionsOrNull(context);
-  const { snapshot } = submissions ? await deliverKept(context, session, submissions) : session;
+  const budget = budgetOf(flags);
+  const { snapshot } = submissions
+    ? await deliverKept(context, session, submissions, { budget })
+    : session;
   // Not to wait for what another will land.
   if (submissions) await ownOf(context, session, submissions, snapshot, ticket);
   let waits = "";
   const result = await waitForTicket(queue, snapshot, ticket, {
     ...dutyOf(context, flags, session),
-    timeout: Number(flags["wait-timeout"]) * 1000,
+    timeout: budget.left,
     onWaiting: (text) => waits = text,
     onNote: (text) => context.progress.line(text),
   });

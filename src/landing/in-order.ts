@@ -25,7 +25,7 @@ export interface Order {
 
 /** For one pass over the records, oldest first. */
 export function inOrder(
-  options: Pick<SubmitOptions, "clock" | "submissions" | "signal" | "onNote">,
+  options: Pick<SubmitOptions, "clock" | "submissions" | "signal" | "budget" | "onNote">,
 ): Order {
   const { submissions } = options;
   const leftToOthers: SubmissionRecord[] = [];

@@ -7,7 +7,10 @@ import { isSame, newRecord, type SubmitPlace, type SubmitRequest } from "./submi
 import { isDue, isUnderWay, type SubmissionRecord } from "./submissions.ts";
 
 type KeepOptions =
-  & Pick<SubmitOptions, "clock" | "me" | "submissions" | "signal" | "onNote" | "onWarning">
+  & Pick<
+    SubmitOptions,
+    "clock" | "me" | "submissions" | "signal" | "budget" | "onNote" | "onWarning"
+  >
   & { readonly again?: boolean };
 
 /**

@@ -15,7 +15,13 @@ export const SHARED_POLL_MS = 50;
 /** How often to look who holds it; and how long another delivery may take before that is said. */
 const LOOK_MS = 1000;
 
+/** What is left of the time that a run may wait, in milliseconds. Waiting for others uses it up. */
+export interface WaitBudget {
+  left: number;
+}
+
 interface OthersOptions {
+  readonly budget?: WaitBudget | undefined;
   readonly submissions: Pick<Submissions, "takenAway">;
   readonly clock: Pick<Clock, "monotonic" | "sleep">;
   readonly signal?: AbortSignal;
@@ -27,9 +33,12 @@ interface OthersOptions {
  * @throws `submission-busy` when it has taken too long, or will
  */
 export function patientWithOthers(
-  { submissions, clock, signal, onNote }: OthersOptions,
+  { submissions, clock, signal, onNote, budget = { left: Infinity } }: OthersOptions,
 ): (record: SubmissionRecord) => Promise<void> {
   const began = clock.monotonic();
+  const allowed = budget.left;
+  // Even a run that waits for no result wants its ticket, which a healthy delivery gets in a moment.
+  const patience = Math.min(PATIENCE_MS, Math.max(allowed, LOOK_MS));
   let looked = -Infinity;
   const said = new Set<string>();
   const say = (what: string, text: string) => {
@@ -38,12 +47,13 @@ export function patientWithOthers(
   };
   return async (record) => {
     const waited = clock.monotonic() - began;
-    const isOver = waited > PATIENCE_MS;
+    budget.left = Math.max(0, allowed - waited);
+    const isOver = waited > patience;
     if (isOver || waited - looked >= LOOK_MS) {
       looked = waited;
       const taken = await submissions.takenAway(record);
       if (isOver) throw taken ?? busy(record.candidate);
-      const left = PATIENCE_MS - waited;
+      const left = patience - waited;
       if (taken !== null) {
         const lease = taken.details?.leaseLeftMs;
         if (typeof lease === "number" && lease > left) throw taken;

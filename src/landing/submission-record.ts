@@ -124,9 +124,9 @@ export function ticketIn(note: Json | null): number | null {
   return Number.isSafeInteger(ticket) ? ticket as number : null;
 }
 
-/** This process, as the note of what it holds. */
-export function owner(now = Date.now()): Json {
-  return { ...processIdentity(), at: now };
+/** This process, as the note of what it holds. `life`: the mark of its sign (delivery-signs.ts). */
+export function owner(now = Date.now(), life?: string): Json {
+  return { ...processIdentity(), at: now, ...(life && { life }) };
 }
 
 const isIdentity = shape({

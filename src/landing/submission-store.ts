@@ -1,5 +1,6 @@
 /** What is done with recorded submissions, as operations of the durable store. */
 import { AgentqError, isAgentqError } from "../errors.ts";
+import { hasEnded, showDelivery } from "./delivery-signs.ts";
 import { takenBy } from "./foreign-claim.ts";
 import type { Claim, Json, MessageInfo, Receipt, Store } from "../store/types.ts";
 import {
@@ -15,7 +16,7 @@ import {
   ticketIn,
   unusable,
 } from "./submission-record.ts";
-import type { Caller, Submissions } from "./submission-types.ts";
+import type { Caller, Learn, Submissions } from "./submission-types.ts";
 import { ticketNotes } from "./ticket-notes.ts";
 
 const QUEUE = "submissions";
@@ -30,12 +31,12 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
   const notes = ticketNotes(stateDirectory);
 
   /** Takes hold of a submission for this process; null when another living one has it. */
-  async function hold(id: string): Promise<Claim | null> {
+  async function hold(id: string, life?: string): Promise<Claim | null> {
     for (let attempt = 0; attempt < 3; attempt++) {
-      const [claim] = await store.claim(QUEUE, { id, owner: owner() });
+      const [claim] = await store.claim(QUEUE, { id, owner: owner(Date.now(), life) });
       if (!claim) return null;
       if (isOurs(claim.owner) || ticketIn(claim.owner) !== null) return claim;
-      if (!isFree(claim.owner)) return null;
+      if (!isFree(claim.owner) && !hasEnded(stateDirectory, claim.owner)) return null;
       try {
         // Only one of several can release it: the others' receipts are stale then.
         await store.release([claim.receipt]);
@@ -54,6 +55,54 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
     const found = claimed.find((one) => one.id === id);
     const note = found?.reference.owner ?? null;
     return found === undefined || isDelivery(note) ? null : takenBy(note, { id, what }, store.root);
+  }
+
+  async function whileHeld<T>(
+    wanted: SubmissionRecord,
+    deliver: (record: SubmissionRecord, learn: Learn) => Promise<T>,
+    life?: string,
+  ): Promise<T | null> {
+    let claim = await hold(nameOf(wanted), life);
+    if (claim === null) return null;
+    const record = recordOf(claim);
+    let isKept = record?.kept;
+    let done = ticketIn(claim.owner) !== null;
+    try {
+      if (record === null) return null;
+      const change = async (to: SubmissionRecord) => {
+        if (to.kept && !isKept) (await keptRefs()).protectCommit(to, caller);
+        isKept ||= to.kept;
+        const { ticket: _none, ...changed } = to;
+        claim = await store.migrate(claim!, () => changed as unknown as Json)
+          .catch((error) => {
+            if (!isAgentqError(error, "stale-generation")) throw error;
+            throw new AgentqError(
+              "submission-busy",
+              `another process has taken over the submission ${record.submission}`,
+              { cause: error },
+            );
+          });
+      };
+      return await deliver(record, {
+        change,
+        async nothing() {
+          await store.ack(claim!.receipt);
+          done = true;
+        },
+        async ticket(ticket) {
+          await unlessStale(store.renew([claim!.receipt], { ticket }));
+          done = true;
+        },
+      });
+    } finally {
+      if (!done) await unlessStale(store.release([claim.receipt]));
+      else if (isKept) (await keptRefs()).releaseCommit(wanted, caller);
+    }
+  }
+
+  async function claimNotes(): Promise<Json[]> {
+    const claimed = await store.messages({ queue: QUEUE, state: "claimed" });
+    return claimed.map(({ reference }) => reference.owner ?? null);
   }
 
   let listed = 0;
@@ -106,7 +155,9 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
         if (remark !== null) damaged.set(claim.receipt.id, remark);
         if (!record) return [];
         const ticket = record.ticket ?? ticketOf(claim.receipt);
-        const holder = ticket === null ? claim.owner : null;
+        const holder = ticket === null && !hasEnded(stateDirectory, claim.owner)
+          ? claim.owner
+          : null;
         return [{ ...record, ticket, ...(holder !== null && { holder }) }];
       });
     },
@@ -158,42 +209,8 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
     takenAway: (record) =>
       takenAway(nameOf(record), `the submission of commit ${record.candidate}`),
     async exclusively(wanted, deliver) {
-      let claim = await hold(nameOf(wanted));
-      if (claim === null) return null;
-      const record = recordOf(claim);
-      let isKept = record?.kept;
-      let done = ticketIn(claim.owner) !== null;
-      try {
-        if (record === null) return null;
-        const change = async (to: SubmissionRecord) => {
-          if (to.kept && !isKept) (await keptRefs()).protectCommit(to, caller);
-          isKept ||= to.kept;
-          const { ticket: _none, ...changed } = to;
-          claim = await store.migrate(claim!, () => changed as unknown as Json)
-            .catch((error) => {
-              if (!isAgentqError(error, "stale-generation")) throw error;
-              throw new AgentqError(
-                "submission-busy",
-                `another process has taken over the submission ${record.submission}`,
-                { cause: error },
-              );
-            });
-        };
-        return await deliver(record, {
-          change,
-          async nothing() {
-            await store.ack(claim!.receipt);
-            done = true;
-          },
-          async ticket(ticket) {
-            await unlessStale(store.renew([claim!.receipt], { ticket }));
-            done = true;
-          },
-        });
-      } finally {
-        if (!done) await unlessStale(store.release([claim.receipt]));
-        else if (isKept) (await keptRefs()).releaseCommit(wanted, caller);
-      }
+      const life = await showDelivery(stateDirectory, claimNotes);
+      return await whileHeld(wanted, deliver, life?.mark).finally(() => life?.end());
     },
   };
 }

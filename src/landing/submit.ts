@@ -3,11 +3,9 @@
  * after a crash anywhere finds its own ticket, by that or by the submission's id, instead of making a
  * second one.
  */
-import type { Clock } from "../platform/clock.ts";
 import { isAgentqError } from "../errors.ts";
-import type { ObjectReader, Origin } from "../git/types.ts";
-import type { BeforePush } from "./before-push.ts";
-import { numberOf, type TicketEntry } from "./chain.ts";
+import type { Origin } from "../git/types.ts";
+import { numberOf } from "./chain.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
 import { joinKept } from "./join-kept.ts";
 import { resume, whileRecorded, withdraw } from "./resume.ts";
@@ -28,30 +26,10 @@ import {
   type SubmitPlace,
   type SubmitRequest,
 } from "./submit-request.ts";
+import type { SubmitOptions, Submitted } from "./submit-types.ts";
 import { pushing } from "./under-way.ts";
 
-export interface SubmitOptions {
-  readonly clock: Clock;
-  readonly me: string;
-  readonly objects: ObjectReader;
-  /** From `beforePush()`: without it no LFS content is uploaded and no submodule checked. */
-  readonly beforePush?: BeforePush;
-  readonly submissions: Submissions;
-  /** Make a new ticket even when this commit has one outstanding. */
-  readonly again: boolean;
-  readonly signal?: AbortSignal;
-  /** Told what went wrong beside the submission, which stands. */
-  readonly onNote?: (text: string) => void;
-  /** Told where a check that was kept with the commit is dropped. */
-  readonly onWarning?: (text: string) => void;
-}
-
-export interface Submitted {
-  readonly ticket: TicketEntry;
-  readonly record: SubmissionRecord;
-  /** False when the ticket is that of an earlier run. */
-  readonly fresh: boolean;
-}
+export type { SubmitOptions, Submitted };
 
 /**
  * Enqueues the candidate, or finds the outstanding ticket of an earlier run for the same commit.
