@@ -143,7 +143,8 @@ export async function submissionsOrNull(
     return await openSubmissions(context.stateDirectory, callerOf(context));
   } catch (error) {
     const reason = error instanceof AgentqError ? error.message : String(error);
-    const what = `this machine's own submissions can't be read: ${reason}`;
+    const what =
+      `this machine's own submissions can't be read: ${reason}; agentq doctor says what helps`;
     context.progress.warn(what);
     onUnreadable(what);
     return null;

@@ -1,8 +1,11 @@
 /** `agentq store init|check|unlock|gc`: the v2 store itself. */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../src/errors.ts";
+import { AgentqError, isAgentqError } from "../../src/errors.ts";
+import { submissionsDirectory, withRemedy } from "../../src/landing/submissions.ts";
 import { absolutePath } from "../../src/platform/directory.ts";
 import { initStore, openStore, unlockStore } from "../../src/store/mod.ts";
+import { shellWord } from "../../src/store/shell-word.ts";
 import type { Context } from "../context.ts";
 import { escapeLine } from "../output/escape.ts";
 import type { CommandModule, Flags } from "../spec.ts";
@@ -17,6 +20,46 @@ function storeRoot(context: Context, flags: Flags): string {
 
 function recoverStale(flags: Flags): { recoverStale: boolean } | Record<string, never> {
   return flags["recover-stale"] === true ? { recoverStale: true } : {};
+}
+
+/** The store of this machine's submissions, where there is one. */
+function submissionsRoot(context: Context): string | null {
+  try {
+    const root = submissionsDirectory(context.stateDirectory);
+    return existsSync(root) ? root : null;
+  } catch {
+    return null; // With --store no state directory is needed.
+  }
+}
+
+/** A command on an existing store. Without `--store` it names that of the submissions, which may be the one meant. */
+function onExisting(
+  name: string,
+  run: (context: Context, flags: Flags) => Promise<number>,
+): CommandModule {
+  return {
+    async run(context, _args, flags) {
+      const own = submissionsRoot(context);
+      if (own === null) return await run(context, flags);
+      const pointer = flags.store === undefined &&
+        `This machine's submissions are in another store: agentq store ${name} --store ${
+          shellWord(own)
+        }`;
+      try {
+        const code = await run(context, flags);
+        if (pointer) context.progress.line(pointer);
+        return code;
+      } catch (error) {
+        if (storeRoot(context, flags) === own) throw withRemedy(own, error);
+        if (!pointer || !isAgentqError(error, "store-missing")) throw error;
+        throw new AgentqError(error.code, error.message, {
+          cause: error,
+          hint: `${error.hint}\n${pointer}`,
+          ...(error.details && { details: error.details }),
+        });
+      }
+    },
+  };
 }
 
 export const init: CommandModule = {
@@ -38,64 +81,58 @@ export const init: CommandModule = {
   },
 };
 
-export const check: CommandModule = {
-  async run(context, _args, flags) {
-    const store = await openStore(storeRoot(context, flags));
-    const report = await store.check();
-    context.print({ schema: "agentq.store-check/1", root: store.root, ...report }, () => {
-      const counts = `revision ${report.revision}, ${report.slots} messages, ` +
-        `${report.failed} dead letters, ${report.orphans} orphans, ${report.stateBytes} bytes of state`;
-      const findings = report.findings.map(({ level, path, message }) =>
-        escapeLine(`${level}: ${path}: ${message}`)
-      );
-      return [`store ${store.storeId} in ${escapeLine(store.root)}`, counts, ...findings].join(
-        "\n",
-      );
-    });
-    return report.sound ? 0 : 1;
-  },
-};
-
-export const unlock: CommandModule = {
-  async run(context, _args, flags) {
-    const ownerToken = flags["owner-token"];
-    const iHaveChecked = flags["i-have-checked"] === true;
-    const root = storeRoot(context, flags);
-    if (typeof ownerToken === "string" && !iHaveChecked) {
-      throw new AgentqError("usage", "--owner-token needs --i-have-checked", {
-        hint: "It removes that lock without proof: make sure first that no process uses the store.",
-      });
-    }
-    const report = await unlockStore(root, {
-      iHaveChecked,
-      ...(typeof ownerToken === "string" ? { ownerToken } : {}),
-    });
-    context.print(
-      { schema: "agentq.store-unlock/1", root, ...report },
-      () =>
-        report.removed.length === 0
-          ? "there is no lock"
-          : report.removed.map(({ path, ownerToken }) =>
-            `removed ${escapeLine(path)} (${ownerToken})`
-          )
-            .join("\n"),
+export const check: CommandModule = onExisting("check", async (context, flags) => {
+  const store = await openStore(storeRoot(context, flags));
+  const report = await store.check();
+  context.print({ schema: "agentq.store-check/1", root: store.root, ...report }, () => {
+    const counts = `revision ${report.revision}, ${report.slots} messages, ` +
+      `${report.failed} dead letters, ${report.orphans} orphans, ${report.stateBytes} bytes of state`;
+    const findings = report.findings.map(({ level, path, message }) =>
+      escapeLine(`${level}: ${path}: ${message}`)
     );
-    return 0;
-  },
-};
-
-export const gc: CommandModule = {
-  async run(context, _args, flags) {
-    const store = await openStore(storeRoot(context, flags), recoverStale(flags));
-    const report = await store.gc();
-    context.print(
-      { schema: "agentq.store-gc/1", root: store.root, ...report },
-      () =>
-        [
-          `removed ${report.objects} objects and ${report.files} other files`,
-          ...report.left.map((why) => escapeLine(`left: ${why}`)),
-        ].join("\n"),
+    return [`store ${store.storeId} in ${escapeLine(store.root)}`, counts, ...findings].join(
+      "\n",
     );
-    return 0;
-  },
-};
+  });
+  return report.sound ? 0 : 1;
+});
+
+export const unlock: CommandModule = onExisting("unlock", async (context, flags) => {
+  const ownerToken = flags["owner-token"];
+  const iHaveChecked = flags["i-have-checked"] === true;
+  const root = storeRoot(context, flags);
+  if (typeof ownerToken === "string" && !iHaveChecked) {
+    throw new AgentqError("usage", "--owner-token needs --i-have-checked", {
+      hint: "It removes that lock without proof: make sure first that no process uses the store.",
+    });
+  }
+  const report = await unlockStore(root, {
+    iHaveChecked,
+    ...(typeof ownerToken === "string" ? { ownerToken } : {}),
+  });
+  context.print(
+    { schema: "agentq.store-unlock/1", root, ...report },
+    () =>
+      report.removed.length === 0
+        ? "there is no lock"
+        : report.removed.map(({ path, ownerToken }) =>
+          `removed ${escapeLine(path)} (${ownerToken})`
+        )
+          .join("\n"),
+  );
+  return 0;
+});
+
+export const gc: CommandModule = onExisting("gc", async (context, flags) => {
+  const store = await openStore(storeRoot(context, flags), recoverStale(flags));
+  const report = await store.gc();
+  context.print(
+    { schema: "agentq.store-gc/1", root: store.root, ...report },
+    () =>
+      [
+        `removed ${report.objects} objects and ${report.files} other files`,
+        ...report.left.map((why) => escapeLine(`left: ${why}`)),
+      ].join("\n"),
+  );
+  return 0;
+});

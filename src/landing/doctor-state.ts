@@ -2,7 +2,7 @@
 import { isAgentqError } from "../errors.ts";
 import { openStore, standingLock } from "../store/mod.ts";
 import { type Check, check, failed } from "./doctor-check.ts";
-import { openSubmissions, submissionsDirectory } from "./submissions.ts";
+import { openSubmissions, submissionsDirectory, withRemedy } from "./submissions.ts";
 
 /** The check that `submit` would meet as an error or a warning; null when it would meet nothing. */
 export async function submissionsTrouble(
@@ -21,6 +21,6 @@ export async function submissionsTrouble(
   } catch (error) {
     // A submission makes it, or makes it anew where nothing can have been recorded.
     if (isAgentqError(error, "store-missing", "init-incomplete")) return null;
-    return failed(name, error);
+    return failed(name, withRemedy(root, error));
   }
 }

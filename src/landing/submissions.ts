@@ -24,6 +24,7 @@ import { nodeFiles } from "../platform/files.ts";
 import type { Input } from "../platform/inputs.ts";
 import { syncElsewhere } from "../platform/sync-elsewhere.ts";
 import { storePaths } from "../store/layout.ts";
+import { shellWord } from "../store/shell-word.ts";
 import { onStore } from "./submission-store.ts";
 import type { Caller, Submissions } from "./submission-types.ts";
 import { ticketNotesDirectory } from "./ticket-notes.ts";
@@ -61,8 +62,20 @@ export async function openSubmissions(
   } catch (error) {
     // Begun by a process that was killed: nothing was ever recorded in it.
     if (isAgentqError(error, "init-incomplete", "store-missing")) return null;
-    throw error;
+    throw withRemedy(root, error);
   }
+}
+
+/** Adds to the error of a damaged store what holds for that of the submissions: one can go on without it. */
+export function withRemedy(root: string, error: unknown): unknown {
+  if (!isAgentqError(error, "store-invalid", "store-id-mismatch")) return error;
+  return new AgentqError(error.code, error.message, {
+    cause: error,
+    hint: `${error.hint}\nOr move the store aside; the next submit makes a new one: ` +
+      `mv ${shellWord(root)} ${shellWord(`${root}.damaged`)}\n` +
+      "Tickets are not affected. Submit again what was kept offline: each payload.json in the old store names its commit and flags.",
+    ...(error.details && { details: error.details }),
+  });
 }
 
 /** What a listing of the submissions rests on. Payloads never change while the state names them. */
@@ -113,7 +126,7 @@ export async function createSubmissions(
     }
   } catch (cause) {
     // What is wrong with the store itself, or with the disk, no other directory would be a remedy for.
-    if (isAgentqError(cause) && !isOfThePlace(cause)) throw cause;
+    if (isAgentqError(cause) && !isOfThePlace(cause)) throw withRemedy(root, cause);
     throw new AgentqError(
       "state-unavailable",
       `the state directory ${stateDirectory} can't be used: ${(cause as Error).message}`,

@@ -11,6 +11,7 @@ import { errnoOf, ioError } from "../platform/durable.ts";
 import { type FileKind, type FileStat, type FileSystem, sameFile } from "../platform/files.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "./layout.ts";
 import type { StoreSite } from "./sites.ts";
+import { modeError } from "./mode-error.ts";
 
 export interface AdmissionPolicy {
   /** Permission bits and owner must be the store's own; false with --allow-open-modes. */
@@ -55,7 +56,7 @@ export function admitRoot(
   if (policy.strictModes && files.hasModes) {
     assertOwner(files, stat, path);
     if ((stat.mode & 0o022) !== 0) {
-      throw modeError(path, stat.mode, "others can write to it");
+      throw modeError(path, stat.mode);
     }
   }
   return stat;
@@ -230,7 +231,7 @@ function assertOurs(
   if (!policy.strictModes || !files.hasModes) return;
   assertOwner(files, stat, path);
   if (stat.mode !== mode) {
-    throw modeError(path, stat.mode, `it must be ${mode.toString(8).padStart(4, "0")}`);
+    throw modeError(path, stat.mode, mode);
   }
 }
 
@@ -240,18 +241,5 @@ function assertOwner(files: FileSystem<StoreSite>, stat: FileStat, path: string)
     "identity-changed",
     `${path} belongs to user ${stat.uid}, not to ${files.uid}`,
     { hint: "Run as the user that owns the store.", details: { path, uid: stat.uid } },
-  );
-}
-
-function modeError(path: string, mode: number, why: string): AgentqError {
-  return new AgentqError(
-    "mode-unsupported",
-    `${path} has mode ${mode.toString(8).padStart(4, "0")}: ${why}`,
-    {
-      hint:
-        "Restore it with chmod; where the file system can't keep modes, create the store with " +
-        "--allow-open-modes.",
-      details: { path },
-    },
   );
 }

@@ -116,10 +116,18 @@ function auditNamespace(context: StoreContext): CheckFinding[] {
   const findings: CheckFinding[] = [];
   for (const lock of findLocks(platform, paths.namespace)) {
     const liveness = holderLiveness(platform, lock);
+    const unlock = `agentq store unlock --store ${shellWord(paths.root)}`;
+    const remedy = {
+      alive: "",
+      gone: `; to remove it: ${unlock}`,
+      unknown: `; once no process uses the store: ${unlock} --owner-token ${
+        shellWord(lock.token)
+      } --i-have-checked`,
+    }[liveness];
     findings.push({
       level: liveness === "alive" ? "note" : "warning",
       path: lock.path,
-      message: `held by ${describeOwner(lock)} (${liveness}), owner token ${lock.token}`,
+      message: `held by ${describeOwner(lock)} (${liveness}), owner token ${lock.token}${remedy}`,
     });
   }
   const announced = new Set<string>();
