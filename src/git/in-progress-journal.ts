@@ -15,6 +15,7 @@ import { expandTree, type TreeLeaf } from "./tree-leaves.ts";
 import type { Oid } from "./types.ts";
 import { openWorkTree } from "./work-tree.ts";
 import { leafFiles, repositoryAttributes, workTreeSettings } from "./work-tree-settings.ts";
+import { removeFile } from "../platform/remove-file.ts";
 
 export interface Journal {
   readonly v: 1;
@@ -68,7 +69,7 @@ export function makeWriters(
 }
 
 export function dropJournal(gitDir: string): void {
-  fs.rmSync(join(gitDir, JOURNAL), { force: true });
+  removeFile(join(gitDir, JOURNAL));
 }
 
 function readJournal(gitDir: string): Journal | null {

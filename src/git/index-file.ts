@@ -29,6 +29,7 @@ import { compareEntries, type IndexContent, parseIndex } from "./index-format.ts
 import { serializeIndex } from "./index-write.ts";
 import { expandIndex } from "./sparse-index.ts";
 import type { ObjectReader } from "./types.ts";
+import { removeFile } from "../platform/remove-file.ts";
 
 export interface IndexFile extends IndexContent {
   /** The index's own mtime, against which entries are racy; null when there is no index. */
@@ -144,7 +145,7 @@ export function lockIndex(path: string, home: IndexHome | null = null): IndexLoc
         writeWhole(temp, data, path, options.sync ?? false);
         fs.renameSync(temp, path);
       } catch (error) {
-        fs.rmSync(temp, { force: true });
+        removeFile(temp);
         throw ioError("write", path, error);
       } finally {
         release();

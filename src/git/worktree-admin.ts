@@ -9,6 +9,7 @@ import { ioError } from "../platform/durable.ts";
 import { makeBelow } from "../platform/make-below.ts";
 import type { Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
+import { removeFile } from "../platform/remove-file.ts";
 
 const Mark = z.object({
   v: z.literal(1),
@@ -97,10 +98,10 @@ function makeAdministration(admin: string, path: string, name: string, commit: O
       writeFile(join(gitDir, "gitdir"), dotGit + "\n");
       writeFile(join(gitDir, "commondir"), "../..\n");
       writeFile(join(gitDir, "HEAD"), commit + "\n");
-      fs.rmSync(join(gitDir, "index"), { force: true });
+      removeFile(join(gitDir, "index"));
       makeBelow(dirname(path), path);
       writeFile(dotGit, `gitdir: ${gitDir}\n`);
-      fs.rmSync(join(gitDir, "locked"));
+      fs.unlinkSync(join(gitDir, "locked"));
       return gitDir;
     }
   } catch (error) {
@@ -154,8 +155,8 @@ function carrySparseCheckout(repository: Repository, gitDir: string): void {
   const own = join(gitDir, "config.worktree");
   const sparse = config.getBoolean("core.sparseCheckout") === true && fs.existsSync(from);
   if (!sparse) {
-    fs.rmSync(to, { force: true });
-    fs.rmSync(own, { force: true });
+    removeFile(to);
+    removeFile(own);
     return;
   }
   makeBelow(gitDir, join(gitDir, "info"));
@@ -163,7 +164,7 @@ function carrySparseCheckout(repository: Repository, gitDir: string): void {
   if (config.getBoolean("extensions.worktreeConfig") === true) {
     const cone = config.getBoolean("core.sparseCheckoutCone") ?? true;
     writeFile(own, `[core]\n\tsparseCheckout = true\n\tsparseCheckoutCone = ${cone}\n`);
-  } else fs.rmSync(own, { force: true });
+  } else removeFile(own);
 }
 
 /** Replaces a file whole, unless it holds that already. */

@@ -6,6 +6,7 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
+import { removeFile } from "../platform/remove-file.ts";
 
 const KEPT = "agentq.index";
 
@@ -18,7 +19,7 @@ function stampOf(path: string): string | undefined {
 export function keepIndex(gitDir: string): string | undefined {
   const [index, kept] = [join(gitDir, "index"), join(gitDir, KEPT)];
   try {
-    fs.rmSync(kept, { force: true });
+    removeFile(kept);
     fs.copyFileSync(index, kept, fs.constants.COPYFILE_EXCL);
     // An index vouches for files older than itself: the copy must not look newer.
     const written = (Math.floor(fs.statSync(index).mtimeMs) - 1) / 1000;

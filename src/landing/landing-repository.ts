@@ -6,6 +6,7 @@ import { openRepository, readShallow, type Repository } from "../git/repository.
 import type { Oid } from "../git/types.ts";
 import { replaceFileDurable } from "../platform/durable.ts";
 import { randomBytes } from "../platform/hash.ts";
+import { removeFile } from "../platform/remove-file.ts";
 
 /**
  * The repository a lander works in: the clone, unless there is none or its history is cut off, in which
@@ -39,6 +40,6 @@ export function landingRepository(
 function endHistoryAt(directory: string, shallow: readonly Oid[]): void {
   if ([...readShallow(directory)].join() === shallow.join()) return;
   const path = join(directory, "shallow");
-  if (shallow.length === 0) fs.rmSync(path, { force: true });
+  if (shallow.length === 0) removeFile(path);
   else replaceFileDurable(path, shallow.map((oid) => `${oid}\n`).join(""));
 }

@@ -16,6 +16,7 @@ import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
 import { ioError } from "../platform/durable.ts";
 import { shellWord } from "../store/shell-word.ts";
+import { removeFile } from "../platform/remove-file.ts";
 
 /** Where a lander was started, and for which branch. */
 export interface LanderPlace {
@@ -64,7 +65,7 @@ function track(worktree: Repository, ref: string, tip: Oid | null): void {
     updateRef(worktree, { ref, new: tip });
   } catch (error) {
     if (!isAgentqError(error, "ref-locked")) throw error;
-    fs.rmSync(join(worktree.commonDir, `${ref}.lock`), { force: true });
+    removeFile(join(worktree.commonDir, `${ref}.lock`));
     updateRef(worktree, { ref, new: tip });
   }
 }

@@ -106,6 +106,14 @@ export function ioError(
 ): AgentqError {
   if (cause instanceof AgentqError) return cause;
   const errno = errnoOf(cause);
+  // Bun's rm, which fs-safe calls too, says EFAULT for every errno that it doesn't expect.
+  if (errno === "EFAULT" && (cause as NodeJS.ErrnoException).syscall === "rm") {
+    return new AgentqError("io-error", `can't ${operation} ${path}: a file can't be removed`, {
+      cause,
+      hint: "The runtime doesn't report why. Check the disk for I/O errors and free space.",
+      details: { operation, path, ...details, errno: undefined },
+    });
+  }
   const said = cause instanceof Error ? cause.message : String(cause);
   const words = errno === null ? null : new RegExp(`^${errno}: ([^,]+)`).exec(said)?.[1];
   const reason = errno === null ? said : words ? `${words} (${errno})` : errno;

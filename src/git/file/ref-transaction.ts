@@ -26,7 +26,6 @@ import {
   readFileSync,
   renameSync,
   rmdirSync,
-  rmSync,
   statSync,
   unlinkSync,
 } from "node:fs";
@@ -51,6 +50,7 @@ import {
   readLock,
   releaseLock,
 } from "./ref-lock.ts";
+import { removeFile } from "../../platform/remove-file.ts";
 
 export interface RefHost {
   readonly commonDir: string;
@@ -269,7 +269,7 @@ function createPrepared(
     staged = true;
     targets.forEach(({ new: oid }, i) => {
       // Left by a process that was killed here, perhaps another user's: made anew, not reused.
-      rmSync(values[i]!, { force: true });
+      removeFile(values[i]!);
       const fd = openSync(values[i]!, "wx", 0o666);
       open.push(fd);
       writeAll(fd, new TextEncoder().encode(`${oid}\n`));

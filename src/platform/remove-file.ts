@@ -1,0 +1,11 @@
+import fs from "node:fs";
+
+/** Removes a file if it is there. Not by `rmSync`, which under Bun reports EIO and ENOSPC as EFAULT. */
+export function removeFile(path: string): void {
+  try {
+    fs.unlinkSync(path);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== "ENOENT" && code !== "ENOTDIR") throw error;
+  }
+}
