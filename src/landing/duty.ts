@@ -21,7 +21,8 @@ import type { Stop } from "./lander-options.ts";
 import { type HeldLock, holderOf } from "./held-lock.ts";
 import type { LanderSigns } from "./lander-signs.ts";
 import { acquireLock, createLockWatch, type LockWatch } from "./lock.ts";
-import { isLocked, LOCKED_MS } from "./push.ts";
+import { isLocked } from "./push.ts";
+import { LOCKED_MS } from "./push-retry.ts";
 import { lockLost, type Queue, type Snapshot } from "./snapshot.ts";
 import type { Workshop } from "./workshop.ts";
 

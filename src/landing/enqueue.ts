@@ -13,7 +13,8 @@ import { numberOf, type TicketEntry } from "./chain.ts";
 import { chainCommit } from "./chain-commit.ts";
 import { type Lists, listsAfter } from "./lists.ts";
 import type { Genesis, Ticket } from "./messages.ts";
-import { createRetry, foundAfterStop, PATIENCE_MS, pushOnce } from "./push.ts";
+import { foundAfterStop, pushOnce } from "./push.ts";
+import { createRetry, PATIENCE_MS } from "./push-retry.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 
 /** What is submitted. */

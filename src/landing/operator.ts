@@ -7,15 +7,8 @@ import type { Oid } from "../git/types.ts";
 import { numberOf, type ResultEntry } from "./chain.ts";
 import { type Control, lockCommit, readControl, settled } from "./control.ts";
 import type { Paused } from "./messages.ts";
-import {
-  afterPush,
-  chainHolds,
-  createRetry,
-  foundAfterStop,
-  PATIENCE_MS,
-  pushOnce,
-  toFindOut,
-} from "./push.ts";
+import { afterPush, chainHolds, foundAfterStop, pushOnce, toFindOut } from "./push.ts";
+import { createRetry, PATIENCE_MS } from "./push-retry.ts";
 import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "./snapshot.ts";
 
 export interface ControlOptions {

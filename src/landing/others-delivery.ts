@@ -5,7 +5,7 @@
 import { AgentqError } from "../errors.ts";
 import type { Oid } from "../git/types.ts";
 import type { Clock } from "../platform/clock.ts";
-import { PATIENCE_MS } from "./push.ts";
+import { PATIENCE_MS } from "./push-retry.ts";
 import type { SubmissionRecord } from "./submission-record.ts";
 import type { Submissions } from "./submission-types.ts";
 
