@@ -9,6 +9,7 @@ import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { abortReason } from "../../platform/clock.ts";
+import { childEnvironment } from "../child-environment.ts";
 import type { GitConfig } from "../config.ts";
 import type { Repository } from "../repository.ts";
 import { hasHookFile, heldHooksDirectory, type HookHost, hooksDirectory } from "./hook-files.ts";
@@ -26,29 +27,6 @@ const MAX_OUTPUT = 1 << 20;
 
 /** How long a hook's output is read after its end where something holds the pipes, in milliseconds. */
 const LAST_WORDS_MS = 250;
-
-/** Variables of the pushing process's own repository, which a hook must not inherit. */
-const LOCAL_VARIABLES = [
-  "GIT_ALTERNATE_OBJECT_DIRECTORIES",
-  "GIT_COMMON_DIR",
-  "GIT_CONFIG",
-  "GIT_CONFIG_COUNT",
-  "GIT_CONFIG_PARAMETERS",
-  "GIT_DIR",
-  "GIT_GRAFT_FILE",
-  "GIT_IMPLICIT_WORK_TREE",
-  "GIT_INDEX_FILE",
-  "GIT_INTERNAL_SUPER_PREFIX",
-  "GIT_NAMESPACE",
-  "GIT_NO_REPLACE_OBJECTS",
-  "GIT_OBJECT_DIRECTORY",
-  "GIT_PREFIX",
-  "GIT_PUSH_OPTION_COUNT",
-  "GIT_QUARANTINE_PATH",
-  "GIT_REPLACE_REF_BASE",
-  "GIT_SHALLOW_FILE",
-  "GIT_WORK_TREE",
-];
 
 /** The hooks of `origin`, as its configuration has them now. @throws `config-invalid` */
 export async function hookHost(
@@ -111,9 +89,17 @@ function runProgram(
   options: HookOptions,
 ): Promise<Ran> {
   const refuse = (problem: string): Ran => ({ ran: true, ok: false, output: "", problem });
-  const env: Record<string, string | undefined> = { ...process.env };
-  for (const variable of LOCAL_VARIABLES) delete env[variable];
-  Object.assign(env, { GIT_DIR: "." }, options.env);
+  const env = Object.fromEntries(
+    Object.entries({
+      ...process.env,
+      ...childEnvironment(process.env, []),
+      // The origin decides how it reads its objects, and this push has no options.
+      GIT_NO_REPLACE_OBJECTS: undefined,
+      GIT_PUSH_OPTION_COUNT: undefined,
+      GIT_DIR: ".",
+      ...options.env,
+    }).filter(([, value]) => value !== undefined),
+  );
 
   const attempt = (program: string, args: readonly string[]) =>
     new Promise<Ran | "no-format">((settle, reject) => {
