@@ -5,6 +5,7 @@ import { AgentqError } from "../errors.ts";
 import { nodeUrl } from "../platform/builtins.ts";
 import { homeOfUser } from "../platform/users.ts";
 import type { GitConfig } from "./config.ts";
+import { unclearLogin } from "./unclear-login.ts";
 import { urlDecoded } from "./url-decode.ts";
 import { rewriteUrl } from "./url-rewrite.ts";
 
@@ -99,6 +100,13 @@ export function parseRemoteUrl(
 ): RemoteLocation {
   if (url.includes("\0") || url.includes("\n")) {
     throw new AgentqError("url-unsupported", "The remote's url has a NUL or newline in it.");
+  }
+  if (unclearLogin(url) !== null) {
+    throw unsupported(
+      url,
+      "a password in it could be taken for its host or path",
+      "Write it with its scheme (https://, ssh://). In a login, write / ? # @ \\ as %2F %3F %23 %40 %5C; in a path, write @ as %40. Begin a relative path with ./",
+    );
   }
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(url)?.[1]?.toLowerCase();
   if (scheme === undefined) {
@@ -211,24 +219,26 @@ function filePath(url: string): string {
   }
 }
 
-function unsupported(url: string, why: string): AgentqError {
-  return new AgentqError("url-unsupported", `Can't use ${redactUrl(url)} as an origin: ${why}.`);
+function unsupported(url: string, why: string, hint?: string): AgentqError {
+  const message = `Can't use ${redactUrl(url)} as an origin: ${why}.`;
+  return new AgentqError("url-unsupported", message, { ...(hint && { hint }) });
 }
 
-/**
- * A url without user name, password, query and fragment: each may hold a secret. So may what is no url, for a slip
- * or a character that should have been escaped: there all from a colon to an at sign goes.
- */
+/** A url without user name, password, query and fragment, or what may be one of them: each may hold a secret. */
 export function redactUrl(url: string): string {
-  const match = /^([A-Za-z][A-Za-z0-9+.-]*:\/\/)([^/?#]*)([^?#]*)(.*)$/s.exec(withLiteralPath(url));
-  // `host:path@more` is an address like any other, and so is a path.
-  if (!match) return /\/\/|:\/|@[^/]*:/.test(url) ? url.replace(/:(?![:/\\])[^@]*@/s, ":…@") : url;
-  const [, scheme, authority, path, rest] = match;
-  // What stands where a port would and is none: a password, cut off by a sign that ends it.
-  const [host, cut] = [authority!.replace(/:(?!\d*$)[^\]@]*$/s, ""), url.lastIndexOf("@")];
-  if (host !== authority && !authority!.includes("@")) {
-    return cut < 0 ? `${scheme}${host}:…` : `${scheme}…@${redactUrl(url.slice(cut + 1))}`;
+  const login = unclearLogin(url);
+  if (login !== null) {
+    const end = url.lastIndexOf("@");
+    // After a ? or #, the at sign may as well be in the middle of a query.
+    const place = /[?#]/.test(login) ? "" : url.slice(end).replace(/[?#].*/s, "?…");
+    return `${url.slice(0, end - login.length)}…${place}`;
   }
+  const match = /^([A-Za-z][A-Za-z0-9+.-]*:\/\/)([^/?#]*)([^?#]*)(.*)$/s.exec(withLiteralPath(url));
+  if (!match) return url;
+  const [, scheme, authority, path, rest] = match;
+  // What stands where a port would and is none: a password whose host is missing.
+  const host = authority!.replace(/:(?!\d*$)[^\]@]*$/s, "");
+  if (host !== authority && !authority!.includes("@")) return `${scheme}${host}:…`;
   const at = authority!.lastIndexOf("@");
   const ssh = /ssh/i.test(scheme!);
   // The user name of an ssh url is an address, not a secret.

@@ -4,6 +4,7 @@
  * who read the origin.
  */
 import { quoteConfig } from "../git/config-file.ts";
+import { unclearLogin } from "../git/unclear-login.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 type Setting = { readonly key: string; readonly value: string | null };
@@ -46,7 +47,7 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
     }
   };
   const proxy = (url: string) => {
-    const given = /^(?:[a-z][a-z0-9+.-]*:\/\/)?([^/]*)@/is.exec(url)?.[1];
+    const given = /^(?:[a-z][a-z0-9+.-]*:\/\/)?(.*)@/is.exec(url)?.[1];
     if (given) login(given);
   };
   for (const [name, value] of Object.entries(env)) {
@@ -55,6 +56,8 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
   for (const { key, value } of config) {
     if (!value) continue;
     if (key.endsWith(".proxy")) proxy(value);
+    const unclear = /\.(push)?url$|^agentq\.remote$/.test(key) && unclearLogin(value);
+    if (unclear) login(unclear);
     const isHelper = /^credential\.(.*\.)?helper$/s.test(key);
     // Code can hold a password in any form, so all of it is hidden.
     if (isHelper ? /\s/.test(value) : SECRET_SETTING.test(key)) {

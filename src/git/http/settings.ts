@@ -125,6 +125,12 @@ export function proxyFor(
   } catch {
     throw new AgentqError("config-invalid", `${name} is a malformed url.`);
   }
+  // The host is a piece of the password then, and would be looked up and named in errors.
+  if ((proxy.pathname + proxy.search + proxy.hash).includes("@")) {
+    throw new AgentqError("config-invalid", `${name} is a malformed url.`, {
+      hint: "In its login, write / ? # @ \\ as %2F %3F %23 %40 %5C.",
+    });
+  }
   if (proxy.protocol !== "http:" && proxy.protocol !== "https:") {
     throw new AgentqError(
       "config-invalid",

@@ -1,0 +1,33 @@
+/**
+ * Addresses in which a password may stand where a parser sees a host or a path: the scheme is missing or
+ * mistyped, or the password has an unescaped `/`, `?`, `#` or `\`. Hiding it in messages is not enough, since
+ * connecting would hand it to the resolver, to ssh's arguments and to a server that quotes it.
+ */
+
+const WITH_SCHEME = /^([a-z][a-z0-9+.-]*:\/\/)(.*)$/is;
+/** `[user@]host[:port]/`, which has no room for a password. */
+const PLAIN_SERVER = /^(?:[^:/]*@)?(?:\[[\da-f:.]+\]|[^:/@]+)(?::(\d{1,5}))?\//i;
+/** A path on this machine by its first characters. */
+const LOCAL = /^(?:\/(?!\/)|\.\.?\/|~|[a-z]:\\|file:\/\/(?:localhost)?\/)/i;
+/** `[::1]` or `[user@host:port]`, whose colons are no password's. */
+const BRACKETS = /^[^:/]*\[[^\]:]*:[^\]@]*\]/;
+
+/** What may be the login of `url`, up to its last at sign; null where there is none or its end is certain. */
+export function unclearLogin(url: string): string | null {
+  const at = url.lastIndexOf("@");
+  if (at < 0 || LOCAL.test(url)) return null;
+  const before = url.slice(0, at);
+  const login = WITH_SCHEME.exec(before)?.[2];
+  if (login !== undefined) return overruns(login, /^http/i.test(url)) ? login : null;
+  if (/^\W*https?(?::|\/\/)/i.test(url)) return before;
+  // `host:name@2` has no server and path after its at sign, and `host:/srv/a@b/c` is plainly a path.
+  return /:(?![.~]?\/).*@.*[/:]|:\/\/.*@/s.test(url.replace(BRACKETS, "")) ? before : null;
+}
+
+/** Whether `login`, the text between the scheme and the last at sign, may be one that a parser ends too early. */
+function overruns(login: string, isWeb: boolean): boolean {
+  if (isWeb ? /[?#\\]/.test(login) : /^[^/]*[?#]/.test(login)) return true;
+  if (!login.includes("/")) return false;
+  const server = PLAIN_SERVER.exec(login);
+  return server === null || Number(server[1] ?? 0) > 65535 || login.includes(":", server[0].length);
+}
