@@ -41,8 +41,12 @@ export function childEnvironment(env: Env, settings: readonly ConfigEntry[]): En
 /**
  * Settings by which the shell code `answer` is the only credential helper for the server of `url`: no other one
  * stores what it says. The code ends up in arguments, so it names where a secret is and never holds one.
+ * @param erase shell code to run when the server has turned the answer down
  */
-export function soleCredentialHelper(url: URL, answer: string): ConfigEntry[] {
+export function soleCredentialHelper(url: URL, answer: string, erase = ":"): ConfigEntry[] {
   const key = `credential.${url.origin}.helper`;
-  return [{ key, value: "" }, { key, value: `!f() { [ "$1" != get ] || ${answer}; }; f` }];
+  return [{ key, value: "" }, {
+    key,
+    value: `!f() { case "$1" in get) ${answer};; erase) ${erase};; esac; }; f`,
+  }];
 }

@@ -140,6 +140,8 @@ export interface Origin {
    * push, and isn't asked again after a push.
    */
   shallow?(signal?: AbortSignal): Promise<readonly Oid[]>;
+  /** The login with which a web server admits a push; null for none, or one from a helper or askpass program. */
+  login?(signal?: AbortSignal): Promise<Login | null>;
   /** Direct reading of the origin's objects where that is possible (file transport), else null. */
   objects(): ObjectReader | null;
   /** Brings `wants` and all they reach into `into`, asking only for what is missing there. */
@@ -161,4 +163,11 @@ export interface FetchTarget extends ObjectDatabase {
   refresh(): void;
   /** True in a partial clone: what comes from the origin may refer to what isn't here. */
   readonly isPartial?: boolean;
+}
+
+/** A secret, and the only server that may be given it. */
+export interface Login {
+  readonly server: URL;
+  readonly username: string;
+  readonly password: string;
 }

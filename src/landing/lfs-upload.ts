@@ -1,6 +1,7 @@
 /** Uploads LFS content with the installed git-lfs, which `git push` does through its pre-push hook. */
 import { Buffer } from "node:buffer";
-import { existsSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { childEnvironment, soleCredentialHelper } from "../git/child-environment.ts";
@@ -8,6 +9,7 @@ import { commandEntries } from "../git/config-command.ts";
 import { givenCredential } from "../git/http/credentials.ts";
 import { parseRemoteUrl, resolveRemote } from "../git/remote.ts";
 import type { Repository } from "../git/repository.ts";
+import type { Origin } from "../git/types.ts";
 import { runCommand } from "../platform/process.ts";
 import { whileWaiting } from "../platform/waiting.ts";
 import { shellWord } from "../store/shell-word.ts";
@@ -20,6 +22,9 @@ import { placeOfUrl } from "./submit-request.ts";
 const BATCH = 1000;
 /** A url may hold a password, so it is given a name in the environment and stays out of arguments. */
 const UNNAMED = "agentq-lfs";
+/** git-lfs tries a rejected login for as long as a helper gives it, so ours does only while an empty directory exists. */
+const GIVE_LOGIN = '[ -d "$AGENTQ_LFS_VALID" ] && printf %s "$AGENTQ_LFS_LOGIN"';
+const WITHDRAW_LOGIN = 'command -p rmdir "$AGENTQ_LFS_VALID" 2>/dev/null';
 
 /**
  * @param remote a name or url
@@ -29,6 +34,7 @@ const UNNAMED = "agentq-lfs";
  */
 export async function uploadLfs(
   clone: Repository,
+  origin: Origin,
   remote: string,
   { ids, incomplete }: { readonly ids: readonly string[]; readonly incomplete: string | null },
   { signal, onNote }: PushTarget,
@@ -52,8 +58,10 @@ export async function uploadLfs(
   const url = location.kind === "file" ? `file://${placeOfUrl(location.path)}` : remote;
   if (name === null) settings.push({ key: `remote.${UNNAMED}.url`, value: url });
   else if (location.kind === "file") settings.push({ key: `remote.${name}.pushurl`, value: url });
-  const login = location.kind === "http" && givenCredential(location.url, process.env);
-  if (login) settings.push(...soleCredentialHelper(location.url, 'printf %s "$AGENTQ_LFS_LOGIN"'));
+  const given = location.kind === "http" && givenCredential(location.url, process.env);
+  // git-lfs asks git's helpers, and knows nothing of the other places where agentq finds a login.
+  const login = await origin.login?.(signal) ?? (given && { ...given, server: location.url });
+  if (login) settings.push(...soleCredentialHelper(login.server, GIVE_LOGIN, WITHDRAW_LOGIN));
   const env = {
     ...childEnvironment(process.env, settings),
     // Only where git wouldn't find it: with GIT_DIR, git-lfs takes the clone's lfs.storage for that of an origin on disk.
@@ -72,16 +80,30 @@ export async function uploadLfs(
   // Only when it pushes a commit does git-lfs ask the server for what it lacks itself.
   if (incomplete) pushes.push(`-- ${to} ${incomplete}`);
   for (const words of pushes) {
+    const valid = login ? mkdtempSync(join(tmpdir(), "agentq-lfs-")) : undefined;
     // Content may be of any size; git-lfs ends connections that are silent.
-    const options = { cwd, env, timeoutMs: Infinity, ...(signal && { signal }) };
+    const options = {
+      cwd,
+      env: { ...env, AGENTQ_LFS_VALID: valid },
+      timeoutMs: Infinity,
+      ...(signal && { signal }),
+    };
+    let isRejected = false;
     const { exit, killedBy, tail } = await whileWaiting(
       "waiting for git-lfs to upload",
       runCommand(`git-lfs push ${words}`, options),
-    );
+    ).finally(() => {
+      if (!valid) return;
+      isRejected = !existsSync(valid);
+      rmSync(valid, { recursive: true, force: true });
+    });
     if (exit === 0) continue;
+    // git-lfs would say that it found no credentials.
+    if (isRejected) throw failure("the LFS server does not accept the origin's login");
     const said = withoutSecrets(Buffer.from(tail).toString(), process.env, [
       ...clone.config.entries(),
       ...settings,
+      ...(login ? [{ key: "lfs.password", value: login.password || login.username }] : []),
     ]);
     throw failure(said.trim().slice(-2000) || `git-lfs ended with ${exit ?? killedBy}`);
   }

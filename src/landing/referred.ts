@@ -60,6 +60,7 @@ export async function provideReferred(
   const remote = target.remotes.find(leadsThere) ?? named[0] ?? target.url;
   await uploadLfs(
     clone,
+    origin,
     remote,
     { ids: [...content], incomplete: canAsk ? candidate : null },
     target,

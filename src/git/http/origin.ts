@@ -128,6 +128,11 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
   return {
     kind: "http",
     url: printable,
+    async login(signal) {
+      // A server that anybody may read asks only those who push.
+      await receivePack(signal);
+      return server.login();
+    },
     refs: reading.refs,
     readCommits: reading.readCommits,
     fetch: reading.fetch,

@@ -10,6 +10,7 @@ import type { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { AGENT } from "../protocol/agent.ts";
 import { redactUrl } from "../remote.ts";
+import type { Login } from "../types.ts";
 import { createHttpClient, type HttpRequest, type HttpResponse } from "./client.ts";
 import { type ConnectOptions, connector } from "./connect.ts";
 import {
@@ -20,6 +21,7 @@ import {
   storedCredentials,
   tellHelpers,
 } from "./credentials.ts";
+import { extraHeaders } from "./extra-headers.ts";
 import { drain, expectType, failureOf, unauthorized } from "./failure.ts";
 import { redirected } from "./redirect.ts";
 import { prepared } from "./request-body.ts";
@@ -40,6 +42,8 @@ export interface SmartHttp {
     body: Uint8Array | (() => Iterable<Uint8Array>),
     options?: { version?: 2; signal?: AbortSignal; onSent?: () => void },
   ): Promise<AsyncGenerator<Buffer, void, undefined>>;
+  /** The credential in use, unless a helper or askpass program gave it. */
+  login(): Login | null;
   close(): void;
 }
 
@@ -81,22 +85,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   /** `http.extraHeader`: it may carry a token, so it goes where it was configured for. */
   function configuredHeaders(): (readonly [string, string])[] {
     if (base.origin !== home) return [];
-    const headers = httpSettings(config, base).all("extraHeader");
-    return headers.slice(headers.lastIndexOf("") + 1).flatMap((header) => {
-      if (hasControl(header)) {
-        throw new AgentqError("config-invalid", "http.extraHeader has a control character in it.");
-      }
-      if (/^(content-length|transfer-encoding)\s*[:;]/i.test(header)) {
-        throw new AgentqError(
-          "config-invalid",
-          `http.extraHeader may not set ${
-            /^[\w-]+/.exec(header)![0]
-          }, which says where a request ends.`,
-        );
-      }
-      const colon = header.indexOf(":");
-      return colon > 0 ? [[header.slice(0, colon).trim(), header.slice(colon + 1).trim()]] : [];
-    });
+    return extraHeaders(httpSettings(config, base).all("extraHeader"));
   }
 
   const isAuthorization = ([name]: readonly [string, string]) => /^authorization$/i.test(name);
@@ -251,6 +240,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
         redirect(response, requested, suffix);
       }
     },
+    login: () => credential && !helped ? { ...credential, server: new URL(base.origin) } : null,
     close: () => client.close(),
   };
 }

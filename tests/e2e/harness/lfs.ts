@@ -40,7 +40,8 @@ export async function withServer(
     const { headers, method } = request;
     const input = await buffer(request);
     const url = new URL(request.url!, `http://${headers.host}`);
-    if (!atob(headers.authorization?.slice(6) ?? "").endsWith(`:${PASSWORD}`)) {
+    const isClosed = url.pathname.includes("/closed/");
+    if (isClosed || !atob(headers.authorization?.slice(6) ?? "").endsWith(`:${PASSWORD}`)) {
       response.writeHead(401, { "WWW-Authenticate": 'Basic realm="x"' }).end();
     } else if (url.pathname.endsWith("/objects/batch")) {
       const { operation, objects } = JSON.parse(input.toString());

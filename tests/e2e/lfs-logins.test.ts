@@ -1,0 +1,44 @@
+/** The login that opens the origin serves git-lfs too, wherever agentq found it. */
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { git, tempDir } from "../helpers/git.ts";
+import { agentCommit, runJson } from "./harness/agent.ts";
+import { lfsAgent, lfsOrigin, PASSWORD, withServer } from "./harness/lfs.ts";
+import { scenario } from "./harness/scenario.ts";
+
+for (const file of [".git-credentials", "named-netrc"]) {
+  scenario(`a login in ${file} uploads LFS content, and is in no argument`, async () => {
+    const origin = lfsOrigin();
+    await withServer(origin, async (url, stored) => {
+      const agent = lfsAgent(origin);
+      const HOME = tempDir();
+      const netrc = `machine 127.0.0.1 login u password ${PASSWORD}`;
+      writeFileSync(join(HOME, file), `${file === "named-netrc" ? netrc : url}\n`);
+      const env = {
+        HOME,
+        NETRC: join(HOME, "named-netrc"),
+        AGENTQ_REMOTE: url.replace(/u:.*@/, ""),
+      };
+      agentCommit(agent, { "x.bin": "x" });
+      const log = join(HOME, "log");
+      const wrapper = ["strace", "-f", "-s9999", "-etrace=execve", "-o", log];
+      await runJson(agent, ["submit", "--no-wait"], 0, { env, wrapper });
+      assert.equal(stored.size, 1);
+      assert.ok(!readFileSync(log, "utf8").includes(PASSWORD));
+    });
+  });
+}
+
+scenario("a login that only the LFS server turns down is not offered for ever", async () => {
+  const origin = lfsOrigin();
+  await withServer(origin, async (url) => {
+    const agent = lfsAgent(origin);
+    const env = { AGENTQ_REMOTE: url.replace(/u:.*@/, ""), AGENTQ_TOKEN: PASSWORD };
+    git(agent.dir, "config", "lfs.url", `${env.AGENTQ_REMOTE}/closed`);
+    agentCommit(agent, { "x.bin": "x" });
+    const { error } = await runJson(agent, ["submit", "--no-wait"], 2, { env });
+    assert.equal(error.code, "lfs-upload-failed");
+    assert.match(error.message, /does not accept the origin's login/);
+  });
+});
