@@ -37,7 +37,7 @@ export async function offerResolution(
       );
     } else if (left.reason === "clean" && tip === document.tip) {
       // The lander met the very same: a submodule that is checked out here, a merge driver of this clone alone.
-      context.progress.line(
+      context.progress.warn(
         `the merge with ${label} is clean in this clone, by what only this clone has: ` +
           `${mergeCommands(context, queue.names.branchName)}, submit again`,
       );
@@ -45,13 +45,13 @@ export async function offerResolution(
       context.progress.line(`${left.message} Submitting it again.`);
       return true;
     } else {
-      context.progress.line(`the merge was not left in progress here: ${left.message}`);
+      context.progress.warn(`the merge was not left in progress here: ${left.message}`);
       goOnBy(context, queue.names.branchName, document);
     }
   } catch (error) {
     context.signal.throwIfAborted();
     const message = error instanceof AgentqError ? error.message : String(error);
-    context.progress.line(`the merge could not be left in progress here: ${message}`);
+    context.progress.warn(`the merge could not be left in progress here: ${message}`);
     goOnBy(context, queue.names.branchName, document);
   }
   return false;
