@@ -19,6 +19,13 @@ export interface SshEnd {
   readonly opened: boolean;
 }
 
+const CHECK_AGENT =
+  "if ssh-add -l hangs or fails, restart it, or unset SSH_AUTH_SOCK (and IdentityAgent) to use key files. It may also be waiting for a confirmation.";
+
+/** OpenSSH waits for its agent silently and without limit, which from outside looks like a silent server. */
+export const UNANSWERED_HINT =
+  `Either the server is slow or stuck, or ssh is waiting for an ssh agent: ${CHECK_AGENT}`;
+
 export function sshFault(end: SshEnd): AgentqError {
   const { exit, name, stderr } = end;
   const words = lastWords(stderr);
@@ -126,6 +133,8 @@ export function notAdmitted(name: string, details: Record<string, unknown>): Age
     details,
     hint: tooMany
       ? "The server stopped asking after a few keys: name the right one with IdentityFile and IdentitiesOnly in ~/.ssh/config, or load only that into the agent."
+      : agent !== ""
+      ? `Check the ssh agent: ${CHECK_AGENT}`
       : "Load the key into ssh-agent, name it with IdentityFile or GIT_SSH_COMMAND, and see that the server knows it; nothing is asked for without a terminal.",
   });
 }

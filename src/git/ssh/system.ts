@@ -27,7 +27,7 @@ import {
   sshVariant,
   type Variant,
 } from "./command.ts";
-import { sshFault } from "./faults.ts";
+import { sshFault, UNANSWERED_HINT } from "./faults.ts";
 
 export interface SystemSshOptions {
   readonly config: GitConfig;
@@ -145,6 +145,7 @@ function childChannel(
   return {
     readable: stdout,
     writable: stdin,
+    unansweredHint: UNANSWERED_HINT,
     async explain(opened) {
       const timer = setTimeout(() => kill("SIGKILL"), EXPLAIN_MS);
       await ended;

@@ -12,6 +12,8 @@ export interface Channel {
   /** Nobody listens to its data before `pipe` does: whoever did would have its first bytes to himself. */
   readonly readable: Readable;
   readonly writable: Writable;
+  /** What to do when no first byte comes, where the server is not the only suspect. */
+  readonly unansweredHint?: string;
   /**
    * Why it ended. Called once nothing more can be read; waits a moment for what there is to know.
    * @param opened whether the other side has said something in git's protocol
@@ -106,7 +108,10 @@ export function pipe(
     if (waiting === 0 || ms === null) return;
     timer = setTimeout(() => {
       const what = received === 0 ? "has not answered in" : "has been silent for";
-      fail(new AgentqError("origin-timeout", `${name} ${what} ${ms / 1000} s.`));
+      const hint = received === 0 && channel.unansweredHint;
+      fail(
+        new AgentqError("origin-timeout", `${name} ${what} ${ms / 1000} s.`, hint ? { hint } : {}),
+      );
     }, ms);
   };
   const during = async <T>(work: () => Promise<T>): Promise<T> => {
