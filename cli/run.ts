@@ -3,6 +3,7 @@
  *
  * Signals: the first SIGINT, SIGTERM or SIGHUP aborts `context.signal`, on which commands release the lock and
  * temp files; a second one ends the process at once, but for SIGHUP, of which a closed terminal sends several.
+ * The same signal again within half a second is no second one: timeout(1) signals its child and then its group.
  * A reader of stdout that goes away is another kind, as SIGPIPE would be. Exit 130, 143, 129 and 141 follow the
  * shells' convention. A command that had done its work when the signal came says so and exits as it would have
  * without: 130, 143 and 129 mean that it was stopped.
@@ -32,6 +33,8 @@ import { VERSION } from "./version.ts";
 
 const SIGNAL_EXIT = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const;
 const PIPE_EXIT = 141;
+/** How long a repeat of the first signal counts as the same request, in milliseconds. */
+const ECHO_MS = 500;
 
 /** What `argv` holds in front of a `--`: help and json are looked for only there. */
 function ownWords(argv: readonly string[]): readonly string[] {
@@ -108,13 +111,17 @@ async function runCommand(argv: readonly string[], keepAnswer?: KeepAnswer): Pro
   let signalExit = 0;
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     if (name === "SIGHUP" && !isHangupDeadly()) continue;
+    let mayEcho = false;
     process.on(name, () => {
       if (signalExit !== 0) {
-        if (name === "SIGHUP") return;
+        if (name === "SIGHUP" || mayEcho) return;
         printError(cutOff(name), { json: json && !hasAnswered(), verbose });
         endRun(SIGNAL_EXIT[name]);
       }
       signalExit = SIGNAL_EXIT[name];
+      mayEcho = true;
+      // In two steps: after long synchronous work, one timer could fire before a waiting signal is heard.
+      setTimeout(() => setTimeout(() => mayEcho = false, ECHO_MS / 2), ECHO_MS / 2);
       abort.abort(new AgentqError("interrupted", `stopped by ${name}`));
     });
   }

@@ -51,7 +51,8 @@ that had done its work when the signal came tells it and exits as ever; one that
 (\`commit-uncertain\`, \`push-unknown\`, \`backend-outcome-unknown\`, exit 2). After \`interrupted\` with
 \`details.ticket\` that ticket is queued and goes on; with \`details.submission\` a second signal cut off the push of that
 submission, which may be queued: \`agentq status\` tells. Else, unless a second signal ended it (the message says so), what
-the command was to change is as it was.
+the command was to change is as it was. A repeat of the first signal within half a second, as \`timeout\` sends, does not
+count as a second signal.
 \`queue work\` says what it did and exits 130, 143 or 129.
 
 | code | exit | worth retrying as it is | what to do |
