@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Buffer } from "node:buffer";
+import { writingTo } from "../../src/platform/durable.ts";
 import { checkoutTree } from "../../src/git/checkout.ts";
 import { serializeCommit } from "../../src/git/commit.ts";
 import { initRepository } from "../../src/git/init.ts";
@@ -106,5 +107,6 @@ export function readFile(clone: Clone, name: string): string {
 }
 
 export function writeFile(clone: Clone, name: string, content: string): void {
-  writeFileSync(join(clone.dir, name), content);
+  const path = join(clone.dir, name);
+  writingTo(path, () => writeFileSync(path, content));
 }

@@ -12,6 +12,7 @@ import { createHash } from "node:crypto";
 import { closeSync, fstatSync, fsyncSync, ftruncateSync, writeSync } from "node:fs";
 import { crc32, deflateSync } from "node:zlib";
 import { throwIfAborted } from "../platform/clock.ts";
+import { writingTo } from "../platform/durable.ts";
 import { TYPES } from "./pack-entry.ts";
 import { resolveAll, type ResolvedEntry, type ResolveOptions } from "./pack-resolve.ts";
 import { corrupt, fileSource, packCutOff, type PackSource, WINDOW } from "./pack-source.ts";
@@ -34,7 +35,7 @@ export async function indexPack(
   const { path, fd } = temporaryFile(packDirectory, "pack");
   let open = true;
   try {
-    await spool(stream, fd, options);
+    await spool(stream, fd, path, options);
     const source = fileSource(fd);
     const entries = await resolveAll(source, options, null);
     if (entries.length === 0) {
@@ -43,9 +44,9 @@ export async function indexPack(
     }
     const thin = entries.filter(({ added }) => added !== undefined);
     const checksum = thin.length > 0
-      ? complete(fd, source, entries)
+      ? writingTo(path, () => complete(fd, source, entries))
       : source.read(source.size - 20, 20);
-    fsyncSync(fd);
+    writingTo(path, () => fsyncSync(fd));
     closeSync(fd);
     open = false;
     return installPack(packDirectory, path, Buffer.from(checksum), entries, options);
@@ -93,13 +94,14 @@ export async function readPackObjects(
 async function spool(
   stream: AsyncIterable<Uint8Array>,
   fd: number,
+  path: string,
   options: IndexOptions,
 ): Promise<void> {
   const hash = createHash("sha1");
   let tail: Buffer = Buffer.alloc(0);
   for await (const chunk of stream) {
     throwIfAborted(options.signal);
-    writeAll(fd, chunk);
+    writingTo(path, () => writeAll(fd, chunk));
     // The last twenty bytes are the trailer, whichever they turn out to be.
     const seen = Buffer.concat([tail, chunk]);
     const end = Math.max(0, seen.length - 20);

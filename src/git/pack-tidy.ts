@@ -16,6 +16,7 @@ import { closeSync, fsyncSync, readdirSync, readFileSync, statSync } from "node:
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { crc32 } from "../platform/compress.ts";
 import { createHash } from "../platform/hash.ts";
+import { ioError } from "../platform/durable.ts";
 import { oidBytes } from "./oid.ts";
 import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
 import { type PackedEntry, packHeader } from "./pack-write.ts";
@@ -158,7 +159,7 @@ function combine(
     installPack(packDirectory, path, checksum, [...entries.values()], options);
   } catch (error) {
     discard(path);
-    throw error;
+    throw ioError("store a pack in", packDirectory, error);
   }
 }
 

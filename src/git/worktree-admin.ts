@@ -5,7 +5,7 @@
 import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod/mini";
-import { ioError } from "../platform/durable.ts";
+import { ioError, writingTo } from "../platform/durable.ts";
 import { makeBelow } from "../platform/make-below.ts";
 import type { Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
@@ -173,7 +173,7 @@ function writeFile(path: string, content: string | Uint8Array): void {
   const before = fs.existsSync(path) ? fs.readFileSync(path) : null;
   if (before !== null && before.equals(wanted)) return;
   const temp = `${path}.agentq-new`;
-  fs.writeFileSync(temp, wanted);
+  writingTo(path, () => fs.writeFileSync(temp, wanted));
   fs.renameSync(temp, path);
 }
 

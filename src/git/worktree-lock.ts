@@ -12,6 +12,7 @@
 import fs from "node:fs";
 import type { Clock } from "../platform/clock.ts";
 import { isProcessAlive } from "../platform/host.ts";
+import { ioError } from "../platform/durable.ts";
 import { breakStaleLock, createLock, newLockText, readLock, releaseLock } from "./file/ref-lock.ts";
 
 export const BEAT_MS = 5_000;
@@ -30,7 +31,12 @@ export function takeWorktreeLock(directory: string, name: string): WorktreeLock 
     if (!breakStaleLock(path)) return null;
   }
   const touch = () => fs.writeFileSync(beat, nonce);
-  touch();
+  try {
+    touch();
+  } catch (cause) {
+    releaseLock(path);
+    throw ioError("write", beat, cause);
+  }
   const timer = setInterval(() => {
     try {
       touch();

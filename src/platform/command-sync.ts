@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
+import { writingTo } from "./durable.ts";
 import { nodeChildProcess } from "./builtins.ts";
 
 /**
@@ -22,8 +23,8 @@ export function runOnFiles(
   try {
     const paths: Record<string, string> = {};
     for (const [name, data] of Object.entries(files)) {
-      paths[name] = join(directory, name);
-      writeFileSync(paths[name], data, { mode: 0o600 });
+      const path = paths[name] = join(directory, name);
+      writingTo(path, () => writeFileSync(path, data, { mode: 0o600 }));
     }
     const run = nodeChildProcess().spawnSync("sh", shellArguments(command(paths), directory), {
       cwd,
@@ -50,6 +51,6 @@ function shellArguments(command: string, directory: string): string[] {
   const bytes = Buffer.from(command, "latin1");
   if (isUtf8(bytes)) return ["-c", bytes.toString("utf8")];
   const script = join(directory, "command");
-  writeFileSync(script, bytes, { mode: 0o600 });
+  writingTo(script, () => writeFileSync(script, bytes, { mode: 0o600 }));
   return ["-c", '. "$0"', script];
 }

@@ -126,6 +126,15 @@ export function ioError(
   });
 }
 
+/** Runs `write`, and names `path` if it fails: the runtime's errors of write(2) and fsync(2) name no file. */
+export function writingTo<T>(path: string, write: () => T): T {
+  try {
+    return write();
+  } catch (cause) {
+    throw errnoOf(cause) === null ? cause : ioError("write", path, cause);
+  }
+}
+
 const NO_INODES = "The file system holds as many files as it can (no inodes are free): remove some";
 
 /** What to do first about a disk that is full, of space or of files; null where the error is none of that. */

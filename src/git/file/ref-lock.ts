@@ -136,6 +136,8 @@ function createPlainLock(path: string, text: string): "created" | "exists" {
   }
   try {
     writeSync(fd, text);
+  } catch (cause) {
+    throw lockError(path, cause);
   } finally {
     closeSync(fd);
   }
