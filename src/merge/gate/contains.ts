@@ -1,8 +1,8 @@
 /** Whether one version of a text contains another's edit, decided by edit distance and not by likeness. */
 import { asBuffer } from "../../git/oid.ts";
 
-/** A word, a single sign, or one character of a script without spaces. White space only separates. */
-const TOKEN = /[\xe0-\xf4][\x80-\xbf]+|[\w\x80-\xdf]+|[^ \t\r\n]/g;
+/** A whole number or version, a word, a single sign, or one character of a script without spaces. White space only separates. */
+const TOKEN = /[\xe0-\xf4][\x80-\xbf]+|-?v?\d\w*(?:[.-]\w+)*|[\w\x80-\xdf]+|[^ \t\r\n]/g;
 /** Past so many edits nothing is proved: the cost grows with their square. */
 const MAX_EDITS = 4000;
 
