@@ -47,8 +47,9 @@ export function planMerge(
     !before.skipWorktree && !belongs(path);
   const add = (path: string, before: IndexEntry | null, after: TreeLeaf | null) => {
     // A conflict is written out wherever it is, as git does.
-    const skipped = !unmerged.has(path) &&
-      (before === null ? belongs !== null && !belongs(path) : before.skipWorktree);
+    // Without a sparse checkout skip-worktree is somebody's own flag, and git writes such a file too.
+    const skipped = !unmerged.has(path) && belongs !== null &&
+      (before === null ? !belongs(path) : before.skipWorktree);
     if (skipped) outside.add(path);
     else if (after !== null && strays(before, path)) {
       // Nor does git leave a file there that doesn't belong: the index goes on without it.

@@ -253,7 +253,7 @@ function mergedEntries(
     } else {
       entries.push({
         ...newEntry(leaf, stat ?? UNKNOWN_STAT),
-        skipWorktree: plan.outside.has(leaf.path),
+        skipWorktree: plan.outside.has(leaf.path) || before?.skipWorktree === true,
       });
     }
   }

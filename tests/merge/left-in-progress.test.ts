@@ -248,3 +248,36 @@ describe("a merge left in progress is what git merge leaves", () => {
     assert.ok(conflicts > 20, `${conflicts} conflicts`);
   });
 });
+
+test("a file marked skip-worktree by hand is merged as git merges it, and its edits are safe", async () => {
+  const flagged = () => {
+    const dir = clone({ f: text(), g: "old\n" }, (d) => write(d, "f", edited("ours")), (d) => {
+      write(d, "f", edited("theirs"));
+      write(d, "g", "new\n");
+    });
+    git(dir, "update-index", "--skip-worktree", "g");
+    return dir;
+  };
+  const leave = async (dir: string): Promise<boolean> => {
+    const repository = openRepository(dir);
+    const objects = overlay(repository.objects);
+    const merged = mergeCommits(
+      objects,
+      git(dir, "rev-parse", "HEAD"),
+      git(dir, "rev-parse", "other"),
+    );
+    const outcome = await leaveMergeInProgress(repository, merged, { objects, message: "Merge" });
+    repository.close();
+    return outcome.left;
+  };
+  const [dir, byGit, dirty] = [flagged(), flagged(), flagged()];
+  assert.ok(await leave(dir));
+  tryGit(byGit, ["merge", "other"]);
+  assert.equal(git(dir, "ls-files", "-ts"), git(byGit, "ls-files", "-ts"));
+  assert.equal(readFileSync(join(dir, "g"), "utf8"), "new\n");
+  git(dir, "merge", "--abort");
+
+  write(dirty, "g", "mine\n");
+  assert.equal(await leave(dirty), false);
+  assert.equal(readFileSync(join(dirty, "g"), "utf8"), "mine\n");
+});
