@@ -12,16 +12,34 @@ const BYTES = 200_000;
  * @param texts base, ours, theirs and the result
  */
 export function isMergedByWords(texts: readonly Uint8Array[]): boolean {
-  if (texts.some(({ length }) => length > BYTES)) return false;
-  const [base, ours, theirs, result] = texts.map((text) =>
-    Buffer.from(
-      asBuffer(text).toString("latin1").replace(/[\w\x80-\xff]+| +|[^\n]/g, "$&\n"),
-      "latin1",
-    )
+  const [base, ours, theirs, result] = texts as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
+  const merged = mergeByWords(base, ours, theirs);
+  return merged !== null && result.length <= BYTES && wordPerLine(result).equals(merged);
+}
+
+/** Whether the edits that two sides made of `base` don't touch, word by word. */
+export const areApart = (base: Uint8Array, ours: Uint8Array, theirs: Uint8Array): boolean =>
+  mergeByWords(base, ours, theirs) !== null;
+
+/** A version number is one word. */
+const wordPerLine = (text: Uint8Array): Buffer =>
+  Buffer.from(
+    asBuffer(text).toString("latin1").replace(
+      /v?\d\w*(?:[.-]\w+)*|[\w\x80-\xff]+| +|[^\n]/g,
+      "$&\n",
+    ),
+    "latin1",
   );
+
+/** Null where they conflict, or are too long. */
+function mergeByWords(
+  ...texts: [base: Uint8Array, ours: Uint8Array, theirs: Uint8Array]
+): Uint8Array | null {
+  if (texts.some(({ length }) => length > BYTES)) return null;
+  const [base, ours, theirs] = texts.map(wordPerLine);
   const labels = { ours: "", base: "", theirs: "" };
   const { data, conflicts } = mergeTexts(base!, ours!, theirs!, { labels, algorithm: "bounded" });
-  return conflicts === 0 && result!.equals(data);
+  return conflicts === 0 ? data : null;
 }
 
 /**

@@ -1,19 +1,60 @@
 /** Whether one version of a text contains another's edit, decided by edit distance and not by likeness. */
 import { asBuffer } from "../../git/oid.ts";
+import { splitLines } from "../text/lines.ts";
+import { areApart, isMergedByWords } from "./by-words.ts";
+import { wordList } from "./words.ts";
 
-/** A whole number or version, a word, a single sign, or one character of a script without spaces. White space only separates. */
-const TOKEN = /[\xe0-\xf4][\x80-\xbf]+|-?v?\d\w*(?:[.-]\w+)*|[\w\x80-\xdf]+|[^ \t\r\n]/g;
 /** Past so many edits nothing is proved: the cost grows with their square. */
 const MAX_EDITS = 4000;
 
-const tokens = (text: Uint8Array): string[] => asBuffer(text).toString("latin1").match(TOKEN) ?? [];
+const plain = (text: Uint8Array): string => asBuffer(text).toString("latin1");
+
+const tokens = (text: Uint8Array): string[] => plain(text).match(/[\w\x80-\xff]+|^\t|\S/gm) ?? [];
 
 /**
- * Whether `edited` lies on a shortest way from `base` to `result`, token by token: then `result` has, in order, all
- * that `edited` inserted, and nothing that it deleted. False also where the texts differ too much to tell.
+ * Statements, arguments, conditions, remarks, and what separates them. Each is compared whole, but for its blanks:
+ * `a, b` contains `a`, while `60 * 60` doesn't contain `60`, nor `!admin` `admin`. A leading tab is syntax to make.
  */
-export function containsEdit(base: Uint8Array, edited: Uint8Array, result: Uint8Array): boolean {
-  const [from, via, to] = [tokens(base), tokens(edited), tokens(result)];
+const items = (text: Uint8Array): string[] =>
+  plain(text).replace(/^\t+(?=\S)/gm, "\0\n")
+    .split(/([\n,;()[\]{}]|[:.](?=\s)|&&|\|\|| and | or | # | \/\/ )/)
+    .map((item) => item.replace(/[ \t\r\n]/g, "")).filter((item) => item !== "");
+
+/** Without what formatters change within lines: blanks, quotes, parentheses, commas, semicolons and bullets. */
+export const unformattedLines = (text: Uint8Array): string =>
+  plain(text).replace(/^[ \t]*[*+-] |[ \t\r'",;()\\]/gm, "");
+
+/** Without line breaks too. */
+export const unformatted = (text: Uint8Array): string =>
+  unformattedLines(text).replaceAll("\n", "");
+
+/** Whether `now` has what `own` made of `old`. */
+export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
+  // By items alone, an edit of what the other deleted would look like a deletion and an insertion.
+  const inOrder = (parts: (text: Uint8Array) => string[]) =>
+    isBetween(parts(old), parts(own), parts(now));
+  if (inOrder(items) && inOrder(wordList)) return true;
+  if (isMergedByWords([old, now, own, now])) return true;
+  if (inOrder(tokens) && areApart(own, old, now)) return true;
+  // Lines broken anew.
+  if (items(old).join("") === items(own).join("")) return true;
+  // The same edit, formatted by one of the two.
+  if (unformatted(own) === unformatted(now) && unformatted(own) !== unformatted(old)) return true;
+  // Deleted lines may share signs with what stands there instead.
+  return splitLines(own).count < splitLines(old).count && isBetween(items(old), items(own), []) &&
+    wordList(own).length < wordList(old).length &&
+    inOrder(wordList);
+}
+
+/**
+ * Whether `via` lies on a shortest way from `from` to `to`: then `to` has, in order, all that `via` inserted, and nothing
+ * that it deleted. False also where they differ too much to tell.
+ */
+export function isBetween(
+  from: readonly string[],
+  via: readonly string[],
+  to: readonly string[],
+): boolean {
   const [first, second] = [distance(from, via), distance(via, to)];
   if (first === 0 || second === 0) return true;
   return first + second < Infinity && first + second === distance(from, to);

@@ -112,7 +112,8 @@ export function markersStand(
     const [first, last] = region.split("-").map(Number) as [number, number];
     for (const line of before.slice(first - 1, last)) if (isMarker.test(line)) markers.add(line);
   }
-  return linesOf(now).some((line) => markers.has(line));
+  const lines = linesOf(now);
+  return lines.some((line, i) => markers.has(line) && !isUnderline(lines, i + 1));
 }
 
 /** Lines of `result` that look like conflict markers and stand in none of `sources`: 1-based. */
@@ -147,13 +148,17 @@ export function newMarkers(
 
 /** The marker lines, 1-based, but for rows of `=` in prose that are just as long as the heading above them. */
 export function withoutUnderlines(path: string, data: Uint8Array, markers: number[]): number[] {
-  if (markers.length === 0 || !/\.(?:rst|md|markdown|adoc)$/i.test(path)) return markers;
+  if (markers.length === 0 || !/\.(?:rst|mdx?|markdown|adoc|txt|py)$|(?:^|\/)[^./]+$/i.test(path)) {
+    return markers;
+  }
   const lines = linesOf(data);
-  return markers.filter((n) => {
-    const [gap = "", heading = "", row = ""] = [lines[n - 3], lines[n - 2], lines[n - 1]];
-    return !(row.startsWith("=") && heading.length === row.length && /^\w/.test(heading) &&
-      gap === "");
-  });
+  return markers.filter((n) => !isUnderline(lines, n));
+}
+
+function isUnderline(lines: readonly string[], n: number): boolean {
+  const [gap = "", heading = "", row = ""] = [lines[n - 3], lines[n - 2], lines[n - 1]];
+  return row.startsWith("=") && heading.length === row.length && /^\w[^=(){};:]*$/.test(heading) &&
+    gap === "";
 }
 
 const plain = (data: Uint8Array): string =>

@@ -163,9 +163,9 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
           why: `${parent} changed it, and ${
             deleting[0]!.toLowerCase() + deleting.slice(1)
           } deleted it`,
-          command: `${inTop(whole.command)} keeps it changed, ${
-            dropFlag(scene.path)
-          } keeps it deleted.`,
+          command: `${dropFlag(scene.path)} keeps it deleted, ${
+            inTop(whole.command)
+          } keeps it changed, with ${dropFlag(scene.path)} too.`,
           isEither: true,
         };
       }
@@ -240,6 +240,12 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
         }
         why ||= step.why;
         commands.push(step.command);
+        if (left?.kind === "back" && judged.scene.conflicted) {
+          return [
+            why,
+            `${inTop(commands.join(" && "))} keeps it changed, with ${dropFlag(judged.path)} too.`,
+          ];
+        }
         if (left === null || left.kind === "back" || left.kind === "markers") break;
         loss = left;
       }

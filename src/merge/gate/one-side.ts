@@ -3,29 +3,25 @@
  * Other rules refuse where they recognise a loss. This one refuses unless it can show that there is none.
  *
  * ```text
- *  a conflict of which the result has exactly one side's lines
- *    they contain the other side's edit, token by token ─────────────────▶ nothing lost
+ *  a conflict of which the result has one side's lines, formatted or not
+ *    they contain the other side's edit ─────────────────────────────────▶ nothing lost
  *    the other side's new lines stand elsewhere, as they are or reworded ─▶ left to the other rules
  *    the other side only ran a formatter over the file ───────────────────▶ the same
  *    else ────────────────────────────────────────────────────────────────▶ lost
  * ```
  */
 import { Buffer } from "node:buffer";
-import { asBuffer } from "../../git/oid.ts";
 import type { Steps } from "../steps.ts";
 import { type Change, diffLines } from "../text/diff.ts";
 import { alignChanges, type Hunk } from "../text/hunks.ts";
-import { classifyLines, splitLines } from "../text/lines.ts";
-import { isMergedByWords } from "./by-words.ts";
-import { containsEdit } from "./contains.ts";
-import { lineOf, type Place, SHOWN_LINES, slice } from "./layout.ts";
+import { classifyLines, type Lines, splitLines } from "../text/lines.ts";
+import { BASE, carriedLines, RESULT } from "./carried.ts";
+import { containsEdit, unformatted, unformattedLines } from "./contains.ts";
+import { isLaidOutAnew, lineOf, type Place, SHOWN_LINES, slice } from "./layout.ts";
 import type { Loss, Lost, PathContext } from "./loss.ts";
-import { withoutBlanks } from "./prepared.ts";
 import { unspelled } from "./spelling.ts";
-import { countOf, countWords, type KnownCounts, shared, wordCounts, wordList } from "./words.ts";
+import { wordCounts } from "./words.ts";
 
-const BASE = 0;
-const RESULT = 3;
 /** Other signs in fewer lines than this are somebody's fix. */
 const FORMATTED_LINES = 3;
 
@@ -38,36 +34,13 @@ export function* findOneSided(
   const lines = texts.map(splitLines);
   const { ids, tables } = classifyLines(lines);
   const diff = (from: number, to: number) => diffLines(ids[from]!, ids[to]!, tables, "bounded");
-  const keys = classifyLines(texts.map((text) => splitLines(withoutBlanks(text)))).ids;
-  const counts = keys.map((all) => {
-    const times = new Map<number, number>();
-    for (const key of all) times.set(key, (times.get(key) ?? 0) + 1);
-    return (key: number): number => times.get(key) ?? 0;
-  });
-  const byHand = countWords(
-    [...keys[RESULT]!].flatMap((key, i) =>
-      [BASE, 1, 2].some((text) => counts[text]!(key) > 0)
-        ? []
-        : wordList(slice(lines[RESULT]!, i, 1))
-    ),
-  );
-  const written = {
-    get: (word: string) => countOf(byHand, word) + countOf(context.elsewhere(), word),
-  };
+  const loose = classifyLines(texts.map((text) => splitLines(bare(text))));
+  let isCarried: ReturnType<typeof carriedLines> | undefined;
   yield;
   const changes = { 1: diff(BASE, 1), 2: diff(BASE, 2) };
 
   for (const [side, taken] of [[2, 1], [1, 2]] as const) {
     if (isFormatterRun(texts[BASE]!, texts[side]!, changes[side])) continue;
-    const isCarried = (line: number, known: KnownCounts): boolean => {
-      const key = keys[side]![line]!;
-      const deleted = Math.max(0, counts[BASE]!(key) - counts[taken]!(key));
-      if (counts[RESULT]!(key) >= counts[side]!(key) - deleted) return true;
-      const words = wordList(slice(lines[side]!, line, 1));
-      const fresh = words.filter((word) => !known.has(word));
-      const { found, total } = shared(countWords(fresh.length > 0 ? fresh : words), written);
-      return total > 0 && found * 2 >= total;
-    };
     yield;
     const hunks = alignChanges(
       changes[taken],
@@ -78,17 +51,27 @@ export function* findOneSided(
     );
     const places: Place[] = [];
     const shown: Uint8Array[] = [];
-    for (const { hunk, place } of untouched(hunks, diff(taken, RESULT))) {
+    const edits = diffLines(loose.ids[taken]!, loose.ids[RESULT]!, loose.tables, "bounded");
+    const isFormatting = ({ at, removed, newAt, added }: Change): boolean =>
+      unformatted(slice(lines[taken]!, at, removed)) ===
+        unformatted(slice(lines[RESULT]!, newAt, added));
+    const verbatim = new Set(
+      [...untouched(hunks, diff(taken, RESULT), () => false)].map(({ hunk }) => hunk),
+    );
+    for (const { hunk, place } of untouched(hunks, edits, isFormatting)) {
       yield;
       const old = slice(lines[BASE]!, hunk.base, hunk.baseCount);
       const own = slice(lines[side]!, hunk.theirs, hunk.theirsCount);
       const now = slice(lines[taken]!, hunk.ours, hunk.oursCount);
-      if (hasEdit(old, own, now)) continue;
-      const before = new Set(keys[BASE]!.subarray(hunk.base, hunk.base + hunk.baseCount));
-      const added = Array.from({ length: hunk.theirsCount }, (_, i) => hunk.theirs + i)
-        .filter((line) => !before.has(keys[side]![line]!) && /\S/.test(lineOf(lines[side]!, line)));
+      if (containsEdit(old, own, now)) continue;
+      // What looks like formatting may be the side's very edit.
+      const isMended = !verbatim.has(hunk) && (unformatted(old) === unformatted(own) ||
+        containsEdit(bare(old), bare(own), bare(now)));
+      if (isMended) continue;
+      const added = addedLines(lines[BASE]!, lines[side]!, hunk);
       const known = wordCounts(old);
-      const missing = added.filter((line) => !isCarried(line, known));
+      isCarried ??= carriedLines(lines, loose.ids, () => context.elsewhere());
+      const missing = added.filter((line) => !isCarried!(side, line, known));
       if (added.length > 0 && missing.length === 0) continue;
       places.push(place);
       shown.push(...missing.slice(0, SHOWN_LINES).map((line) => slice(lines[side]!, line, 1)));
@@ -102,33 +85,34 @@ export function* findOneSided(
   return null;
 }
 
-/** Whether `now` has what `own` made of `old`. */
-function hasEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
-  if (containsEdit(old, own, now) || isMergedByWords([old, now, own, now])) return true;
-  // The same edit, formatted by one of the two.
-  if (unformatted(own) === unformatted(now) && unformatted(own) !== unformatted(old)) return true;
-  // Deleted lines may share signs with what stands there instead.
-  const [was, mine, got] = [wordsOnly(old), wordsOnly(own), wordsOnly(now)];
-  return mine.length < was.length && containsEdit(old, own, new Uint8Array()) &&
-    splitLines(own).count < splitLines(old).count && containsEdit(was, mine, got);
+/** As many lines, without what a formatter changes. */
+const bare = (text: Uint8Array): Uint8Array =>
+  Buffer.from(
+    unformattedLines(text) + (text.length > 0 && text.at(-1) !== 10 ? "\n" : ""),
+    "latin1",
+  );
+
+/** The lines that a side has in a hunk and the base hasn't, indentation aside. */
+function addedLines(base: Lines, side: Lines, hunk: Hunk): number[] {
+  const before = new Set([""]);
+  for (let i = 0; i < hunk.baseCount; i++) before.add(lineOf(base, hunk.base + i).trim());
+  return Array.from({ length: hunk.theirsCount }, (_, i) => hunk.theirs + i)
+    .filter((line) => !before.has(lineOf(side, line).trim()));
 }
 
-const wordsOnly = (text: Uint8Array): Uint8Array => Buffer.from(wordList(text).join(" "), "latin1");
-
-/** Without what formatters change: blanks, quotes, parentheses, commas, semicolons and bullets. */
-const unformatted = (text: Uint8Array): string =>
-  asBuffer(text).toString("latin1").replace(/^[ \t]*[*+-] |[ \t\r\n'",;()\\]/gm, "");
-
 function isFormatterRun(base: Uint8Array, side: Uint8Array, changes: readonly Change[]): boolean {
-  return changes.reduce((sum, { removed }) => sum + removed, 0) >= FORMATTED_LINES &&
+  const changed = changes.reduce((sum, { removed }) => sum + removed, 0);
+  return (changed >= FORMATTED_LINES || changed > 1 && isLaidOutAnew(base, side)) &&
     unformatted(unspelled(base)) === unformatted(unspelled(side));
 }
 
-/** The conflicts whose `ours` lines no edit touches, and where the edits leave them. */
+/** The conflicts whose `ours` lines no edit that matters touches, and where the edits leave them. */
 function* untouched(
   hunks: readonly Hunk[],
   edits: readonly Change[],
+  isMinor: (edit: Change) => boolean,
 ): Generator<{ hunk: Hunk; place: Place }> {
+  const minor = edits.map(isMinor);
   let next = 0;
   let shift = 0;
   for (const hunk of hunks) {
@@ -137,8 +121,15 @@ function* untouched(
       shift += edit.added - edit.removed;
     }
     const end = hunk.ours + hunk.oursCount;
-    if ((edits[next]?.at ?? Infinity) > end) {
-      yield { hunk, place: { from: hunk.ours + shift, to: end + shift } };
+    let [last, to] = [next, end + shift];
+    for (let edit; (edit = edits[last]) && edit.at <= end && minor[last]; last++) {
+      to += edit.added - edit.removed;
+    }
+    if ((edits[last]?.at ?? Infinity) > end) {
+      yield {
+        hunk,
+        place: { from: Math.min(hunk.ours + shift, Math.max(0, to)), to: Math.max(0, to) },
+      };
     }
   }
 }

@@ -38,12 +38,17 @@ export function* lossSteps(context: PathContext, versions: PathVersions): Steps<
 
   const deletedBy = base.mode === 0 ? 0 : ours.mode === 0 ? 1 : theirs.mode === 0 ? 2 : 0;
   if (deletedBy !== 0) {
-    // Keeping the changed file is one of the two answers to modify/delete, and loses nothing.
     const kept = deletedBy === 1 ? theirs : ours;
     if (conflicted || expected.mode !== 0) {
-      return kept.mode !== 0 && kept.oid !== base.oid && result.oid === base.oid
-        ? lost("whole", deletedBy === 1 ? 2 : 1, "has the old content")
-        : markersIn(context, versions, lost) ?? findTorn(context.db, versions, lost);
+      const isChanged = kept.mode !== 0 && kept.oid !== base.oid;
+      if (isChanged && result.oid === base.oid) {
+        return lost("whole", deletedBy === 1 ? 2 : 1, "has the old content");
+      }
+      // Of modify/delete either answer overrules a side, and `git add -A` gives this one unasked.
+      return markersIn(context, versions, lost) ?? findTorn(context.db, versions, lost) ??
+        (conflicted && isChanged && isSame(context, result, kept) && !isStub(context, kept, base)
+          ? lost("back", deletedBy, "was deleted there and is kept as the other side changed it")
+          : null);
     }
     return isSame(context, result, base) || isSame(context, result, kept)
       ? lost("back", deletedBy, "was deleted there and is back in the merge")
@@ -74,6 +79,14 @@ function isSame({ db }: PathContext, result: Version, old: Version): boolean {
   return [shared(before, now), shared(now, before)].every(({ found, total }) =>
     total > 0 && found >= total * MOSTLY
   );
+}
+
+/** Whether a file is a short stand-in for the old one, which is gone as the deleting side wanted. */
+function isStub({ db }: PathContext, file: Version, old: Version): boolean {
+  const [now, before] = readTexts(db, [file, old]) ?? [];
+  if (!now || !before || now.length * 2 > before.length) return false;
+  const { found, total } = shared(wordCounts(now), wordCounts(before));
+  return found * 2 < total;
 }
 
 /** The path is in no directory of the result. */

@@ -1,18 +1,19 @@
 /**
- * Conflict markers committed without a merge commit: in a rebase, cherry-pick, revert or stash pop. There is no merge to
- * make again, so they are known by the labels that git gives them, which hand-written examples hardly have.
+ * Conflict markers committed without a merge commit: in a rebase, squash, cherry-pick or stash pop. There is no merge to
+ * make again. They are told from examples by git's own labels, or by one side being lines that the file had.
  */
 import { AgentqError } from "../../errors.ts";
 import { asBuffer } from "../../git/oid.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
-import { isRegular } from "../entry.ts";
+import { isRegular, type Version } from "../entry.ts";
 import { hasNul } from "../similarity.ts";
 import type { Steps } from "../steps.ts";
 import { treePaths } from "../tree-paths.ts";
 
 /** Larger files aren't read for this: every landing pays for it. */
 const MAX_BYTES = 4 << 20;
-const CLOSING = /^>{7,} (?:(?:parent of )?[0-9a-f]{7,40}(?: \(|\.\.\. )|Stashed changes)/;
+const CLOSING = /^(?:>{7,}|(?:> ){6}>) /;
+const GITS = /^(?:(?:parent of )?[0-9a-f]{7,40}(?: \(|\.\.\. |$)|Stashed changes)/;
 
 export interface MarkedFile {
   /** A byte string. */
@@ -26,36 +27,75 @@ export interface MarkedFile {
  * @throws `object-missing`, naming in `details.oids` all that a partial clone lacks
  */
 export function* markedFiles(db: ObjectReader, before: Oid, after: Oid): Steps<MarkedFile[]> {
-  const changed = treePaths(db).differences(before, after).filter(({ left, right }) =>
-    isRegular(left.mode) && isRegular(right.mode) && left.oid !== right.oid
+  const all = treePaths(db).differences(before, after);
+  const deleted = all.filter(({ left, right }) => isRegular(left.mode) && right.mode === 0).map((
+    { left },
+  ) => left);
+  // A new file may be a deleted one, renamed.
+  const changed = all.filter(({ left, right }) =>
+    isRegular(right.mode) && left.oid !== right.oid &&
+    (left.mode === 0 ? deleted.length > 0 : isRegular(left.mode))
   );
-  const oids = [...new Set(changed.map(({ right }) => right.oid))].filter((oid) => !db.has(oid));
-  if (oids.length > 1) {
-    throw new AgentqError("object-missing", `object ${oids[0]} of the candidate is missing`, {
-      details: { oid: oids[0]!, oids },
-    });
-  }
+  need(db, changed.map(({ right }) => right));
   const marked: MarkedFile[] = [];
   for (const { path, left, right } of changed) {
     yield;
     if (db.stat(right.oid).size > MAX_BYTES) continue;
-    const regions = conflictsIn(db.read(right.oid).data);
-    if (regions.length > 0 && regions.length > conflictsIn(db.read(left.oid).data).length) {
-      marked.push({ path, regions });
-    }
+    const conflicts = conflictsIn(db.read(right.oid).data);
+    if (conflicts.length === 0) continue;
+    const sources = left.mode === 0 ? deleted : [left];
+    need(db, sources);
+    const old = sources.map(({ oid }) => db.read(oid).data);
+    const examples = old.flatMap(conflictsIn);
+    if (conflicts.length <= examples.length) continue;
+    const known = new Set(old.flatMap(linesOf));
+    const shown = new Set(examples.map(({ sides }) => JSON.stringify(sides)));
+    const regions = conflicts.filter(({ closing, sides }) =>
+      !shown.has(JSON.stringify(sides)) &&
+      (left.mode !== 0 && GITS.test(closing) ||
+        sides.some((side) => side.every((line) => known.has(line))))
+    ).map(({ region }) => region);
+    if (regions.length > 0) marked.push({ path, regions });
   }
   return marked;
 }
 
-function conflictsIn(data: Uint8Array): string[] {
-  const bytes = asBuffer(data);
-  if (!bytes.includes(">>>>>>> ") || hasNul(data)) return [];
-  const regions: string[] = [];
-  let opened = 0;
-  bytes.toString("latin1").split("\n").forEach((line, i) => {
-    if (line.startsWith("<<<<<<<")) opened = i + 1;
-    if (CLOSING.test(line)) regions.push(`${opened || i + 1}-${i + 1}`);
-    if (line.startsWith(">>>>>>>")) opened = 0;
+/** So that a partial clone fetches them in one request. */
+function need(db: ObjectReader, versions: readonly Version[]): void {
+  const oids = [...new Set(versions.map(({ oid }) => oid))].filter((oid) => !db.has(oid));
+  if (oids.length < 2) return;
+  throw new AgentqError("object-missing", `object ${oids[0]} of the candidate is missing`, {
+    details: { oid: oids[0]!, oids },
   });
-  return regions;
+}
+
+interface Conflict {
+  readonly region: string;
+  readonly closing: string;
+  /** The lines between the markers; none where only the closing one is left. */
+  readonly sides: readonly (readonly string[])[];
+}
+
+const linesOf = (data: Uint8Array): string[] =>
+  asBuffer(data).toString("latin1").split("\n").map((line) => line.trim());
+
+function conflictsIn(data: Uint8Array): Conflict[] {
+  const bytes = asBuffer(data);
+  if (!bytes.includes(">>>>>>> ") && !bytes.includes("> > > > > > > ") || hasNul(data)) return [];
+  const conflicts: Conflict[] = [];
+  let opened = 0;
+  let sides: string[][] = [];
+  linesOf(data).forEach((line, i) => {
+    if (line.startsWith("<<<<<<<")) [opened, sides] = [i + 1, [[]]];
+    else if (CLOSING.test(line)) {
+      conflicts.push({
+        region: `${opened || i + 1}-${i + 1}`,
+        closing: line.replace(CLOSING, ""),
+        sides,
+      });
+      [opened, sides] = [0, []];
+    } else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
+    else sides.at(-1)?.push(line);
+  });
+  return conflicts;
 }

@@ -49,6 +49,7 @@ export function removal(
   }
   return [
     `${label} deleted it, and it was changed since`,
-    `${command} deletes it with what was changed, ${dropFlag(path)} keeps it.`,
+    `${command} deletes it with what was changed, ${dropFlag(path)} keeps it.` +
+    (scene.conflicted ? " If its code has moved, make the change there." : ""),
   ];
 }

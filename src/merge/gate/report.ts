@@ -43,7 +43,7 @@ export function mergeReport(merge: MergeResult): string {
 /** Ordinary commits of the candidate put conflict markers in. */
 export function markersReport(marked: readonly MarkedFile[]): string {
   return [
-    "The candidate has conflict markers of a rebase, cherry-pick, revert or stash:",
+    "The candidate has conflict markers, as a rebase, squash, cherry-pick or stash leaves them:",
     ...list(
       marked.map(({ path, regions }) => `${shownPath(pathText(path))} (${linesOfText(regions)})`),
     ),

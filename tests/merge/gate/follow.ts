@@ -47,9 +47,12 @@ export function follow(
       followed.drops.push(asShellReads(drop));
       continue;
     }
+    const also = / keeps it changed, with --drop=(.*) too\.$/.exec(advice)?.[1];
+    if (also !== undefined) followed.drops.push(asShellReads(also));
     const said = advice
+      .replace(/^--drop=.* keeps it deleted, /, "")
       .replace(/ deletes it with what was changed, --drop=.*$/, "")
-      .replace(/ keeps it changed, --drop=.*$/, "")
+      .replace(/ keeps it changed, with --drop=.*$/, "")
       .replace(
         /^--drop=.* keeps what stands there now(?:, |\.$)(.*?)(?: puts that of parent .*)?$/,
         "$1",

@@ -45,3 +45,10 @@ test("the underline of a heading of seven letters is no marker", () => {
   const page = (title: string) => ({ "a.rst": `${title}\n${"=".repeat(title.length)}\n\nText.\n` });
   passes(merged(page("API"), page("API 2"), page("C API"), page("C API 2")));
 });
+
+test("nor is one that comes after markers were taken out", () => {
+  const dir = merged({ README: "old\n" }, { README: "hers\n" }, { README: "his\n" }, {});
+  step(dir, { README: "hers\nhis\n" });
+  step(dir, { README: "hers\nhis\n\nInstall\n=======\n" });
+  passes(dir);
+});

@@ -305,13 +305,14 @@ describe("the gate lets through", () => {
     passes(s);
   });
 
-  test("either answer to modify/delete that keeps the change", () => {
+  test("a changed file that the other side deleted, only when declared", () => {
     const s = scene();
     commit(s.dir, "changed here", { "old.ts": body({ 7: "const changedHere = changedToo();\n" }) });
     s.merge();
     git(s.dir, "add", "old.ts");
     git(s.dir, "commit", "-qm", "kept");
-    passes(s);
+    assert.throws(() => passes(s), /is kept as the other side changed it/);
+    passes(s, ["old.ts"]);
   });
 
   test("losses that were declared, and no others", () => {

@@ -1,9 +1,8 @@
 /** A conflict settled by taking one side as it stands passes only where that side contains the other's edit. */
 import assert from "node:assert/strict";
-import { Buffer } from "node:buffer";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { containsEdit } from "../../../src/merge/gate/contains.ts";
+import { isBetween } from "../../../src/merge/gate/contains.ts";
 import { overrules, passes, refused, type Texts, within } from "../settled.ts";
 
 /** Each side has a hunk of its own too, as `-X ours` leaves them. */
@@ -83,6 +82,27 @@ describe("one side as it stands", () => {
     });
   }
 
+  for (
+    const [old, hers, his] of [["30", "5", "0.5"], ["30", "60", "60 * 60"], ["0", "1", "-1"], [
+      '"1.9.0"',
+      '"2.0.0"',
+      '"2.0.0-rc.1"',
+    ], ["a", "admin", "!admin"]]
+  ) {
+    test(`doesn't have ${hers} in ${his}, however it is formatted`, () => {
+      for (const result of [`t = ${his}\n`, `t=${his};\n`, `t = ${his}\n\n`, `t =\n  ${his}\n`]) {
+        refused([`t = ${old}\n`, `t = ${hers}\n`, `t = ${his}\n`], result);
+      }
+    });
+  }
+
+  test("has the other's item in a longer list, but not its tab", () => {
+    passes(["[a]\n", "[a, b]\n", "[a, b, c]\n"], "[a, b, c]\n");
+    const recipe: Texts = ["all:\n  cc a\n", "all:\n\tcc a\n", "all:\n  cc b\n"];
+    refused(recipe, "all:\n  cc b\n");
+    passes(recipe, "all:\n\tcc b\n");
+  });
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {
@@ -109,7 +129,7 @@ describe("one side as it stands", () => {
   });
 });
 
-test("containing an edit agrees with the plain table of edit distances", () => {
+test("lying between agrees with the plain table of edit distances", () => {
   const distance = (a: string[], b: string[]): number =>
     a.reduce(
       (above, x, i) =>
@@ -120,11 +140,10 @@ test("containing an edit agrees with the plain table of edit distances", () => {
       Array.from({ length: b.length + 1 }, (_, j) => j),
     ).at(-1)!;
   const text = fc.array(fc.constantFrom("a", "b", ";"), { maxLength: 8 });
-  const bytes = (tokens: string[]) => Buffer.from(tokens.join(" "));
   fc.assert(
     fc.property(text, text, text, (a, b, c) => {
       assert.equal(
-        containsEdit(bytes(a), bytes(b), bytes(c)),
+        isBetween(a, b, c),
         distance(a, b) + distance(b, c) === distance(a, c),
       );
     }),

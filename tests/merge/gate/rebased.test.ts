@@ -18,6 +18,13 @@ const WAYS: Record<string, (dir: string) => void> = {
     git(dir, "checkout", "-q", "--detach", "main");
     tryGit(dir, ["revert", "feat"]);
   },
+  squash(dir) {
+    git(dir, "checkout", "-q", "--detach", "main");
+    tryGit(dir, ["merge", "--squash", "feat"]);
+  },
+  "rebase by patches"(dir) {
+    tryGit(dir, ["rebase", "--apply", "main"]);
+  },
   stash(dir) {
     write(dir, "f", "a\nunfinished\nz\n");
     git(dir, "stash");
@@ -39,6 +46,15 @@ for (const [name, conflict] of Object.entries(WAYS)) {
     passes(dir);
   });
 }
+
+test("markers are found in a file that was renamed and indented since", () => {
+  const dir = start();
+  step(dir, WAYS.rebase!);
+  const indented = git(dir, "show", "HEAD:f").replace(/^/gm, "  ");
+  git(dir, "rm", "f");
+  step(dir, { g: indented });
+  assert.deepEqual(refused(dir).regions, ["g:2-6"]);
+});
 
 test("examples of markers pass: hand-written, in a new file, or there before", () => {
   const example = (label: string) => `<<<<<<< HEAD\na\n=======\nb\n>>>>>>> ${label}\n`;

@@ -85,7 +85,7 @@ describe("the way back", () => {
     const { report } = refused(dir);
     assert.match(
       report,
-      /Parent 1 changed it, and parent 2 deleted it: .* && git checkout [0-9a-f]{12}\^1 -- f keeps it changed, --drop=f keeps it deleted\./,
+      /Parent 1 changed it, and parent 2 deleted it: --drop=f keeps it deleted, .* && git checkout [0-9a-f]{12}\^1 -- f keeps it changed, with --drop=f too\./,
     );
     assert.doesNotMatch(report, /Only parent/);
   });
@@ -172,7 +172,7 @@ describe("names are given so that a shell and git take them, each in a command o
   test("of paths that one parent deleted", () => {
     const dir = apart(base, (dir) => void git(dir, "rm", "-q", "-r", "."), { own: "his\n" });
     merge(dir, [], base);
-    follow(dir, /deleted it: (cd .*)$/mg, (name) => {
+    follow(dir, /keeps it deleted, (cd .*)$/mg, (name) => {
       assert.equal(existsSync(join(dir, name)), false);
       if (name === "star*.txt") assert.equal(existsSync(join(dir, "starring.txt")), true);
     });
@@ -188,7 +188,7 @@ describe("names are given so that a shell and git take them, each in a command o
     const dir = apart(base, hers, (dir) => void git(dir, "rm", "-q", "-r", "."));
     merge(dir, ["-s", "ours"]);
     const { report } = refused(dir);
-    const advised = [...report.matchAll(/--drop=(.*) keeps it deleted\.$/mg)].map(([, drop]) =>
+    const advised = [...report.matchAll(/--drop=(.*) keeps it deleted, /mg)].map(([, drop]) =>
       spawnSync("sh", ["-c", `printf %s ${drop}`], { encoding: "utf8" }).stdout
     );
     assert.equal(advised.length, 8);
