@@ -14,7 +14,8 @@ import { type CommitReader, commitsBetween, isAncestor } from "../git/history.ts
 import { unquotePath } from "../git/path-quote.ts";
 import { compileWildmatch } from "../git/wildmatch.ts";
 import type { Oid } from "../git/types.ts";
-import { commitTree, compareMerge, inspectMerge } from "./gate/merge.ts";
+import { commitTree, compareMerge } from "./gate/merge.ts";
+import { inspectMerge } from "./gate/remerge.ts";
 import { forgiveness } from "./gate/forgive.ts";
 import { markedFiles } from "./gate/rebased.ts";
 import type { Loss } from "./gate/loss.ts";
@@ -83,7 +84,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   const scratch = overlay(db);
   if (contained) {
     if (request.tree === undefined || request.tree === commitTree(db, candidate)) {
-      return yield* inspectMarkers(db, commitTree(db, tip), candidate, declared);
+      return yield* inspectMarkers(db, commitTree(db, tip), request, declared);
     }
   }
   const merge = request.merge ?? (yield* mergeSteps(scratch, tip, candidate, {
@@ -106,7 +107,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   const losses = (yield* compareMerge(scratch, graph, merge, request.tree ?? merge.tree, options))
     .filter((loss) => counts(loss, declared));
   if (losses.length === 0) {
-    return yield* inspectMarkers(scratch, merge.baseTree, candidate, declared);
+    return yield* inspectMarkers(scratch, merge.baseTree, request, declared);
   }
   return refuse("merge refused", [{
     merge: null,
@@ -119,10 +120,13 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
 function* inspectMarkers(
   db: CommitReader,
   base: Oid,
-  candidate: Oid,
+  { tip, candidate }: GateRequest,
   declared: (path: string) => boolean,
 ): Steps<GateVerdict> {
-  const marked = (yield* markedFiles(db, base, commitTree(db, candidate)))
+  const between = commitsBetween(db, tip, candidate).filter((oid) => oid !== candidate).map((oid) =>
+    commitTree(db, oid)
+  );
+  const marked = (yield* markedFiles(db, base, commitTree(db, candidate), between))
     .filter(({ path }) => !declared(path));
   return marked.length === 0 ? { ok: true } : {
     ok: false,

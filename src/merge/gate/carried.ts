@@ -1,6 +1,6 @@
 /** Lines that a side wrote in a conflict and that the merge has at another place: the code they belong to moved. */
 import { classifyLines, type Lines, splitLines } from "../text/lines.ts";
-import { slice } from "./layout.ts";
+import { lineOf, slice } from "./layout.ts";
 import { withoutBlanks } from "./prepared.ts";
 import {
   countOf,
@@ -15,6 +15,8 @@ import {
 /** Of the four texts; the sides are 1 and 2. */
 export const BASE = 0;
 export const RESULT = 3;
+
+const IMPORT = /^\s*(?:import|from|use|using|require|#\s*include)\b|= require\(/;
 
 function counter(keys: Int32Array): (key: number) => number {
   const times = new Map<number, number>();
@@ -47,7 +49,10 @@ export function carriedLines(
     const other = 3 - side;
     const times = counts.map((count) => count(keys[side]![line]!));
     const deleted = Math.max(0, times[BASE]! - times[other]!);
-    if (times[RESULT]! >= times[side]! - deleted) return true;
+    // An equal line that the other side put elsewhere may mean something else there, unless it is an import.
+    const isSides = times[BASE]! > 0 || times[RESULT]! > times[other]! ||
+      IMPORT.test(lineOf(lines[side]!, line));
+    if (isSides && times[RESULT]! >= times[side]! - deleted) return true;
     const alike = bareCounts.map((count) => count(bare[side]![line]!));
     if (alike[BASE] === 0 && alike[RESULT]! >= alike[side]! + alike[other]!) return true;
 

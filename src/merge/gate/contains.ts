@@ -17,7 +17,7 @@ const tokens = (text: Uint8Array): string[] => plain(text).match(/[\w\x80-\xff]+
  */
 const items = (text: Uint8Array): string[] =>
   plain(text).replace(/^\t+(?=\S)/gm, "\0\n")
-    .split(/([\n,;()[\]{}]|[:.](?=\s)|&&|\|\|| and | or | # | \/\/ )/)
+    .split(/([\n,;()[\]{}]|[:.](?=\s)|&&|\|\|| import | and | or | # | \/\/ )/)
     .map((item) => item.replace(/[ \t\r\n]/g, "")).filter((item) => item !== "");
 
 /** Without what formatters change within lines: blanks, quotes, parentheses, commas, semicolons and bullets. */

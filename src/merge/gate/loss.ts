@@ -43,6 +43,8 @@ export interface Loss {
   readonly places: readonly Place[];
   /** Of lost text: the first of the lines that are missing. */
   readonly text: readonly Uint8Array[];
+  /** What to do, where no version of the path can mend it. */
+  readonly advice?: string;
   /** The file was half written: what later commits make of it is judged in its place. */
   readonly isTorn?: boolean;
   /** Where the file stands in the tree that was judged, if under another name. */

@@ -112,6 +112,7 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
 
   /** A step, or the last word on the path. */
   const next = function* (judged: JudgedLoss, loss: Loss): Steps<Step | { said: Said }> {
+    if (loss.advice) return { said: ["Both sides changed its code", loss.advice] };
     const { scene } = judged;
     const path = loss.where ?? scene.path;
     const now = draft.at(path);

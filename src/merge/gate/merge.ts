@@ -1,4 +1,4 @@
-/** What a merge commit lost of its parents' work, found by merging them again and comparing. */
+/** A tree compared with what merging gives, path by path. */
 import { parseCommitLinks } from "../../git/commit.ts";
 import type { CommitReader } from "../../git/history.ts";
 import { shownPath } from "../../git/path-quote.ts";
@@ -8,79 +8,19 @@ import { asideOf } from "./aside.ts";
 import { contentNames } from "./copied.ts";
 import type { Loss, PathVersions } from "./loss.ts";
 import { lossSteps } from "./path.ts";
+import { findRevived, movedRemovals, withoutRemoved } from "./ported.ts";
 import { linesElsewhere } from "./elsewhere.ts";
 import { writtenLines } from "./written.ts";
 import { moves, standApart } from "./moved.ts";
 import { repeatedLines } from "./put-again.ts";
 import { countOf, type Counts } from "./words.ts";
 import type { CommitGraph } from "../graph.ts";
-import { mergeSteps } from "../merge-commits.ts";
-import { type Overlay, overlay } from "../overlay.ts";
+import type { Overlay } from "../overlay.ts";
 import type { PairedVersions } from "../rename-state.ts";
 import { pathText } from "../state.ts";
 import type { Steps } from "../steps.ts";
 import { type Difference, treePaths } from "../tree-paths.ts";
 import type { MergeOptions, MergeResult } from "../types.ts";
-
-/**
- * Compares `tree`, said to be the merge of `parents`, with the merge of its parents. Parents beyond the
- * second are merged one after the other, as an octopus merge does. What moved to another path has to stand
- * there in `tip` too, the tree that later commits made of it.
- */
-export function* inspectMerge(
-  db: CommitReader,
-  graph: CommitGraph,
-  parents: readonly Oid[],
-  tree: Oid,
-  options: MergeOptions = {},
-  tip: Oid = tree,
-): Steps<JudgedLoss[]> {
-  const scratch = overlay(db);
-  let ours = parents[0]!;
-  let merged: MergeResult | undefined;
-  const losses = new Map<string, JudgedLoss>();
-  const settled = new Set<string>();
-  for (const theirs of parents.slice(1)) {
-    if (merged) ours = graph.addVirtual(merged.tree, [merged.ours, merged.theirs]);
-    const make = (attributes = options.attributes): Steps<MergeResult> =>
-      mergeSteps(scratch, ours, theirs, {
-        ...options,
-        ...attributes ? { attributes } : {},
-        graph,
-        allowUnrelated: true,
-        gated: true,
-        labels: { ours: "parent1", theirs: "parent2" },
-      });
-    merged = yield* make();
-    if (merged.clean || theirs === parents[parents.length - 1]) continue;
-    // Parents before the last clash. What is in conflict is judged by itself; the next one meets both sides' lines.
-    const paths = new Set(merged.conflicts.map(({ path }) => path));
-    for (const loss of yield* compareMerge(scratch, graph, merged, tree, options, tip, paths)) {
-      if (!paths.has(loss.path) || loss.kind !== "text" && loss.kind !== "whole") continue;
-      const again = function* (later: Oid): Steps<Loss | null> {
-        return ofNoSide(yield* loss.again(later));
-      };
-      losses.set(loss.path, { ...ofNoSide(loss), again });
-    }
-    for (const path of paths) settled.add(path);
-    merged = yield* make((path) =>
-      new Map([
-        ...options.attributes?.(path) ?? [],
-        ...paths.has(path) ? [["merge", "union"] as const] : [],
-      ])
-    );
-  }
-  if (!merged) return [];
-  for (const loss of yield* compareMerge(scratch, graph, merged, tree, options, tip, settled)) {
-    if (!losses.has(loss.path)) losses.set(loss.path, loss);
-  }
-  return [...losses.values()];
-}
-
-/** What came before the last parent of an octopus is no commit to take anything from. */
-function ofNoSide<T extends Loss | null>(loss: T): T {
-  return loss && { ...loss, parent: 0 };
-}
 
 /**
  * Compares `tree` with a merge already made in `db`; `tip` is the tree that later commits made of it. The paths
@@ -137,8 +77,13 @@ export function* compareMerge(
     return found;
   };
 
+  const removals = yield* movedRemovals(
+    db,
+    new Map([...conflicted].map((path) => [path, sources(path)])),
+    (side) => lookup.differences(merged.baseTree, trees[side - 1]!),
+  );
   const losses: JudgedLoss[] = [];
-  for (const path of [...paths].sort()) {
+  for (const path of [...new Set([...paths, ...removals.keys()])].sort()) {
     const { twin, ...three } = sources(path);
     const expected = at(merged.tree, path);
     const size = Number.parseInt(
@@ -171,7 +116,7 @@ export function* compareMerge(
         return new Map([...here].map(([word, n]) => [word, Math.min(n, countOf(later, word))]));
       };
       const context = { db, elsewhere: () => moved ??= movedWords(), parents, written, nameOf };
-      const found = yield* lossSteps(context, {
+      const versions = {
         path,
         ...three,
         expected,
@@ -179,7 +124,15 @@ export function* compareMerge(
         conflicted: conflicted.has(path) || partly.has(path),
         isPartial: partly.has(path),
         markerSize: size > 0 ? size : 7,
-      });
+      };
+      const removed = removals.get(path);
+      let found = paths.has(path) ? yield* lossSteps(context, versions) : null;
+      if (removed) {
+        if (found && !(yield* lossSteps(context, withoutRemoved(db, versions, removed)))) {
+          found = null;
+        }
+        found ??= findRevived(db, versions, removed);
+      }
       if (
         found && conflicted.has(path) &&
         standApart(db, find, { path, where, ...three, result }, all)

@@ -11,6 +11,7 @@
  * ```
  */
 import { isRegular, sameVersion, type Version } from "../entry.ts";
+import { unformatted } from "./contains.ts";
 import { findContentLoss, findOverwritten } from "./content.ts";
 import { findCopied } from "./copied.ts";
 import { type Loss, lossAt, type Lost, type PathContext, type PathVersions } from "./loss.ts";
@@ -46,7 +47,7 @@ export function* lossSteps(context: PathContext, versions: PathVersions): Steps<
       }
       // Of modify/delete either answer overrules a side, and `git add -A` gives this one unasked.
       return markersIn(context, versions, lost) ?? findTorn(context.db, versions, lost) ??
-        (conflicted && isChanged && isSame(context, result, kept) && !isStub(context, kept, base)
+        (conflicted && isSame(context, result, kept) && !isStub(context, kept, base)
           ? lost("back", deletedBy, "was deleted there and is kept as the other side changed it")
           : null);
     }
@@ -101,6 +102,9 @@ function findRemoval(context: PathContext, versions: PathVersions, lost: Lost): 
     }
     if (other.mode === 0 && conflicted) {
       const texts = readTexts(context.db, [base, side]);
+      const isFormatted = texts && side.mode === base.mode &&
+        unformatted(texts[0]!) === unformatted(texts[1]!);
+      if (isFormatted) return null;
       const kept = texts && wordsKept({
         base: texts[0]!,
         side: texts[1]!,
@@ -115,6 +119,8 @@ function findRemoval(context: PathContext, versions: PathVersions, lost: Lost): 
     return lost("missing", parent, "was changed there and is missing in the merge");
   }
   if (expected.mode === 0) return null;
+  // Deleted by one side and only renamed by the other: no content is lost.
+  if (conflicted && base.mode !== 0 && (ours.mode === 0) !== (theirs.mode === 0)) return null;
   if (ours.mode === 0 && theirs.mode === 0) {
     // A name that exists only because merging moved a file out of another's way.
     return lost("missing", 0, "was moved aside by merging and is missing in the merge");

@@ -24,17 +24,24 @@ export interface MarkedFile {
 
 /**
  * The files of the tree `before` that have more such conflicts in the tree `after`.
+ * @param between the trees of the commits on the way
  * @throws `object-missing`, naming in `details.oids` all that a partial clone lacks
  */
-export function* markedFiles(db: ObjectReader, before: Oid, after: Oid): Steps<MarkedFile[]> {
-  const all = treePaths(db).differences(before, after);
+export function* markedFiles(
+  db: ObjectReader,
+  before: Oid,
+  after: Oid,
+  between: readonly Oid[],
+): Steps<MarkedFile[]> {
+  const lookup = treePaths(db);
+  const all = lookup.differences(before, after);
   const deleted = all.filter(({ left, right }) => isRegular(left.mode) && right.mode === 0).map((
     { left },
   ) => left);
-  // A new file may be a deleted one, renamed.
+  // A new file may be a deleted one, renamed, or have got its markers after it was added.
   const changed = all.filter(({ left, right }) =>
     isRegular(right.mode) && left.oid !== right.oid &&
-    (left.mode === 0 ? deleted.length > 0 : isRegular(left.mode))
+    (left.mode === 0 ? deleted.length + between.length > 0 : isRegular(left.mode))
   );
   need(db, changed.map(({ right }) => right));
   const marked: MarkedFile[] = [];
@@ -43,7 +50,10 @@ export function* markedFiles(db: ObjectReader, before: Oid, after: Oid): Steps<M
     if (db.stat(right.oid).size > MAX_BYTES) continue;
     const conflicts = conflictsIn(db.read(right.oid).data);
     if (conflicts.length === 0) continue;
-    const sources = left.mode === 0 ? deleted : [left];
+    const earlier = left.mode !== 0 ? [left] : between.map((tree) => lookup.at(tree, path))
+      .filter(({ mode, oid }) => isRegular(mode) && conflictsIn(db.read(oid).data).length === 0);
+    const sources = earlier.length > 0 ? earlier : deleted;
+    if (sources.length === 0) continue;
     need(db, sources);
     const old = sources.map(({ oid }) => db.read(oid).data);
     const examples = old.flatMap(conflictsIn);
@@ -52,7 +62,7 @@ export function* markedFiles(db: ObjectReader, before: Oid, after: Oid): Steps<M
     const shown = new Set(examples.map(({ sides }) => JSON.stringify(sides)));
     const regions = conflicts.filter(({ closing, sides }) =>
       !shown.has(JSON.stringify(sides)) &&
-      (left.mode !== 0 && GITS.test(closing) ||
+      (earlier.length > 0 && GITS.test(closing) ||
         sides.some((side) => side.every((line) => known.has(line))))
     ).map(({ region }) => region);
     if (regions.length > 0) marked.push({ path, regions });

@@ -103,6 +103,16 @@ describe("one side as it stands", () => {
     passes(recipe, "all:\n\tcc b\n");
   });
 
+  test("has the other's import in a longer one", () => {
+    const more = "import a\nfrom t import Dict, List\n";
+    passes(["import a\n", "import a\nfrom t import List\n", more], more);
+  });
+
+  test("doesn't have the other's line because an equal one stands elsewhere", () => {
+    const his = "allow:\n - bob\ndeny: []\n";
+    refused(["allow:\ndeny:\n", "allow:\ndeny:\n - bob\n", his], his);
+  });
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {

@@ -56,6 +56,15 @@ test("markers are found in a file that was renamed and indented since", () => {
   assert.deepEqual(refused(dir).regions, ["g:2-6"]);
 });
 
+test("markers are found in a file that the candidate added without them", () => {
+  const dir = apart({}, {}, { z: "first\n" });
+  write(dir, "z", "unfinished\n");
+  git(dir, "stash");
+  step(dir, { z: "second\n" });
+  step(dir, () => void tryGit(dir, ["stash", "pop"]));
+  assert.deepEqual(refused(dir).regions, ["z:1-5"]);
+});
+
 test("examples of markers pass: hand-written, in a new file, or there before", () => {
   const example = (label: string) => `<<<<<<< HEAD\na\n=======\nb\n>>>>>>> ${label}\n`;
   const real = example("1234abc (Fix it)");

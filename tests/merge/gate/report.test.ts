@@ -172,7 +172,7 @@ describe("names are given so that a shell and git take them, each in a command o
   test("of paths that one parent deleted", () => {
     const dir = apart(base, (dir) => void git(dir, "rm", "-q", "-r", "."), { own: "his\n" });
     merge(dir, [], base);
-    follow(dir, /keeps it deleted, (cd .*)$/mg, (name) => {
+    follow(dir, /deleted it: (cd .*)$/mg, (name) => {
       assert.equal(existsSync(join(dir, name)), false);
       if (name === "star*.txt") assert.equal(existsSync(join(dir, "starring.txt")), true);
     });
@@ -193,7 +193,7 @@ describe("names are given so that a shell and git take them, each in a command o
     );
     assert.equal(advised.length, 8);
     assert.equal(refused(dir, advised).files.length, names.length - advised.length);
-    follow(dir, /deleted it: (cd .*) keeps it changed/mg, (name) => {
+    follow(dir, /keeps it deleted, (cd .*) keeps it changed/mg, (name) => {
       assert.equal(content(dir, name), "ada wrote other words\n", name);
     });
   });
