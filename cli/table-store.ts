@@ -45,7 +45,8 @@ export const STORE_COMMANDS: readonly CommandSpec[] = [
     summary: "Remove a lock whose owner is proved gone",
     details:
       "Proof is the kernel's: same boot, same pid namespace, and no process with that pid and start\n" +
-      "time. What can't be proved is removed only by name, on your word.",
+      "time. What can't be proved is removed only by name, on your word. The lock of an owner\n" +
+      "that is proved to be running is never removed.",
     flags: [
       STORE,
       {

@@ -67,13 +67,16 @@ function listed({ files }: StorePlatform, { namespace }: StorePaths): string[] |
 /** Moves every file of the remains into a sibling directory. Directories are never renamed. */
 export function moveAside(platform: StorePlatform, paths: StorePaths): string {
   for (const lock of findLocks(platform, paths.namespace)) {
-    if (holderLiveness(platform, lock) === "gone") continue;
+    const liveness = holderLiveness(platform, lock);
+    if (liveness === "gone") continue;
     throw new AgentqError(
       "store-locked",
       `${lock.path} is held by ${describeOwner(lock)}, which can't be proved to have ended`,
       {
-        hint: "When you have made sure that no process uses this directory: agentq store unlock " +
-          `--store ${shellWord(paths.root)} --owner-token ${lock.token} --i-have-checked`,
+        hint: liveness === "alive"
+          ? "Wait for it, or end that process first."
+          : "When you have made sure that no process uses this directory: agentq store unlock " +
+            `--store ${shellWord(paths.root)} --owner-token ${lock.token} --i-have-checked`,
         details: { path: lock.path, ownerToken: lock.token },
       },
     );

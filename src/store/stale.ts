@@ -138,8 +138,7 @@ function recoveryPath(lock: ObservedLock): string {
 
 /** True: its owner is gone. False: the lock itself is. Throws `unlock-refused` for anything else. */
 function provedGone(platform: StorePlatform, lock: ObservedLock, proof: UnlockProof): boolean {
-  if (proof !== "proved") {
-    if (proof.ownerToken === lock.token) return true;
+  if (proof !== "proved" && proof.ownerToken !== lock.token) {
     throw new AgentqError(
       "unlock-refused",
       `${lock.path} belongs to owner token ${lock.token}, not ${JSON.stringify(proof.ownerToken)}`,
@@ -148,6 +147,8 @@ function provedGone(platform: StorePlatform, lock: ObservedLock, proof: UnlockPr
   }
   const liveness = holderLiveness(platform, lock);
   if (liveness === "gone") return true;
+  // An operator's word stands in for a missing proof, not against one.
+  if (liveness === "unknown" && proof !== "proved") return true;
   if (!isStillThere(platform, lock)) return false;
   throw new AgentqError(
     "unlock-refused",

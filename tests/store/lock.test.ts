@@ -136,7 +136,6 @@ describe("a lock whose owner can't be proved gone", () => {
     "in another pid namespace": { ...me, pid: 4194304, pidNamespace: "pid:[1]" },
     "without a start time": { ...me, startTime: null },
     "without a boot id": { ...me, bootId: null },
-    "that is this live process": { ...me },
   };
   for (const [what, owner] of Object.entries(owners)) {
     test(`(${what}) is never broken, however old; an operator can name it`, async () => {
@@ -155,6 +154,19 @@ describe("a lock whose owner can't be proved gone", () => {
       await store.enqueue("jobs", "a", 1);
     });
   }
+
+  test("(that is proved alive) is not even an operator's to remove", async () => {
+    const { root, lock } = await lockedStore({ ...me });
+    const store = await openStore(root, { ...SOON, recoverStale: true });
+    await assert.rejects(store.enqueue("jobs", "a", 1), { code: "store-locked" });
+    for (const options of [{}, { ownerToken: "a".repeat(32), iHaveChecked: true }]) {
+      await assert.rejects(unlockStore(root, options), {
+        code: "unlock-refused",
+        message: /is running/,
+      });
+    }
+    assert.ok(existsSync(lock));
+  });
 
   for (const [what, content] of [["empty", ""], ["torn", '{"token":"aaaa'], ["strange", "[]"]]) {
     test(`(${what}, and nobody announced it) is an operator's to remove`, async () => {
