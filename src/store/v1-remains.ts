@@ -51,6 +51,30 @@ export function claimedAnyway(
   }
 }
 
+/** Called before an ack or fail. Gives what turns its `io-error` into `commit-uncertain`, unless the message is still in place. */
+export function endingFault(
+  { pending, processing }: MessageFiles,
+): (error: AgentqError) => AgentqError {
+  const path = lookAt(processing) ? processing : pending;
+  const before = lookAt(path);
+  return (error) => {
+    if (error.code !== "io-error" || before === undefined) return error;
+    try {
+      if (isSame(before, lookAt(path))) return error;
+    } catch {
+      // Then nobody can tell.
+    }
+    return new AgentqError(
+      "commit-uncertain",
+      `the message may have left the queue: ${error.message}`,
+      {
+        cause: error.cause,
+        details: { ...error.details, path },
+      },
+    );
+  };
+}
+
 /** A claim was begun and has not come to its end. */
 export function isHalfClaimed({ pending, processing, retired }: MessageFiles): boolean {
   const claim = lookAt(processing);

@@ -19,6 +19,7 @@ import { v1Listing } from "./v1-listing.ts";
 import { locking, lockState, messageLocked, untilUnlocked } from "./v1-lock.ts";
 import {
   claimedAnyway,
+  endingFault,
   isHalfClaimed,
   lookAt,
   messageFiles,
@@ -181,26 +182,27 @@ export async function openV1Queue(directory: string, options: V1Options = {}): P
       const paths = pathsOf(id);
       if (!isClaimed(id)) throw notClaimed(queueDir, id);
       await readyToEnd(id);
+      const failed = endingFault(filesOf(id));
       try {
         await locking(paths.jsonPath, () => fsSafe.ackJsonDurableQueueEntry(paths));
       } catch (error) {
         // Another consumer of the directory was first, since it was looked at.
         if (wasTaken(error) && !isClaimed(id)) throw notClaimed(queueDir, id);
-        throw toTyped("acknowledge", paths.processingPath ?? paths.jsonPath, error);
+        throw failed(toTyped("acknowledge", paths.processingPath ?? paths.jsonPath, error));
       }
     },
     async fail(id) {
       const paths = pathsOf(id);
       await readyToEnd(id);
-      await typed(
-        "fail",
-        paths.jsonPath,
-        () =>
-          locking(
-            paths.jsonPath,
-            () => fsSafe.moveJsonDurableQueueEntryToFailed({ queueDir, failedDir, id }),
-          ),
-      );
+      const failed = endingFault(filesOf(id));
+      try {
+        await locking(
+          paths.jsonPath,
+          () => fsSafe.moveJsonDurableQueueEntryToFailed({ queueDir, failedDir, id }),
+        );
+      } catch (error) {
+        throw failed(toTyped("fail", paths.jsonPath, error));
+      }
     },
   };
 }

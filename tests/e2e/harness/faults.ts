@@ -108,3 +108,8 @@ export function spread(made: readonly CallAt[], count: number): CallAt[] {
   const stride = process.env.AGENTQ_SOAK ? 1 : Math.max(1, Math.ceil(made.length / count));
   return made.filter((_, at) => at % stride === 0);
 }
+
+/** Has strace inject `fault` (`fsync:error=EIO`) into the calls on one path. */
+export function faultAt(path: string, fault: string, log = "/dev/null"): StartOptions {
+  return { wrapper: ["/usr/bin/strace", "-f", "-qq", "-o", log, `-einject=${fault}`, "-P", path] };
+}
