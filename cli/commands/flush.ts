@@ -69,6 +69,10 @@ export async function run(
   if (warnings.length > 0) document.warnings = warnings;
   const unusable = submissions?.damagedNames() ?? [];
   if (unusable.length > 0) document.unusable = unusable;
+  // A ref whose removal failed, or that git packed at that moment, is still there.
+  for (const record of await submissions?.list({ before: Infinity }).catch(() => []) ?? []) {
+    await submissions!.unprotect(record);
+  }
   context.print(document, () => describe(context, document));
   return document.kept.length + unusable.length === 0 ? 0 : 2;
 }

@@ -33,6 +33,7 @@ import {
   releaseLock,
 } from "./file/ref-lock.ts";
 import { fsyncDirectory } from "./loose.ts";
+import { replaceFileDurable } from "../platform/durable.ts";
 import { makeBelow } from "../platform/make-below.ts";
 import { ZERO_OID } from "./oid.ts";
 import { withPackedRefs } from "./packed-refs.ts";
@@ -223,20 +224,22 @@ function put(home: RefDirectories, name: string, content: string, before: () => 
   }
 }
 
+/** Takes a ref out of `packed-refs`, under that file's lock. @throws `ref-locked`, `io-error` */
+export function removePackedRef(commonDir: string, name: string): void {
+  const packed = `${commonDir}/packed-refs`;
+  withLock(`${packed}.lock`, "packed-refs", commonDir, () => {
+    if (!withPackedRefs(commonDir, (refs) => refs.get(name))) return;
+    // The other lines stay as they are: the header says what may be relied upon in them.
+    const escaped = Buffer.from(name, "utf8").toString("latin1").replace(/[.+$()|{}]/g, "\\$&");
+    const line = new RegExp(`^[0-9a-f]{40} ${escaped}\n(?:\\^[0-9a-f]{40}\n)?`, "m");
+    const text = readFileSync(packed, "latin1").replace(line, "");
+    // Not by way of packed-refs.new: git fails for as long as one is left behind.
+    replaceFileDurable(packed, Buffer.from(text, "latin1"), { mode: 0o666 });
+  });
+}
+
 function remove(home: RefDirectories, name: string): void {
-  if (!isPerWorktreeRef(name)) {
-    const packed = `${home.commonDir}/packed-refs`;
-    withLock(`${packed}.lock`, "packed-refs", home.commonDir, () => {
-      if (!withPackedRefs(home.commonDir, (refs) => refs.get(name))) return;
-      // The other lines stay as they are: the header says what may be relied upon in them.
-      const escaped = Buffer.from(name, "utf8").toString("latin1").replace(/[.+$()|{}]/g, "\\$&");
-      const line = new RegExp(`^[0-9a-f]{40} ${escaped}\n(?:\\^[0-9a-f]{40}\n)?`, "m");
-      const text = readFileSync(packed, "latin1").replace(line, "");
-      writeSynced(`${packed}.new`, text, "w");
-      renameSync(`${packed}.new`, packed);
-      fsyncDirectory(home.commonDir);
-    });
-  }
+  if (!isPerWorktreeRef(name)) removePackedRef(home.commonDir, name);
   const path = refPath(home, name);
   try {
     unlinkSync(path);

@@ -61,6 +61,7 @@ export async function joinKept(
       ...(kept.some((one) => one.kept) && { kept: true }),
     };
     await learn.change(changed);
+    if (changed.kept) await options.submissions.protect(changed);
     return changed;
   });
   if (joined === null) return null;
@@ -92,6 +93,7 @@ async function afterAttempt(
     }
     const second = { ...untried, submission: submissionId() };
     await submissions.record(second);
+    await submissions.protect(second);
     await learn.ticket(numberOf(got));
     return second;
   });

@@ -40,7 +40,10 @@ export async function keep(
   for (const record of same) {
     const now = await keepAgain(request, record, at, waiting.length === 1, options);
     if (now === null) continue;
-    if (now.ticket === null) warnOfLostCheck(same, now, options);
+    if (now.ticket === null) {
+      await submissions.protect(now);
+      warnOfLostCheck(same, now, options);
+    }
     // Kept before it was known that they are the same. One that may have been pushed stays, as the queue knows of it.
     for (const other of same) {
       if (other !== record && now.ticket === null) await withdraw(null, other, options);
@@ -49,6 +52,7 @@ export async function keep(
   }
   const record = newRecord(request, place, { submitter: me, now: at });
   await submissions.record(record);
+  await submissions.protect(record);
   // Two runs at the same moment both looked before either recorded: the later one gives way.
   const first = (await submissions.list({ candidate: request.candidate, undelivered: true })).find(
     mine,

@@ -57,6 +57,10 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
     return found === undefined || isDelivery(note) ? null : takenBy(note, { id, what }, store.root);
   }
 
+  async function unprotect(record: SubmissionRecord): Promise<void> {
+    if (record.kept) (await keptRefs()).releaseCommit(record, caller);
+  }
+
   async function whileHeld<T>(
     wanted: SubmissionRecord,
     deliver: (record: SubmissionRecord, learn: Learn) => Promise<T>,
@@ -65,13 +69,10 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
     let claim = await hold(nameOf(wanted), life);
     if (claim === null) return null;
     const record = recordOf(claim);
-    let isKept = record?.kept;
     let done = ticketIn(claim.owner) !== null;
     try {
       if (record === null) return null;
       const change = async (to: SubmissionRecord) => {
-        if (to.kept && !isKept) (await keptRefs()).protectCommit(to, caller);
-        isKept ||= to.kept;
         const { ticket: _none, ...changed } = to;
         claim = await store.migrate(claim!, () => changed as unknown as Json)
           .catch((error) => {
@@ -86,17 +87,18 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
       return await deliver(record, {
         change,
         async nothing() {
+          await unprotect(record);
           await store.ack(claim!.receipt);
           done = true;
         },
         async ticket(ticket) {
+          await unprotect(record);
           await unlessStale(store.renew([claim!.receipt], { ticket }));
           done = true;
         },
       });
     } finally {
       if (!done) await unlessStale(store.release([claim.receipt]));
-      else if (isKept) (await keptRefs()).releaseCommit(wanted, caller);
     }
   }
 
@@ -162,10 +164,18 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
       });
     },
     async record(intent) {
-      if (intent.kept) (await keptRefs()).protectCommit(intent, caller);
       const { ticket: _none, ...record } = intent;
       await store.enqueue(QUEUE, nameOf(record), record as unknown as Json);
     },
+    async protect(record) {
+      (await keptRefs()).protectCommit(record, caller);
+      // Another process may have finished with the record before there was a ref to remove.
+      const all = await store.messages({ queue: QUEUE }).catch(() => null);
+      const waits = ({ id, reference }: MessageInfo) =>
+        id === nameOf(record) && ticketIn(reference.owner ?? null) === null;
+      if (all && !all.some(waits)) await unprotect(record);
+    },
+    unprotect,
     async setAside(name) {
       const found = (await store.messages({ queue: QUEUE }))
         .find(({ id }) => id === name || submissionIn(id) === name);
@@ -180,8 +190,8 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
         if (ticketIn(claim.owner) === null) await unlessStale(store.release([claim.receipt]));
         return null;
       }
-      await store.quarantine(claim.receipt, { reason: problem });
       (await keptRefs()).releaseCommit({ submission: submissionIn(claim.receipt.id) }, caller);
+      await store.quarantine(claim.receipt, { reason: problem });
       return claim.receipt.id;
     },
     tell: (record, told) => notes.tell(nameOf(record), told),
@@ -189,6 +199,7 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
     async forget(records) {
       const wanted = new Set(records.map(nameOf));
       if (wanted.size === 0) return;
+      for (const record of records) await unprotect(record);
       const found = (await store.messages({ queue: QUEUE })).filter(({ id }) => wanted.has(id));
       const pending = found.filter(({ state }) => state === "pending").map(({ id }) => id);
       const receipts: Receipt[] = [
@@ -202,9 +213,6 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
       // Stale: another process of ours has just done the same.
       if (receipts.length > 0) await unlessStale(store.ack(...receipts));
       notes.remove(wanted);
-      for (const record of records) {
-        if (record.kept) (await keptRefs()).releaseCommit(record, caller);
-      }
     },
     takenAway: (record) =>
       takenAway(nameOf(record), `the submission of commit ${record.candidate}`),

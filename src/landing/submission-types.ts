@@ -21,6 +21,10 @@ export interface Submissions {
   listed(): number;
   /** Records an intent. Durable when it returns. */
   record(record: SubmissionRecord): Promise<void>;
+  /** Protects the commit of a kept record from `git gc`, until it has a ticket or is removed. A failure is a warning. */
+  protect(record: SubmissionRecord): Promise<void>;
+  /** Ends that protection, if there is any. */
+  unprotect(record: SubmissionRecord): Promise<void>;
   /** Notes the ticket that a submission got. A power cut may take that away. @throws `io-error` */
   settle(record: SubmissionRecord, ticket: number): void;
   /**
