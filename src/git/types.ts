@@ -120,6 +120,8 @@ export interface Origin {
    * too. Pushes do that by themselves. Never throws.
    */
   tidy?(refs: readonly string[]): Promise<void>;
+  /** Makes durable what an unfinished push did to `ref`, where no server sees to that. @throws `commit-uncertain` */
+  sync?(ref: string): Promise<void>;
   /**
    * Lock files on `refs`, and on the packed ones, that stay, of owners that nobody knows to run; for a
    * doctor. Only the file transport sees them. It takes its time where there is one.

@@ -10,6 +10,7 @@
  * Every push is leased on the head last seen, so a holder that was paused, cut off or declared dead
  * can publish nothing: its lease is stale. The abort signal here only makes it stop early.
  */
+import { isAgentqError } from "../errors.ts";
 import type { Clock } from "../platform/clock.ts";
 import { type Control, lockCommit, readControl } from "./control.ts";
 import { type HeldLock, hold, holderOf, type LockOptions } from "./held-lock.ts";
@@ -68,6 +69,10 @@ export async function acquireLock(
   const pushed = await pushOnce(queue, {
     updates: [{ ref: queue.names.lock, old: snapshot.lockHead, new: made.oid }],
     commits: [made],
+  }).catch((error) => {
+    // A lock need not survive a power cut, and one that is taken has to be given back.
+    if (!isAgentqError(error, "commit-uncertain")) throw error;
+    return { status: "unknown" } as const;
   });
   if (pushed.status === "lost") return null;
   const fault = faultOf(pushed);

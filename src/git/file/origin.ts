@@ -130,6 +130,10 @@ export function openFileOrigin(
           "Push as its owner, or let its files be shared: git config core.sharedRepository group there.",
       };
     },
+    async sync(ref) {
+      const { syncRef } = await import("./unsynced.ts");
+      syncRef(opened.repository.commonDir, ref);
+    },
     async tidy(refs) {
       const { removeDeadLocks } = await import("./left-locks.ts");
       removeDeadLocks(opened.repository, refs);

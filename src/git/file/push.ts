@@ -38,7 +38,7 @@ const REFUSING_HOOKS = ["pre-receive", "update", "reference-transaction"];
  * See {@link PushOutcome}. An origin that is moved away or replaced meanwhile gets nothing of it that can be seen,
  * and nothing is left in it; where that happened after the refs had begun to move, the outcome is unknown.
  * @param origin as opened at `place`
- * @throws `origin-unreachable`, `repository-foreign`, `ref-locked`, `object-missing`, `io-error`, `interrupted`
+ * @throws `origin-unreachable`, `repository-foreign`, `ref-locked`, `object-missing`, `io-error`, `commit-uncertain`, `interrupted`
  */
 export async function pushToFile(
   origin: Repository,
@@ -144,6 +144,8 @@ async function pushToHeld(
     prepared = null;
     const half = transaction.commit();
     if (half) {
+      const { throwIfUnsynced } = await import("./unsynced.ts");
+      if (half.moved === updates.length) throwIfUnsynced(origin.commonDir, held.named(half.cause));
       return {
         status: "unknown",
         message: `${half.moved} of ${updates.length} refs moved before writing failed`,
