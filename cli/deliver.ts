@@ -37,20 +37,32 @@ export interface Delivery {
 /**
  * Delivers what was kept offline for this queue. What can't be delivered is said, given back, and stays.
  * `except`: a commit of this clone that the caller submits itself, as it is asked for now.
+ * `listed`: the undelivered records, listed before the session's snapshot was read. A caller that relies on the snapshot
+ * gives them: in the other order, what another process delivers in between is in neither.
  */
 export async function deliverKept(
   context: Context,
   session: LandingSession,
   submissions: Submissions,
-  { except, budget }: { readonly except?: Oid; readonly budget?: WaitBudget } = {},
+  { except, budget, listed }: {
+    readonly except?: Oid;
+    readonly budget?: WaitBudget;
+    readonly listed?: readonly SubmissionRecord[];
+  } = {},
 ): Promise<Delivery> {
   const place = placeOfQueue(context, session.queue);
-  const all = await submissions.list({ undelivered: true });
+  const all = listed ?? await submissions.list({ undelivered: true });
   warnOfFormerHead(context, all, place);
   warnOfDamaged(context, submissions);
-  const due = all.filter((one) => isDue(one) && isForQueue(one, place));
-  if (due.length === 0) return { snapshot: session.snapshot, failed: [], obstacle: null };
   const isCallers = (one: SubmissionRecord) => one.candidate === except && isFromHere(one, place);
+  const waiting = all.filter((one) => isForQueue(one, place));
+  const due = waiting.filter(isDue);
+  const others = waiting.filter((one) => !one.kept && !isDue(one) && !isCallers(one));
+  if (others.length > 0) {
+    const { warnOfUnfinished } = await import("./left-over.ts");
+    await warnOfUnfinished(context, submissions, others);
+  }
+  if (due.length === 0) return { snapshot: session.snapshot, failed: [], obstacle: null };
   const at = due.findIndex(isCallers);
   const behind = at < 0 ? [] : due.splice(at).filter((one) => !isCallers(one));
   const order = await orderOf(context, submissions, budget);

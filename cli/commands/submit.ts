@@ -39,6 +39,8 @@ export async function run(
   const request = requestOf(repository, flags);
   const me = participantId();
   const budget = budgetOf(flags);
+  const unchanged = async (error: unknown) =>
+    (await import("../left-over.ts")).whileKept(context, request, error);
   let session: LandingSession;
   try {
     session = await openSession(context);
@@ -51,7 +53,7 @@ export async function run(
         budget,
       });
     }
-    throw error;
+    throw await unchanged(error);
   }
   if (session.snapshot.tip === null && flags["create-branch"] !== true) {
     const { assertBranchExists } = await import("../../src/landing/new-branch.ts");
@@ -73,7 +75,9 @@ export async function run(
       ticket = await enqueueOnce(context, flags, what, attempt);
     } catch (error) {
       const isForLater = isCutOff(error) || error === kept?.obstacle;
-      if (flags.offline !== true || context.signal.aborted || !isForLater) throw error;
+      if (flags.offline !== true || context.signal.aborted || !isForLater) {
+        throw error === kept?.obstacle ? await unchanged(error) : error;
+      }
       const { queue } = session;
       return await keepForLater(context, request, me, error as AgentqError, {
         code: codeOfKept(flags),
@@ -149,6 +153,7 @@ async function enqueueOnce(
       }),
       submissions,
       budget: what.budget,
+      kept: flags.offline === true,
       again: flags.again === true || attempt > 1,
       signal: context.signal,
       onNote: (text) => context.progress.line(text),

@@ -36,12 +36,13 @@ export async function run(
 ): Promise<number> {
   const ticket = ticketNumber(args[0]);
   let kept: EntryCache | undefined;
+  const submissions = await submissionsOrNull(context);
+  const listed = await submissions?.list({ undelivered: true });
   const session = await openSession(context, (origin) => kept = keptEntries(context, origin));
   const { queue } = session;
-  const submissions = await submissionsOrNull(context);
   const budget = budgetOf(flags);
   const { snapshot } = submissions
-    ? await deliverKept(context, session, submissions, { budget })
+    ? await deliverKept(context, session, submissions, { budget, listed })
     : session;
   // Not to wait for what another will land.
   if (submissions) await ownOf(context, session, submissions, snapshot, ticket);

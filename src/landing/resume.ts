@@ -121,7 +121,7 @@ export async function deliver(
   wanted: SubmissionRecord,
   options:
     & Pick<SubmitOptions, "clock" | "objects" | "submissions" | "signal">
-    & Partial<Pick<SubmitOptions, "me" | "again" | "beforePush" | "onWarning">>,
+    & Partial<Pick<SubmitOptions, "me" | "again" | "kept" | "beforePush" | "onWarning">>,
   request?: SubmitRequest,
 ): Promise<TicketEntry | null> {
   return await options.submissions.exclusively(wanted, async (recorded, learn) => {
@@ -139,6 +139,9 @@ export async function deliver(
         await learn.ticket(numberOf(known));
         return known;
       }
+    } else {
+      // An earlier attempt may have moved the ref without making that last.
+      await queue.origin.sync?.(queue.names.queue);
     }
     if (request && (options.again || asksOtherwise(record, request))) {
       // An attempt that got through unseen is a ticket as it is. Else it keeps its id: of that attempt, should
@@ -153,6 +156,7 @@ export async function deliver(
       warnOfLostCheck([record], request, options);
       record = asAsked(record, request, { at: options.clock.wall(), me: options.me });
     }
+    if (options.kept && !record.kept) record = { ...record, kept: true };
     let isUntried = record.since === undefined;
     if (isUntried) {
       // Bound to this branch, wherever the origin's HEAD goes: only here can the attempt be found again.

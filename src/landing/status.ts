@@ -10,7 +10,7 @@ import { readAhead } from "./read-ahead.ts";
 import type { StatusDocument } from "./schemas.ts";
 import { ticketOf } from "./resume.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
-import { isBeingSent, type SubmissionRecord } from "./submissions.ts";
+import { isBeingSent, isDue, type SubmissionRecord } from "./submissions.ts";
 
 export interface StatusOptions {
   /** Name or url of the remote, without credentials. */
@@ -129,7 +129,7 @@ export async function oldestTickets(
 
 /** What a submission is that has no ticket, as far as that is known. */
 export function stateWithoutTicket(record: SubmissionRecord): "offline" | "sending" | "recorded" {
-  if (record.kept || record.since === undefined) return "offline";
+  if (isDue(record)) return "offline";
   return isBeingSent(record) ? "sending" : "recorded";
 }
 

@@ -153,9 +153,10 @@ export function isOurs(note: Json | null): boolean {
     found.bootId === me.bootId && found.pidNamespace === me.pidNamespace;
 }
 
-/** True for one that was kept and has no ticket, whatever became of attempts to deliver it. */
-export function isDue({ kept, since, ticket }: SubmissionRecord): boolean {
-  return ticket === null && (kept === true || since === undefined);
+/** True for one that was kept, has no ticket and is no longer its submitter's to push, whatever became of attempts. */
+export function isDue(record: SubmissionRecord): boolean {
+  const { kept, since, ticket } = record;
+  return ticket === null && (kept === true || since === undefined) && !isUnderWay(record);
 }
 
 /** True while the process that recorded a submission may be pushing it still. */

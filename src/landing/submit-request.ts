@@ -50,7 +50,7 @@ export function checkRequest(request: SubmitRequest): void {
 export function newRecord(
   request: SubmitRequest,
   place: SubmitPlace,
-  options: { submitter: string; now: number; since?: Oid | null; by?: Json },
+  options: { submitter: string; now: number; since?: Oid | null; by?: Json; kept?: boolean },
 ): SubmissionRecord {
   const { repository, clone, view, remote, url, namespace, branch, isDefault } = place;
   return {
@@ -73,6 +73,7 @@ export function newRecord(
     drops: [...request.drops],
     ...(request.createBranch && { createBranch: true }),
     ...(options.since === undefined ? { kept: true } : { since: options.since }),
+    ...(options.kept && { kept: true }),
     ...(options.by !== undefined && { by: options.by }),
     ticket: null,
   };

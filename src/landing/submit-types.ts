@@ -15,6 +15,8 @@ export interface SubmitOptions {
   readonly submissions: Submissions;
   /** Make a new ticket even when this commit has one outstanding. */
   readonly again: boolean;
+  /** Record it as kept: should this run not get its ticket, whoever comes next delivers it. */
+  readonly kept?: boolean;
   /** Limits the wait for another process's delivery. */
   readonly budget?: WaitBudget | undefined;
   readonly signal?: AbortSignal;

@@ -103,6 +103,7 @@ async function submitNew(
     now: options.clock.wall(),
     since: snapshot.queueHead,
     by: owner(),
+    kept: options.kept,
   });
   pushing.add(record.submission);
   try {

@@ -1,0 +1,35 @@
+/** A failed sync in a path origin never passes for success. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { runJson } from "./harness/agent.ts";
+import { faultAt } from "./harness/faults.ts";
+import { keeping, keptRefs } from "./harness/keeping.ts";
+import { scenario } from "./harness/scenario.ts";
+
+scenario(
+  "flush fails for as long as the queue's ref can't be synced, and makes one ticket",
+  async () => {
+    const { agent, origin } = await keeping();
+    const broken = faultAt(join(origin.dir, "refs/weave/main"), "fsync:error=EIO");
+    for (let i = 0; i < 2; i++) {
+      assert.equal(
+        (await runJson(agent, ["flush"], 2, broken)).kept[0].error.code,
+        "commit-uncertain",
+      );
+      assert.equal(keptRefs(agent).length, 1);
+    }
+    await runJson(agent, ["flush"]);
+    assert.equal((await runJson(agent, ["status"])).pending, 1);
+  },
+);
+
+for (const directory of ["refs/heads", "refs/weave/main"]) {
+  scenario(`land fails where ${directory} can't be synced, and gives the lock back`, async () => {
+    const { agent, origin } = await keeping();
+    await runJson(agent, ["flush"]);
+    const broken = faultAt(join(origin.dir, directory), "fsync:error=EIO");
+    assert.equal((await runJson(agent, ["land"], 2, broken)).error.code, "commit-uncertain");
+    assert.equal((await runJson(agent, ["status"])).lock.holder, null);
+    assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
+  });
+}
