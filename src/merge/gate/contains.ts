@@ -1,4 +1,5 @@
 /** Whether one version of a text contains another's edit, decided by edit distance and not by likeness. */
+import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/oid.ts";
 import { splitLines } from "../text/lines.ts";
 import { areApart, isMergedByWords } from "./by-words.ts";
@@ -9,14 +10,19 @@ const MAX_EDITS = 4000;
 
 const plain = (text: Uint8Array): string => asBuffer(text).toString("latin1");
 
+const STRING = /"[^"\n]{0,200}"|(?<!\w)'[^'\n]{0,200}'/g;
+
 const tokens = (text: Uint8Array): string[] => plain(text).match(/[\w\x80-\xff]+|^\t|\S/gm) ?? [];
 
 /**
  * Statements, arguments, conditions, remarks, and what separates them. Each is compared whole, but for its blanks:
- * `a, b` contains `a`, while `60 * 60` doesn't contain `60`, nor `!admin` `admin`. A leading tab is syntax to make.
+ * `a, b` contains `a`, while `60 * 60` doesn't contain `60`, nor do `!admin` and `admin()` contain `admin`.
+ * Blanks in a string count, and so does a leading tab, which is syntax to make.
  */
 const items = (text: Uint8Array): string[] =>
   plain(text).replace(/^\t+(?=\S)/gm, "\0\n")
+    .replace(STRING, (string) => string.replaceAll(" ", "\x01"))
+    .replace(/(?<=\w)[([]/g, "\x02$&")
     .split(/([\n,;()[\]{}]|[:.](?=\s)|&&|\|\|| import | and | or | # | \/\/ )/)
     .map((item) => item.replace(/[ \t\r\n]/g, "")).filter((item) => item !== "");
 
@@ -28,8 +34,25 @@ export const unformattedLines = (text: Uint8Array): string =>
 export const unformatted = (text: Uint8Array): string =>
   unformattedLines(text).replaceAll("\n", "");
 
+/** In one style of quotes, and without commas and semicolons at the ends of lines. */
+const styled = (text: Uint8Array): string =>
+  items(Buffer.from(plain(text).replace(/[,;]\r?$/gm, ""), "latin1")).join("").replaceAll("'", '"');
+
+/** Whether a line that `own` added stands in `now` at another depth only, and so in another block. */
+function isInOtherBlock(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Array]): boolean {
+  const [old, own, now] = texts.map((text) =>
+    plain(text).split("\n").map((line) => line.trimEnd())
+  );
+  const [before, there] = [new Set(old!.map((line) => line.trim())), new Set(now)];
+  return own!.length === now!.length &&
+    own!.some((line, i) =>
+      !before.has(line.trim()) && !there.has(line) && line.trim() === now![i]!.trim()
+    );
+}
+
 /** Whether `now` has what `own` made of `old`. */
 export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
+  if (isInOtherBlock(old, own, now)) return false;
   // By items alone, an edit of what the other deleted would look like a deletion and an insertion.
   const inOrder = (parts: (text: Uint8Array) => string[]) =>
     isBetween(parts(old), parts(own), parts(now));
@@ -39,7 +62,7 @@ export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array):
   // Lines broken anew.
   if (items(old).join("") === items(own).join("")) return true;
   // The same edit, formatted by one of the two.
-  if (unformatted(own) === unformatted(now) && unformatted(own) !== unformatted(old)) return true;
+  if (styled(own) === styled(now) && styled(own) !== styled(old)) return true;
   // Deleted lines may share signs with what stands there instead.
   return splitLines(own).count < splitLines(old).count && isBetween(items(old), items(own), []) &&
     wordList(own).length < wordList(old).length &&

@@ -81,10 +81,17 @@ function findOpaqueLoss(
 ): Loss | null {
   const kinds = [ours, theirs, result, ...base.mode === 0 ? [] : [base]];
   if (conflicted && kinds.every(({ mode }) => isSubmodule(mode))) {
-    // Either side's commit may contain the other's: its own history knows, and lies elsewhere. git fast-forwards then.
-    return result.oid === base.oid && ours.oid !== base.oid && theirs.oid !== base.oid
-      ? lost("whole", 0, "has the old commit, which both sides changed")
-      : null;
+    if (ours.oid === theirs.oid || [ours.oid, theirs.oid].includes(base.oid)) return null;
+    if (result.oid === base.oid) {
+      return lost("whole", 0, "has the old commit, which both sides changed");
+    }
+    // `git add -A` takes whatever is checked out. Only the submodule's history could clear it, and a lander hasn't got that.
+    const overruled = result.oid === ours.oid ? 2 : result.oid === theirs.oid ? 1 : 0;
+    return overruled === 0 ? null : lost(
+      "whole",
+      overruled,
+      "is a submodule at the other side's commit; if that contains this side's, declare it",
+    );
   }
   const isOld = base.mode !== 0 && result.oid === base.oid;
   if (isOld && conflicted && ours.oid !== base.oid && theirs.oid !== base.oid) {

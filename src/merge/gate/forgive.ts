@@ -119,7 +119,7 @@ export function forgiveness(
   /** A file that no later commit has can't have been renamed by one. */
   const isStillDropped = ({ kind, path, scene }: JudgedLoss): boolean =>
     kind === "missing" && !scene.conflicted && later.every(({ oid }) => at(oid, path).mode === 0) &&
-    !isBroughtBack(scene.db, scene.expected, since());
+    !isBroughtBack(scene.db, path, scene.expected, since());
 
   return function* (loss) {
     yield;

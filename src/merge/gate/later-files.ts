@@ -8,17 +8,21 @@ import { newMarkerSets } from "./markers.ts";
 import { textOf } from "./texts.ts";
 import { wordCounts } from "./words.ts";
 
-/** Whether a new file has every word of `lost`. One that is merely alike, as migrations are, is another file. */
+/**
+ * Whether the file `lost` is back under another number, as migrations get one: with every word, and at `path` but for
+ * digits. Anywhere else even an equal file is another one (`__init__.py`, `.gitignore`).
+ */
 export function isBroughtBack(
   db: ObjectReader,
+  path: string,
   lost: Version,
   later: readonly Difference[],
 ): boolean {
   const text = textOf(db, lost);
   // Its number may have been taken meanwhile.
   const words = text && [...wordCounts(text).keys()].filter((word) => !/^\d/.test(word));
-  return later.some(({ left, right }) => {
-    if (left.mode !== 0) return false;
+  return later.some(({ path: name, left, right }) => {
+    if (left.mode !== 0 || unnumbered(name) !== unnumbered(path)) return false;
     if (right.oid === lost.oid) return true;
     const now = words && textOf(db, right);
     const counts = now && wordCounts(now);
@@ -53,6 +57,8 @@ export function movedMarkers(
   }
   return null;
 }
+
+const unnumbered = (path: string): string => path.replace(/\d+(?=[^/]*$)/g, "0");
 
 const linesOf = (data: Uint8Array): string[] =>
   asBuffer(data).toString("latin1").split("\n").map((line) => line.trim());

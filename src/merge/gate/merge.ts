@@ -11,7 +11,7 @@ import { lossSteps } from "./path.ts";
 import { findRevived, movedRemovals, withoutRemoved } from "./ported.ts";
 import { linesElsewhere } from "./elsewhere.ts";
 import { writtenLines } from "./written.ts";
-import { moves, standApart } from "./moved.ts";
+import { findReworded, moves, standApart } from "./moved.ts";
 import { repeatedLines } from "./put-again.ts";
 import { countOf, type Counts } from "./words.ts";
 import type { CommitGraph } from "../graph.ts";
@@ -98,7 +98,10 @@ export function* compareMerge(
         // Of a file with two new names, one is enough.
         if (twin !== undefined && at(judged, twin).mode !== 0) return null;
         for (const version of [expected, three.theirs, three.ours]) {
-          const found = find(version, all);
+          const found = find(version, all) ??
+            (conflicted.has(path) && version !== expected
+              ? findReworded(db, version, all)
+              : undefined);
           if (!found) continue;
           result = found.right;
           where = found.path;

@@ -2,7 +2,7 @@
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { hash } from "../../platform/hash.ts";
 import { isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
-import { findLoss } from "./path.ts";
+import { findLoss, isSame } from "./path.ts";
 import type { FileSpec } from "../rename-state.ts";
 import { textOf } from "./texts.ts";
 import { wordList } from "./words.ts";
@@ -57,6 +57,16 @@ export function moves(db: ObjectReader): FindMoved {
     return best;
   };
 }
+
+/** The new file that has most of a version's words, and few others: settling a conflict leaves no line of a short file as it was. */
+export const findReworded = (
+  db: ObjectReader,
+  version: Version,
+  differences: readonly Difference[],
+): Difference | undefined =>
+  differences.find(({ left, right }) =>
+    left.mode === 0 && right.mode !== 0 && isSame({ db }, right, version)
+  );
 
 /** Words in the names of what is left over from settling a merge, or is kept aside. */
 const ASIDE = aside(

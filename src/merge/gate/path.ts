@@ -70,7 +70,7 @@ export function* lossSteps(context: PathContext, versions: PathVersions): Steps<
 }
 
 /** Whether a file that is back is that old one: as it was, laid out anew, or with little changed. */
-function isSame({ db }: PathContext, result: Version, old: Version): boolean {
+export function isSame({ db }: Pick<PathContext, "db">, result: Version, old: Version): boolean {
   if (sameVersion(result, old)) return true;
   if (old.mode === 0) return false;
   if (result.oid === old.oid) return true;

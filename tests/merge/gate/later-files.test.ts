@@ -19,7 +19,7 @@ const migration = (model: string, field: string): string =>
 `;
 const USER = migration("user", "verified");
 
-test("a dropped file isn't made good by a later one that is alike, but by itself under any name", () => {
+test("a dropped file isn't made good by a later one that is alike, but by itself under another number", () => {
   for (const isAdvised of [true, false]) {
     const dir = apart({}, { "2_user.py": USER }, { x: "x\n" });
     merge(dir, ["-s", "ours"]);
@@ -29,6 +29,29 @@ test("a dropped file isn't made good by a later one that is alike, but by itself
     else step(dir, { "3_user.py": USER.replace("0001_initial", "0002_order") });
     passes(dir);
   }
+});
+
+test("nor by equal boilerplate in another directory", () => {
+  const dir = apart({}, { "api/.gitignore": ".env\n" }, { x: "x\n" });
+  merge(dir, ["-s", "ours"]);
+  step(dir, { "web/.gitignore": ".env\n" });
+  refuses(dir, ["api/.gitignore"]);
+});
+
+test("a file that the merge resolves and renames is judged under its new name", () => {
+  const file = (first: string) => `${first};\nb('two');\nc('three');\n`;
+  const renamed = (first: string) =>
+    merged(
+      { a: file("a('one')") },
+      { a: file("await a('one')") },
+      { a: file("a('one', extra)") },
+      (dir) => {
+        rmSync(join(dir, "a"));
+        write(dir, "z", file(first));
+      },
+    );
+  passes(renamed("await a('one', extra)"));
+  refuses(renamed("a('one', extra)"), ["a"]);
 });
 
 test("a file that the merge renames and indents anew passes", () =>

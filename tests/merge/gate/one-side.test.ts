@@ -113,6 +113,23 @@ describe("one side as it stands", () => {
     refused(["allow:\ndeny:\n", "allow:\ndeny:\n - bob\n", his], his);
   });
 
+  for (
+    const [hers, his] of [
+      ["x = admin()", "x = admin"],
+      ["x = (a + b) * c", "x = a + b * c"],
+      ["x = f(g(a), b)", "x = f(g(a, b))"],
+      ['x = ","', 'x = ";"'],
+      ['x = " "', 'x = ""'],
+      ["  c()", "c()"],
+    ]
+  ) {
+    test(`tells ${hers} from ${his}`, () => {
+      for (const result of [hers, his]) {
+        refused(sides("x = None\n", `${hers}\n`, `${his}\n`), settled(`${result}\n`));
+      }
+    });
+  }
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {

@@ -71,12 +71,13 @@ describe("a binary", () => {
   });
 });
 
-test("a submodule that both moved is at either side's commit, which may contain the other's", () => {
+test("a submodule that both moved is at a third commit: either side's may lack the other's", () => {
   const at = (digit: string): Content => ({ commit: digit.repeat(40) });
-  for (const result of [at("2"), at("3"), at("4")]) {
-    passes(merged(at("1"), at("2"), at("3"), result));
+  for (const result of [at("2"), at("3")]) {
+    refuses(merged(at("1"), at("2"), at("3"), result), /other side's commit[^]*--drop=f keeps/);
   }
-  passes(merged(null, at("2"), at("3"), at("3")));
+  passes(merged(at("1"), at("2"), at("3"), at("4")));
+  refuses(merged(null, at("2"), at("3"), at("3")), /other side's commit/);
   refuses(merged(at("1"), at("2"), at("3"), at("1")), /the old commit, which both sides changed/);
   refuses(merged(at("1"), at("2"), null, at("1")), /old content/);
   refuses(merged(at("1"), null, at("3"), at("1")), /old content/);
