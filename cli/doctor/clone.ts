@@ -9,6 +9,7 @@ import { quotePath } from "../../src/git/path-quote.ts";
 import type { Repository } from "../../src/git/repository.ts";
 import { sparseMatcher } from "../../src/git/sparse.ts";
 import { uncommittedChanges } from "../../src/git/status.ts";
+import { lfsStore } from "../../src/landing/before-push.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { isInstalled } from "../../src/landing/sandbox.ts";
 import type { FoundClone } from "../broken-clone.ts";
@@ -108,9 +109,21 @@ function lacks(repository: Repository): Check[] {
       "Put any checks of that hook into agentq.json or --verify-cmd.",
     ));
   }
+  const file = workTree === null ? null : join(workTree, ".gitattributes");
+  const attributes = file !== null && existsSync(file) ? readFileSync(file, "latin1") : "";
+  const usesLfs = /^[^#\n]*\sfilter=lfs(\s|$)/m.test(attributes) ||
+    existsSync(lfsStore(repository));
+  const missing = usesLfs && ["git-lfs", "git"].find((program) => !isInstalled(program));
+  if (missing) {
+    checks.push(check(
+      "lfs",
+      "warn",
+      `this clone uses Git LFS, and ${missing} is not installed: new LFS content can't be uploaded`,
+      `Install ${missing} before you submit changes to LFS files.`,
+    ));
+  }
   if (workTree !== null) {
-    const attributes = join(workTree, ".gitattributes");
-    if (existsSync(attributes) && /\bfilter=/.test(readFileSync(attributes, "latin1"))) {
+    if (/\bfilter=/.test(attributes)) {
       checks.push(check(
         "filters",
         "warn",

@@ -21,11 +21,16 @@ export interface PushTarget {
   readonly onNote?: (text: string) => void;
 }
 
+/** Where git-lfs keeps the content of a clone. */
+export function lfsStore({ config, commonDir }: Repository): string {
+  return resolve(commonDir, config.get("lfs.storage") || "lfs", "objects");
+}
+
 /** The step for candidates of `repository`. It throws `submodule-unpushed`, `lfs-upload-failed`. */
 export function beforePush(repository: Repository, target: PushTarget): BeforePush {
   return async (candidate, tip, origin) => {
-    const { config, commonDir } = repository;
-    const store = resolve(commonDir, config.get("lfs.storage") || "lfs", "objects");
+    const { config } = repository;
+    const store = lfsStore(repository);
     const lfs = existsSync(store) && !parseBoolean(process.env.GIT_LFS_SKIP_PUSH ?? "false");
     const mode = config.get("push.recurseSubmodules");
     const submodules = mode === null

@@ -12,6 +12,7 @@ import {
   openSync,
   readFileSync,
   rmSync,
+  statfsSync,
   writeFileSync,
 } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
@@ -85,6 +86,16 @@ export function probeDirectory(dir: string): DirectoryProbe {
     };
   } finally {
     rmSync(temp, { recursive: true, force: true });
+  }
+}
+
+/** Bytes that this user may still write below `dir`; null where the file system doesn't tell. */
+export function freeBytes(dir: string): number | null {
+  try {
+    const { blocks, bavail, bsize } = statfsSync(dir, { bigint: true });
+    return blocks > 0 ? Number(bavail * bsize) : null;
+  } catch {
+    return null;
   }
 }
 
