@@ -8,6 +8,7 @@ import type { Context } from "../context.ts";
 import { cloneChecks } from "../doctor/clone.ts";
 import { machineAndState } from "../doctor/machine.ts";
 import { reaches, remoteForHints } from "../landing.ts";
+import { withoutGivenLogins } from "../output/logins.ts";
 import { openTellingOrigin } from "../slow-origin.ts";
 import type { Flags } from "../spec.ts";
 
@@ -74,11 +75,11 @@ export async function run(
   const machine = await machineAndState(context);
   const ofClone = cloneChecks(context, clone);
   const whole = ofClone[0]?.status === "ok";
-  const checks = [
+  const checks = withoutGivenLogins([
     ...machine,
     ...ofClone,
     ...await originChecks(context, flags, clone, whole),
-  ];
+  ]);
   if (context.signal.aborted) throw new AgentqError("interrupted", "stopped");
   const good = checks.every((one) => one.status !== "fail");
   context.print(

@@ -2,6 +2,7 @@
 import { AgentqError } from "../../src/errors.ts";
 import { systemError } from "../../src/platform/system-error.ts";
 import { escapeLine, escapeTerminal, safeJson } from "./escape.ts";
+import { withoutGivenLogins } from "./logins.ts";
 import { outputFault, tellError, writeErr, writeOut } from "./write.ts";
 
 /** Any thrown value as an {@link AgentqError}: system errors keep their errno, the rest is `internal`. */
@@ -28,15 +29,17 @@ function pathsOnOneLine(text: string, details: Record<string, unknown> | undefin
  * where standard output can't be written.
  */
 export function printError(error: AgentqError, options: { json: boolean; verbose: boolean }): void {
+  const shown = (text: string) => escapeTerminal(withoutGivenLogins(text));
   if (options.json) {
-    writeOut(`${safeJson({ schema: "agentq.error/1", error: error.toJSON() })}\n`);
+    const document = { schema: "agentq.error/1", error: withoutGivenLogins(error.toJSON()) };
+    writeOut(`${safeJson(document)}\n`);
   }
   if (!options.json || outputFault() !== null) {
-    const said = (text: string) => escapeTerminal(pathsOnOneLine(text, error.details));
+    const said = (text: string) => shown(pathsOnOneLine(text, error.details));
     tellError(`agentq: ${said(error.message)}\nhint: ${said(error.hint)}\n`);
   }
   if (options.verbose || error.code === "internal") {
-    writeErr(`${escapeTerminal(error.stack ?? "")}\n`);
-    if (error.cause instanceof Error) writeErr(`${escapeTerminal(error.cause.stack ?? "")}\n`);
+    writeErr(`${shown(error.stack ?? "")}\n`);
+    if (error.cause instanceof Error) writeErr(`${shown(error.cause.stack ?? "")}\n`);
   }
 }

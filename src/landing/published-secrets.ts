@@ -4,13 +4,11 @@
  * who read the origin.
  */
 import { quoteConfig } from "../git/config-file.ts";
+import { headerSecret, masked, TELLING } from "../git/masking.ts";
 import { unclearLogin } from "../git/unclear-login.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 type Setting = { readonly key: string; readonly value: string | null };
-
-/** A shorter password is hidden only where it stands in front of an at sign: it may be any word. */
-const TELLING = 6;
 
 /** A url with something in front of an at sign; in ssh's that is a user name, and no secret. */
 const LOGIN = /\b(?!(?:git\+)?ssh|ssh\+git)[a-z][a-z0-9+.-]*:\/\/([^/?#\s]*)@/gi;
@@ -31,7 +29,7 @@ export function holdsLogin(text: string): boolean {
 /**
  * `text` without users and passwords of the proxies that `env` names and of urls in `config`, as they are written
  * there and decoded, without `AGENTQ_TOKEN`, what configured headers say who is asking, settings that are named like
- * a secret, and credential helpers that are shell code.
+ * a secret, and credential helpers that are shell code. Encoded forms are hidden too, see {@link masked}.
  */
 export function withoutSecrets(text: string, env: Env, config: readonly Setting[] = []): string {
   const hidden = new Set<string>();
@@ -76,17 +74,9 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
   }
   for (const { key, value } of config) {
     if (!/^http\.(.*\.)?extraheader$/is.test(key)) continue;
-    const said = /^[^:]*(?:auth|token|cookie|key|secret)[^:]*:\s*(?:\w+\s+)?(.*\S)/is.exec(
-      value ?? "",
-    );
-    if (said) word(said[1]!);
+    word(headerSecret(value ?? ""));
   }
-  // Longer ones first, since one may be a part of another.
-  const secrets = [...hidden].sort((a, b) => b.length - a.length);
-  return secrets.reduce(
-    (left, secret) => left.replaceAll(secret, secret.endsWith("@") ? "…@" : "…"),
-    text,
-  );
+  return masked(text, hidden);
 }
 
 function decoded(text: string): string {

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { abortReason } from "../../platform/clock.ts";
 import type { GitConfig } from "../config.ts";
-import { basic } from "./credentials.ts";
+import { basic } from "./authorization.ts";
 import { proxyRefusal } from "./failure.ts";
 import { fixedAddresses, type HttpSettings, httpSettings, portOf, proxyFor } from "./settings.ts";
 import {

@@ -7,7 +7,6 @@
  *   get ▶ helper 1 ▶ helper 2 … ▶ askpass ──▶ 200: every helper is told to store what was found
  *                                       └──▶ 401: every helper is told to erase it, the search goes on
  */
-import { Buffer } from "node:buffer";
 import { parseBoolean } from "../config-file.ts";
 import type { GitConfig } from "../config.ts";
 import { helperCommand, type ProgramContext, run } from "./credential-programs.ts";
@@ -40,15 +39,6 @@ export interface CredentialContext extends ProgramContext {
 
 /** Who says this, of us and a helper, knows `authtype` and `credential`. */
 const AUTHTYPE = "capability[]=authtype";
-
-/** The value of the Authorization header. */
-export function authorization(credential: Credential): string {
-  return credential.header ?? basic(credential);
-}
-
-export function basic({ username, password }: Credential): string {
-  return `Basic ${Buffer.from(`${username}:${password}`, "utf8").toString("base64")}`;
-}
 
 /**
  * What is known without being asked. A token alone goes with the user name that the big hosts document

@@ -1,5 +1,6 @@
 /** The headers that `http.extraHeader` adds to requests. */
 import { AgentqError } from "../../errors.ts";
+import { headerSecret, noteSent } from "../masking.ts";
 import { hasControl } from "./send.ts";
 
 /** Names and values; an empty setting forgets those before it. @throws `config-invalid` */
@@ -16,6 +17,7 @@ export function extraHeaders(headers: readonly string[]): (readonly [string, str
         }, which says where a request ends.`,
       );
     }
+    noteSent(headerSecret(header));
     const colon = header.indexOf(":");
     return colon > 0 ? [[header.slice(0, colon).trim(), header.slice(colon + 1).trim()]] : [];
   });

@@ -1,5 +1,6 @@
 /** What an answer that is not the one asked for means, as a typed error. `name`: the server, for messages. */
 import { AgentqError } from "../../errors.ts";
+import { masked } from "../masking.ts";
 import type { HttpResponse } from "./client.ts";
 
 /**
@@ -122,12 +123,12 @@ export async function drain(response: HttpResponse): Promise<string> {
   const plain = /^(text\/plain\b|$)/i.test(response.headers.get("content-type") ?? "");
   try {
     for await (const chunk of response.body) {
-      if (plain && text.length < 2000) text += chunk.toString("utf8");
+      if (plain && text.length < 16_000) text += chunk.toString("utf8");
       // A server that goes on and on is cut off: closing the generator ends the connection.
       if ((size += chunk.length) > 256 * 1024) break;
     }
   } catch {
     // The status is what counts.
   }
-  return text.slice(0, 2000).trim();
+  return masked(text).slice(0, 2000).trim();
 }

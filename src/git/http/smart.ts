@@ -11,10 +11,10 @@ import { AgentqError } from "../../errors.ts";
 import { AGENT } from "../protocol/agent.ts";
 import { redactUrl } from "../remote.ts";
 import type { Login } from "../types.ts";
+import { authorization } from "./authorization.ts";
 import { createHttpClient, type HttpRequest, type HttpResponse } from "./client.ts";
 import { type ConnectOptions, connector } from "./connect.ts";
 import {
-  authorization,
   type Credential,
   givenCredential,
   type StoredCredential,

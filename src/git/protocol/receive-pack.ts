@@ -6,6 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
+import { masked } from "../masking.ts";
 import { ZERO_OID } from "../oid.ts";
 import {
   cutOff,
@@ -91,11 +92,11 @@ export async function readPushReport(
     if (text.startsWith("ERR ")) throw saidError(from, text);
     if (unpack === null) {
       if (!text.startsWith("unpack ")) throw broken(from, "sends a malformed report");
-      unpack = text.slice(7);
+      unpack = masked(text.slice(7));
     } else if (text.startsWith("ok ")) ok.push(text.slice(3));
     else if (text.startsWith("ng ")) {
       const [ref = "", ...reason] = text.slice(3).split(" ");
-      refused.push({ ref, reason: reason.join(" ") });
+      refused.push({ ref, reason: masked(reason.join(" ")) });
     } else if (!text.startsWith("option ")) throw broken(from, "sends a malformed report");
   }
   if (unpack === null) throw broken(from, "sends an empty report");
@@ -103,7 +104,7 @@ export async function readPushReport(
     unpack,
     ok,
     refused,
-    remoteOutput: () => remoteOutput,
+    remoteOutput: () => masked(remoteOutput),
     async rest() {
       if (lines !== reader) { while (await lines.packet() !== null); }
       while (await reader.packet() !== null);

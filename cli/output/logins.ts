@@ -1,0 +1,25 @@
+/** A url that is given in the wrong place comes back in an error as a path, an option or a name, with its password. */
+import { unclearLogin } from "../../src/git/unclear-login.ts";
+
+/** `value`, a text or a document, without the logins of urls in the arguments and in `AGENTQ_*`. */
+export function withoutGivenLogins<T>(value: T): T {
+  const settings = Object.entries(process.env).filter(([name]) => name.startsWith("AGENTQ_"));
+  const logins = [...process.argv.slice(2), ...settings.map(([, given = ""]) => given)]
+    .flatMap((given) => loginOf(given.replace(/^-[\w-]+=/, "")) ?? [])
+    // As it was given, as a part of a path, and each of them quoted.
+    .flatMap((login) => [login, login.replace(/\/+/g, "/")])
+    .flatMap((login) => [login, JSON.stringify(login).slice(1, -1)])
+    .sort((a, b) => b.length - a.length);
+  if (logins.length === 0) return value;
+  const hide = (text: string) =>
+    logins.reduce((left, login) => left.replaceAll(`${login}@`, "…@"), text);
+  return JSON.parse(JSON.stringify(value), (_, one) => typeof one === "string" ? hide(one) : one);
+}
+
+function loginOf(given: string): string | null {
+  const [, scheme, login] = /([a-z+]{1,16}):\/\/([^/?#]+)@/i.exec(given) ?? [];
+  // The user name of an ssh url is an address, not a secret.
+  const isSecret = login !== undefined && (login.includes(":") || !/ssh/i.test(scheme!));
+  const isAddress = /^\S*(:\/\/|$)/.test(given);
+  return isAddress && unclearLogin(given) || (isSecret ? login : null);
+}

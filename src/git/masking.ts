@@ -1,0 +1,49 @@
+/** Secrets in the words of a server or a child process, which may repeat them in the form in which they travel. */
+import { Buffer } from "node:buffer";
+
+/** A shorter secret may be any word. */
+export const TELLING = 6;
+
+const sent = new Set<string>();
+
+/** Notes a secret that this process gives to a server: {@link masked} hides it from then on. */
+export function noteSent(secret: string): void {
+  if (secret.length >= TELLING) sent.add(secret);
+}
+
+/** What a header says about who is asking, without its scheme; "" for any other header. */
+export function headerSecret(line: string): string {
+  return /^[^:]*(?:auth|token|cookie|key|secret)[^:]*:\s*(?:\w+\s+)?(.*\S)/is.exec(line)?.[1] ?? "";
+}
+
+/**
+ * `text` without `secrets` and those that were sent: plain, percent-encoded, escaped for JSON, or inside base64.
+ * A Basic login is hidden even if it is unknown here, as one that git-lfs has from a helper is.
+ */
+export function masked(text: string, secrets: Iterable<string> = []): string {
+  const all = [...sent, ...secrets];
+  const unpacked = text.replace(
+    /(Basic )?((?:[\w+/-]|\\\/){4,4096}={0,2})/gi,
+    (whole, basic = "", run: string) => {
+      const from = (at: number) =>
+        Buffer.from(run.replaceAll("\\", "").slice(at), "base64").toString();
+      const isLogin = basic !== "" && /^[^\p{C}\ufffd:]*:[^\p{C}\ufffd]*$/u.test(from(0));
+      // Other characters may stand right in front of it, so each alignment is tried.
+      const holdsSecret = run.length > TELLING && all.length > 0 &&
+        [0, 1, 2, 3].map(from).some((plain) =>
+          all.some((one) => one.length >= TELLING && plain.includes(one))
+        );
+      return isLogin || holdsSecret ? `${basic}…` : whole;
+    },
+  );
+  // Longer ones first, since one may be a part of another.
+  return all.flatMap(spellings).sort((a, b) => b.length - a.length).reduce(
+    (left, secret) => left.replaceAll(secret, secret.endsWith("@") ? "…@" : "…"),
+    unpacked,
+  );
+}
+
+function spellings(secret: string): string[] {
+  const json = JSON.stringify(secret).slice(1, -1);
+  return [secret, encodeURIComponent(secret.toWellFormed()), json, json.replaceAll("/", "\\/")];
+}

@@ -1,0 +1,57 @@
+/** Secrets that come back: from a server, or in an error about a misplaced url. */
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { serveGit } from "../git/transport-http/server.ts";
+import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
+import { lfsAgent, lfsOrigin, PASSWORD } from "./harness/lfs.ts";
+import { makeOrigin } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
+
+for (const path of ["/info/lfs/", "/git-receive-pack", "/info/refs"]) {
+  scenario(`a login that ${path} repeats is hidden in each form`, async () => {
+    const origin = lfsOrigin();
+    const server = await serveGit(dirname(origin.dir), { env: { REMOTE_USER: "u" } });
+    try {
+      const token = `${PASSWORD}/+`;
+      const isLfs = path.includes("lfs");
+      server.intercept = ({ url, headers: { authorization } }, response) => {
+        if (!url.includes(path)) return false;
+        const message = `saw ${authorization} ${btoa(`x${token}`)} ${
+          encodeURIComponent(token)
+        } ${token} end`;
+        response.writeHead(authorization ? 403 : 401, {
+          "Content-Type": isLfs ? "application/vnd.git-lfs+json" : "text/plain",
+        }).end(JSON.stringify({ message }));
+        return true;
+      };
+      const agent = lfsAgent(origin);
+      agentCommit(agent, { [isLfs ? "x.bin" : "x"]: "x" });
+      const env = { AGENTQ_REMOTE: `${server.url}/origin.git`, AGENTQ_TOKEN: token };
+      const { error } = await runJson(agent, ["submit", "--no-wait"], 2, { env });
+      assert.match(JSON.stringify(error), /saw Basic … … … … end/);
+    } finally {
+      await server.close();
+    }
+  });
+}
+
+scenario("a url in the wrong place is printed without its password", async () => {
+  const agent = makeAgent(makeOrigin());
+  for (const password of [PASSWORD, `${PASSWORD}//"@ x`]) {
+    const url = `http://u:${password}@host/x`;
+    for (
+      const args of [
+        ["status", "--repo", url],
+        ["doctor", "--repo", url],
+        ["status", `--remot=${url}`],
+        ["show", url],
+        [url],
+      ]
+    ) {
+      for (const mode of ["--json", "--verbose"]) {
+        const { stdout, stderr } = await run(agent, [...args, mode]);
+        assert.ok(!(stdout + stderr).includes(PASSWORD), stdout + stderr);
+      }
+    }
+  }
+});
