@@ -24,6 +24,19 @@ const BY_CODE: Partial<Record<ErrorCode, Fault>> = {
   "branch-rewound": "origin",
   "origin-stuck": "origin",
   "push-refused": "origin",
+  // An origin takes a ticket only with all that its candidate reaches, so what can't be fetched is not the ticket's fault.
+  "object-missing": "origin",
+  "auth-required": "origin",
+  "forbidden": "origin",
+  "origin-not-found": "origin",
+  "host-key-unknown": "origin",
+  "host-key-changed": "origin",
+  "ssh-command-missing": "machine",
+  "url-unsupported": "origin",
+  "protocol-error": "origin",
+  "server-error": "origin",
+  "tls-error": "origin",
+  "push-too-large": "origin",
 };
 
 /** System errors that follow from what is being written, not from the state of the machine. */
