@@ -8,13 +8,19 @@
  * One object and its chain of bases are in memory at a time (within a budget), whatever the pack's size.
  */
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
-import { closeSync, fstatSync, fsyncSync, ftruncateSync, writeSync } from "node:fs";
+import { createHash, randomUUID } from "node:crypto";
+import { closeSync, fstatSync, fsyncSync, ftruncateSync, openSync, writeSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { crc32, deflateSync } from "node:zlib";
 import { throwIfAborted } from "../platform/clock.ts";
 import { writingTo } from "../platform/durable.ts";
 import { TYPES } from "./pack-entry.ts";
-import { resolveAll, type ResolvedEntry, type ResolveOptions } from "./pack-resolve.ts";
+import {
+  type OnObject,
+  resolveAll,
+  type ResolvedEntry,
+  type ResolveOptions,
+} from "./pack-resolve.ts";
 import { corrupt, fileSource, packCutOff, type PackSource, WINDOW } from "./pack-source.ts";
 import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
 import { entryHeader, packHeader } from "./pack-write.ts";
@@ -76,6 +82,51 @@ export async function readPackObjects(
       throw corrupt(options.from, `is larger than ${limit} bytes`);
     }
   }
+  const objects = new Map<Oid, RawObject>();
+  await resolveAll(
+    memorySource(chunks, options),
+    options,
+    (oid, object) => objects.set(oid, object),
+  );
+  return objects;
+}
+
+/** Bytes of a pack that is only looked through, from which on it goes to a temporary file. */
+const SCANNED_IN_MEMORY = 8 * 1024 * 1024;
+
+/** Shows `onObject` every object of a pack of any size, and keeps nothing. */
+export async function scanPack(
+  stream: AsyncIterable<Uint8Array>,
+  options: Pick<IndexOptions, "signal" | "from">,
+  onObject: OnObject,
+): Promise<void> {
+  const rest = stream[Symbol.asyncIterator]();
+  const chunks: Uint8Array[] = [];
+  for (let size = 0; size < SCANNED_IN_MEMORY;) {
+    throwIfAborted(options.signal);
+    const { done, value } = await rest.next();
+    if (done) return void await resolveAll(memorySource(chunks, options), options, onObject);
+    chunks.push(value);
+    size += value.length;
+  }
+  async function* whole() {
+    yield* chunks.splice(0);
+    yield* { [Symbol.asyncIterator]: () => rest };
+  }
+  const path = `${tmpdir()}/agentq-pack-${randomUUID()}`;
+  const fd = writingTo(path, () => openSync(path, "wx+", 0o600));
+  try {
+    // Without a name, nothing is left if the process is killed.
+    discard(path);
+    await spool(whole(), fd, path, options);
+    await resolveAll(fileSource(fd), options, onObject);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** A pack in memory, with its trailer checked. */
+function memorySource(chunks: readonly Uint8Array[], options: IndexOptions): PackSource {
   const data = Buffer.concat(chunks);
   const source = {
     size: data.length,
@@ -85,9 +136,7 @@ export async function readPackObjects(
   if (!createHash("sha1").update(data.subarray(0, -20)).digest().equals(data.subarray(-20))) {
     throw packCutOff(options.from, "has a wrong checksum");
   }
-  const objects = new Map<Oid, RawObject>();
-  await resolveAll(source, options, (oid, object) => objects.set(oid, object));
-  return objects;
+  return source;
 }
 
 /** Writes the stream to the file and checks the trailer. */

@@ -222,6 +222,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
     get isPartial() {
       return (options.promisor?.() ?? null) !== null;
     },
+    shallow: () => options.shallow?.() ?? new Set(),
     directories: () => sources.directories(),
     read,
     stat,

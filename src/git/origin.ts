@@ -77,11 +77,6 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
   const location = parseRemoteUrl(url, base, env);
   const printable = nameOf(url, location);
   const localHaves = () => repository ? clonesOwnCommits(repository) : [];
-  const clone = {
-    localHaves,
-    shallow: () => [...repository?.shallow ?? []],
-    partial: () => repository !== null && promisorOf(repository) !== null,
-  };
   const shown = options.timeouts?.shown === undefined ? {} : { shownMs: options.timeouts.shown };
   switch (location.kind) {
     case "file": {
@@ -98,7 +93,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         timeouts: options.timeouts ?? {},
         remote: remote.name,
         ...shown,
-        ...clone,
+        localHaves,
       });
     }
     case "ssh": {
@@ -117,7 +112,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
       return openStreamOrigin(dial, printable, {
         limits: { ...limits, firstMs },
         ...shown,
-        ...clone,
+        localHaves,
       });
     }
     case "git": {
@@ -128,7 +123,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
       return openStreamOrigin(dial, printable, {
         limits: { ...limits, firstMs: limits.idleMs },
         ...shown,
-        ...clone,
+        localHaves,
       });
     }
   }

@@ -165,6 +165,8 @@ export interface FetchTarget extends ObjectDatabase {
   refresh(): void;
   /** True in a partial clone: what comes from the origin may refer to what isn't here. */
   readonly isPartial?: boolean;
+  /** Commits whose parents are not here on purpose. */
+  shallow?(): ReadonlySet<Oid>;
 }
 
 /** A secret, and the only server that may be given it. */

@@ -9,14 +9,10 @@ import {
   shallowBy,
 } from "../protocol/advertisement.ts";
 import { pushOver, type PushWire } from "../protocol/push.ts";
-import {
-  branchTips,
-  type ReadingOptions,
-  readingOver,
-  type UploadWire,
-} from "../protocol/reading.ts";
+import { branchTips, type ReadingOptions, readingOver } from "../protocol/reading.ts";
 import { checkPushCapabilities } from "../protocol/receive-pack.ts";
 import { pushShown, type ShownWire } from "../protocol/shown.ts";
+import type { UploadWire } from "../protocol/upload-wire.ts";
 import type { Origin } from "../types.ts";
 import { openSmartHttp, type Service, type SmartOptions } from "./smart.ts";
 

@@ -70,11 +70,20 @@ export async function readLsRefs(reader: PktReader, from: string): Promise<RefSn
   }
 }
 
+function fetchesWith(feature: string, version: number, capabilities: Capabilities): boolean {
+  return version === 2
+    ? (capabilities.get("fetch") ?? "").split(" ").includes(feature)
+    : capabilities.has(feature);
+}
+
 /** True when the server can leave out everything but commits. */
 export function canFilter(version: number, capabilities: Capabilities): boolean {
-  return version === 2
-    ? (capabilities.get("fetch") ?? "").split(" ").includes("filter")
-    : capabilities.has("filter");
+  return fetchesWith("filter", version, capabilities);
+}
+
+/** True when the server can cut history off. */
+export function canDeepen(version: number, capabilities: Capabilities): boolean {
+  return fetchesWith("shallow", version, capabilities);
 }
 
 export function fetchRequest(
@@ -85,6 +94,7 @@ export function fetchRequest(
 ): Buffer {
   const haves = request.haves.slice(0, MAX_HAVES).map((oid) => pktLine(`have ${oid}\n`));
   const shallow = (request.shallow ?? []).map((oid) => pktLine(`shallow ${oid}\n`));
+  const depth = canDeepen(version, capabilities) ? request.depth : undefined;
   const filter = request.commitsOnly && canFilter(version, capabilities);
   const isAllowed = (word: string) => word !== "thin-pack" || request.thin !== false;
   if (version === 2) {
@@ -94,7 +104,7 @@ export function fetchRequest(
         .map((word) => pktLine(`${word}\n`)),
       ...request.wants.map((oid) => pktLine(`want ${oid}\n`)),
       ...shallow,
-      ...(request.depth === undefined ? [] : [pktLine(`deepen ${request.depth}\n`)]),
+      ...(depth === undefined ? [] : [pktLine(`deepen ${depth}\n`)]),
       ...(filter ? [pktLine("filter tree:0\n")] : []),
       ...haves,
       pktLine("done\n"),
@@ -103,7 +113,7 @@ export function fetchRequest(
   }
   // multi_ack_detailed: without it the answer has as many ACKs as the order of the haves makes it have.
   const wanted = ["multi_ack_detailed", "side-band-64k", "thin-pack", "no-progress", "ofs-delta"]
-    .concat(request.depth === undefined && shallow.length === 0 ? [] : ["shallow"])
+    .concat(depth === undefined && shallow.length === 0 ? [] : ["shallow"])
     .concat(filter ? ["filter"] : [])
     .filter((word) => capabilities.has(word) && isAllowed(word));
   if (capabilities.has("agent")) wanted.push(`agent=${agent}`);
@@ -112,7 +122,7 @@ export function fetchRequest(
       pktLine(`want ${oid}${i === 0 ? ` ${wanted.join(" ")}` : ""}\n`)
     ),
     ...shallow,
-    ...(request.depth === undefined ? [] : [pktLine(`deepen ${request.depth}\n`)]),
+    ...(depth === undefined ? [] : [pktLine(`deepen ${depth}\n`)]),
     ...(filter ? [pktLine("filter tree:0\n")] : []),
     FLUSH,
     ...haves,

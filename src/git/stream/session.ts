@@ -7,7 +7,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason, throwIfAborted } from "../../platform/clock.ts";
 import { FLUSH, type Packet, type PktReader, pktReader } from "../pkt-line.ts";
 import { type Advertisement, readAdvertisement } from "../protocol/advertisement.ts";
-import type { Asking } from "../protocol/reading.ts";
+import type { Asking } from "../protocol/upload-wire.ts";
 import {
   type Channel,
   type Dial,

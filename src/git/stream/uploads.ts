@@ -13,7 +13,7 @@
 import { isAgentqError } from "../../errors.ts";
 import type { Advertisement } from "../protocol/advertisement.ts";
 import { askAgain } from "../protocol/again.ts";
-import type { Asking, UploadWire } from "../protocol/reading.ts";
+import type { Asking, UploadWire } from "../protocol/upload-wire.ts";
 import type { Dial, StreamLimits } from "./channel.ts";
 import { openSession, type Session } from "./session.ts";
 

@@ -1,0 +1,56 @@
+/** Commits that a server doesn't give out by name: its refs are fetched, deeper each time, until they have come. */
+import { createBoundedCache } from "../bounded-cache.ts";
+import { scanPack } from "../index-pack.ts";
+import type { Oid, RawObject } from "../types.ts";
+import { canDeepen } from "./upload-pack.ts";
+import { fetchPack, type Listed, scopes, type UploadWire } from "./upload-wire.ts";
+
+/** Generations that are tried before all history is asked for. */
+const DEPTHS = [64, 512, 4096, 32_768];
+/** Bytes of commits that are kept, so that a walk along a chain pays for one search, not one a step. */
+const KEPT_BYTES = 32 * 1024 * 1024;
+
+export interface BehindRefs {
+  /** A commit that came with an earlier search. */
+  kept(oid: Oid): Uint8Array | undefined;
+  /** Those of `oids` that the refs reach. A failure is thrown, never taken for their absence. */
+  search(oids: readonly Oid[], signal?: AbortSignal): Promise<Map<Oid, Uint8Array>>;
+}
+
+export function behindRefs(wire: UploadWire, listed: Listed): BehindRefs {
+  const kept = createBoundedCache(KEPT_BYTES).part<Uint8Array, Oid>();
+  return {
+    kept: (oid) => kept.get(oid),
+    async search(oids, signal) {
+      const wanted = new Set(oids);
+      const found = new Map<Oid, Uint8Array>();
+      let beyond = 0;
+      const take = (oid: Oid, { type, data }: RawObject) => {
+        if (type !== "commit") return;
+        // A walk goes on near what it has found, which the rest of a long history must not push out.
+        if (found.size === wanted.size && (beyond += data.length) > KEPT_BYTES / 4) return;
+        // Copied: it may be a view of something much larger.
+        const content = new Uint8Array(data);
+        kept.set(oid, content, content.length);
+        if (wanted.has(oid)) found.set(oid, content);
+      };
+      const { version, capabilities } = await wire.describe(signal);
+      const depths = [...canDeepen(version, capabilities) ? DEPTHS : [], undefined];
+      for (const { isAll, head, tips } of await scopes(wire, listed, signal)) {
+        // Saying that we have HEAD keeps the project's files out of the answer, also where nothing is filtered.
+        const haves = isAll || head === undefined ? [] : [head];
+        for (const depth of depths) {
+          await fetchPack(
+            wire,
+            "commits",
+            (used) => ({ wants: tips(used), haves, depth, commitsOnly: true, thin: false }),
+            signal,
+            (pack) => scanPack(pack, { signal, from: wire.name }, take),
+          );
+          if (found.size === wanted.size) return found;
+        }
+      }
+      return found;
+    },
+  };
+}

@@ -1,0 +1,93 @@
+/**
+ * Fetching into a repository, the cheapest way first:
+ *
+ *   by name ──▶ with the listed refs ──▶ with all refs
+ *
+ * Each is repeated without haves where these may hide what is wanted: a partial clone lacks objects behind them.
+ */
+import { AgentqError } from "../../errors.ts";
+import { isWhole } from "../connected.ts";
+import { indexPack } from "../index-pack.ts";
+import { tidyPacks } from "../pack-tidy.ts";
+import type { FetchOptions, FetchTarget, Oid } from "../types.ts";
+import {
+  fetchPack,
+  type Listed,
+  offered,
+  refusalIn,
+  type Scope,
+  scopes,
+  type UploadWire,
+} from "./upload-wire.ts";
+
+/** The commits that were last fetched into a repository: no ref names them there. */
+const fetched = new WeakMap<FetchTarget, readonly Oid[]>();
+const REMEMBERED = 32;
+
+/** @throws `object-missing` for what the server gives out in no way */
+export async function fetchObjects(
+  wire: UploadWire,
+  listed: Listed,
+  wants: readonly Oid[],
+  into: FetchTarget,
+  { haves: given = [], signal }: FetchOptions,
+): Promise<void> {
+  const here = (oids: readonly Oid[]) => [...new Set(oids)].filter((oid) => into.has(oid));
+  const whole = here(given);
+  const missing = [...new Set(wants)].filter((oid) =>
+    !whole.includes(oid) && !isWhole(into, oid, whole)
+  );
+  if (missing.length === 0) return;
+  const absent = () => missing.filter((oid) => !into.has(oid));
+  // A lander's private repository has no refs that would tell what it holds.
+  const earlier = fetched.get(into) ?? [];
+  const haves = here([...whole, ...earlier, ...listed.refs.values()]).filter((oid) =>
+    !missing.includes(oid)
+  );
+  const promisor = into.isPartial === true;
+  const shallow = [...into.shallow?.() ?? []];
+  let refusal = null as AgentqError | null;
+
+  async function brings(asked: Scope["tips"], haves: readonly Oid[]): Promise<boolean> {
+    let sent: readonly Oid[] = [];
+    try {
+      const path = await fetchPack(
+        wire,
+        "objects",
+        (used) => ({ wants: sent = asked(used), haves, shallow, thin: !promisor }),
+        signal,
+        (pack) =>
+          indexPack(pack, into.packDirectory, { bases: into, signal, from: wire.name, promisor }),
+      );
+      if (path !== null) {
+        tidyPacks(into.packDirectory);
+        into.refresh();
+      }
+      const commits = here(sent.slice(0, REMEMBERED)).filter((oid) =>
+        into.stat(oid).type === "commit"
+      );
+      fetched.set(into, [...commits, ...earlier].slice(0, REMEMBERED));
+      return absent().length === 0;
+    } catch (error) {
+      refusal = refusalIn(error);
+      if (refusal === null) throw error;
+      return false;
+    }
+  }
+
+  const named = await offered(wire, signal);
+  if (named === null || missing.every((oid) => named.has(oid))) {
+    if (await brings(() => missing, haves)) return;
+    if (refusal === null && haves.length > 0 && await brings(absent, [])) return;
+  }
+  for (const { tips } of await scopes(wire, listed, signal)) {
+    if (await brings(tips, haves)) return;
+    if (haves.length > 0 && (promisor || named !== null) && await brings(tips, [])) return;
+  }
+  const [oid = missing[0]] = absent();
+  throw new AgentqError("object-missing", `${wire.name} does not give out ${oid}.`, {
+    hint: "Check that git fetch works here, and run git fsck in the origin.",
+    ...(refusal && { cause: refusal }),
+    details: refusal ? { ...refusal.details, wants: missing } : { oid },
+  });
+}

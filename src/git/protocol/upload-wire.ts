@@ -1,0 +1,113 @@
+/**
+ * Asking a server for a pack, and what may be asked of it.
+ *
+ * In protocol 2 git gives out any object by name; in the older ones only what refs name, unless its operator allows
+ * more. Other servers may refuse in any protocol. What can't be had by name comes with the refs that reach it.
+ */
+import { type AgentqError, isAgentqError } from "../../errors.ts";
+import type { PktReader } from "../pkt-line.ts";
+import type { Oid } from "../types.ts";
+import { type Advertisement, listedBy } from "./advertisement.ts";
+import { type FetchRequest, fetchRequest, readFetch } from "./upload-pack.ts";
+
+/** What a request to git-upload-pack is for: some may follow others on one connection. */
+export type Asking = "list" | "commits" | "objects";
+
+/** One server's git-upload-pack. */
+export interface UploadWire {
+  /** How the server is called in messages. */
+  readonly name: string;
+  readonly agent: string;
+  /** What the server can do; an earlier answer will do. */
+  describe(signal?: AbortSignal): Promise<Advertisement>;
+  /** An advertisement for listing refs: one that lists them itself is made after the call. */
+  list(signal?: AbortSignal): Promise<Advertisement>;
+  /** The advertisement whose refs the next request may want. */
+  offer(signal?: AbortSignal): Promise<Advertisement>;
+  /**
+   * One request with its answer, read to its end. `request` and `read` get the advertisement of the
+   * connection that is used, `known` in most cases; both may be called again on another connection.
+   */
+  ask<T>(
+    asking: Asking,
+    known: Advertisement,
+    request: (advertisement: Advertisement) => Uint8Array,
+    read: (reader: PktReader, advertisement: Advertisement) => Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T>;
+}
+
+/** The refs that were listed so far, which reach nearly all that is wanted later. */
+export interface Listed {
+  readonly prefixes: ReadonlySet<string>;
+  /** As last seen. */
+  readonly refs: ReadonlyMap<string, Oid>;
+  /** Lists them anew, with HEAD. */
+  again(signal?: AbortSignal): Promise<ReadonlyMap<string, Oid>>;
+}
+
+/** Some of a server's refs. */
+export interface Scope {
+  readonly isAll: boolean;
+  readonly head: Oid | undefined;
+  /** What they name on the connection that is used: refs move, and it gives out only what it has listed itself. */
+  tips(used: Advertisement): Oid[];
+}
+
+const givesAny = ({ version, capabilities }: Advertisement) =>
+  version === 2 || capabilities.has("allow-reachable-sha1-in-want");
+
+/** All that may be wanted by name; null for anything. */
+export async function offered(wire: UploadWire, signal?: AbortSignal): Promise<Set<Oid> | null> {
+  if (givesAny(await wire.describe(signal))) return null;
+  const advertisement = await wire.offer(signal);
+  return givesAny(advertisement) ? null : new Set(listedBy(advertisement)!.values());
+}
+
+/** Where to look: behind the listed refs, then behind all if the server can't be asked by name. */
+export async function scopes(
+  wire: UploadWire,
+  listed: Listed,
+  signal?: AbortSignal,
+): Promise<Scope[]> {
+  const advertisement = await wire.describe(signal);
+  const known = listedBy(advertisement) ?? await listed.again(signal);
+  return (givesAny(advertisement) ? [false] : [false, true]).flatMap((isAll) => {
+    const prefixes = isAll ? [""] : [...listed.prefixes];
+    const tips = (used: Advertisement) => [
+      ...new Set(under(prefixes, listedBy(used) ?? known).values()),
+    ];
+    return tips(advertisement).length === 0 ? [] : [{ isAll, head: known.get("HEAD"), tips }];
+  });
+}
+
+/** The refs whose names begin with one of `prefixes`. */
+export function under(
+  prefixes: readonly string[],
+  refs: ReadonlyMap<string, Oid>,
+): Map<string, Oid> {
+  return new Map([...refs].filter(([name]) => prefixes.some((prefix) => name.startsWith(prefix))));
+}
+
+/** An ERR packet instead of a pack: the server has no such object, or doesn't give it out. */
+export function refusalIn(error: unknown): AgentqError | null {
+  return isAgentqError(error, "server-error") && error.details?.status === undefined ? error : null;
+}
+
+/** One fetch; the pack goes to `take`. */
+export async function fetchPack<T>(
+  wire: UploadWire,
+  kind: "commits" | "objects",
+  request: (used: Advertisement) => FetchRequest,
+  signal: AbortSignal | undefined,
+  take: (pack: AsyncIterable<Uint8Array>) => Promise<T>,
+): Promise<T> {
+  return await wire.ask(
+    kind,
+    await wire.describe(signal),
+    (used) => fetchRequest(used.version, request(used), used.capabilities, wire.agent),
+    (reader, { version, capabilities }) =>
+      take(readFetch(version, reader, capabilities, wire.name)),
+    signal,
+  );
+}
