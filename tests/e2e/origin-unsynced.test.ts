@@ -1,5 +1,6 @@
 /** A failed sync in a path origin never passes for success. */
 import assert from "node:assert/strict";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { runJson } from "./harness/agent.ts";
 import { faultAt } from "./harness/faults.ts";
@@ -33,3 +34,21 @@ for (const directory of ["refs/heads", "refs/weave/main"]) {
     assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
   });
 }
+
+for (const errno of ["EINVAL", "EOPNOTSUPP"]) {
+  scenario(`a directory of refs that answers a sync with ${errno} stops nothing`, async () => {
+    const { agent, origin } = await keeping();
+    const unable = faultAt(join(origin.dir, "refs/weave/main"), `fsync:error=${errno}`);
+    assert.equal((await runJson(agent, ["submit"], 0, unable)).outcome, "landed");
+  });
+}
+
+scenario("a directory that can't be removed isn't taken for refs", async () => {
+  const { agent, origin } = await keeping();
+  const path = join(origin.dir, "refs/weave/main/queue");
+  mkdirSync(path, { recursive: true });
+  const { kept } = await runJson(agent, ["flush"], 2, {
+    wrapper: ["/usr/bin/strace", "-f", "-qq", "-o", "/dev/null", "-einject=rmdir:error=EIO"],
+  });
+  assert.equal(kept[0].error.code, "io-error");
+});

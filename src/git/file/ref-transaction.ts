@@ -32,6 +32,7 @@ import {
 import { dirname, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
+import { errnoOf, ioError } from "../../platform/durable.ts";
 import type { Life } from "../../platform/life.ts";
 import { fsyncDirectory } from "../loose.ts";
 import { ZERO_OID } from "../oid.ts";
@@ -216,7 +217,7 @@ function refBelow(commonDir: string, name: string): string | null {
   return removeEmpty(join(commonDir, name)) ? null : `there are refs below ${name}/`;
 }
 
-/** Removes a tree of empty directories. False when there is something in it. */
+/** Removes a tree of empty directories. False when there is something in it. @throws `io-error` */
 function removeEmpty(path: string): boolean {
   try {
     for (const entry of readdirSync(path, { withFileTypes: true })) {
@@ -225,7 +226,10 @@ function removeEmpty(path: string): boolean {
     rmdirSync(path);
     return true;
   } catch (cause) {
-    return ["ENOENT", "ENOTDIR"].includes((cause as { code?: string }).code ?? "");
+    const errno = errnoOf(cause);
+    if (errno === "ENOENT" || errno === "ENOTDIR") return true;
+    if (errno === "ENOTEMPTY" || errno === "EEXIST") return false;
+    throw cause instanceof AgentqError ? cause : ioError("remove", path, cause);
   }
 }
 

@@ -6,11 +6,12 @@ import { fsyncDirectory } from "../loose.ts";
 
 /**
  * For a failed sync of a directory of refs. That is no lost answer, which a look at the refs would settle: they look
- * right. A directory that is gone is no failure, as git removes it when it packs the refs. @throws `commit-uncertain`
+ * right. A directory that is gone is no failure, as git removes it when it packs the refs. Nor is a file system
+ * that doesn't sync directories, where no retry would help. @throws `commit-uncertain`
  */
 export function throwIfUnsynced(commonDir: string, cause: unknown): void {
   const errno = errnoOf(cause);
-  if (errno === "ENOENT") return;
+  if (["ENOENT", "EINVAL", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"].includes(errno ?? "")) return;
   throw new AgentqError(
     "commit-uncertain",
     `the refs of ${commonDir} can't be synced (${errno}): what was pushed may not survive a power cut`,
