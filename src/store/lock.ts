@@ -5,7 +5,7 @@ import { startWaiting, type Waiting } from "../platform/waiting.ts";
 import { type ExclusiveFile, releaseLeftovers, tryExclusive } from "./exclusive.ts";
 import { holderLiveness, type ObservedLock, observeLock } from "./observed-lock.ts";
 import { shellWord } from "./shell-word.ts";
-import { describeOwner, removeStaleLock } from "./stale.ts";
+import { describeOwner, isOfEarlierBoot, removeStaleLock } from "./stale.ts";
 import type { StorePlatform } from "./types.ts";
 
 export interface LockWait {
@@ -21,6 +21,8 @@ const SHORTEST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 50;
 /** A waiter asks about the same owner again only so often: it may have died meanwhile. */
 const PROOF_INTERVAL_MS = 250;
+/** Whoever works in the store has its lock for less than this. */
+export const MOMENT_MS = 2_000;
 
 /**
  * Waits for the lock, bounded, with jitter. Never breaks it by age: `store-locked` names the owner and
@@ -48,6 +50,7 @@ async function waitForLock(
   const started = performance.now();
   let pause = SHORTEST_PAUSE_MS;
   let provedAt = -Infinity;
+  let seenAt = started;
   let provedToken: string | null = null;
   let observed: ObservedLock | null = null;
   while (true) {
@@ -66,6 +69,7 @@ async function waitForLock(
       continue;
     }
     if (observed.token !== provedToken || now - provedAt >= PROOF_INTERVAL_MS || expired) {
+      if (observed.token !== provedToken) seenAt = now;
       provedToken = observed.token;
       provedAt = now;
       const liveness = holderLiveness(platform, observed);
@@ -76,7 +80,9 @@ async function waitForLock(
           continue;
         }
       }
-      if (expired) throw locked(wait, path, observed, liveness);
+      // A moment is still waited: a virtual machine of the same name looks like an earlier boot.
+      const isFutile = now - seenAt >= MOMENT_MS && isOfEarlierBoot(observed);
+      if (expired || isFutile) throw locked(wait, path, observed, liveness);
     }
     throwIfAborted(wait.signal);
     const holder = observed;
@@ -116,8 +122,10 @@ export function locked(
         ? `Its owner is gone: agentq store unlock ${store}, or run with --recover-stale.`
         : liveness === "alive"
         ? "Its owner is running: wait and try again."
-        : `Try: agentq store unlock ${store}. If that can't prove anything and you have made sure ` +
-          `that no process uses the store: agentq store unlock ${store} --owner-token ` +
+        : (isOfEarlierBoot(lock)
+          ? "Once"
+          : `Try: agentq store unlock ${store}. If that can't prove anything and`) +
+          ` you have made sure that no process uses the store: agentq store unlock ${store} --owner-token ` +
           `${lock.token} --i-have-checked`,
       details: { path, ownerToken: lock.token, owner: lock.owner, liveness },
     },

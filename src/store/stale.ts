@@ -2,6 +2,7 @@
 import { dirname, join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { errnoOf, ioError } from "../platform/durable.ts";
+import { processIdentity } from "../platform/host.ts";
 import { lstatOrNull } from "./admit.ts";
 import {
   type Announcement,
@@ -170,11 +171,17 @@ const WHY = {
   unknown: "it can't be proved that its owner has ended",
 } as const;
 
+/** This host's name with another boot id. No proof, as host names aren't unique. */
+export function isOfEarlierBoot({ owner }: ObservedLock): boolean {
+  const { host, bootId } = processIdentity();
+  return owner?.host === host && !!owner.bootId && !!bootId && owner.bootId !== bootId;
+}
+
 /** The owner in words, for messages. */
 export function describeOwner(lock: ObservedLock): string {
   const { owner } = lock;
   if (owner === null) return "an owner that can't be read (the lock file is empty or torn)";
   return `process ${owner.pid} on ${JSON.stringify(owner.host)} since ${
     JSON.stringify(owner.createdAt)
-  }`;
+  }` + (isOfEarlierBoot(lock) ? ", apparently of an earlier boot" : "");
 }

@@ -3,14 +3,12 @@ import type { AgentqError } from "../errors.ts";
 import { absolutePath } from "../platform/directory.ts";
 import { lstatOrNull } from "./admit.ts";
 import { storePaths } from "./layout.ts";
-import { locked } from "./lock.ts";
+import { locked, MOMENT_MS } from "./lock.ts";
 import { holderLiveness, type ObservedLock, observeLock } from "./observed-lock.ts";
 import { storePlatform } from "./platform.ts";
 import { findLocks } from "./stale.ts";
 import type { StoreOptions, StorePlatform } from "./types.ts";
 
-/** Whoever works in the store has its lock for less than this, in milliseconds. */
-const MOMENT_MS = 2_000;
 const PAUSE_MS = 50;
 
 /**
