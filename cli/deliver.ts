@@ -16,7 +16,7 @@ import { isDue, type SubmissionRecord, type Submissions } from "../src/landing/s
 import { systemClock } from "../src/platform/clock.ts";
 import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import { warnOfFormerHead } from "./former-head.ts";
+import { warnOfElsewhere } from "./kept-elsewhere.ts";
 import { cloneHere, type LandingSession, placeOfQueue, warnOfDamaged } from "./landing.ts";
 import { toAgentqError } from "./output/errors.ts";
 import { shellWord } from "../src/store/shell-word.ts";
@@ -52,7 +52,7 @@ export async function deliverKept(
 ): Promise<Delivery> {
   const place = placeOfQueue(context, session.queue);
   const all = listed ?? await submissions.list({ undelivered: true });
-  warnOfFormerHead(context, all, place);
+  warnOfElsewhere(context, all, place);
   warnOfDamaged(context, submissions);
   const isCallers = (one: SubmissionRecord) => one.candidate === except && isFromHere(one, place);
   const waiting = all.filter((one) => isForQueue(one, place));
@@ -127,7 +127,8 @@ async function deliverEach(
       context.progress.warn(
         `${
           record.candidate.slice(0, 12)
-        }, kept on this machine, can't be delivered and stays: ${message}`,
+        }, kept on this machine, can't be delivered and stays: ${message}` +
+          (code === "store-locked" ? `. ${hint}` : ""),
       );
       const { submission, candidate } = record;
       failed.push({ submission, candidate, error: { code, message, hint } });

@@ -1,6 +1,6 @@
 /** What the commands of the landing queue share: the queue that the settings name, and this run's part. */
 import { join } from "node:path";
-import { AgentqError } from "../src/errors.ts";
+import { AgentqError, isAgentqError } from "../src/errors.ts";
 import type { GitConfig } from "../src/git/config.ts";
 import { redactUrl } from "../src/git/remote.ts";
 import type { Repository } from "../src/git/repository.ts";
@@ -12,7 +12,7 @@ import { participantId } from "../src/landing/participant.ts";
 import { openQueue, type Queue, type Snapshot } from "../src/landing/snapshot.ts";
 import { directoryId, mountView } from "../src/platform/mount.ts";
 import type { SubmitPlace } from "../src/landing/submit-request.ts";
-import { openSubmissions, type Submissions } from "../src/landing/submissions.ts";
+import { isOfThePlace, openSubmissions, type Submissions } from "../src/landing/submissions.ts";
 import type { Workshop } from "../src/landing/workshop.ts";
 import { expectMuchWork } from "../src/platform/jit.ts";
 import { systemClock } from "../src/platform/clock.ts";
@@ -134,7 +134,7 @@ export function placeOf(
   };
 }
 
-/** This machine's submissions; null, with a word on stderr, where they can't be read. */
+/** This machine's submissions; null, with a word on stderr, where the store is damaged or off limits. */
 export async function submissionsOrNull(
   context: Context,
   onUnreadable: (what: string) => void = () => {},
@@ -142,6 +142,8 @@ export async function submissionsOrNull(
   try {
     return await openSubmissions(context.stateDirectory, callerOf(context));
   } catch (error) {
+    const isFault = isAgentqError(error, "io-error", "state-unavailable") && error.details?.errno;
+    if (isFault && !isOfThePlace(error)) throw error;
     const reason = error instanceof AgentqError ? error.message : String(error);
     const what =
       `this machine's own submissions can't be read: ${reason}; agentq doctor says what helps`;

@@ -24,7 +24,7 @@ export async function warnOfUnfinished(
   for (const { candidate, submission, by } of records) {
     if (by !== undefined && !isFree(by)) continue;
     // It may have ended well since it was listed.
-    const now = await submissions.list({ candidate, undelivered: true });
+    const now = await submissions.list({ undelivered: true });
     if (!now.some((one) => one.submission === submission && !isBeingSent(one))) continue;
     context.progress.warn(
       `a submit of ${candidate.slice(0, 12)} ended before its ticket was known: ` +

@@ -13,6 +13,7 @@ import { dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
 import { placeOf, warnOfDamaged } from "./landing.ts";
 import { isAnswerWhole } from "./output/write.ts";
+import { stateOption } from "./state.ts";
 import { callerOf, warnInto } from "./submission-options.ts";
 
 /** Nobody answered: the origin isn't there, or the way to it is cut. */
@@ -100,7 +101,8 @@ export async function keepForLater(
       { ...document, ...(warnings.length > 0 && { warnings }) },
       () =>
         `${commit} is kept on this machine${fresh || place ? "" : " already"}, for ${branch}; ` +
-        `the next submit, wait, land or flush delivers it`,
+        `agentq flush${stateOption(context)} delivers it, as does the next submit, wait or land ` +
+        "for the same origin, branch and namespace",
     );
   }
   if (isAnswerWhole()) submissions.tell(record, code === 0);

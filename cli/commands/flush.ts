@@ -180,7 +180,7 @@ async function keptStill(
   dropped: SubmissionRecord,
 ): Promise<string[]> {
   const { candidate } = dropped;
-  const others = (await submissions.list({ candidate, undelivered: true }))
+  const others = (await submissions.list({ undelivered: true }))
     .filter((one) => mayBeSame(one, dropped));
   const warnings = others.map((one) =>
     `${candidate.slice(0, 12)} is kept still, for ${
@@ -226,7 +226,7 @@ function describe(context: Context, document: FlushDocument): string {
     ),
     ...(document.unusable ?? []).map((name) =>
       `not delivered: the record ${name} can't be used\n  Its name begins with its commit. ` +
-      `Submit that again, and set the record aside: ${dropCommand(context, { submission: name })}`
+      `Set the record aside, then submit that again: ${dropCommand(context, { submission: name })}`
     ),
   ];
   return lines.length === 0 ? "nothing to deliver" : lines.join("\n");

@@ -5,12 +5,12 @@ import { repositoryInputs } from "../../src/git/inputs.ts";
 import type { EntryCache } from "../../src/landing/entry-cache.ts";
 import { lockLost } from "../../src/landing/snapshot.ts";
 import { stateWithoutTicket, statusOf } from "../../src/landing/status.ts";
-import { isForQueue, type SubmitPlace } from "../../src/landing/submit-request.ts";
-import { type SubmissionRecord, submissionsInputs } from "../../src/landing/submissions.ts";
+import { isForQueue } from "../../src/landing/submit-request.ts";
+import { submissionsInputs } from "../../src/landing/submissions.ts";
 import { currentDirectory } from "../../src/platform/directory.ts";
 import type { Input } from "../../src/platform/inputs.ts";
 import type { Context } from "../context.ts";
-import { warnOfFormerHead } from "../former-head.ts";
+import { warnOfElsewhere } from "../kept-elsewhere.ts";
 import {
   keptEntries,
   type LandingSession,
@@ -47,7 +47,6 @@ export async function run(
     ...unreadable,
     ...warnOfDamaged(context, submissions),
     ...warnOfElsewhere(context, all, place),
-    ...warnOfFormerHead(context, all, place),
     ...warnOfLock(context, lockLost(queue, snapshot)),
   ];
   if (warnings.length > 0) repeatable = false;
@@ -64,6 +63,7 @@ export async function run(
   if (warnings.length > 0) document.warnings = warnings;
   // That a process lives isn't written anywhere.
   if (document.submissions.some(({ state }) => state === "sending")) repeatable = false;
+  if (all.some((one) => one.ticket === null && !own.includes(one))) repeatable = false;
   context.print(document, () => describeStatus(document, queue.options));
   kept?.save();
   if (repeatable) context.keepAnswer(() => inputsOf(context, session));
@@ -74,23 +74,6 @@ function warnOfLock(context: Context, lost: string | null): string[] {
   if (lost === null) return [];
   context.progress.warn(lost);
   return [lost];
-}
-
-/** What this clone keeps for another origin, as where its remote led before. */
-function warnOfElsewhere(
-  context: Context,
-  all: readonly SubmissionRecord[],
-  place: SubmitPlace,
-): string[] {
-  const warnings = all.filter(({ repository, ticket, url }) =>
-    repository === place.repository && ticket === null && url !== place.url
-  ).map(({ candidate, url }) =>
-    `${
-      candidate.slice(0, 12)
-    } is kept for ${url}: agentq flush delivers it, or tells what can be done`
-  );
-  for (const warning of warnings) context.progress.warn(warning);
-  return warnings;
 }
 
 /** The origin can't be asked: what this machine has submitted, or keeps for it, is known all the same. */

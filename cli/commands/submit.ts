@@ -1,5 +1,5 @@
 /** `agentq submit`: enqueue a commit, then wait until it is landed or refused. */
-import type { AgentqError } from "../../src/errors.ts";
+import { type AgentqError, isAgentqError } from "../../src/errors.ts";
 import { beforePush } from "../../src/landing/before-push.ts";
 import { numberOf, type ResultEntry } from "../../src/landing/chain.ts";
 import { documentOfCancelled, documentOfResult } from "../../src/landing/documents.ts";
@@ -59,7 +59,10 @@ export async function run(
     const { assertBranchExists } = await import("../../src/landing/new-branch.ts");
     await assertBranchExists(session.queue, session.snapshot, context.signal);
   }
-  const submissions = await createSubmissions(context.stateDirectory, callerOf(context));
+  const submissions = await createSubmissions(context.stateDirectory, callerOf(context))
+    .catch(async (error) => {
+      throw await unchanged(error);
+    });
   for (let attempt = 1;; attempt++) {
     let ticket: Enqueued;
     let kept: Delivery | undefined;
@@ -76,7 +79,9 @@ export async function run(
     } catch (error) {
       const isForLater = isCutOff(error) || error === kept?.obstacle;
       if (flags.offline !== true || context.signal.aborted || !isForLater) {
-        throw error === kept?.obstacle ? await unchanged(error) : error;
+        throw error === kept?.obstacle || isAgentqError(error, "io-error")
+          ? await unchanged(error)
+          : error;
       }
       const { queue } = session;
       return await keepForLater(context, request, me, error as AgentqError, {
@@ -169,7 +174,7 @@ async function enqueueOnce(
     context.progress.line(`${commit} was submitted before, as ticket ${number}${then}`);
   } else if (wait) context.progress.line(`queued ${commit} as ticket ${number}`);
   const warnings = staysAsItIs(ticket, request);
-  for (const warning of warnings) context.progress.line(warning);
+  for (const warning of warnings) context.progress.warn(warning);
   warnings.push(...lost);
   await what.kept?.rest?.().catch((error) => {
     throw whileQueued(error, number);

@@ -3,6 +3,8 @@ import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { submissionsTrouble } from "../../src/landing/doctor-state.ts";
 import { findProgram, freeBytes, probeDirectory, runtimeName } from "../../src/platform/probe.ts";
 import type { Context } from "../context.ts";
+import { describeKept, waitsHere } from "../kept-elsewhere.ts";
+import { cloneHere } from "../landing.ts";
 import { VERSION } from "../version.ts";
 
 const MIB = 1024 * 1024;
@@ -79,7 +81,7 @@ function machineChecks(stateDirectory: string): Check[] {
 }
 
 /** The machine and its state directory, with what is kept there. */
-export async function machineAndState(context: Context): Promise<Check[]> {
+export async function machineAndState(context: Context, hasClone: boolean): Promise<Check[]> {
   let directory: string;
   try {
     directory = context.stateDirectory;
@@ -87,7 +89,14 @@ export async function machineAndState(context: Context): Promise<Check[]> {
     return [failed("state", error)];
   }
   const checks = machineChecks(directory);
-  const trouble = await submissionsTrouble("state", directory);
+  const trouble = await submissionsTrouble(
+    "state",
+    directory,
+    (records) =>
+      records.filter((one) => hasClone && waitsHere(one, cloneHere(context))).map((one) =>
+        describeKept(context, one)
+      ),
+  );
   if (trouble === null) return checks;
   return checks.map((one) => one.name === "state" && one.status === "ok" ? trouble : one);
 }

@@ -2,12 +2,18 @@
 import { isAgentqError } from "../errors.ts";
 import { openStore, standingLock } from "../store/mod.ts";
 import { type Check, check, failed } from "./doctor-check.ts";
-import { openSubmissions, submissionsDirectory, withRemedy } from "./submissions.ts";
+import {
+  openSubmissions,
+  type SubmissionRecord,
+  submissionsDirectory,
+  withRemedy,
+} from "./submissions.ts";
 
 /** The check that `submit` would meet as an error or a warning; null when it would meet nothing. */
 export async function submissionsTrouble(
   name: string,
   stateDirectory: string,
+  remarksOn: (records: readonly SubmissionRecord[]) => string[],
 ): Promise<Check | null> {
   const root = submissionsDirectory(stateDirectory);
   try {
@@ -15,9 +21,9 @@ export async function submissionsTrouble(
     if (locked !== null) return failed(name, locked);
     await openStore(root);
     const submissions = await openSubmissions(stateDirectory);
-    await submissions?.list();
-    const damaged = submissions?.damaged() ?? [];
-    return damaged.length === 0 ? null : check(name, "warn", damaged.join("; "));
+    const records = await submissions?.list() ?? [];
+    const remarks = [...submissions?.damaged() ?? [], ...remarksOn(records)];
+    return remarks.length === 0 ? null : check(name, "warn", remarks.join("; "));
   } catch (error) {
     // A submission makes it, or makes it anew where nothing can have been recorded.
     if (isAgentqError(error, "store-missing", "init-incomplete")) return null;

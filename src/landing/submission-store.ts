@@ -8,7 +8,6 @@ import {
   isFree,
   isOurs,
   nameOf,
-  NEWER,
   owner,
   recordOf,
   submissionIn,
@@ -18,6 +17,7 @@ import {
 } from "./submission-record.ts";
 import type { Caller, Learn, Submissions } from "./submission-types.ts";
 import { ticketNotes } from "./ticket-notes.ts";
+import { passOver } from "./unusable-record.ts";
 
 const QUEUE = "submissions";
 
@@ -121,15 +121,6 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
       inClaims.get(id) ?? (noted ??= notes.read()).get(id) ?? null;
   }
 
-  /** Why a message is passed over, and what can be done; null when it is a record. */
-  function remarkOn(claim: Claim): string | null {
-    const problem = unusable(claim);
-    if (problem === null) return null;
-    const { id } = claim.receipt;
-    const remedy = problem === NEWER ? "" : `; agentq flush --drop ${id} sets it aside`;
-    return `the submission ${id} of this machine is passed over: ${problem}${remedy}`;
-  }
-
   return {
     listed: () => listed,
     damaged: () => [...damaged.values()],
@@ -153,9 +144,11 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): S
       const claims = await store.peek(QUEUE, { ids: infos.map(({ id }) => id) });
       return claims.flatMap((claim) => {
         const record = recordOf(claim);
-        const remark = remarkOn(claim);
-        if (remark !== null) damaged.set(claim.receipt.id, remark);
-        if (!record) return [];
+        if (!record) {
+          damaged.set(claim.receipt.id, passOver(claim, stateDirectory, candidate !== undefined));
+          return [];
+        }
+        damaged.delete(claim.receipt.id);
         const ticket = record.ticket ?? ticketOf(claim.receipt);
         const holder = ticket === null && !hasEnded(stateDirectory, claim.owner)
           ? claim.owner

@@ -11,7 +11,10 @@ export interface Caller {
 }
 
 export interface Submissions {
-  /** Those that `filter` lets through, oldest first. */
+  /**
+   * Those that `filter` lets through, oldest first. Only a listing without `candidate` passes over unusable records.
+   * @throws `io-error`, `payload-unreadable`
+   */
   list(filter?: SubmissionFilter): Promise<SubmissionRecord[]>;
   /** What can't be used of those that the listings of this run read: damaged, or written by a newer agentq. */
   damaged(): readonly string[];

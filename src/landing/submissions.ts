@@ -136,8 +136,8 @@ export async function createSubmissions(
 }
 
 /** Nothing can be made or read there, by this user or at all. */
-function isOfThePlace({ code, details }: AgentqError): boolean {
-  return code === "io-error" &&
+export function isOfThePlace({ code, details }: AgentqError): boolean {
+  return (code === "io-error" || code === "state-unavailable") &&
     ["EACCES", "EPERM", "EROFS", "ENOTDIR", "ENOENT", "EEXIST", "ELOOP", "ENAMETOOLONG"].includes(
       String(details?.errno),
     );

@@ -55,10 +55,11 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
     const text = readFileSync(path, "utf8");
     writeFileSync(path, damage(text));
     assert.notEqual(readFileSync(path, "utf8"), text);
-    const { delivered, warnings } = await runJson(agent, ["flush"], 2);
+    const { delivered, warnings, unusable } = await runJson(agent, ["flush"], 2);
     assert.deepEqual(delivered, []);
     assert.match(warnings.join("\n"), /is passed over: .*--drop \S+ sets it aside/s);
     assert.equal((await runJson(makeAgent(origin), ["status"])).next, 0);
+    await runJson(agent, ["flush", "--drop", unusable[0]]);
     assert.equal((await runJson(agent, ["submit"])).outcome, "landed");
   });
 }

@@ -509,8 +509,9 @@ test("a run that is stopped before its push leaves nothing; one stopped in it sa
 test("records that can't be used are named and passed over", async () => {
   const { state, queue, request, options, submissions, candidate } = await setting();
   const store = await openStore(submissionsDirectory(state));
-  const torn = newRecord(request, place, { submitter: "me", now: 1 });
-  const newer = newRecord(request, place, { submitter: "me", now: 1 });
+  const other = { ...request, candidate: "1".repeat(40) as typeof candidate };
+  const torn = newRecord(other, place, { submitter: "me", now: 1 });
+  const newer = newRecord(other, place, { submitter: "me", now: 1 });
   await submissions.record(torn);
   await store.enqueue("submissions", nameOf(newer), { v: 2 });
   const objects = join(submissionsDirectory(state), ".fs-safe-queue-v2", "objects");
