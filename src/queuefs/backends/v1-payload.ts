@@ -123,16 +123,24 @@ function decimal(number: string): string {
 }
 
 /** v1 has no commit for several: which of them are in the queue, for whoever tries again. */
-export function inPart(error: unknown, enqueued: readonly string[], all: number): unknown {
+export function inPart(
+  error: unknown,
+  enqueued: readonly string[],
+  all: number,
+  failed: string,
+): unknown {
   if (!isAgentqError(error)) return error;
   const { code, message, details } = error;
   const next = enqueued.length + 1;
+  const isUncertain = code === "commit-uncertain";
   return new AgentqError(code, `${enqueued.length} of ${all} messages are enqueued: ${message}`, {
     cause: error,
     hint:
       `Those are in the queue (details.enqueued of --json names them): put right what failed, then ` +
-      `enqueue only from message ${next} on.`,
-    details: { ...details, enqueued },
+      (isUncertain
+        ? `look whether message ${next} (id ${failed}) is there too, and enqueue only those that aren't.`
+        : `enqueue only from message ${next} on.`),
+    details: { ...details, enqueued, ...isUncertain && { uncertain: failed } },
   });
 }
 

@@ -157,7 +157,7 @@ export function v1Backend(
         try {
           await queue.enqueue(id, payload);
         } catch (error) {
-          throw enqueued.length === 0 ? error : inPart(error, enqueued, rows.length);
+          throw enqueued.length === 0 ? error : inPart(error, enqueued, rows.length, id);
         }
         enqueued.push(id);
       }
