@@ -6,12 +6,12 @@ import { keep } from "../src/landing/keep.ts";
 import { queueNames } from "../src/landing/names.ts";
 import type { WaitBudget } from "../src/landing/others-delivery.ts";
 import { isOfConnection } from "../src/landing/patience.ts";
-import type { SubmitPlace, SubmitRequest } from "../src/landing/submit-request.ts";
+import { isForQueue, type SubmitPlace, type SubmitRequest } from "../src/landing/submit-request.ts";
 import { createSubmissions } from "../src/landing/submissions.ts";
 import { systemClock } from "../src/platform/clock.ts";
 import { dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
-import { placeOf, warnOfDamaged } from "./landing.ts";
+import { placeOf, submissionsOrNull, warnOfDamaged } from "./landing.ts";
 import { isAnswerWhole } from "./output/write.ts";
 import { stateOption } from "./state.ts";
 import { callerOf, warnInto } from "./submission-options.ts";
@@ -30,7 +30,22 @@ export function isCutOff(error: unknown): boolean {
 /** What no origin would take isn't kept. @throws `ref-name-invalid`, `branch-name-collision`, `branch-unknown` */
 export async function assertDeliverable(context: Context, request: SubmitRequest): Promise<void> {
   queueNames(context.namespace, context.branch ?? "main");
-  if (!request.createBranch) await assertSeenBefore(context);
+  if (request.createBranch) return;
+  await assertSeenBefore(context).catch(async (error) => {
+    if (!await isBegunByKept(context, request, await placeAsSet(context))) throw error;
+  });
+}
+
+/** Whether another kept submission, which goes first, begins the branch. */
+export async function isBegunByKept(
+  context: Context,
+  { candidate }: SubmitRequest,
+  place: SubmitPlace,
+): Promise<boolean> {
+  const records = await (await submissionsOrNull(context))?.list({ undelivered: true }) ?? [];
+  return records.some((one) =>
+    one.kept && one.createBranch && one.candidate !== candidate && isForQueue(one, place)
+  );
 }
 
 /** Out of the origin's reach the branches are those that the clone saw there last, if it ever looked. */

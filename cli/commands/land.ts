@@ -27,13 +27,13 @@ export async function run(
   const listed = await submissions?.list({ undelivered: true });
   const session = await openSession(context);
   if (session.snapshot.unacked === 0) await assertNotRewound(context, session);
-  if (session.snapshot.tip === null && session.snapshot.unacked === 0) {
-    const branch = JSON.stringify(session.queue.names.branchName);
-    context.progress.line(`the origin has no branch ${branch} yet, and nothing is queued for it`);
-  }
   const { snapshot, failed } = submissions
     ? await deliverKept(context, session, submissions, { listed })
     : { snapshot: session.snapshot, failed: [] };
+  if (snapshot.tip === null && snapshot.unacked === 0) {
+    const branch = JSON.stringify(session.queue.names.branchName);
+    context.progress.line(`the origin has no branch ${branch} yet, and nothing is queued for it`);
+  }
   if (context.json && failed.length > 0) {
     context.print({ schema: "agentq.flush/1", delivered: [], kept: failed }, () => "");
   }

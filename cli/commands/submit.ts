@@ -23,7 +23,13 @@ import { isToBeCancelled } from "../cancelled.ts";
 import { dutyOf, type LandingSession, openSession, placeOfQueue } from "../landing.ts";
 import { isAnswerWhole } from "../output/write.ts";
 import { offerResolution } from "../offer-resolution.ts";
-import { assertDeliverable, isCutOff, isOutOfReach, keepForLater } from "../offline.ts";
+import {
+  assertDeliverable,
+  isBegunByKept,
+  isCutOff,
+  isOutOfReach,
+  keepForLater,
+} from "../offline.ts";
 import { whileQueued } from "../queued-error.ts";
 import type { Flags } from "../spec.ts";
 import { answer, queued } from "../submit-answer.ts";
@@ -57,7 +63,13 @@ export async function run(
   }
   if (session.snapshot.tip === null && flags["create-branch"] !== true) {
     const { assertBranchExists } = await import("../../src/landing/new-branch.ts");
-    await assertBranchExists(session.queue, session.snapshot, context.signal);
+    await assertBranchExists(session.queue, session.snapshot, context.signal).catch(
+      async (error) => {
+        if (!await isBegunByKept(context, request, placeOfQueue(context, session.queue))) {
+          throw error;
+        }
+      },
+    );
   }
   const submissions = await createSubmissions(context.stateDirectory, callerOf(context))
     .catch(async (error) => {

@@ -74,7 +74,7 @@ export function moveAside(platform: StorePlatform, paths: StorePaths): string {
       `${lock.path} is held by ${describeOwner(lock)}, which can't be proved to have ended`,
       {
         hint: liveness === "alive"
-          ? "Wait for it, or end that process first."
+          ? "Wait for it, or end that process first; in a container, the pid is that container's own."
           : "When you have made sure that no process uses this directory: agentq store unlock " +
             `--store ${shellWord(paths.root)} --owner-token ${lock.token} --i-have-checked`,
         details: { path: lock.path, ownerToken: lock.token },

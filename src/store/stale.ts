@@ -156,7 +156,7 @@ function provedGone(platform: StorePlatform, lock: ObservedLock, proof: UnlockPr
     `${lock.path} is held by ${describeOwner(lock)}: ${WHY[liveness]}`,
     {
       hint: liveness === "alive"
-        ? "Wait for it, or end that process first."
+        ? "Wait for it, or end that process first; in a container, the pid is that container's own."
         : "When you have made sure that no process uses this store any more: agentq store unlock " +
           `--store ${
             shellWord(dirname(dirname(lock.path)))

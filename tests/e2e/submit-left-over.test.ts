@@ -36,3 +36,22 @@ scenario("land, wait and another submit warn of a killed plain submit", async ()
     assert.match((await run(agent, args)).stderr, /ended before its ticket was known/);
   }
 });
+
+scenario(
+  "a kept --create-branch begins the branch for later commits, offline and online",
+  async () => {
+    const origin = makeOrigin();
+    const agent = makeAgent(origin);
+    agentCommit(agent, { a: "a\n" });
+    await submitAway(agent, origin, ["--branch", "n", "--create-branch"]);
+    agentCommit(agent, { b: "b\n" });
+    await submitAway(agent, origin, ["--branch", "n"]);
+    agentCommit(agent, { c: "c\n" });
+    assert.equal(
+      (await runJson(agent, ["submit", "--branch", "m"], 2)).error.code,
+      "branch-unknown",
+    );
+    const { outcome, ticket } = await runJson(agent, ["submit", "--branch", "n"]);
+    assert.deepEqual([outcome, ticket], ["landed", 2]);
+  },
+);
