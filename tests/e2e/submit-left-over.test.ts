@@ -51,7 +51,7 @@ scenario(
       (await runJson(agent, ["submit", "--branch", "m"], 2)).error.code,
       "branch-unknown",
     );
-    const { outcome, ticket } = await runJson(agent, ["submit", "--branch", "n"]);
-    assert.deepEqual([outcome, ticket], ["landed", 2]);
+    const { outcome, ticket } = await runJson(agent, ["submit", "--no-wait", "--branch", "n"]);
+    assert.deepEqual([outcome, ticket], ["queued", 2]);
   },
 );

@@ -126,7 +126,9 @@ function* advise(
       ]);
     }
   }
-  const back = others.filter(({ loss }) => loss.kind === "back").map(({ judged }) => judged);
+  const back = others.filter(({ loss }) => loss.kind === "back" && loss.where === undefined).map((
+    { judged },
+  ) => judged);
   const { moves, files, twins } = renamesBack(draft, back);
   for (const { from, to, parent } of moves) {
     const why = `${label(parent)} renamed it, and what is in it stands under the old name`;
@@ -164,7 +166,7 @@ function* advise(
     const now = draft.tree === tree || isGone ? loss : yield* mend.judge(judged);
     if (now === null) continue;
     const said = now.kind === "back"
-      ? removal(scope, judged, now.parent, twins.get(judged.path))
+      ? removal(scope, judged, now, twins.get(judged.path))
       : yield* mend.restore(judged, now);
     add(advice, said);
   }

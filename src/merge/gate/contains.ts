@@ -52,7 +52,15 @@ function isInOtherBlock(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8A
 
 /** Whether `now` has what `own` made of `old`. */
 export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
-  if (isInOtherBlock(old, own, now)) return false;
+  return !isInOtherBlock(old, own, now) && hasEdit(old, own, now) &&
+    hasEdit(code(old), code(own), code(now));
+}
+
+/** Without remarks after code: one that quotes an edit doesn't make it. */
+const code = (text: Uint8Array): Uint8Array =>
+  Buffer.from(plain(text).replace(/(?<=\S)[ \t]{1,40}(?:#|\/\/|\/\*|--) .*/g, ""), "latin1");
+
+function hasEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
   // By items alone, an edit of what the other deleted would look like a deletion and an insertion.
   const inOrder = (parts: (text: Uint8Array) => string[]) =>
     isBetween(parts(old), parts(own), parts(now));

@@ -116,6 +116,10 @@ export function forgiveness(
     return reaches(old, current, loss.places);
   };
 
+  /** What was done to a file after it was put back whole was done on purpose. */
+  const wasRestored = ({ path, scene: { conflicted, expected } }: JudgedLoss): boolean =>
+    !conflicted && later.some(({ oid }) => sameVersion(at(oid, path), expected));
+
   /** A file that no later commit has can't have been renamed by one. */
   const isStillDropped = ({ kind, path, scene }: JudgedLoss): boolean =>
     kind === "missing" && !scene.conflicted && later.every(({ oid }) => at(oid, path).mode === 0) &&
@@ -128,7 +132,7 @@ export function forgiveness(
     if (left === null && isStillDropped(loss)) return loss;
     // Markers are what a repair that went wrong leaves, and no change on purpose.
     if (left === null || left.kind === "markers") return left;
-    if (isForgiven(loss)) return null;
+    if (isForgiven(loss) || wasRestored(loss)) return null;
     return loss.where !== undefined && left.where === undefined ? left : loss;
   };
 }

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { shellPath } from "../../git/path-quote.ts";
 import { NOTHING } from "../entry.ts";
 import { dropFlag, inTop, mergeFile, removeFile } from "./commands.ts";
-import type { Side } from "../entry.ts";
+import type { Loss } from "./loss.ts";
 import type { JudgedLoss } from "./merge.ts";
 import { mergedInto } from "./fitting.ts";
 import type { Said, Scope } from "./mend.ts";
@@ -11,8 +11,8 @@ import type { Said, Scope } from "./mend.ts";
 /** `twin` is the name that the side gave the file, if one was found. */
 export function removal(
   { db, draft, guard, holders }: Scope,
-  { path, scene }: JudgedLoss,
-  side: 0 | Side,
+  { scene }: JudgedLoss,
+  { parent: side, where: path = scene.path }: Loss,
   twin: string | undefined,
 ): Said {
   const now = draft.at(path);
@@ -49,7 +49,7 @@ export function removal(
   }
   return [
     `${label} deleted it, and it was changed since`,
-    `${command} deletes it with what was changed, ${dropFlag(path)} keeps it.` +
+    `${command} deletes it with what was changed, ${dropFlag(scene.path)} keeps it.` +
     (scene.conflicted ? " If its code has moved, make the change there." : ""),
   ];
 }

@@ -130,6 +130,11 @@ describe("one side as it stands", () => {
     });
   }
 
+  test("doesn't have an edit that its remark quotes", () => {
+    const his = "x(a) // x(a, b)\n";
+    refused(["x(a)\n", "x(a, b)\n", his], his);
+  });
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {

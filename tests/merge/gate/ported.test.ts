@@ -2,7 +2,8 @@
 import { test } from "node:test";
 import { git } from "../../helpers/git.ts";
 import { within } from "../settled.ts";
-import { apart, merge, merged, passes, refuses, step } from "./repo.ts";
+import { follow } from "./follow.ts";
+import { apart, merge, merged, passes, refused, refuses, step } from "./repo.ts";
 
 const REST = within("");
 const pay = (line: string): string =>
@@ -48,4 +49,21 @@ test("a deleted file doesn't survive because the other side renamed it", () => {
 
 test("a file that the other side only formatted may be deleted", () => {
   passes(merged({ f: "go('a')\n" }, { f: 'go("a");\n' }, remove("f"), remove("f")));
+});
+
+test("advice names a deleted file where it stands, though its directory was renamed", () => {
+  const dir = apart({ "d/a": LEAK, k: REST }, (dir) => {
+    git(dir, "mv", "d", "z");
+    remove("k")(dir);
+  }, (dir) => void git(dir, "mv", "k", "d/k"));
+  merge(dir, ["-s", "ours"]);
+  passes(dir, follow(dir, refused(dir).report).drops);
+});
+
+test("a lost file that was put back may be deleted", () => {
+  const dir = apart({}, { n: REST }, { o: LEAK });
+  merge(dir, ["-s", "ours"]);
+  step(dir, { n: REST });
+  step(dir, remove("n"));
+  passes(dir);
 });
