@@ -167,6 +167,15 @@ export interface FetchTarget extends ObjectDatabase {
   readonly isPartial?: boolean;
   /** Commits whose parents are not here on purpose. */
   shallow?(): ReadonlySet<Oid>;
+  /** Set in a repository of our own, where no branch tells what it holds. */
+  fetched?: FetchedTips;
+}
+
+/** Fetched commits whose whole history is on disk, remembered from one process to the next. */
+export interface FetchedTips {
+  list(): Oid[];
+  /** @param current what the origin's refs name, which is not forgotten to make room */
+  add(commits: readonly Oid[], current: readonly Oid[]): void;
 }
 
 /** A secret, and the only server that may be given it. */

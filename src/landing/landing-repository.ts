@@ -1,8 +1,9 @@
 /** Where a lander keeps objects and worktrees. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { fetchedRefs, forgetFetched } from "../git/fetched-refs.ts";
 import { initRepository } from "../git/init.ts";
-import { openRepository, readShallow, type Repository } from "../git/repository.ts";
+import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
 import { replaceFileDurable } from "../platform/durable.ts";
 import { randomBytes } from "../platform/hash.ts";
@@ -32,14 +33,17 @@ export function landingRepository(
       if (!fs.existsSync(join(directory, "HEAD"))) throw error;
     }
   }
-  if (shallow) endHistoryAt(directory, shallow);
-  return openRepository(directory);
+  const repository = openRepository(directory);
+  if (shallow) endHistoryAt(repository, shallow);
+  repository.objects.fetched = fetchedRefs(repository);
+  return repository;
 }
 
 /** In git's own file, which merges and the git of a check both obey. */
-function endHistoryAt(directory: string, shallow: readonly Oid[]): void {
-  if ([...readShallow(directory)].join() === shallow.join()) return;
-  const path = join(directory, "shallow");
+function endHistoryAt(repository: Repository, shallow: readonly Oid[]): void {
+  if ([...repository.shallow].join() === shallow.join()) return;
+  forgetFetched(repository);
+  const path = join(repository.commonDir, "shallow");
   if (shallow.length === 0) removeFile(path);
   else replaceFileDurable(path, shallow.map((oid) => `${oid}\n`).join(""));
 }

@@ -20,7 +20,7 @@ import {
   type UploadWire,
 } from "./upload-wire.ts";
 
-/** The commits that were last fetched into a repository: no ref names them there. */
+/** The commits that this process last fetched into a repository: in a clone no ref names them. */
 const fetched = new WeakMap<FetchTarget, readonly Oid[]>();
 const REMEMBERED = 32;
 
@@ -39,9 +39,9 @@ export async function fetchObjects(
   );
   if (missing.length === 0) return;
   const absent = () => missing.filter((oid) => !into.has(oid));
-  // A lander's private repository has no refs that would tell what it holds.
   const earlier = fetched.get(into) ?? [];
-  const haves = here([...whole, ...earlier, ...listed.refs.values()]).filter((oid) =>
+  const recorded = into.fetched?.list() ?? [];
+  const haves = here([...whole, ...earlier, ...recorded, ...listed.refs.values()]).filter((oid) =>
     !missing.includes(oid)
   );
   const promisor = into.isPartial === true;
@@ -67,6 +67,7 @@ export async function fetchObjects(
         into.stat(oid).type === "commit"
       );
       fetched.set(into, [...commits, ...earlier].slice(0, REMEMBERED));
+      into.fetched?.add(commits, [...listed.refs.values()]);
       return absent().length === 0;
     } catch (error) {
       refusal = refusalIn(error);
