@@ -1,5 +1,6 @@
 /** Whose fault it is when a ticket's checks could not be run: that decides whether it is refused. */
-import { AgentqError, type ErrorCode } from "../errors.ts";
+import { AgentqError, type ErrorCode, isAgentqError } from "../errors.ts";
+import type { Oid } from "../git/types.ts";
 
 /**
  * - `ticket`: what it brings can't be checked anywhere (unsafe paths): refused at once;
@@ -45,7 +46,11 @@ const ERRNO_OF_TICKET = new Set(["ENAMETOOLONG", "ELOOP", "EILSEQ", "EINVAL"]);
 /** What starting any program fails with where the machine is short of something. */
 const ERRNO_OF_SHORTAGE = new Set(["EAGAIN", "ENOMEM", "EMFILE", "ENFILE"]);
 
-export function faultOf(error: unknown): Fault {
+export function faultOf(error: unknown, candidate?: Oid): Fault {
+  // No lander can get a candidate that the origin itself says it lacks. Counted, since a replica may be late.
+  if (candidate && isAgentqError(error, "object-missing") && error.details?.absent === candidate) {
+    return "unclear";
+  }
   const errno = errnoOf(error);
   if (error instanceof AgentqError && error.code === "command-not-started") {
     return isMachinesOwn(error, errno) ? "machine" : "unclear";

@@ -104,7 +104,7 @@ export async function judge(
       return "again";
     }
     throwIfAborted(signal);
-    return onFailure(held, number, error, options);
+    return onFailure(held, ticket, error, options);
   } finally {
     held.onControl(null);
     signal.removeEventListener("abort", onEnd);
@@ -151,11 +151,11 @@ function leave(ticket: number, left: Left): Stop {
  */
 function onFailure(
   held: HeldLock,
-  ticket: number,
+  { message: { ticket, candidate } }: TicketEntry,
   error: unknown,
   options: LanderOptions,
 ): Judgement {
-  const fault = faultOf(error);
+  const fault = faultOf(error, candidate);
   if (fault === "machine" || fault === "origin") throw error;
   const control = held.control();
   const before = control.failures?.ticket === ticket ? control.failures.count : 0;

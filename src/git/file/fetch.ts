@@ -17,7 +17,7 @@ export function copyObjects(
   for (const oid of wants) {
     if (!origin.has(oid)) {
       throw new AgentqError("object-missing", `The origin does not have ${oid}.`, {
-        details: { oid },
+        details: { oid, absent: oid },
       });
     }
   }

@@ -24,7 +24,7 @@ import {
 const fetched = new WeakMap<FetchTarget, readonly Oid[]>();
 const REMEMBERED = 32;
 
-/** @throws `object-missing` for what the server gives out in no way */
+/** @throws `object-missing` for what the server gives out in no way; `details.absent` is one it says it lacks */
 export async function fetchObjects(
   wire: UploadWire,
   listed: Listed,
@@ -77,9 +77,13 @@ export async function fetchObjects(
   }
 
   const named = await offered(wire, signal);
+  let denied: Oid | undefined;
   if (named === null || missing.every((oid) => named.has(oid))) {
     if (await brings(() => missing, haves)) return;
     if (refusal === null && haves.length > 0 && await brings(absent, [])) return;
+    // Git's words for an object that it lacks, unless it gives out only what refs name.
+    const said = named === null ? String(refusal?.details?.remoteOutput) : "";
+    denied = missing.find((oid) => said.includes(`not our ref ${oid}`));
   }
   for (const { tips } of await scopes(wire, listed, signal)) {
     if (await brings(tips, haves)) return;
@@ -89,6 +93,9 @@ export async function fetchObjects(
   throw new AgentqError("object-missing", `${wire.name} does not give out ${oid}.`, {
     hint: "Check that git fetch works here, and run git fsck in the origin.",
     ...(refusal && { cause: refusal }),
-    details: refusal ? { ...refusal.details, wants: missing } : { oid },
+    details: {
+      ...(refusal ? { ...refusal.details, wants: missing } : { oid }),
+      ...(denied && { absent: denied }),
+    },
   });
 }
