@@ -11,13 +11,13 @@
  * purpose (gate/forgive.ts), or when it was declared with `--drop`.
  */
 import { type CommitReader, commitsBetween, isAncestor } from "../git/history.ts";
-import { unquotePath } from "../git/path-quote.ts";
-import { compileWildmatch } from "../git/wildmatch.ts";
 import type { Oid } from "../git/types.ts";
 import { commitTree, compareMerge } from "./gate/merge.ts";
 import { inspectMerge } from "./gate/remerge.ts";
+import { dropMatcher } from "./gate/drops.ts";
 import { forgiveness } from "./gate/forgive.ts";
 import { markedFiles } from "./gate/rebased.ts";
+import { isReverted } from "./gate/reverted.ts";
 import type { Loss } from "./gate/loss.ts";
 import { adviceOn, type LossyMerge, oldestFirst, type StandingLoss } from "./gate/advice.ts";
 import {
@@ -31,7 +31,7 @@ import {
 import { type CommitGraph, commitGraph } from "./graph.ts";
 import { mergeSteps } from "./merge-commits.ts";
 import { overlay } from "./overlay.ts";
-import { byteString, pathText } from "./state.ts";
+import { pathText } from "./state.ts";
 import { atOnce, type Steps } from "./steps.ts";
 import type { MergeOptions, MergeResult } from "./types.ts";
 
@@ -164,6 +164,7 @@ function* inspectCandidate(
     const losses: StandingLoss[] = [];
     for (const judged of found) {
       const loss = yield* standing(judged);
+      if (loss?.kind !== "markers" && isReverted(db, tip, { oid, parentOids }, judged)) continue;
       if (loss && counts(loss, declared)) losses.push({ judged, loss });
     }
     if (losses.length === 0) continue;
@@ -230,26 +231,11 @@ function refuse(
     ok: false,
     reason,
     files: [...new Set(losses.map(({ path }) => path))].sort().map(pathText),
-    regions: losses.flatMap(({ path, regions }) => regions.map((r) => `${pathText(path)}:${r}`)),
+    regions: [
+      ...new Set(
+        losses.flatMap(({ path, regions }) => regions.map((r) => `${pathText(path)}:${r}`)),
+      ),
+    ],
     report: refusalReport(bad),
   };
-}
-
-/**
- * Whether a path's loss was declared. Globs as in git's pathspecs: `*` matches slashes. A path between double
- * quotes is one as reports give it, and no glob.
- */
-export function dropMatcher(drops: readonly string[]): (path: string) => boolean {
-  const tests = drops.flatMap((drop) => {
-    const pattern = byteString(drop.replace(/\/+$/, ""));
-    const matches = compileWildmatch(pattern, { pathname: false });
-    const quoted = unquotePath(drop)?.replace(/\/+$/, "");
-    return [
-      matches,
-      ...[pattern, quoted].filter((path) => path !== undefined).map((named) => (path: string) =>
-        path === named || path.startsWith(named + "/")
-      ),
-    ];
-  });
-  return (path) => tests.some((test) => test(path));
 }

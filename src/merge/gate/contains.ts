@@ -50,14 +50,24 @@ function isInOtherBlock(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8A
     );
 }
 
+/** Whether nothing but blanks within lines came or went: `X = 1` and `X=1` are two things to a shell. */
+function isRespaced(old: Uint8Array, own: Uint8Array): boolean {
+  const spaced = (text: Uint8Array, by: string): string =>
+    plain(text).split("\n").map((line) => line.trim().replace(/[ \t]+/g, by)).join("\n");
+  return spaced(old, "") === spaced(own, "") && spaced(old, " ") !== spaced(own, " ");
+}
+
 /** Whether `now` has what `own` made of `old`. */
 export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
+  if (isRespaced(old, own)) {
+    return isMergedByWords([old, now, own, now]) || plain(now).includes(plain(own).trim());
+  }
   return !isInOtherBlock(old, own, now) && hasEdit(old, own, now) &&
-    hasEdit(code(old), code(own), code(now));
+    hasEdit(withoutRemarks(old), withoutRemarks(own), withoutRemarks(now));
 }
 
 /** Without remarks after code: one that quotes an edit doesn't make it. */
-const code = (text: Uint8Array): Uint8Array =>
+export const withoutRemarks = (text: Uint8Array): Uint8Array =>
   Buffer.from(plain(text).replace(/(?<=\S)[ \t]{1,40}(?:#|\/\/|\/\*|--) .*/g, ""), "latin1");
 
 function hasEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {

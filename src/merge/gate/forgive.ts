@@ -15,6 +15,7 @@ import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { around } from "./around.ts";
+import { withoutRemarks } from "./contains.ts";
 import { isBroughtBack, movedMarkers } from "./later-files.ts";
 import type { Place } from "./layout.ts";
 import { markersStand } from "./markers.ts";
@@ -113,7 +114,7 @@ export function forgiveness(
     if (found < total * REWRITTEN) return true;
     if (loss.kind === "back") return false;
     if (loss.places.length === 0) return loss.kind === "whole" && !isText(db, merged);
-    return reaches(old, current, loss.places);
+    return reaches(withoutRemarks(old), withoutRemarks(current), loss.places);
   };
 
   /** What was done to a file after it was put back whole was done on purpose. */

@@ -17,10 +17,11 @@ import { alignChanges, type Hunk } from "../text/hunks.ts";
 import { classifyLines, type Lines, splitLines } from "../text/lines.ts";
 import { BASE, carriedLines, RESULT } from "./carried.ts";
 import { containsEdit, unformatted, unformattedLines } from "./contains.ts";
-import { isLaidOutAnew, lineOf, type Place, SHOWN_LINES, slice } from "./layout.ts";
+import { isLaidOutAnew, type Place, SHOWN_LINES, slice } from "./layout.ts";
 import type { Loss, Lost, PathContext } from "./loss.ts";
 import { unspelled } from "./spelling.ts";
 import { wordCounts } from "./words.ts";
+import { bareText } from "./written.ts";
 
 /** Other signs in fewer lines than this are somebody's fix. */
 const FORMATTED_LINES = 3;
@@ -92,12 +93,12 @@ const bare = (text: Uint8Array): Uint8Array =>
     "latin1",
   );
 
-/** The lines that a side has in a hunk and the base hasn't, indentation aside. */
+/** The lines that a side has in a hunk and the base hasn't, blanks aside. */
 function addedLines(base: Lines, side: Lines, hunk: Hunk): number[] {
   const before = new Set([""]);
-  for (let i = 0; i < hunk.baseCount; i++) before.add(lineOf(base, hunk.base + i).trim());
+  for (let i = 0; i < hunk.baseCount; i++) before.add(bareText(slice(base, hunk.base + i, 1)));
   return Array.from({ length: hunk.theirsCount }, (_, i) => hunk.theirs + i)
-    .filter((line) => !before.has(lineOf(side, line).trim()));
+    .filter((line) => !before.has(bareText(slice(side, line, 1))));
 }
 
 function isFormatterRun(base: Uint8Array, side: Uint8Array, changes: readonly Change[]): boolean {

@@ -4,7 +4,8 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { openObjectStore } from "../../../src/git/odb.ts";
-import { checkGate, dropMatcher, type GateVerdict } from "../../../src/merge/gate.ts";
+import { checkGate, type GateVerdict } from "../../../src/merge/gate.ts";
+import { dropMatcher } from "../../../src/merge/gate/drops.ts";
 import { commit, git, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
 
 const BODY = Array.from({ length: 20 }, (_, i) => `const value${i} = compute${i}(argument${i});\n`);

@@ -135,6 +135,12 @@ describe("one side as it stands", () => {
     refused(["x(a)\n", "x(a, b)\n", his], his);
   });
 
+  test("lacks a fix of blanks within the line", () => {
+    const texts = sides("X = 1\n", "X=1\n", "X = 2\n");
+    refused(texts, settled("X = 2\n"));
+    passes(texts, settled("X=2\n"));
+  });
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {

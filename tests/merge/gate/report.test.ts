@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { quotePath, shownPath, shownSentence, unquotePath } from "../../../src/git/path-quote.ts";
-import { dropMatcher } from "../../../src/merge/gate.ts";
+import { dropMatcher } from "../../../src/merge/gate/drops.ts";
 import { commit, git, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
 import { runShell } from "./follow.ts";
 import { apart, type Files, merge, passes, refused } from "./repo.ts";

@@ -1,0 +1,23 @@
+/** Losses that a ticket declares with `--drop`. */
+import { unquotePath } from "../../git/path-quote.ts";
+import { compileWildmatch } from "../../git/wildmatch.ts";
+import { byteString } from "../state.ts";
+
+/**
+ * Whether a path's loss was declared. Globs as in git's pathspecs: `*` matches slashes. A path between double
+ * quotes is one as reports give it, and no glob.
+ */
+export function dropMatcher(drops: readonly string[]): (path: string) => boolean {
+  const tests = drops.flatMap((drop) => {
+    const pattern = byteString(drop.replace(/\/+$/, ""));
+    const matches = compileWildmatch(pattern, { pathname: false });
+    const quoted = unquotePath(drop)?.replace(/\/+$/, "");
+    return [
+      matches,
+      ...[pattern, quoted].filter((path) => path !== undefined).map((named) => (path: string) =>
+        path === named || path.startsWith(named + "/")
+      ),
+    ];
+  });
+  return (path) => tests.some((test) => test(path));
+}
