@@ -25,7 +25,7 @@ import {
   writeOut,
 } from "./output/write.ts";
 import { locate, parse } from "./parse.ts";
-import { resolveFlags, saysYes } from "./settings.ts";
+import { configured, resolveFlags, saysYes } from "./settings.ts";
 import { type GitConfig, openConfig } from "../src/git/config.ts";
 import { GLOBAL_FLAGS, STOPPED } from "./spec.ts";
 import { COMMANDS } from "./table.ts";
@@ -157,19 +157,7 @@ async function runCommand(argv: readonly string[], keepAnswer?: KeepAnswer): Pro
       return config ?? (clone?.problem ? null : outside ??= openConfig({ repository: null }));
     };
     const specs = [...(spec.flags ?? []), ...GLOBAL_FLAGS];
-    const flags = resolveFlags(specs, given, (flag) => {
-      const config = configOf();
-      // A key alone is a boolean that is on, as for git.
-      const isBoolean = specs.some(({ name, kind }) => name === flag && kind === "boolean");
-      const valuesOf = (key: string): string[] =>
-        isBoolean
-          ? config?.entries().filter((one) => one.key === key).map(({ value }) =>
-            value ?? "true"
-          ) ?? []
-          : config?.getAll(key) ?? [];
-      const values = valuesOf(`agentq.${flag}`);
-      return values.length > 0 ? values : valuesOf(`agentq.${flag.replaceAll("-", "")}`);
-    });
+    const flags = resolveFlags(specs, given, (flag) => configured(configOf(), specs, flag));
     json = flags.json === true;
     verbose = flags.verbose === true;
     const context = createContext(flags, open, abort.signal, keepAnswer);

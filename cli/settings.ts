@@ -3,6 +3,7 @@
  * Text becomes a value here, validated by the flag's kind, with an error that names where it came from.
  */
 import { AgentqError } from "../src/errors.ts";
+import type { GitConfig } from "../src/git/config.ts";
 import { withHome } from "../src/platform/directory.ts";
 import type { Flags, FlagSpec } from "./spec.ts";
 
@@ -60,6 +61,23 @@ function settled(spec: FlagSpec, values: readonly string[], source: string) {
   return spec.multiple
     ? values.map((one) => String(convert(spec, one, source)))
     : convert(spec, values.at(-1)!, source);
+}
+
+/** The values of `agentq.<flag>`, written with or without its hyphens. */
+export function configured(
+  config: GitConfig | null,
+  specs: readonly FlagSpec[],
+  flag: string,
+): string[] {
+  if (config === null) return [];
+  // A key alone is a boolean that is on, as for git.
+  const isBoolean = specs.some(({ name, kind }) => name === flag && kind === "boolean");
+  const valuesOf = (key: string): string[] =>
+    isBoolean
+      ? config.entries().filter((one) => one.key === key).map(({ value }) => value ?? "true")
+      : config.getAll(key);
+  const values = valuesOf(`agentq.${flag}`);
+  return values.length > 0 ? values : valuesOf(`agentq.${flag.replaceAll("-", "")}`);
 }
 
 /** Where the flags that no word of the command line set were found. */

@@ -12,8 +12,12 @@ import type { Flags } from "./spec.ts";
 export function requestOf(repository: Repository, flags: Flags): SubmitRequest {
   const given = flags.candidate;
   if (given === undefined) assertFinished(repository);
-  const request: SubmitRequest = {
-    candidate: resolveCommit(repository, String(given ?? "HEAD")),
+  return { candidate: resolveCommit(repository, String(given ?? "HEAD")), ...termsOf(flags) };
+}
+
+/** What the flags ask for besides the commit. @throws `usage` */
+export function termsOf(flags: Flags): Omit<SubmitRequest, "candidate"> {
+  const request = {
     verifyCmd: flags["verify-cmd"] === undefined ? null : String(flags["verify-cmd"]),
     verifyTimeout: Number(flags["verify-timeout"]),
     title: flags.title === undefined ? null : String(flags.title),

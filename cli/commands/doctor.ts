@@ -7,6 +7,7 @@ import { cloneOrConfig, type FoundClone } from "../broken-clone.ts";
 import type { Context } from "../context.ts";
 import { cloneChecks } from "../doctor/clone.ts";
 import { machineAndState } from "../doctor/machine.ts";
+import { settingsChecks } from "../doctor/settings.ts";
 import { reaches, remoteForHints } from "../landing.ts";
 import { withoutGivenLogins } from "../output/logins.ts";
 import { openTellingOrigin } from "../slow-origin.ts";
@@ -81,6 +82,7 @@ export async function run(
   const checks = withoutGivenLogins([
     ...machine,
     ...ofClone,
+    ...settingsChecks(clone),
     ...await originChecks(context, flags, clone, whole),
   ]);
   if (context.signal.aborted) throw new AgentqError("interrupted", "stopped");

@@ -1,9 +1,11 @@
 /** What there is to say of the clone: whether it can be read and submitted from, and what it lacks. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_KINDS, isAgentqError } from "../../src/errors.ts";
 import { parseCommit } from "../../src/git/commit.ts";
 import { hooksDirectory } from "../../src/git/file/hook-files.ts";
+import { hasHalfWrittenMerge } from "../../src/git/in-progress-journal.ts";
+import { promisorOf } from "../../src/git/missing-blobs.ts";
 import { operationInProgress } from "../../src/git/operation.ts";
 import { quotePath } from "../../src/git/path-quote.ts";
 import type { Repository } from "../../src/git/repository.ts";
@@ -14,13 +16,20 @@ import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { isInstalled } from "../../src/landing/sandbox.ts";
 import type { FoundClone } from "../broken-clone.ts";
 import type { Context } from "../context.ts";
+import { cloneDiskChecks } from "./disk.ts";
+import { namedFilters } from "./filters.ts";
 
 /** Checks that begin with `clone`; what can't be read there fails it. */
 export function cloneChecks(context: Context, { repository, problem }: FoundClone): Check[] {
   if (problem !== null) return [failed("clone", problem)];
   if (repository === null) return [noClone(context)];
   try {
-    return [cloneCheck(repository), ...workTreeCheck(repository), ...lacks(repository)];
+    return [
+      cloneCheck(repository),
+      ...workTreeCheck(repository),
+      ...cloneDiskChecks(repository),
+      ...lacks(repository),
+    ];
   } catch (error) {
     return [failed("clone", error)];
   }
@@ -50,6 +59,16 @@ function workTreeCheck(repository: Repository): Check[] {
   if (repository.workTree === null) return [];
   const name = "work-tree";
   try {
+    if (hasHalfWrittenMerge(repository)) {
+      return [
+        check(
+          name,
+          "warn",
+          "a submit was killed here while it wrote a refused merge into the work tree, or is still writing it",
+          "Run agentq submit without --candidate: it repairs the work tree first. Do not commit the half-written merge.",
+        ),
+      ];
+    }
     const running = operationInProgress(repository);
     if (running !== null && running.operation !== "bisect") {
       const hint = ERROR_KINDS["operation-in-progress"].hint;
@@ -67,6 +86,16 @@ function workTreeCheck(repository: Repository): Check[] {
       ),
     ];
   } catch (error) {
+    if (isAgentqError(error, "object-missing") && promisorOf(repository)) {
+      return [
+        check(
+          name,
+          "warn",
+          "the work tree can't be compared with HEAD: this partial clone has not fetched what that takes",
+          "Name the commit with agentq submit --candidate REV, or run git checkout first.",
+        ),
+      ];
+    }
     return [failed(name, error)];
   }
 }
@@ -82,7 +111,7 @@ function lacks(repository: Repository): Check[] {
       "Nothing to do; git fetch --unshallow makes the first landing quicker.",
     ));
   }
-  const promisor = config.get("extensions.partialclone");
+  const promisor = promisorOf(repository);
   if (promisor) {
     checks.push(check(
       "partial-clone",
@@ -109,9 +138,8 @@ function lacks(repository: Repository): Check[] {
       "Put any checks of that hook into agentq.json or --verify-cmd.",
     ));
   }
-  const file = workTree === null ? null : join(workTree, ".gitattributes");
-  const attributes = file !== null && existsSync(file) ? readFileSync(file, "latin1") : "";
-  const usesLfs = /^[^#\n]*\sfilter=lfs(\s|$)/m.test(attributes) ||
+  const filters = namedFilters(repository);
+  const usesLfs = filters.has("lfs") ||
     existsSync(lfsStore(repository));
   const missing = usesLfs && ["git-lfs", "git"].find((program) => !isInstalled(program));
   if (missing) {
@@ -123,7 +151,7 @@ function lacks(repository: Repository): Check[] {
     ));
   }
   if (workTree !== null) {
-    if (/\bfilter=/.test(attributes)) {
+    if (filters.size > 0) {
       checks.push(check(
         "filters",
         "warn",

@@ -1,26 +1,12 @@
 /** What this machine can do: its runtime, its shell, and the directory of the local state. */
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { submissionsTrouble } from "../../src/landing/doctor-state.ts";
-import { findProgram, freeBytes, probeDirectory, runtimeName } from "../../src/platform/probe.ts";
+import { findProgram, probeDirectory, runtimeName } from "../../src/platform/probe.ts";
 import type { Context } from "../context.ts";
 import { describeKept, waitsHere } from "../kept-elsewhere.ts";
 import { cloneHere } from "../landing.ts";
 import { VERSION } from "../version.ts";
-
-const MIB = 1024 * 1024;
-/** Records are small, but a lander without a full clone keeps a repository and a checkout there. */
-const LOW_SPACE = 100 * MIB;
-
-function spaceCheck(stateDirectory: string): Check[] {
-  const free = freeBytes(stateDirectory);
-  if (free === null || free >= LOW_SPACE) return [];
-  return [check(
-    "state-space",
-    "warn",
-    `only ${(free / MIB).toFixed(1)} MiB are free in ${stateDirectory}`,
-    "Free some space, or name another directory with --state or AGENTQ_STATE.",
-  )];
-}
+import { spaceCheck } from "./disk.ts";
 
 function machineChecks(stateDirectory: string): Check[] {
   const probe = probeDirectory(stateDirectory);
@@ -37,7 +23,11 @@ function machineChecks(stateDirectory: string): Check[] {
       `${stateDirectory} can't be written${why(probe.writable)}`,
       "Name another directory with --state or AGENTQ_STATE.",
     ),
-    ...spaceCheck(stateDirectory),
+    ...spaceCheck(
+      "state-space",
+      stateDirectory,
+      "Free some space, or name another directory with --state or AGENTQ_STATE.",
+    ),
   ];
   if (!probe.writable.able) {
     return [

@@ -87,6 +87,16 @@ function readJournal(gitDir: string): Journal | null {
   }
 }
 
+function applies(repository: Repository, { ours, tree }: Journal): boolean {
+  return repository.head().oid === ours && repository.objects.has(tree);
+}
+
+/** Whether {@link recoverMerge} has anything to repair. Changes nothing. */
+export function hasHalfWrittenMerge(repository: Repository): boolean {
+  const journal = readJournal(repository.gitDir);
+  return journal !== null && applies(repository, journal);
+}
+
 /**
  * What became of a merge that a killed process was leaving here: `undone` (the files are HEAD's again)
  * or `finished`. `mixed` when somebody has changed files since: those are left, and named in `paths`.
@@ -103,7 +113,7 @@ export function recoverMerge(
     return { outcome, paths };
   };
   if (journal === null) return { outcome: "nothing", paths: [] };
-  if (workTree === null || repository.head().oid !== journal.ours || !objects.has(journal.tree)) {
+  if (workTree === null || !applies(repository, journal)) {
     return result("nothing");
   }
   const lock = lockIndex(join(gitDir, "index"), repository);

@@ -30,7 +30,7 @@ export type SubmitPlace = Pick<
 >;
 
 /** @throws `usage` for what no ticket can hold */
-export function checkRequest(request: SubmitRequest): void {
+export function checkRequest(request: Omit<SubmitRequest, "candidate">): void {
   const bytes = (text: string) => new TextEncoder().encode(text).length;
   const refuse = (what: string) => {
     throw new AgentqError("usage", what);

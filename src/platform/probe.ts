@@ -89,6 +89,18 @@ export function probeDirectory(dir: string): DirectoryProbe {
   }
 }
 
+/** Whether a directory with a file in it can be made in `dir`; nothing is left behind. */
+export function probeWriting(dir: string): Probe {
+  return attempt(() => {
+    const temp = mkdtempSync(join(dir, ".probe-"));
+    try {
+      writeFileSync(join(temp, "file"), "x");
+    } finally {
+      rmSync(temp, { recursive: true, force: true });
+    }
+  });
+}
+
 /** Bytes that this user may still write below `dir`; null where the file system doesn't tell. */
 export function freeBytes(dir: string): number | null {
   try {

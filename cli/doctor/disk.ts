@@ -1,0 +1,38 @@
+/** Whether there is room where agentq writes. */
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Repository } from "../../src/git/repository.ts";
+import { type Check, check } from "../../src/landing/doctor-check.ts";
+import { freeBytes, probeWriting } from "../../src/platform/probe.ts";
+
+const MIB = 1024 * 1024;
+/** A lander keeps objects and a checkout in its clone or, without a full one, in the state directory. */
+const LOW_SPACE = 100 * MIB;
+
+export function spaceCheck(name: string, directory: string, hint: string): Check[] {
+  const free = freeBytes(directory);
+  if (free === null || free >= LOW_SPACE) return [];
+  return [
+    check(name, "warn", `only ${(free / MIB).toFixed(1)} MiB are free in ${directory}`, hint),
+  ];
+}
+
+/** The place where checks run. Those of a shallow clone run in the state directory. */
+export function cloneDiskChecks({ commonDir, shallow }: Repository): Check[] {
+  if (shallow.size > 0) return [];
+  // Not created here: it would belong to whoever runs doctor.
+  let directory = join(commonDir, "agentq", "worktrees");
+  while (!existsSync(directory)) directory = dirname(directory);
+  const probe = probeWriting(directory);
+  if (probe.able) {
+    return spaceCheck("clone-space", directory, "Free some space: checks run in a checkout there.");
+  }
+  return [
+    check(
+      "clone-disk",
+      "fail",
+      `no check can run in this clone: ${directory} can't be written: ${probe.why}`,
+      "Free some space or make it writable, or land from another clone.",
+    ),
+  ];
+}

@@ -1,0 +1,35 @@
+/** Settings in the environment and in git config that `submit` or `land` would reject. */
+import { openConfig } from "../../src/git/config.ts";
+import { resolveCommit } from "../../src/git/revision.ts";
+import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
+import type { FoundClone } from "../broken-clone.ts";
+import { configured, resolveFlags, sourceOf } from "../settings.ts";
+import type { Flags } from "../spec.ts";
+import { termsOf } from "../submit-request.ts";
+import { LANDING_COMMANDS } from "../table-landing.ts";
+
+export function settingsChecks({ repository, config, problem }: FoundClone): Check[] {
+  const settings = config ?? (problem ? null : openConfig({ repository: null }));
+  const specs = LANDING_COMMANDS.filter(({ path }) => path[0] === "submit" || path[0] === "land")
+    .flatMap(({ flags }) => flags ?? []);
+  const wrong = new Set<string>();
+  // One at a time, so that the first does not hide the others.
+  for (const spec of specs) {
+    let flags: Flags = {};
+    try {
+      flags = resolveFlags([spec], {}, (flag) => configured(settings, specs, flag));
+      termsOf(flags);
+      if (repository && flags.candidate !== undefined) {
+        resolveCommit(repository, String(flags.candidate));
+      }
+    } catch (error) {
+      const source = sourceOf(flags, spec.name);
+      const { message } = failed("settings", error);
+      wrong.add(source === null ? message : `${source}: ${message}`);
+    }
+  }
+  if (wrong.size === 0) return [];
+  return [
+    check("settings", "fail", [...wrong].join("; "), "Correct or unset each of these settings."),
+  ];
+}

@@ -1,0 +1,102 @@
+/** What `doctor` says of a clone and its settings is what `submit` then meets. */
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { writeJournal } from "../../src/git/in-progress-journal.ts";
+import { contained } from "../helpers/containers.ts";
+import { git, tempDir } from "../helpers/git.ts";
+import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
+import { doctor, named } from "./harness/doctor.ts";
+import { WITH_GIT } from "./harness/lfs.ts";
+import { makeOrigin } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
+
+scenario("a half-written merge is left for submit to repair", async () => {
+  const a = makeAgent(makeOrigin());
+  const ours = agentCommit(a, { "a.txt": "ours\n" });
+  const theirs = agentCommit(a, { "a.txt": "merged\n" });
+  const tree = git(a.dir, "rev-parse", "HEAD^{tree}");
+  git(a.dir, "reset", "-q", ours);
+  writeJournal(join(a.dir, ".git"), {
+    v: 1,
+    nonce: "0".repeat(16),
+    ours,
+    theirs,
+    tree,
+    message: "m",
+    conflicts: [],
+  });
+  const found = (await doctor(a)).of("work-tree");
+  assert.match(found.message, /submit was killed here/);
+  assert.match(found.hint!, /agentq submit.*repairs/);
+  await runJson(a, ["submit"]);
+  assert.equal((await doctor(a)).of("work-tree").status, "ok");
+});
+
+for (
+  const [what, options, then, name, code, message] of [
+    ["read-only", "ro", "true", "clone-disk", 1, /EROFS/],
+    ["full", "size=64k", 'head -c 65536 /dev/zero >"$0/fill"', "clone-disk", 1, /ENOSPC/],
+    ["nearly full", "size=2m", "true", "clone-space", 0, /only 2\.0 MiB/],
+  ] as const
+) {
+  scenario(`the disk where checks run is ${what}`, async () => {
+    const a = makeAgent(makeOrigin(), { env: WITH_GIT });
+    const disk = join(a.dir, ".git/agentq");
+    mkdirSync(disk);
+    const script = `mount -t tmpfs -o ${options} none "$0" && ${then} && exec "$@"`;
+    const { checks } = await runJson(a, ["doctor"], code, {
+      wrapper: contained("sh", "-c", script, disk),
+    });
+    assert.match(named(checks, name).message, message);
+  });
+}
+
+scenario("every invalid setting is named", async () => {
+  const env = { AGENTQ_MAX: "0", AGENTQ_TITLE: "x".repeat(70_000), AGENTQ_CANDIDATE: "nowhere" };
+  const a = makeAgent(makeOrigin(), { env: { ...env, AGENTQ_POLL: "" } });
+  git(a.dir, "config", "agentq.poll", "abc");
+  const { status, message } = (await doctor(a)).of("settings");
+  assert.equal(status, "fail");
+  const { error } = await runJson(a, ["submit"], 64);
+  for (const part of [error.message, ...Object.keys(env)]) assert.ok(message.includes(part), part);
+});
+
+scenario("a partial clone without trees submits a named commit", async () => {
+  const origin = makeOrigin();
+  const source = makeAgent(origin);
+  agentCommit(source, { "a.txt": "a\n" });
+  git(source.dir, "config", "uploadpack.allowFilter", "true");
+  const a = { ...source, dir: tempDir() };
+  git(
+    a.dir,
+    "clone",
+    "-q",
+    "--filter=tree:0",
+    "--no-checkout",
+    "-o",
+    "fork",
+    `file://${source.dir}`,
+    ".",
+  );
+  git(a.dir, "remote", "add", "origin", origin.url);
+  const { ok, of } = await doctor(a);
+  assert.deepEqual([ok, of("work-tree").status, of("partial-clone").status], [
+    true,
+    "warn",
+    "warn",
+  ]);
+  assert.match(of("work-tree").hint!, /--candidate/);
+  assert.equal((await runJson(a, ["submit"], 2)).error.code, "object-missing");
+  assert.equal((await runJson(a, ["submit", "--candidate", "HEAD"])).outcome, "landed");
+});
+
+scenario("an LFS rule in a subdirectory counts, and a comment does not", async () => {
+  const a = makeAgent(makeOrigin());
+  agentCommit(a, { "art/big/.gitattributes": "*.psd filter=lfs\n" });
+  const { of } = await doctor(a);
+  assert.deepEqual([of("filters").status, of("lfs").status], ["warn", "warn"]);
+  writeFileSync(join(a.dir, "art/big/.gitattributes"), "# *.psd filter=lfs\n");
+  const without = await doctor(a);
+  assert.throws(() => without.of("filters"), /0 checks/);
+});
