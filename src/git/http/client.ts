@@ -53,7 +53,7 @@ export interface ClientOptions {
   readonly connect: (
     url: URL,
     signal?: AbortSignal,
-  ) => Promise<{ connection: Connection; proxied: Record<string, string> | null }>;
+  ) => Promise<Opened>;
   /** Milliseconds for one request with its whole answer. */
   readonly totalMs: number;
 }
@@ -61,9 +61,14 @@ export interface ClientOptions {
 /** A server may close an idle connection at any time; one this young it has hardly given up. */
 const REUSE_MS = 4000;
 
-interface Held {
+export interface Opened {
   readonly connection: Connection;
   readonly proxied: Record<string, string> | null;
+  /** Told the status of each answer; what it throws fails the request. */
+  readonly onStatus?: (status: number, signal?: AbortSignal) => Promise<void> | undefined;
+}
+
+interface Held extends Opened {
   /** Requests that it has answered. */
   readonly served: number;
 }
@@ -117,7 +122,7 @@ export function createHttpClient(options: ClientOptions): HttpClient {
       const { origin } = request.url;
       if (reusable && connection.usable() && !fickle.has(origin)) {
         const until = performance.now() + keepMs;
-        idle.set(origin, { connection, proxied, served: served + 1, until });
+        idle.set(origin, { ...held, served: served + 1, until });
       } else connection.destroy();
     };
     try {
@@ -142,6 +147,7 @@ export function createHttpClient(options: ClientOptions): HttpClient {
       // Half of what the server says it will wait: it counts from earlier on than we do.
       const waits = /\btimeout=(\d{1,6})/i.exec(head.headers.get("keep-alive") ?? "")?.[1];
       if (waits !== undefined) keepMs = Math.min(REUSE_MS, Number(waits) * 500);
+      await held.onStatus?.(head.status, request.signal);
       const raw = bodyOf(connection, head, where, (reusable) => finish(reusable && keep));
       return {
         status: head.status,

@@ -1,18 +1,14 @@
 /** Opening connections as the settings say: direct, through a proxy, with TLS. */
 import { Buffer } from "node:buffer";
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason } from "../../platform/clock.ts";
 import type { GitConfig } from "../config.ts";
-import { basic } from "./authorization.ts";
+import { authorization as headerOf } from "./authorization.ts";
+import type { Opened } from "./client.ts";
 import { proxyRefusal } from "./failure.ts";
+import { proxyLogins } from "./proxy-login.ts";
 import { fixedAddresses, type HttpSettings, httpSettings, portOf, proxyFor } from "./settings.ts";
-import {
-  type Connection,
-  connection,
-  type ConnectLimits,
-  connectTcp,
-  type SocketLimits,
-} from "./socket.ts";
+import { connection, type ConnectLimits, connectTcp, type SocketLimits } from "./socket.ts";
 import { startTls } from "./start-tls.ts";
 import { tlsDemands } from "./tls-demands.ts";
 import { tlsSettings } from "./tls-settings.ts";
@@ -34,10 +30,11 @@ export function connector(home: URL, options: ConnectOptions, always: SocketLimi
   const name = `remote.${remote}.proxy`;
   const text = remote === null ? null : config.get(name);
   const ofRemote = text === null ? null : { name, text };
+  const loginFor = proxyLogins({ config, env, base });
   return async (
     url: URL,
     signal?: AbortSignal,
-  ): Promise<{ connection: Connection; proxied: Record<string, string> | null }> => {
+  ): Promise<Opened> => {
     const limits: ConnectLimits = { ...always, signal };
     // A request's url lacks the user, whom a setting's pattern may name.
     const own = httpSettings(config, home);
@@ -63,15 +60,20 @@ export function connector(home: URL, options: ConnectOptions, always: SocketLimi
     const proxyTls = proxy.url.protocol === "https:"
       ? tlsSettings("proxy", settings, env, base)
       : null;
+    const asked = proxy.login?.password === "" ? await loginFor(proxy.url, signal) : null;
     const plain = await reach(proxy.url, settings, proxyName, limits);
     const toProxy = proxyTls
       ? await startTls(plain, proxyHost, proxyName, proxyTls, limits)
       : plain;
     const authorization: Record<string, string> = proxy.login === null
       ? {}
-      : { "Proxy-Authorization": basic(proxy.login) };
+      : { "Proxy-Authorization": headerOf(asked?.credential ?? proxy.login) };
     if (!secure) {
-      return { connection: connection(toProxy, where, limits), proxied: authorization };
+      return {
+        connection: connection(toProxy, where, limits),
+        proxied: authorization,
+        onStatus: asked?.answered,
+      };
     }
     const target = `${url.hostname}:${portOf(url)}`;
     const head = Object.entries({ Host: target, ...authorization })
@@ -82,10 +84,15 @@ export function connector(home: URL, options: ConnectOptions, always: SocketLimi
       proxyName,
       proxy.login !== null,
       limits,
-    );
+    ).catch(async (error) => {
+      if (isAgentqError(error, "auth-required")) await asked?.answered(407, signal);
+      throw error;
+    });
     const host = bare(url.hostname);
     const socket = await startTls(toProxy, host, where, tls!, limits);
-    return { connection: connection(socket, where, limits), proxied: null };
+    // Whatever the origin answers, the proxy has let us through.
+    const onStatus: Opened["onStatus"] = (_status, signal) => asked?.answered(200, signal);
+    return { connection: connection(socket, where, limits), proxied: null, onStatus };
   };
 }
 

@@ -7,14 +7,12 @@
  *   get ▶ helper 1 ▶ helper 2 … ▶ askpass ──▶ 200: every helper is told to store what was found
  *                                       └──▶ 401: every helper is told to erase it, the search goes on
  */
-import { parseBoolean } from "../config-file.ts";
 import type { GitConfig } from "../config.ts";
 import { helperCommand, type ProgramContext, run } from "./credential-programs.ts";
+import { decode, helperName, helpersFor, placeOf, question } from "./credential-settings.ts";
 import { type CredentialPlace, forget, keep, lookUp, storeFiles } from "./credential-store.ts";
 import { netrcCredential } from "./netrc.ts";
 import { hasControl } from "./send.ts";
-import { urlDecoded } from "../url-decode.ts";
-import { credentialMatches } from "./url-match.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -25,8 +23,13 @@ export interface Credential {
   readonly header?: string;
 }
 
+export interface FoundCredential extends Credential {
+  /** Where it is from, for messages. */
+  readonly source: string;
+}
+
 /** A credential from where git keeps them. */
-export interface StoredCredential extends Credential {
+export interface StoredCredential extends FoundCredential {
   /** True where the helpers are to be told what became of it: it came from one, or was asked for. */
   readonly helped: boolean;
   /** What a helper said besides, for the others. */
@@ -35,6 +38,8 @@ export interface StoredCredential extends Credential {
 
 export interface CredentialContext extends ProgramContext {
   readonly config: GitConfig;
+  /** Collects, for messages, which programs are missing or have failed. */
+  readonly problems: string[];
 }
 
 /** Who says this, of us and a helper, knows `authtype` and `credential`. */
@@ -44,12 +49,14 @@ const AUTHTYPE = "capability[]=authtype";
  * What is known without being asked. A token alone goes with the user name that the big hosts document
  * for tokens, or with the one in the url.
  */
-export function givenCredential(url: URL, env: Env): Credential | null {
+export function givenCredential(url: URL, env: Env): FoundCredential | null {
   const username = decode(url.username);
   const password = decode(url.password);
-  if (password !== "") return { username, password };
+  if (password !== "") return { username, password, source: "the url" };
   const token = env.AGENTQ_TOKEN;
-  if (token) return { username: username || "x-access-token", password: token };
+  if (token) {
+    return { username: username || "x-access-token", password: token, source: "AGENTQ_TOKEN" };
+  }
   return null;
 }
 
@@ -60,18 +67,25 @@ export async function* storedCredentials(
 ): AsyncGenerator<StoredCredential, void, undefined> {
   const { config, env } = context;
   const netrc = netrcCredential(url.hostname, decode(url.username), env, context.base);
-  if (netrc) yield { ...netrc, helped: false };
+  if (netrc) {
+    yield { ...netrc, source: env.NETRC ? "the file of NETRC" : "~/.netrc", helped: false };
+  }
   let place: CredentialPlace | null = placeOf(url, config);
   if (place !== null) {
     const helpers = helpersFor(url, config);
-    for (const helper of helpers) {
+    for (const [index, helper] of helpers.entries()) {
+      const source = helperName(helper, index);
       const found = await askHelper(helper, place, context);
+      if (typeof found === "string") {
+        context.problems.push(`${source} ${found}`);
+        continue;
+      }
       if (found === null) continue;
       const username: string = found.get("username") ?? place.username ?? "";
       const password = found.get("password");
       const header = headerOf(found);
       if ((header ?? password) !== undefined && !expired(found)) {
-        yield { username, password: password ?? "", header, helped: true, more: found };
+        yield { username, password: password ?? "", header, source, helped: true, more: found };
       } else if (username !== "") place = { ...place, username };
       // With a url git forgets which helpers it was to ask.
       if (found.has("url")) break;
@@ -81,14 +95,19 @@ export async function* storedCredentials(
     // Where nobody configured the helper `store`, its files say the same.
     const unused = !helpers.some(isStore);
     const kept = unused ? lookUp(await storeFiles("store", context), place) : null;
-    if (kept) yield { ...kept, helped: false };
+    if (kept) yield { ...kept, source: "git's credentials file", helped: false };
   }
   // `https://TOKEN@host`. After the helpers, so that a mere user name costs no failed login where they know its password.
   if (url.username !== "" && url.password === "") {
-    yield { username: decode(url.username), password: "", helped: false };
+    yield {
+      username: decode(url.username),
+      password: "",
+      source: "the url (a user without a password)",
+      helped: false,
+    };
   }
   const asked = await fromAskpass(url, place, context);
-  if (asked) yield { ...asked, helped: true };
+  if (asked) yield { ...asked, source: "the askpass program", helped: true };
 }
 
 /** Tells every helper, as git does, that a server took a credential (`store`) or didn't (`erase`). */
@@ -144,59 +163,20 @@ function expired(found: ReadonlyMap<string, string>): boolean {
   return at * 1000 <= Date.now();
 }
 
-const decode = (text: string): string => urlDecoded(text) ?? text;
-
-/** `credential.<key>` and `credential.<url>.<key>` that fit, in the order they are read. */
-function settings(url: URL, config: GitConfig, key: string): string[] {
-  const found: string[] = [];
-  for (const { key: name, value } of config.entries()) {
-    if (!name.startsWith("credential.") || !name.endsWith(`.${key}`)) continue;
-    const pattern = name.slice("credential.".length, -key.length - 1);
-    if (pattern === "" || credentialMatches(pattern, url)) found.push(value ?? "true");
-  }
-  return found;
-}
-
-/** The helpers to ask; an empty value forgets those before it. */
-function helpersFor(url: URL, config: GitConfig): string[] {
-  const helpers = settings(url, config, "helper");
-  return helpers.slice(helpers.lastIndexOf("") + 1);
-}
-
-/** What git asks helpers for. Null when the url can't be put into their line format. */
-function placeOf(url: URL, config: GitConfig): CredentialPlace | null {
-  const withPath = parseBoolean(settings(url, config, "usehttppath").at(-1) ?? "false") === true;
-  const path = decode(url.pathname).slice(1);
-  const username = decode(url.username) || settings(url, config, "username").at(-1);
-  const place: CredentialPlace = {
-    protocol: url.protocol.slice(0, -1),
-    host: url.host,
-    ...(withPath && path !== "" ? { path } : {}),
-    ...(username ? { username } : {}),
-  };
-  return question({ ...place }) === null ? null : place;
-}
-
-/** Lines of a question; null when a line break would smuggle in another host's field. */
-function question(fields: Readonly<Record<string, string>>): string | null {
-  if (Object.values(fields).some((value) => /[\r\n\0]/.test(value))) return null;
-  return Object.entries(fields).map(([key, value]) => `${key}=${value}\n`).join("");
-}
-
 async function askHelper(
   helper: string,
   place: CredentialPlace,
   context: CredentialContext,
-): Promise<ReadonlyMap<string, string> | null> {
+): Promise<ReadonlyMap<string, string> | "is not installed" | "failed" | null> {
   if (isStore(helper)) {
     const found = lookUp(await storeFiles(helper, context), place);
     return found && new Map(Object.entries(found));
   }
   const command = helperCommand(helper, context.env);
-  if (command === null) return null;
+  if (command === null) return "is not installed";
   const input = `${AUTHTYPE}\n${question({ ...place })}`;
   const output = await run("sh", ["-c", `${command} get`], input, context);
-  return output === null ? null : answerOf(output);
+  return output === null ? "failed" : answerOf(output);
 }
 
 /** A helper's lines; `url=` stands for the fields that it consists of, in place of those before it. */
@@ -229,8 +209,11 @@ async function fromAskpass(
   const program = env.GIT_ASKPASS || config.getPath("core.askPass") || env.SSH_ASKPASS;
   if (!program) return null;
   const path = place?.path === undefined ? "" : `/${place.path}`;
-  const ask = async (prompt: string) =>
-    (await run(program, [prompt], "", context))?.replace(/\r?\n[\s\S]*$/, "") ?? null;
+  const ask = async (prompt: string) => {
+    const output = await run(program, [prompt], "", context);
+    if (output === null) context.problems.push("the askpass program failed");
+    return output?.replace(/\r?\n[\s\S]*$/, "") ?? null;
+  };
   const username = place?.username || decode(url.username) ||
     await ask(`Username for '${url.protocol}//${url.host}${path}': `);
   if (!username) return null;

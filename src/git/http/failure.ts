@@ -4,25 +4,65 @@ import { masked } from "../masking.ts";
 import type { HttpResponse } from "./client.ts";
 
 /**
- * The server wants a credential; `had`: it was given one. `withheld`: the url that redirected there, and whose
- * credential stayed behind.
+ * The server wants a credential; `rejected`: the sources of those it was given. `problems`: why programs gave none.
+ * `withheld`: the url that redirected there, and whose credential stayed behind.
  */
 export function unauthorized(
   name: string,
-  had: boolean,
+  rejected: readonly string[],
+  problems: readonly string[],
   withheld: string | null = null,
 ): AgentqError {
+  const had = rejected.length > 0;
+  const sources = [...new Set(rejected)].join(" or from ");
   const what = had
-    ? "does not accept the credential it was given"
+    ? `does not accept the credential from ${sources}`
     : "asks for a credential, and there is none";
   if (withheld !== null && !had) {
     return new AgentqError(
       "auth-required",
-      `${name} asks for a credential. ${withheld} redirects there, and what was given for that isn't sent elsewhere.`,
+      `${name} asks for a credential. ${withheld} redirects there, and what was given for that isn't sent elsewhere${
+        listed(problems)
+      }.`,
       { hint: `Use the url itself that it redirects to.`, details: { status: 401 } },
     );
   }
-  return new AgentqError("auth-required", `${name} ${what}.`, { details: { status: 401 } });
+  const hint = had ? `Renew or correct the credential from ${sources}.` : problems.length > 0 &&
+    "Install or repair that program (`git credential fill` shows its errors), or set AGENTQ_TOKEN.";
+  return new AgentqError("auth-required", `${name} ${what}${listed(problems)}.`, {
+    ...(hint && { hint }),
+    details: { status: 401 },
+  });
+}
+
+const listed = (problems: readonly string[]) => problems.map((text) => `; ${text}`).join("");
+
+/** The server refuses an Authorization that is configured as a header. */
+export function headerRefusal(name: string): AgentqError {
+  return new AgentqError(
+    "auth-required",
+    `${name} does not accept the Authorization of http.extraHeader.`,
+    {
+      hint: "Correct or remove that setting: while it is there, nothing else is tried.",
+      details: { status: 401 },
+    },
+  );
+}
+
+/** A proxy whose url has only a user refuses the password from `source`; null: none was found. */
+export function proxyPasswordRefusal(
+  name: string,
+  source: string | null,
+  problems: readonly string[],
+): AgentqError {
+  const what = source === null
+    ? "asks for a password, and there is none"
+    : `does not accept the credential from ${source}`;
+  return new AgentqError("auth-required", `${name} ${what}${listed(problems)}.`, {
+    hint:
+      "Give git's credential helper the proxy's current password, or put it into the proxy's url.",
+    details: { status: 407 },
+  });
 }
 
 /** A proxy wants a login; `had`: it was given one. */
@@ -32,7 +72,7 @@ export function proxyRefusal(
   details?: Record<string, unknown>,
 ): AgentqError {
   const what = had
-    ? "does not accept the user name and password it was given"
+    ? "does not accept the user name and password in its url"
     : "asks for a user name and password";
   return new AgentqError("auth-required", `${name} ${what}.`, {
     hint: `${

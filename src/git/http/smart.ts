@@ -15,14 +15,13 @@ import { authorization } from "./authorization.ts";
 import { createHttpClient, type HttpRequest, type HttpResponse } from "./client.ts";
 import { type ConnectOptions, connector } from "./connect.ts";
 import {
-  type Credential,
   givenCredential,
   type StoredCredential,
   storedCredentials,
   tellHelpers,
 } from "./credentials.ts";
 import { extraHeaders } from "./extra-headers.ts";
-import { drain, expectType, failureOf, unauthorized } from "./failure.ts";
+import { drain, expectType, failureOf, headerRefusal, unauthorized } from "./failure.ts";
 import { redirected } from "./redirect.ts";
 import { prepared } from "./request-body.ts";
 import { hasControl } from "./send.ts";
@@ -74,7 +73,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   if (hasControl(userAgent)) {
     throw new AgentqError("config-invalid", "GIT_HTTP_USER_AGENT has a control character in it.");
   }
-  let credential: Credential | null = givenCredential(base, env);
+  let credential = givenCredential(base, env);
   /** The credential in use where helpers are to be told of it, and whether they were. */
   let helped: StoredCredential | null = null;
   let told = false;
@@ -111,7 +110,9 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
     make: () => HttpRequest,
     signal: AbortSignal | undefined,
   ): Promise<HttpResponse> {
-    const context = { config, env, base: options.base, ...(signal ? { signal } : {}) };
+    const rejected: string[] = [];
+    const problems: string[] = [];
+    const context = { config, env, problems, base: options.base, ...(signal ? { signal } : {}) };
     let more: AsyncGenerator<StoredCredential, void, undefined> | undefined;
     for (let tries = 0;; tries++) {
       const response = await client.request(make());
@@ -123,22 +124,14 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
         return response;
       }
       await drain(response);
-      if (configuredHeaders().some(isAuthorization)) {
-        throw new AgentqError(
-          "auth-required",
-          `${name()} does not accept the Authorization of http.extraHeader.`,
-          {
-            hint: "Correct or remove that setting: while it is there, nothing else is tried.",
-            details: { status: 401 },
-          },
-        );
-      }
+      if (configuredHeaders().some(isAuthorization)) throw headerRefusal(name());
+      if (credential) rejected.push(credential.source);
       if (helped) await tellHelpers("erase", base, helped, context);
       helped = null;
-      if (tries >= MAX_CREDENTIALS) throw unauthorized(name(), credential !== null);
+      if (tries >= MAX_CREDENTIALS) throw unauthorized(name(), rejected, problems);
       more ??= storedCredentials(base, context);
       const next = await more.next();
-      if (next.done) throw unauthorized(name(), credential !== null, withheld());
+      if (next.done) throw unauthorized(name(), rejected, problems, withheld());
       credential = next.value;
       helped = next.value.helped ? next.value : null;
       told = false;

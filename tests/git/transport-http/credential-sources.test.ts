@@ -1,0 +1,88 @@
+/** Helpers know a proxy's password too, and errors say where a credential was sought. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import net, { type AddressInfo } from "node:net";
+import { after, test } from "node:test";
+import { commit, makeRepo, tempDir } from "../../helpers/git.ts";
+import { readFrom } from "../read-from.ts";
+import { certificates } from "./certificates.ts";
+import { serveFront, whole } from "./front.ts";
+import { serveGit } from "./server.ts";
+
+const dir = makeRepo();
+commit(dir, "first");
+const env = { PATH: "/usr/bin:/bin", HOME: tempDir() };
+const LOGIN = `Basic ${btoa("me:right")}`;
+const guarded = await serveGit(dir, { basic: "me:me" });
+after(() => guarded.close());
+const read = (helper: string, more = {}) =>
+  readFrom(dir, `${guarded.url}/.git`, { "credential.helper": helper }, { ...env, ...more });
+
+test("a missing or failing helper is named, without its arguments or code", async () => {
+  await assert.rejects(read("absent SECRET"), {
+    message: /none; the credential helper "absent" is not installed\.$/,
+  });
+  await assert.rejects(read("!false SECRET"), {
+    message: /none; the credential helper "false" failed\.$/,
+  });
+  await assert.rejects(read("!X=SECRET false"), {
+    message: /none; credential helper number 1 failed\.$/,
+  });
+});
+
+test("the sources of rejected credentials are named", async () => {
+  await assert.rejects(read("!echo password=SECRET; :", { AGENTQ_TOKEN: "SECRET" }), {
+    message: /from AGENTQ_TOKEN or from the credential helper "echo"\.$/,
+    hint: /^Renew .*AGENTQ_TOKEN/,
+  });
+});
+
+async function asksHelper(url: string, proxy: string): Promise<void> {
+  const log = `${tempDir()}/log`;
+  const through = (answer: string) =>
+    readFrom(dir, `${url}/.git`, {
+      "http.proxy": proxy.replace("//", "//me@"),
+      "http.sslVerify": "false",
+      [`credential.${proxy}.helper`]: `!f() { echo $1 >>${log}; ${answer}; }; f`,
+    }, env);
+  await through("echo password=right");
+  await assert.rejects(through("echo password=wrong"), {
+    message: /proxy .* from credential helper/,
+  });
+  await assert.rejects(through("false"), { message: /proxy .* there is none; .* failed/ });
+  assert.equal(readFileSync(log, "utf8"), "get\nstore\nget\nerase\nget\n");
+}
+
+test("a proxy's password comes from the helper", async () => {
+  const server = await serveGit(dir);
+  const proxy = await serveFront(server.url);
+  proxy.behave = ({ headers }, given) => ({
+    bytes: whole(headers.get("proxy-authorization") === LOGIN ? given : { ...given, status: 407 }),
+  });
+  try {
+    await asksHelper(server.url, proxy.url);
+  } finally {
+    proxy.close();
+    await server.close();
+  }
+});
+
+test("a tunnel's password comes from the helper", async () => {
+  const { key, cert } = certificates();
+  const server = await serveGit(dir, { tls: { key, cert } });
+  const proxy = net.createServer((near) => {
+    near.on("error", () => {}).once("data", (head) => {
+      if (!head.includes(LOGIN)) return void near.end("HTTP/1.1 407 x\r\n\r\n");
+      const far = net.connect(Number(new URL(server.url).port), "127.0.0.1").on("error", () => {});
+      near.write("HTTP/1.1 200 x\r\n\r\n");
+      near.pipe(far).pipe(near);
+    });
+  });
+  await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+  try {
+    await asksHelper(server.url, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  } finally {
+    proxy.close();
+    await server.close();
+  }
+});
