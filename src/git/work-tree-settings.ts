@@ -52,8 +52,10 @@ export function conversionDigest(
   repository: Pick<Repository, "commonDir" | "config">,
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): string {
-  const { symlinks, eol } = workTreeSettings(repository.config);
-  const digest = createHash("sha256").update(JSON.stringify({ symlinks, eol }));
+  const { symlinks, eol, fileMode, ignoreCase } = workTreeSettings(repository.config);
+  const digest = createHash("sha256").update(
+    JSON.stringify({ symlinks, eol, fileMode, ignoreCase }),
+  );
   for (const content of outsideAttributes(repository, env)) {
     digest.update(content === null ? "-" : `${content.length}:`).update(content ?? "");
   }
@@ -104,8 +106,17 @@ export function repositoryIgnores(
   });
 }
 
+/** A repository's info/attributes or info/exclude; null where it holds only comments, as git's template does. */
+export function infoRules(
+  { commonDir }: Repository,
+  name: "attributes" | "exclude",
+): Uint8Array | null {
+  const content = readOrNull(join(commonDir, "info", name));
+  return content && /^[^#\r\n]/m.test(Buffer.from(content).toString("latin1")) ? content : null;
+}
+
 /** The file a setting names, or the one in the user's git directory. */
-function readUserFile(
+export function readUserFile(
   config: GitConfig,
   key: string,
   name: string,

@@ -32,6 +32,8 @@ import { SILENCE_MS, takeWorktreeLock, watchSilence, type WorktreeLock } from ".
 export interface WorktreeOptions extends CheckoutOptions {
   /** How many worktrees there may be (default 8). */
   max?: number;
+  /** Gives the worktree settings of its own, once it is held and before files are written. */
+  configure?: (path: string) => void;
   clock?: Clock;
   /** See worktree-lock.ts; for tests. */
   silenceMs?: number;
@@ -75,6 +77,7 @@ export async function prepareWorktree(
   const path = join(root, taken);
   try {
     resetAdministration(repository, gitDir);
+    options.configure?.(path);
     const linked = withObjects(openRepository(path), repository);
     const before = readMark(gitDir);
     const now = {

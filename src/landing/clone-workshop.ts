@@ -18,7 +18,7 @@ import { landingMerge } from "./landing-merge.ts";
 import { type Pins, pinsAt } from "./pins.ts";
 import { REASONS } from "./result.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
-import { type LanderPlace, standIn } from "./stand-in.ts";
+import { configureStandIn, type LanderPlace, standIn } from "./stand-in.ts";
 import { checksOf, runChecks } from "./verify.ts";
 import { createWorkingObjects } from "./working-objects.ts";
 import type { ReadyMerge, Refusal, Verified, Workshop } from "./workshop.ts";
@@ -122,13 +122,18 @@ export function createCloneWorkshop(
     const pipes = preparePipes();
     const wants = [ready.commit, ticket.message.candidate, ...(tip === null ? [] : [tip])];
     await objects.ensureOnDisk(wants, ready.tree, signal);
+    const { place } = options;
+    const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
+    const configure = isPrivate
+      ? (path: string) => configureStandIn(path, origin.url, place)
+      : undefined;
     const worktree = await objects.supplied(() =>
       prepareWorktree(
         repository,
         join(repository.commonDir, "agentq", "worktrees"),
         "verify",
         ready.commit,
-        { signal },
+        { signal, configure },
       ), signal);
     try {
       noteIncomplete(worktree.checkout, options.onNote);
@@ -140,9 +145,7 @@ export function createCloneWorkshop(
             "for every ticket that is landed here",
         );
       }
-      const { place } = options;
-      const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
-      const settings = isPrivate ? standIn(worktree.path, origin.url, tip, place) : [];
+      const settings = isPrivate ? standIn(worktree.path, tip, place) : [];
       if (worktree.checkout.submodules.length > 0 || outsideSparse > 0) {
         const { configuredUrl, declareSubmodules } = await import("./check-submodules.ts");
         const base = configuredUrl(repository, place?.remote ?? "origin", origin.url);

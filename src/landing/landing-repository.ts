@@ -5,8 +5,9 @@ import { fetchedRefs, forgetFetched } from "../git/fetched-refs.ts";
 import { initRepository } from "../git/init.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
+import { infoRules } from "../git/work-tree-settings.ts";
 import { replaceFileDurable } from "../platform/durable.ts";
-import { randomBytes } from "../platform/hash.ts";
+import { createHash, randomBytes } from "../platform/hash.ts";
 import { removeFile } from "../platform/remove-file.ts";
 
 /**
@@ -22,11 +23,18 @@ export function landingRepository(
   if (clone && clone.shallow.size === 0 && (shallow ?? []).every((oid) => clone.objects.has(oid))) {
     return clone;
   }
+  // Git has one info/attributes for all worktrees, so only clones that agree on it can share a repository.
+  const attributes = clone && infoRules(clone, "attributes");
+  if (attributes) {
+    const digest = createHash("sha256").update(attributes).digest("hex").slice(0, 16);
+    directory = directory.replace(/(\.git)?$/, `-${digest}.git`);
+  }
   if (!fs.existsSync(join(directory, "HEAD"))) {
     // Made aside and renamed, so that nobody ever finds half of it.
     const made = `${directory}.${randomBytes(8).toString("hex")}`;
     try {
       initRepository(made, { bare: true, branch: "main" });
+      if (attributes) replaceFileDurable(join(made, "info", "attributes"), attributes);
       fs.renameSync(made, directory);
     } catch (error) {
       fs.rmSync(made, { recursive: true, force: true });

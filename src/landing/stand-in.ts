@@ -14,6 +14,7 @@ import { setSymbolicRef, updateRef } from "../git/ref-update.ts";
 import { resolveRemote } from "../git/remote.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
+import { infoRules, readUserFile } from "../git/work-tree-settings.ts";
 import { ioError } from "../platform/durable.ts";
 import { shellWord } from "../store/shell-word.ts";
 import { removeFile } from "../platform/remove-file.ts";
@@ -29,20 +30,17 @@ export interface LanderPlace {
 }
 
 /**
- * @param path a worktree that the caller holds
- * @param url the origin's, without credentials
+ * @param path a worktree that the caller holds, after {@link configureStandIn}
  * @returns settings for the checks' environment, which reach submodules too
  */
 export function standIn(
   path: string,
-  url: string,
   tip: Oid | null,
   place: LanderPlace,
 ): ConfigEntry[] {
-  const { clone, remote, branch } = place;
+  const { clone, branch } = place;
   const worktree = openRepository(path);
-  const name = clone?.config.get(`remote.${remote}.url`) ? remote : "origin";
-  configure(worktree, clone, name, url);
+  const name = remoteName(place);
   const prefix = `refs/remotes/${name}/`;
   if (worktree.refs.get(prefix + branch) !== tip) {
     // `a` and `a/b` can't both exist, so the other one is gone from the origin.
@@ -70,21 +68,34 @@ function track(worktree: Repository, ref: string, tip: Oid | null): void {
   }
 }
 
-function configure(
-  worktree: Repository,
-  clone: Repository | null,
-  name: string,
-  url: string,
-): void {
+function remoteName({ clone, remote }: LanderPlace): string {
+  return clone?.config.get(`remote.${remote}.url`) ? remote : "origin";
+}
+
+/**
+ * Comes before the checkout, which the clone's settings govern too.
+ * @param url the origin's, without credentials
+ */
+export function configureStandIn(path: string, url: string, place: LanderPlace): void {
+  const { clone } = place;
+  const worktree = openRepository(path);
+  const name = remoteName(place);
   const remote = `[remote ${quoteConfig(name)}]\n\turl = ${quoteConfig(url)}\n`;
   const text = remote + `\tfetch = ${quoteConfig(`+refs/heads/*:refs/remotes/${name}/*`)}\n` +
     // Fetching takes the first url. Submodules take the last and store it, so that one has no password either.
     (clone
       ? filesOf(clone).map((path) => `[include]\n\tpath = ${quoteConfig(path)}\n`).join("") + remote
       : "") +
+    // Without a pushurl, git would push to each of these urls.
+    (clone?.config.get(`remote.${name}.pushurl`) === null
+      ? `\tpushurl = ${quoteConfig(url)}\n`
+      : "") +
     "[core]\n\tbare = false\n\tsparseCheckout = false\n";
   try {
-    fs.writeFileSync(join(worktree.gitDir, "config.worktree"), text);
+    fs.writeFileSync(
+      join(worktree.gitDir, "config.worktree"),
+      text + (clone ? carryExcludes(clone, worktree) : ""),
+    );
     const shared = join(worktree.commonDir, "config");
     if (!/worktreeConfig = true/i.test(fs.readFileSync(shared, "utf8"))) {
       fs.appendFileSync(shared, "[extensions]\n\tworktreeConfig = true\n");
@@ -92,6 +103,23 @@ function configure(
   } catch (error) {
     throw ioError("configure", worktree.gitDir, error);
   }
+}
+
+/**
+ * A worktree has no info/exclude of its own. Those rules rank just above core.excludesFile, so one file can hold both.
+ * @returns the line for `[core]`, if one is needed
+ */
+function carryExcludes(clone: Repository, worktree: Repository): string {
+  const rules = infoRules(clone, "exclude");
+  if (rules === null) return "";
+  const file = join(worktree.gitDir, "agentq-exclude");
+  fs.writeFileSync(
+    file,
+    readUserFile(clone.config, "core.excludesFile", "ignore", process.env) ?? "",
+  );
+  fs.appendFileSync(file, "\n");
+  fs.appendFileSync(file, rules);
+  return `\texcludesFile = ${quoteConfig(file)}\n`;
 }
 
 /** The clone's config, between the files that apply only for where the clone lies: here their conditions don't hold. */
