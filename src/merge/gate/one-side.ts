@@ -16,7 +16,7 @@ import { type Change, diffLines } from "../text/diff.ts";
 import { alignChanges, type Hunk } from "../text/hunks.ts";
 import { classifyLines, type Lines, splitLines } from "../text/lines.ts";
 import { BASE, carriedLines, RESULT } from "./carried.ts";
-import { containsEdit, unformatted, unformattedLines } from "./contains.ts";
+import { containsEdit, unformatted, unformattedLines, withoutRemarks } from "./contains.ts";
 import { isLaidOutAnew, type Place, SHOWN_LINES, slice } from "./layout.ts";
 import type { Loss, Lost, PathContext } from "./loss.ts";
 import { unspelled } from "./spelling.ts";
@@ -35,7 +35,8 @@ export function* findOneSided(
   const lines = texts.map(splitLines);
   const { ids, tables } = classifyLines(lines);
   const diff = (from: number, to: number) => diffLines(ids[from]!, ids[to]!, tables, "bounded");
-  const loose = classifyLines(texts.map((text) => splitLines(bare(text))));
+  const classify = (of: typeof bare) => classifyLines(texts.map((text) => splitLines(of(text))));
+  const loose = classify(bare);
   let isCarried: ReturnType<typeof carriedLines> | undefined;
   yield;
   const changes = { 1: diff(BASE, 1), 2: diff(BASE, 2) };
@@ -54,8 +55,8 @@ export function* findOneSided(
     const shown: Uint8Array[] = [];
     const edits = diffLines(loose.ids[taken]!, loose.ids[RESULT]!, loose.tables, "bounded");
     const isFormatting = ({ at, removed, newAt, added }: Change): boolean =>
-      unformatted(slice(lines[taken]!, at, removed)) ===
-        unformatted(slice(lines[RESULT]!, newAt, added));
+      unformatted(bare(slice(lines[taken]!, at, removed))) ===
+        unformatted(bare(slice(lines[RESULT]!, newAt, added)));
     const verbatim = new Set(
       [...untouched(hunks, diff(taken, RESULT), () => false)].map(({ hunk }) => hunk),
     );
@@ -71,7 +72,7 @@ export function* findOneSided(
       if (isMended) continue;
       const added = addedLines(lines[BASE]!, lines[side]!, hunk);
       const known = wordCounts(old);
-      isCarried ??= carriedLines(lines, loose.ids, () => context.elsewhere());
+      isCarried ??= carriedLines(lines, classify(unstyled).ids, () => context.elsewhere());
       const missing = added.filter((line) => !isCarried!(side, line, known));
       if (added.length > 0 && missing.length === 0) continue;
       places.push(place);
@@ -87,9 +88,16 @@ export function* findOneSided(
 }
 
 /** As many lines, without what a formatter changes. */
-const bare = (text: Uint8Array): Uint8Array =>
+const unstyled = (text: Uint8Array): Buffer =>
   Buffer.from(
     unformattedLines(text) + (text.length > 0 && text.at(-1) !== 10 ? "\n" : ""),
+    "latin1",
+  );
+
+/** Without comments too. */
+const bare = (text: Uint8Array): Uint8Array =>
+  Buffer.from(
+    unstyled(withoutRemarks(text)).toString("latin1").replace(/^(?:#|\/\/).*/gm, ""),
     "latin1",
   );
 
@@ -118,19 +126,23 @@ function* untouched(
   let shift = 0;
   for (const hunk of hunks) {
     if (hunk.take !== "conflict") continue;
-    for (let edit; (edit = edits[next]) && edit.at + edit.removed < hunk.ours; next++) {
+    const end = hunk.ours + hunk.oursCount;
+    // Lines put in beside a conflict may be part of its resolution; a neighbour that is merely edited isn't.
+    const reach = ({ removed, added }: Change): number =>
+      hunk.oursCount > 0 && added <= removed ? 0 : 1;
+    for (
+      let edit;
+      (edit = edits[next]) && edit.at + edit.removed + reach(edit) <= hunk.ours;
+      next++
+    ) {
       shift += edit.added - edit.removed;
     }
-    const end = hunk.ours + hunk.oursCount;
+    const touches = (edit: Change | undefined): edit is Change =>
+      edit !== undefined && edit.at - reach(edit) < end;
     let [last, to] = [next, end + shift];
-    for (let edit; (edit = edits[last]) && edit.at <= end && minor[last]; last++) {
-      to += edit.added - edit.removed;
+    for (let edit; touches(edit = edits[last]) && minor[last]; last++) {
+      to = Math.max(0, to + edit.added - edit.removed);
     }
-    if ((edits[last]?.at ?? Infinity) > end) {
-      yield {
-        hunk,
-        place: { from: Math.min(hunk.ours + shift, Math.max(0, to)), to: Math.max(0, to) },
-      };
-    }
+    if (!touches(edits[last])) yield { hunk, place: { from: Math.min(hunk.ours + shift, to), to } };
   }
 }

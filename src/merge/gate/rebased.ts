@@ -12,7 +12,7 @@ import { treePaths } from "../tree-paths.ts";
 
 /** Larger files aren't read for this: every landing pays for it. */
 const MAX_BYTES = 4 << 20;
-const CLOSING = /^(?:>{7,}|(?:> ){6}>) /;
+const CLOSING = /^(?:>{7,}|(?:> ){6}>)(?: |$)/;
 const GITS = /^(?:(?:parent of )?[0-9a-f]{7,40}(?: \(|\.\.\. |$)|Stashed changes)/;
 
 export interface MarkedFile {
@@ -60,9 +60,9 @@ export function* markedFiles(
     if (conflicts.length <= examples.length) continue;
     const known = new Set(old.flatMap(linesOf));
     const shown = new Set(examples.map(({ sides }) => JSON.stringify(sides)));
-    const regions = conflicts.filter(({ closing, sides }) =>
+    const regions = conflicts.filter(({ isGits, sides }) =>
       !shown.has(JSON.stringify(sides)) &&
-      (earlier.length > 0 && GITS.test(closing) ||
+      (earlier.length > 0 && isGits ||
         sides.some((side) => side.every((line) => known.has(line))))
     ).map(({ region }) => region);
     if (regions.length > 0) marked.push({ path, regions });
@@ -81,7 +81,8 @@ function need(db: ObjectReader, versions: readonly Version[]): void {
 
 interface Conflict {
   readonly region: string;
-  readonly closing: string;
+  /** Its label is one that git gives. */
+  readonly isGits: boolean;
   /** The lines between the markers; none where only the closing one is left. */
   readonly sides: readonly (readonly string[])[];
 }
@@ -91,21 +92,29 @@ const linesOf = (data: Uint8Array): string[] =>
 
 function conflictsIn(data: Uint8Array): Conflict[] {
   const bytes = asBuffer(data);
-  if (!bytes.includes(">>>>>>> ") && !bytes.includes("> > > > > > > ") || hasNul(data)) return [];
+  if (!["<<<<<<< ", ">>>>>>> "].some((marker) => bytes.includes(marker)) || hasNul(data)) return [];
   const conflicts: Conflict[] = [];
   let opened = 0;
   let sides: string[][] = [];
-  linesOf(data).forEach((line, i) => {
-    if (line.startsWith("<<<<<<<")) [opened, sides] = [i + 1, [[]]];
-    else if (CLOSING.test(line)) {
-      conflicts.push({
-        region: `${opened || i + 1}-${i + 1}`,
-        closing: line.replace(CLOSING, ""),
-        sides,
-      });
-      [opened, sides] = [0, []];
-    } else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
+  const lines = linesOf(data);
+  const close = (last: number, isGits: boolean): void => {
+    conflicts.push({ region: `${opened || last}-${last}`, isGits, sides });
+    [opened, sides] = [0, []];
+  };
+  const closeOpened = (): void => {
+    if (opened === 0) return;
+    // Where the last side ends isn't known.
+    sides.pop();
+    close(opened, /^<+ (?:HEAD|Updated upstream)\b/.test(lines[opened - 1]!));
+  };
+  lines.forEach((line, i) => {
+    if (line.startsWith("<<<<<<<")) {
+      closeOpened();
+      [opened, sides] = [i + 1, [[]]];
+    } else if (CLOSING.test(line)) close(i + 1, GITS.test(line.replace(CLOSING, "")));
+    else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
     else sides.at(-1)?.push(line);
   });
+  closeOpened();
   return conflicts;
 }

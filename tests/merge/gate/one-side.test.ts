@@ -141,6 +141,22 @@ describe("one side as it stands", () => {
     passes(texts, settled("X=2\n"));
   });
 
+  test("is still that with a comment, or with a neighbour edited", () => {
+    const file = (line: string, first = "start", last = "end") =>
+      `${first}()\n${line}\n${last}()\n`;
+    const texts: Texts = [file("t = 10"), file("t = 30"), file("t = 60")];
+    for (
+      const result of [
+        file("t = 60 # keep"),
+        file("t = 60\n# merged"),
+        file("t = 60", "go"),
+        file("t = 60", "start", "fin"),
+      ]
+    ) {
+      refused(texts, result);
+    }
+  });
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {

@@ -65,6 +65,15 @@ test("markers are found in a file that the candidate added without them", () => 
   assert.deepEqual(refused(dir).regions, ["z:1-5"]);
 });
 
+test("an opening marker that was left behind is refused", () => {
+  const dir = start();
+  step(dir, WAYS.rebase!);
+  for (const f of ["a\n<<<<<<< HEAD\nhers\n=======\nhis\nz\n", "a\n<<<<<<< HEAD\nhers\nhis\nz\n"]) {
+    step(dir, { f });
+    assert.deepEqual(refused(dir).regions, ["f:2-2"]);
+  }
+});
+
 test("examples of markers pass: hand-written, in a new file, or there before", () => {
   const example = (label: string) => `<<<<<<< HEAD\na\n=======\nb\n>>>>>>> ${label}\n`;
   const real = example("1234abc (Fix it)");
