@@ -29,6 +29,7 @@ import { releaseOrphans } from "./keep.ts";
 import { buryDead, endLife } from "./orphans.ts";
 import { newLockText } from "./ref-lock.ts";
 import { type PreparedRefs, prepareRefs, type RefHost } from "./ref-transaction.ts";
+import { hasUnreleased } from "./unreleased.ts";
 import { sharedBits } from "./shared-directory.ts";
 import { checkUpdates, vetPush } from "./vet.ts";
 
@@ -160,7 +161,9 @@ async function pushToHeld(
     try {
       prepared?.release();
       incoming.close();
-      tidied = !failed;
+      tidied = !failed && !hasUnreleased();
+    } catch {
+      // What can't be tidied changes no outcome; a later push removes it.
     } finally {
       if (life) endLife(life, commonDir, packDirectory, tidied);
     }

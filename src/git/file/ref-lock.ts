@@ -178,12 +178,23 @@ export function readLock(path: string): LockState {
   }
 }
 
-/** Removes a lock that this process made. */
+/** Removes a lock that this process made, trying twice. */
 export function releaseLock(path: string): void {
   try {
     unlinkSync(path);
   } catch (cause) {
-    if (codeOf(cause) !== "ENOENT") throw lockError(path, cause);
+    if (codeOf(cause) === "ENOENT") return;
+    // The failed call may have taken effect, and another process the lock.
+    const owner = readLock(path);
+    if (owner === "absent") return;
+    if (owner === "foreign" || owner.pid !== process.pid || isProcessAlive(owner) !== "alive") {
+      throw lockError(path, cause, "remove");
+    }
+    try {
+      unlinkSync(path);
+    } catch (again) {
+      throw lockError(path, again, "remove");
+    }
   }
 }
 
@@ -256,8 +267,8 @@ function codeOf(cause: unknown): string | undefined {
   return (cause as { code?: string }).code;
 }
 
-function lockError(path: string, cause: unknown): AgentqError {
-  return new AgentqError("io-error", `Cannot lock ${path} (${codeOf(cause) ?? cause}).`, {
+function lockError(path: string, cause: unknown, verb = "lock"): AgentqError {
+  return new AgentqError("io-error", `Cannot ${verb} ${path} (${codeOf(cause) ?? cause}).`, {
     cause,
     details: { path, errno: codeOf(cause) },
   });

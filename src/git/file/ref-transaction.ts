@@ -27,7 +27,6 @@ import {
   renameSync,
   rmdirSync,
   statSync,
-  unlinkSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
@@ -37,7 +36,7 @@ import type { Life } from "../../platform/life.ts";
 import { fsyncDirectory } from "../loose.ts";
 import { ZERO_OID } from "../oid.ts";
 import { withPackedRefs } from "../packed-refs.ts";
-import { writeAll } from "../pack-store.ts";
+import { discard, writeAll } from "../pack-store.ts";
 import { isRefName } from "../ref-name.ts";
 import { readRefUncached } from "../refs.ts";
 import type { Oid, RefUpdate } from "../types.ts";
@@ -49,8 +48,8 @@ import {
   describeOwner,
   newLockText,
   readLock,
-  releaseLock,
 } from "./ref-lock.ts";
+import { releaseEach, removeUnreleased } from "./unreleased.ts";
 import { removeFile } from "../../platform/remove-file.ts";
 
 export interface RefHost {
@@ -129,12 +128,10 @@ export async function prepareRefs(
   const graveyard = { lives: commonDir, life };
   const { refsDirectory = join(commonDir, "refs"), sharedMode } = host;
   const within = { base: refsDirectory, sharedMode };
-  const { text } = newLockText(life);
+  let { text, nonce } = newLockText(life);
   const deadline = performance.now() + (options.lockTimeoutMs ?? LOCK_TIMEOUT_MS);
   const held: string[] = [];
-  const release = () => {
-    for (const lock of held.splice(0).reverse()) releaseLock(lock);
-  };
+  const release = () => releaseEach(held.splice(0).reverse(), nonce);
   try {
     for (;;) {
       const before = updates.map(({ ref }) => resolveRef(commonDir, ref));
@@ -152,7 +149,7 @@ export async function prepareRefs(
           createLock(lock, text, within) === "exists";
           wait = Math.min(wait * 2, 32)
         ) {
-          if (breakStaleLock(lock, graveyard)) continue;
+          if (removeUnreleased(lock) || breakStaleLock(lock, graveyard)) continue;
           const moved = movedRefs(commonDir, updates);
           if (moved.length > 0) {
             release();
@@ -167,6 +164,7 @@ export async function prepareRefs(
       // A symbolic ref may have been pointed elsewhere before its lock was ours.
       if (now.some(({ chain }, i) => chain.join() !== chains[i]!.join())) {
         release();
+        ({ text, nonce } = newLockText(life));
         continue;
       }
       const lost = updates.filter(({ old }, i) => now[i]!.oid !== old).map(({ ref }) => ref);
@@ -256,10 +254,14 @@ function createPrepared(
   let staged = false;
   let moved = 0;
   const end = () => {
-    for (const fd of open.splice(0)) closeSync(fd);
-    for (const value of staged && moved < values.length ? values : []) {
-      if (existsSync(value)) unlinkSync(value);
+    for (const fd of open.splice(0)) {
+      try {
+        closeSync(fd);
+      } catch {
+        // Its value is synced already, or is discarded.
+      }
     }
+    if (staged) values.slice(moved).forEach(discard);
     release();
   };
   const failed = (cause: unknown) => {
