@@ -1,6 +1,8 @@
 /** Which records a `flush` is for. */
 import { isAgentqError } from "../src/errors.ts";
 import { originUrl } from "../src/git/origin.ts";
+import { resolveRemote } from "../src/git/remote.ts";
+import { queueNames } from "../src/landing/names.ts";
 import type { SubmissionRecord } from "../src/landing/submissions.ts";
 import { isSameOrigin } from "../src/landing/submit-request.ts";
 import type { Context } from "./context.ts";
@@ -8,6 +10,13 @@ import { printableRemote } from "./landing.ts";
 import { atItsUrl } from "./origin-of-record.ts";
 import { sourceOf } from "./settings.ts";
 import type { Flags } from "./spec.ts";
+
+/** A malformed name would match no record, and pass for success. @throws `ref-name-invalid`, `remote-unknown` */
+export function checkScope(context: Context): void {
+  queueNames(context.namespace, context.branch ?? "main");
+  // Any other name may be that of another clone's remote.
+  if (context.remote === "") resolveRemote(context.repositoryOrNull()?.config ?? null, "");
+}
 
 /** Only the command line restricts: environment and config say where new submissions go. */
 export function flushScope(
@@ -26,7 +35,12 @@ export function flushScope(
     if (!isGiven("branch")) return true;
     // Only the origin knows which branch its HEAD is.
     const branch = record.branch ??
-      await atItsUrl(context, record, ({ queue }) => Promise.resolve(queue.names.branchName));
+      await atItsUrl(
+        context,
+        record,
+        records,
+        ({ queue }) => Promise.resolve(queue.names.branchName),
+      );
     return branch === context.branch;
   };
 }

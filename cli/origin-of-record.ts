@@ -1,5 +1,6 @@
 /** The origin and the queue that a recorded submission is for. */
 import { AgentqError, isAgentqError } from "../src/errors.ts";
+import type { OriginOptions } from "../src/git/origin.ts";
 import type { Repository } from "../src/git/repository.ts";
 import type { Origin } from "../src/git/types.ts";
 import { openQueue } from "../src/landing/snapshot.ts";
@@ -9,25 +10,44 @@ import { cloneOf, dropCommand } from "./clone-of-record.ts";
 import type { Context } from "./context.ts";
 import type { LandingSession } from "./landing.ts";
 import { openTellingOrigin } from "./slow-origin.ts";
+import { forLackOfToken, tokenScope, urlOfRun } from "./token-scope.ts";
 
-/** Each submission goes to the remote that it was made for, by the clone it was made in. */
+/**
+ * Each submission goes to the origin that it was made for: by this run's remote if that leads there, else by the
+ * clone it was made in. `records`: all that are pending, for {@link tokenScope}.
+ */
 export async function atItsOrigin<T>(
   context: Context,
   record: SubmissionRecord,
+  records: readonly SubmissionRecord[],
   work: (session: LandingSession) => Promise<T>,
 ): Promise<T> {
   const { repository, close } = cloneOf(context, record);
-  let origin: Origin | null = null;
   try {
-    origin = await originOf(context, repository, record);
-    const { queue, snapshot } = await openQueue(origin, {
-      namespace: record.namespace,
-      branch: record.branch,
-      signal: context.signal,
-    });
-    return await work({ origin, queue, snapshot });
+    const isTokenFor = await tokenScope(context, record, records);
+    let isOpen = false;
+    const by = async (origin: Promise<Origin>) => {
+      isOpen = false;
+      return await inSession(context, record, await origin, (session) => {
+        isOpen = true;
+        return work(session);
+      });
+    };
+    const byItsClone = () => by(originOf(context, { repository, isTokenFor }, record));
+    if (!await isOfRun(context, record)) return await byItsClone();
+    const here = context.repositoryOrNull();
+    try {
+      return await by(openTellingOrigin(context.remote, { repository: here }, context.progress));
+    } catch (error) {
+      context.signal.throwIfAborted();
+      if (repository === here && record.remote === context.remote) throw error;
+      if (isOpen && !isAgentqError(error, "auth-required", "object-missing")) throw error;
+      // The record's own remote may have the login, proxy or promisor that this run's lacks.
+      return await byItsClone().catch((again) => {
+        throw isOpen && !isAgentqError(again, "auth-required") ? again : error;
+      });
+    }
   } finally {
-    origin?.close();
     close();
   }
 }
@@ -36,10 +56,11 @@ export async function atItsOrigin<T>(
 export async function atItsUrl<T>(
   context: Context,
   record: SubmissionRecord,
+  records: readonly SubmissionRecord[],
   work: (session: Pick<LandingSession, "queue" | "snapshot">) => Promise<T>,
 ): Promise<T> {
   try {
-    return await atItsOrigin(context, record, work);
+    return await atItsOrigin(context, record, records, work);
   } catch (error) {
     const gone = [
       "not-a-repository",
@@ -50,11 +71,29 @@ export async function atItsUrl<T>(
     if (!isAgentqError(error, ...gone)) throw error;
   }
   const repository = context.repositoryOrNull();
-  const options = repository ? { repository } : {};
-  const origin = await openTellingOrigin(record.url, options, context.progress);
+  const isTokenFor = await tokenScope(context, record, records);
+  const remote = await isOfRun(context, record) ? context.remote : record.url;
+  const origin = await openTellingOrigin(remote, { repository, isTokenFor }, context.progress);
+  return await inSession(context, record, origin, work);
+}
+
+async function isOfRun(context: Context, record: SubmissionRecord): Promise<boolean> {
+  const url = await urlOfRun(context);
+  return url !== null && isSameOrigin(url, record.url);
+}
+
+/** Works on the record's queue, and closes the origin. */
+async function inSession<T>(
+  context: Context,
+  { namespace, branch, url }: SubmissionRecord,
+  origin: Origin,
+  work: (session: LandingSession) => Promise<T>,
+): Promise<T> {
   try {
-    const { namespace, branch } = record;
-    return await work(await openQueue(origin, { namespace, branch, signal: context.signal }));
+    const opened = await openQueue(origin, { namespace, branch, signal: context.signal });
+    return await work({ origin, ...opened });
+  } catch (error) {
+    throw origin.tokenWithheld ? forLackOfToken(context, url, error) : error;
   } finally {
     origin.close();
   }
@@ -63,13 +102,18 @@ export async function atItsUrl<T>(
 /** The remote of that name, or another of the clone's that leads where that one led. */
 async function originOf(
   context: Context,
-  repository: Repository,
+  options: OriginOptions & { readonly repository: Repository },
   record: SubmissionRecord,
 ): Promise<Origin> {
-  const { remote, url, submission } = record;
+  const { url, submission } = record;
+  const names = options.repository.config.subsections("remote");
+  // A relative path counted from the worktree of the submit; the url has it written out.
+  const isPath = url.startsWith("/") && !names.includes(record.remote) &&
+    (/\/|^\.\.?$/.test(record.remote) || url.endsWith(`/${record.remote}`));
+  const remote = isPath ? url : record.remote;
   const leadsElsewhere: string[] = [];
-  for (const name of new Set([remote, ...repository.config.subsections("remote")])) {
-    const origin = await openTellingOrigin(name, { repository }, context.progress).catch(
+  for (const name of new Set([remote, ...names])) {
+    const origin = await openTellingOrigin(name, options, context.progress).catch(
       (error) => {
         if (name === remote && !isAgentqError(error, "remote-unknown")) throw error;
         return null;

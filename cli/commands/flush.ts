@@ -14,7 +14,7 @@ import { mayBeSame } from "../../src/landing/submit-request.ts";
 import type { Context } from "../context.ts";
 import { dropCommand } from "../clone-of-record.ts";
 import { deliverOne, orderOf } from "../deliver.ts";
-import { flushScope } from "../flush-scope.ts";
+import { checkScope, flushScope } from "../flush-scope.ts";
 import { warnOfDamaged } from "../landing.ts";
 import { toAgentqError } from "../output/errors.ts";
 import { atItsOrigin, atItsUrl } from "../origin-of-record.ts";
@@ -26,6 +26,7 @@ export async function run(
   _args: readonly string[],
   flags: Flags,
 ): Promise<number> {
+  checkScope(context);
   const force = flags.force === true;
   if (flags.drop !== undefined) return await drop(context, String(flags.drop), force);
   if (force) throw new AgentqError("usage", "--force needs --drop ID");
@@ -50,6 +51,7 @@ export async function run(
         atItsOrigin(
           context,
           record,
+          records,
           (session) => deliverOne(context, session, submissions!, record, warnings),
         ));
       if (one !== null) {
@@ -80,7 +82,8 @@ export async function run(
 /** Takes one back that has no ticket. One whose push may yet come through can only be forgotten, by force. */
 async function drop(context: Context, id: string, force: boolean): Promise<number> {
   const submissions = await openSubmissions(context.stateDirectory, callerOf(context));
-  const record = (await submissions?.list() ?? []).find(({ submission }) => submission === id);
+  const records = await submissions?.list() ?? [];
+  const record = records.find(({ submission }) => submission === id);
   if (!record) return await setAside(context, submissions, id);
   warnOfDamaged(context, submissions);
   if (record.ticket !== null) throw hasTicket(record, record.ticket);
@@ -88,7 +91,7 @@ async function drop(context: Context, id: string, force: boolean): Promise<numbe
     ? null
     : await submissions!.exclusively(record, async (held, learn) => {
       if (held.ticket !== null) throw hasTicket(held, held.ticket);
-      const doubt = await doubtAbout(context, held);
+      const doubt = await doubtAbout(context, held, records);
       if (doubt !== null && !force) {
         throw new AgentqError("push-unknown", `it can't be taken back: ${doubt}`, {
           hint: "agentq flush finds or makes its one ticket, and agentq cancel TICKET ends that. " +
@@ -141,12 +144,17 @@ async function drop(context: Context, id: string, force: boolean): Promise<numbe
  * queue without its ticket proves nothing. Null for one that was never pushed, of which the origin is asked too: the
  * state may be from a backup. @throws `submission-busy` where it has a ticket
  */
-async function doubtAbout(context: Context, record: SubmissionRecord): Promise<string | null> {
+async function doubtAbout(
+  context: Context,
+  record: SubmissionRecord,
+  records: readonly SubmissionRecord[],
+): Promise<string | null> {
   const { candidate, submission, branch, since } = record;
   let why = "may yet come through";
   const found = await atItsUrl(
     context,
     record,
+    records,
     ({ queue, snapshot }) =>
       since === undefined
         ? recentTicket(queue, snapshot, record, context.signal)

@@ -12,6 +12,8 @@ export interface OriginOptions {
   /** The config to use where there is no repository; that of this user alone unless given. */
   readonly config?: GitConfig;
   readonly env?: Readonly<Record<string, string | undefined>>;
+  /** Whether `AGENTQ_TOKEN` is for a url, as rewritten; asked for promisor remotes too. Default: yes. */
+  readonly isTokenFor?: (url: string) => boolean;
   /** Where relative paths count from: the work tree or git directory, else the current directory. */
   readonly base?: string;
   readonly timeouts?: OriginTimeouts;
@@ -86,15 +88,17 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
     }
     case "http": {
       const { openHttpOrigin } = await import("./http/origin.ts");
-      return openHttpOrigin(location.url, printable, {
+      const tokenWithheld = Boolean(env.AGENTQ_TOKEN) && options.isTokenFor?.(printable) === false;
+      const origin = await openHttpOrigin(location.url, printable, {
         config,
-        env,
+        env: tokenWithheld ? { ...env, AGENTQ_TOKEN: undefined } : env,
         base,
         timeouts: options.timeouts ?? {},
         remote: remote.name,
         ...shown,
         localHaves,
       });
+      return tokenWithheld ? { ...origin, tokenWithheld } : origin;
     }
     case "ssh": {
       const { sshDial } = await import("./ssh/dial.ts");

@@ -103,6 +103,8 @@ export interface OriginLock {
 
 /** The origin behind one transport. The protocol in `landing/` knows nothing else of it. */
 export interface Origin {
+  /** `AGENTQ_TOKEN` is set, and is not for this server. */
+  readonly tokenWithheld?: boolean;
   readonly kind: "file" | "http" | "ssh" | "git";
   /** The url as it may be printed: no credentials. */
   readonly url: string;

@@ -58,12 +58,15 @@ export async function uploadLfs(
   const url = location.kind === "file" ? `file://${placeOfUrl(location.path)}` : remote;
   if (name === null) settings.push({ key: `remote.${UNNAMED}.url`, value: url });
   else if (location.kind === "file") settings.push({ key: `remote.${name}.pushurl`, value: url });
-  const given = location.kind === "http" && givenCredential(location.url, process.env);
+  const withheld = origin.tokenWithheld ? { AGENTQ_TOKEN: undefined } : {};
+  const given = location.kind === "http" &&
+    givenCredential(location.url, { ...process.env, ...withheld });
   // git-lfs asks git's helpers, and knows nothing of the other places where agentq finds a login.
   const login = await origin.login?.(signal) ?? (given && { ...given, server: location.url });
   if (login) settings.push(...soleCredentialHelper(login.server, GIVE_LOGIN, WITHDRAW_LOGIN));
   const env = {
     ...childEnvironment(process.env, settings),
+    ...withheld,
     // Only where git wouldn't find it: with GIT_DIR, git-lfs takes the clone's lfs.storage for that of an origin on disk.
     ...(clone.workTree !== null && !existsSync(join(cwd, ".git")) &&
       { GIT_DIR: clone.gitDir, GIT_WORK_TREE: cwd }),
