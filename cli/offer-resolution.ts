@@ -1,5 +1,5 @@
 /** What a submitter is offered where the merge was refused: the same merge, in progress in the work tree. */
-import { AgentqError } from "../src/errors.ts";
+import { AgentqError, isAgentqError } from "../src/errors.ts";
 import type { Repository } from "../src/git/repository.ts";
 import type { ResultDocument } from "../src/landing/schemas.ts";
 import { readSnapshot } from "../src/landing/snapshot.ts";
@@ -50,7 +50,13 @@ export async function offerResolution(
     }
   } catch (error) {
     context.signal.throwIfAborted();
-    const message = error instanceof AgentqError ? error.message : String(error);
+    const cutOff: boolean = repository.shallow.size > 0 &&
+      isAgentqError(error, "unrelated-histories");
+    const message = cutOff
+      ? `this clone is shallow and lacks the commit where HEAD and ${label} diverge`
+      : error instanceof AgentqError
+      ? error.message
+      : String(error);
     context.progress.warn(`the merge could not be left in progress here: ${message}`);
     goOnBy(context, queue.names.branchName, document);
   }

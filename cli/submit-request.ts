@@ -4,7 +4,7 @@ import { recoverMerge } from "../src/git/in-progress-journal.ts";
 import { operationInProgress } from "../src/git/operation.ts";
 import type { Repository } from "../src/git/repository.ts";
 import { resolveCommit } from "../src/git/revision.ts";
-import { uncommittedChanges } from "../src/git/status.ts";
+import { filterDoubt, uncommittedChanges } from "../src/git/status.ts";
 import { checkRequest, type SubmitRequest } from "../src/landing/submit-request.ts";
 import type { Flags } from "./spec.ts";
 
@@ -48,7 +48,14 @@ function assertFinished(repository: Repository): void {
   }
   const changes = uncommittedChanges(repository, { limit: 20 });
   if (changes.length === 0) return;
-  const paths = changes.map(({ path }) => path);
+  const doubt = filterDoubt(changes);
+  const paths = changes.filter(({ kind }) => doubt || kind !== "filtered").map(({ path }) => path);
+  if (doubt) {
+    throw new AgentqError("work-tree-dirty", doubt.message, {
+      hint: doubt.hint,
+      details: { paths },
+    });
+  }
   throw new AgentqError(
     "work-tree-dirty",
     `there are uncommitted changes in ${repository.workTree}: ${paths.slice(0, 5).join(", ")}` +

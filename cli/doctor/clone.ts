@@ -10,7 +10,7 @@ import { operationInProgress } from "../../src/git/operation.ts";
 import { quotePath } from "../../src/git/path-quote.ts";
 import type { Repository } from "../../src/git/repository.ts";
 import { sparseMatcher } from "../../src/git/sparse.ts";
-import { uncommittedChanges } from "../../src/git/status.ts";
+import { filterDoubt, uncommittedChanges } from "../../src/git/status.ts";
 import { lfsStore } from "../../src/landing/before-push.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { isInstalled } from "../../src/landing/sandbox.ts";
@@ -75,6 +75,8 @@ function workTreeCheck(repository: Repository): Check[] {
       return [check(name, "warn", `a ${running.operation} is in progress`, hint)];
     }
     const [first] = uncommittedChanges(repository, { limit: 1 });
+    const doubt = first && filterDoubt([first]);
+    if (doubt) return [check(name, "warn", doubt.message, doubt.hint)];
     return [
       first === undefined ? check(name, "ok", "nothing is uncommitted") : check(
         name,

@@ -17,21 +17,31 @@ export function spaceCheck(name: string, directory: string, hint: string): Check
   ];
 }
 
-/** The place where checks run. Those of a shallow clone run in the state directory. */
+/** The places that a landing writes to. Those of a shallow clone are in the state directory. */
 export function cloneDiskChecks({ commonDir, shallow }: Repository): Check[] {
   if (shallow.size > 0) return [];
-  // Not created here: it would belong to whoever runs doctor.
-  let directory = join(commonDir, "agentq", "worktrees");
-  while (!existsSync(directory)) directory = dirname(directory);
-  const probe = probeWriting(directory);
-  if (probe.able) {
-    return spaceCheck("clone-space", directory, "Free some space: checks run in a checkout there.");
+  const checkouts = nearest(join(commonDir, "agentq", "worktrees"));
+  const others = ["worktrees", "objects", "objects/pack"].map((name) =>
+    nearest(join(commonDir, name))
+  );
+  for (const directory of new Set([checkouts, ...others])) {
+    const probe = probeWriting(directory);
+    if (!probe.able) return unwritable(directory, probe.why);
   }
+  return spaceCheck("clone-space", checkouts, "Free some space: checks run in a checkout there.");
+}
+
+/** A missing directory is not created here: it would belong to whoever runs doctor. */
+function nearest(directory: string): string {
+  return existsSync(directory) ? directory : nearest(dirname(directory));
+}
+
+function unwritable(directory: string, why: string): Check[] {
   return [
     check(
       "clone-disk",
       "fail",
-      `no check can run in this clone: ${directory} can't be written: ${probe.why}`,
+      `no check can run in this clone: ${directory} can't be written: ${why}`,
       "Free some space or make it writable, or land from another clone.",
     ),
   ];

@@ -2,6 +2,7 @@
 import type { BigIntStats } from "node:fs";
 import { createHash } from "../platform/hash.ts";
 import type { AttributeLookup } from "./attributes.ts";
+import type { CleanFilter } from "./clean-filter.ts";
 import { conversionFor, convertsNothing, toRepository, toWorkTree } from "./eol.ts";
 import {
   isPlainlySame,
@@ -31,15 +32,17 @@ export interface FileComparison {
    * `git add` would make of the file must be what is committed: other line ends are no change then.
    */
   readonly exact?: boolean;
+  readonly clean?: CleanFilter;
 }
 
 /**
  * `same` (with the stat to remember when it was read to know), `deleted`, `modified` (content or
- * executable bit), `type changed`, or `filtered`: a filter program that is not run here would decide.
+ * executable bit), `type changed`, or `filtered`: a filter program that failed or is not run here would decide.
  */
 export type FileState =
   | { readonly state: "same"; readonly stat: StatData | null }
-  | { readonly state: "deleted" | "modified" | "type changed" | "filtered" };
+  | { readonly state: "deleted" | "modified" | "type changed" }
+  | { readonly state: "filtered"; readonly filter: string };
 
 const EMPTY_BLOB = "e69de29bb2d1d6434b8b29ae775ad8c2e48c5391";
 const SAME: FileState = { state: "same", stat: null };
@@ -111,17 +114,23 @@ function compareContent(
     const wanted = toWorkTree(objects.read(entry.oid).data, conversion, entry.oid);
     return content.equals(wanted) ? same : { state: "modified" };
   }
-  if (conversion.filter !== null) {
-    return matchesPointer(objects, entry.oid, content) ? same : { state: "filtered" };
-  }
-  if (convertsNothing(conversion)) return { state: "modified" };
+  const { filter } = conversion;
+  let cleaned: Uint8Array | null | undefined = content;
+  if (filter !== null) {
+    const matches = matchesPointer(objects, entry.oid, content);
+    if (matches !== null) return matches ? same : { state: "modified" };
+    cleaned = context.clean?.(filter, entry.path, content);
+    if (!cleaned) return { state: "filtered", filter };
+  } else if (convertsNothing(conversion)) return { state: "modified" };
   const staged = () => objects.read(entry.oid).data;
-  const blob = toRepository(content, conversion, staged);
+  const blob = toRepository(cleaned, conversion, staged);
   return blob !== null && hashObject("blob", blob) === entry.oid ? same : { state: "modified" };
 }
 
-function matchesPointer(objects: ObjectReader, oid: Oid, content: Uint8Array): boolean {
+/** Null where the blob is no LFS pointer. */
+function matchesPointer(objects: ObjectReader, oid: Oid, content: Uint8Array): boolean | null {
   const pointer = lfsPointer(objects, oid);
-  return pointer?.size === content.length &&
+  if (!pointer) return null;
+  return pointer.size === content.length &&
     createHash("sha256").update(content).digest("hex") === pointer.sha256;
 }

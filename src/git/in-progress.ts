@@ -35,7 +35,7 @@ import type { GitConfig } from "./config.ts";
 import type { Repository } from "./repository.ts";
 import { withPresent } from "./sparse-index.ts";
 import { sparseMatcher } from "./sparse.ts";
-import { fileComparison, uncommittedChanges } from "./status.ts";
+import { fileComparison, filterDoubt, uncommittedChanges } from "./status.ts";
 import { isGitlinkMode, isSymlinkMode } from "./tree.ts";
 import { storeTree } from "./tree-store.ts";
 import { type ExpandedTree, expandTree, type TreeLeaf } from "./tree-leaves.ts";
@@ -139,13 +139,13 @@ async function leave(
       const message = `A ${running.operation} is in progress (${running.abort} ends it).`;
       return refused("operation in progress", message, []);
     }
-    const dirty = uncommittedChanges(repository, { limit: SHOWN }).map(({ path }) => path);
+    const changes = uncommittedChanges(repository, { limit: SHOWN });
+    const dirty = changes.map(({ path }) => path);
+    const doubt = filterDoubt(changes);
+    if (doubt) return refused("content filters", `agentq ${doubt.message}.`, dirty);
     if (dirty.length > 0) {
-      return refused(
-        "uncommitted changes",
-        `There are uncommitted changes: ${naming(dirty)}.`,
-        dirty,
-      );
+      const message = `There are uncommitted changes: ${naming(dirty)}.`;
+      return refused("uncommitted changes", message, dirty);
     }
 
     const source = options.objects ?? repository.objects;

@@ -10,10 +10,12 @@
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import type { AttributeLookup } from "./attributes.ts";
+import { cleanFilter } from "./clean-filter.ts";
 import { parseCommit } from "./commit.ts";
 import { compareFile, type FileComparison } from "./file-compare.ts";
 import { type IndexFile, readSparseIndex } from "./index-file.ts";
 import type { IndexEntry } from "./index-format.ts";
+import { quotePath } from "./path-quote.ts";
 import type { Repository } from "./repository.ts";
 import { expandIndex, isDirectoryEntry } from "./sparse-index.ts";
 import { expandTree } from "./tree-leaves.ts";
@@ -34,13 +36,15 @@ export type ChangeKind =
   | "deleted"
   | "modified"
   | "type changed"
-  /** A filter program (`filter=` in .gitattributes), not run here, would have to say. */
+  /** A filter program (`filter=` in .gitattributes) that failed or can't be run would have to say. */
   | "filtered";
 
 export interface Change {
   /** Byte string. */
   readonly path: string;
   readonly kind: ChangeKind;
+  /** The name of the filter, for `filtered`. */
+  readonly filter?: string;
 }
 
 export interface StatusOptions {
@@ -49,7 +53,8 @@ export interface StatusOptions {
 }
 
 /**
- * The uncommitted changes of a repository's work tree, in path order within each comparison.
+ * The uncommitted changes of a repository's work tree, in path order within each comparison;
+ * `filtered` files, which may be unchanged, come last.
  * Submodules and what lies outside a sparse checkout are not looked at.
  * @throws `index-corrupt`, `index-unsupported`, `object-missing`, `io-error`
  */
@@ -70,6 +75,17 @@ export function uncommittedChanges(repository: Repository, options: StatusOption
     changes.push(change);
   }
   return changes;
+}
+
+/** What to say instead of "uncommitted changes" where none of `changes` is certain; else null. */
+export function filterDoubt([first]: readonly Change[]): { message: string; hint: string } | null {
+  if (first?.filter === undefined) return null;
+  const [path, filter] = [first.path, first.filter].map(quotePath);
+  return {
+    message:
+      `can't tell whether ${path} has changed: its filter ${filter} has no clean command that works here`,
+    hint: "If git status shows no changes, run agentq submit --candidate HEAD.",
+  };
 }
 
 /** The tree of HEAD; the empty one on an unborn branch. */
@@ -129,15 +145,19 @@ function* unstagedChanges(
     ({ path }) => sparse && files.lstat(path.slice(0, -1)) !== null,
   );
   const context = fileComparison(repository, workTree, index);
+  const uncertain: Change[] = [];
   for (const entry of index.entries) {
     if (isDirectoryEntry(entry) || entry.stage > 0 || entry.intentToAdd || entry.assumeValid) {
       continue;
     }
     // git takes a file that is there for part of the sparse checkout, whatever the index says.
     if (entry.skipWorktree && !(sparse && context.files.lstat(entry.path) !== null)) continue;
-    const { state } = compareFile(context, entry);
-    if (state !== "same") yield { path: entry.path, kind: state };
+    const file = compareFile(context, entry);
+    if (file.state === "filtered") {
+      uncertain.push({ path: entry.path, kind: file.state, filter: file.filter });
+    } else if (file.state !== "same") yield { path: entry.path, kind: file.state };
   }
+  yield* uncertain;
 }
 
 /** What it takes to compare files with index entries: attributes come from the work tree, then the index. */
@@ -160,5 +180,6 @@ export function fileComparison(
     settings: workTreeSettings(repository.config),
     attributes: { of: (path) => attributes().of(path) },
     timestamp: index.timestamp,
+    clean: cleanFilter(repository.config, workTree),
   };
 }

@@ -7,6 +7,7 @@ import { dirname, join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { ioError, writingTo } from "../platform/durable.ts";
 import { makeBelow } from "../platform/make-below.ts";
+import { systemError } from "../platform/system-error.ts";
 import type { Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
 import { removeFile } from "../platform/remove-file.ts";
@@ -105,7 +106,8 @@ function makeAdministration(admin: string, path: string, name: string, commit: O
       return gitDir;
     }
   } catch (error) {
-    throw ioError("make the worktree", path, error);
+    // Most of this is written in `admin`, not in `path`.
+    throw systemError(error) ?? ioError("make the worktree", path, error);
   }
 }
 

@@ -175,7 +175,7 @@ describe("uncommittedChanges()", () => {
     agree(repo);
   });
 
-  test("can't vouch for what a filter would have to clean, except an LFS file that matches its pointer", () => {
+  test("compares an LFS file with its pointer", () => {
     const repo = makeRepo();
     const real = "the real content\n";
     const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${
@@ -188,7 +188,7 @@ describe("uncommittedChanges()", () => {
     });
     write(repo, "a.bin", real);
     write(repo, "b.bin", "something else!!\n");
-    assert.deepEqual(ours(repo), { "b.bin": "filtered" });
+    assert.deepEqual(ours(repo), { "b.bin": "modified" });
   });
 
   test("knows symbolic links, also where the system has none", () => {
