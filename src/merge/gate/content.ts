@@ -20,11 +20,11 @@ export function* findContentLoss(
   versions: PathVersions,
   lost: Lost,
 ): Steps<Loss | null> {
-  const { base, ours, theirs, result, conflicted, isPartial } = versions;
+  const { base, ours, theirs, result, isPartial } = versions;
   const texts = readTexts(context.db, [base, ours, theirs, result]);
   if (!texts) return findOpaqueLoss(versions, lost);
   const found = yield* findLossOfWords(context, versions, texts, lost);
-  if (found || !conflicted || isPartial) return found;
+  if (found || isPartial) return found;
   return yield* findOneSided(context, texts, lost);
 }
 

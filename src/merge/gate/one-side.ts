@@ -1,5 +1,6 @@
 /**
  * Conflicts settled by taking one side as it stands: `checkout --ours`, `-X theirs`, "accept current change".
+ * The same goes for lines that only one side edited, and that are back as the other has them (`-s ours`).
  * Other rules refuse where they recognise a loss. This one refuses unless it can show that there is none.
  *
  * ```text
@@ -51,6 +52,7 @@ export function* findOneSided(
       ids[side]!,
       ids[BASE]!.length,
     );
+    const [inBase, inTaken] = [new Set(ids[BASE]), new Set(ids[taken])];
     const places: Place[] = [];
     const shown: Uint8Array[] = [];
     const edits = diffLines(loose.ids[taken]!, loose.ids[RESULT]!, loose.tables, "bounded");
@@ -65,6 +67,9 @@ export function* findOneSided(
       const old = slice(lines[BASE]!, hunk.base, hunk.baseCount);
       const own = slice(lines[side]!, hunk.theirs, hunk.theirsCount);
       const now = slice(lines[taken]!, hunk.ours, hunk.oursCount);
+      if (hunk.take !== "conflict" && unformatted(unspelled(old)) === unformatted(unspelled(own))) {
+        continue;
+      }
       if (containsEdit(old, own, now)) continue;
       // What looks like formatting may be the side's very edit.
       const isMended = !verbatim.has(hunk) && (unformatted(old) === unformatted(own) ||
@@ -73,14 +78,18 @@ export function* findOneSided(
       const added = addedLines(lines[BASE]!, lines[side]!, hunk);
       const known = wordCounts(old);
       isCarried ??= carriedLines(lines, classify(unstyled).ids, () => context.elsewhere());
-      const missing = added.filter((line) => !isCarried!(side, line, known));
-      if (added.length > 0 && missing.length === 0) continue;
+      // An edit that both made can look like one side's, where the diff pairs equal lines otherwise.
+      const isShared = (key: number) =>
+        hunk.take !== "conflict" && inTaken.has(key) && !inBase.has(key);
+      const missing = added.filter((line) =>
+        !isShared(ids[side]![line]!) && !isCarried!(side, line, known)
+      );
+      if ((added.length > 0 || hunk.take !== "conflict") && missing.length === 0) continue;
       places.push(place);
       shown.push(...missing.slice(0, SHOWN_LINES).map((line) => slice(lines[side]!, line, 1)));
     }
     if (places.length === 0) continue;
-    const what =
-      "lacks that side's change in a conflict, of which the other side was taken as it stands";
+    const what = "lacks that side's change where the other side was taken as it stands";
     const regions = places.map(({ from, to }) => `${from + 1}-${Math.max(to, from + 1)}`);
     return lost("text", side, what, { places, regions, text: shown });
   }
@@ -115,7 +124,7 @@ function isFormatterRun(base: Uint8Array, side: Uint8Array, changes: readonly Ch
     unformatted(unspelled(base)) === unformatted(unspelled(side));
 }
 
-/** The conflicts whose `ours` lines no edit that matters touches, and where the edits leave them. */
+/** The conflicts, and edits of `theirs` alone, whose `ours` lines no edit that matters touches, and where the edits leave them. */
 function* untouched(
   hunks: readonly Hunk[],
   edits: readonly Change[],
@@ -125,7 +134,8 @@ function* untouched(
   let next = 0;
   let shift = 0;
   for (const hunk of hunks) {
-    if (hunk.take !== "conflict") continue;
+    const isEdit = hunk.take === "theirs" && hunk.baseCount > 0 && hunk.theirsCount > 0;
+    if (hunk.take !== "conflict" && !isEdit) continue;
     const end = hunk.ours + hunk.oursCount;
     // Lines put in beside a conflict may be part of its resolution; a neighbour that is merely edited isn't.
     const reach = ({ removed, added }: Change): number =>

@@ -14,6 +14,7 @@ export function respelled(path: string, data: Uint8Array): Uint8Array {
   if (/\.(?:md|mdx|markdown)$/i.test(path)) {
     text = text.replace(/(?<![\w`])(__?)(?=[^\s_])([^_\n]{1,400})\1(?![\w`])/g, "*$2*");
   }
+  if (/\.pyi?$/.test(path)) text = text.replace(/(?<=[\s(,:=[{])[uU](?=["'])/g, "");
   // Elsewhere, and between quotes, 1.10 is a version.
   if (/\.(?:s?css|less|[cm]?[jt]sx?)$/i.test(path)) {
     text = text.replace(

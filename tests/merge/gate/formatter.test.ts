@@ -52,3 +52,10 @@ test("nor is one that comes after markers were taken out", () => {
   step(dir, { README: "hers\nhis\n\nInstall\n=======\n" });
   passes(dir);
 });
+
+test("a Python string may lose its u in the merge", () =>
+  passes(
+    merged({ "f.py": 'wait(u"k", 30)\n' }, { "f.py": 'wait(u"k", 60)\n' }, {}, {
+      "f.py": 'wait("k", 60)\n',
+    }),
+  ));

@@ -157,6 +157,18 @@ describe("one side as it stands", () => {
     }
   });
 
+  test("is refused without a conflict too, formatted or not", () => {
+    for (const end of [",", ";", " // seconds"]) {
+      const texts: Texts = [
+        within("timeout: 30\n"),
+        within("timeout: 60\n"),
+        within("timeout: 30\n"),
+      ];
+      refused(texts, within(`timeout: 30${end}\n`));
+      passes(texts, within(`timeout: 60${end}\n`));
+    }
+  });
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {
