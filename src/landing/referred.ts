@@ -6,6 +6,7 @@ import { lfsPointer } from "../git/lfs-pointer.ts";
 import { newLeaves } from "../git/new-leaves.ts";
 import { pacer } from "../git/pacer.ts";
 import { quotePath } from "../git/path-quote.ts";
+import { listRefs } from "../git/refs.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import { isGitlinkMode } from "../git/tree.ts";
 import type { ObjectReader, Oid, Origin } from "../git/types.ts";
@@ -35,6 +36,9 @@ export async function provideReferred(
   const { refs } = await origin.refs(["refs/heads/"], target.signal);
   const published = [...(tip === null ? [] : [tip]), ...refs.values()];
   const objects = await withTip(repository, origin, tip, target.signal);
+  if (shallow.size > 0 && published.some((oid) => !objects.has(oid))) {
+    published.push(...await fetchedFrom(origin, repository, named, target.signal));
+  }
   const content = new Set<string>();
   const absent = new Set<string>();
   const pause = pacer(target.signal);
@@ -108,4 +112,20 @@ async function withTip(
     if (isAgentqError(error, "object-missing")) return objects;
     throw error;
   }
+}
+
+/**
+ * What stands in for newer tips in a shallow clone: its boundary and the tracking branches of `remotes`.
+ * They may stem from another url, so only those count that the origin has.
+ */
+async function fetchedFrom(
+  origin: Origin,
+  clone: Repository,
+  remotes: readonly string[],
+  signal?: AbortSignal,
+): Promise<Oid[]> {
+  const tracked = remotes.flatMap((name) => listRefs(clone, [`refs/remotes/${name}/`]));
+  const oids = [...new Set([...clone.shallow, ...tracked.map(({ oid }) => oid)])];
+  const found = await origin.readCommits(oids, signal);
+  return oids.filter((oid) => found.has(oid));
 }

@@ -29,3 +29,28 @@ scenario("a clone that is behind doesn't upload landed content again", async () 
     }
   });
 });
+
+for (const over of ["file", "http"]) {
+  scenario(`a shallow clone that is behind uploads only its own content (${over})`, async () => {
+    const origin = lfsOrigin();
+    const a = lfsAgent(origin);
+    agentCommit(a, { "x.bin": "x" });
+    await runJson(a, ["submit"]);
+    git(a.dir, "fetch", "--depth=1");
+    agentCommit(a, { "y.bin": "y" });
+    await runJson(a, ["submit"]);
+    git(a.dir, "fetch");
+    pushOutside(origin, { newer: "than the clone\n" });
+    await withServer(origin, async (url) => {
+      if (over !== "file") {
+        git(a.dir, "remote", "set-url", "origin", url);
+      }
+      const submit = (exit: number) =>
+        runJson(a, ["submit", "--no-wait"], exit, { env: { PATH: toolPath() } });
+      agentCommit(a, { plain: "plain" });
+      await submit(0);
+      git(a.dir, "update-ref", "refs/remotes/origin/stale", agentCommit(a, { "z.bin": "z" }));
+      assert.match((await submit(2)).error.message, /^1 Git LFS object /);
+    });
+  });
+}
