@@ -277,7 +277,10 @@ export const ERROR_KINDS = {
   "ssh-command-missing": {
     hint: "Install git there, or name its programs in remote.<name>.uploadpack and .receivepack.",
   },
-  "tls-error": { hint: "Check the certificate; http.sslCAInfo names your own authority's." },
+  "tls-error": {
+    hint:
+      "Check the certificate; GIT_SSL_CAINFO, or else http.sslCAInfo, names your own authority's.",
+  },
   "server-error": { hint: "The server failed: its operator's log says why.", retryable: true },
   "protocol-error": { hint: "Is a git server behind that url? Try git ls-remote on it." },
   "push-too-large": { hint: "The server limits the size of a request: ask its operator." },

@@ -2,13 +2,15 @@
 import type { Buffer } from "node:buffer";
 import net from "node:net";
 import tls from "node:tls";
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, ERROR_KINDS, isAgentqError } from "../../errors.ts";
 import { type ConnectLimits, settleConnect } from "./socket.ts";
 import { type TlsDemands, unpinned } from "./tls-demands.ts";
 
 export interface TlsSettings extends TlsDemands {
   /** PEM of the authorities to trust; undefined: the runtime's own. */
   readonly ca?: readonly Buffer[];
+  /** For a certificate that isn't trusted: where `ca` comes from. */
+  readonly trustHint?: string;
   readonly verify: boolean;
   readonly cert?: Buffer;
   readonly key?: Buffer;
@@ -50,7 +52,7 @@ export function startTls(
       secure.destroy();
       // Destroying the outer one doesn't end the inner one under every runtime.
       socket.destroy();
-      reject(error);
+      reject(withTrustHint(error, settings.trustHint));
     };
     settleConnect(secure, "secureConnect", where, limits, true, () => {
       const refusal = unpinned(secure, settings, where);
@@ -58,4 +60,11 @@ export function startTls(
       else fail(refusal);
     }, fail);
   });
+}
+
+/** Replaces only the general hint: failures with one of their own aren't about authorities. */
+function withTrustHint(error: Error, hint: string | undefined): Error {
+  if (!hint || !isAgentqError(error) || error.hint !== ERROR_KINDS["tls-error"].hint) return error;
+  const { code, message, cause, details } = error;
+  return new AgentqError(code, message, { cause, hint, ...(details && { details }) });
 }

@@ -87,14 +87,27 @@ export function tlsSettings(
   }
   if (client !== null && secret !== null) checkClientCertificate(client, secret);
   const authorities = verify ? authorityFiles(named(names.ca), env, load) : [];
+  const trustHint = hintOfTrust(authorities, names.ca);
   if (verify && peer === "origin") {
     authorities.push(...certificatesIn(named(["GIT_SSL_CAPATH", "sslCAPath"]), env, base, load));
   }
   return {
     verify,
+    ...(verify && { trustHint }),
     ...(authorities.length > 0 ? { ca: authorities.map(({ data }) => data) } : {}),
     ...(client && secret ? { cert: client.data, key: secret.data } : {}),
   };
+}
+
+function hintOfTrust(
+  files: readonly TlsFile[],
+  [variable, key]: readonly [string, string],
+): string {
+  const used = files.map(({ path, setting }) => `${JSON.stringify(path)} (${setting})`).join(", ");
+  return `Check the certificate. CA file in use: ${used || "none"}. ` +
+    (files.length === 0 || files[0]!.setting === variable
+      ? `Name your own authority's with ${variable}, which overrides http.${key}.`
+      : `Name your own authority's with http.${key}.`);
 }
 
 /** The lists of authorities: one that is named stands for itself, and the system's has company. */

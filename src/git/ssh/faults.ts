@@ -133,6 +133,8 @@ export function notAdmitted(name: string, details: Record<string, unknown>): Age
     details,
     hint: tooMany
       ? "The server stopped asking after a few keys: name the right one with IdentityFile and IdentitiesOnly in ~/.ssh/config, or load only that into the agent."
+      : passed.includes(": others may read it")
+      ? "Run chmod 600 on the key file that others may read, and see that the server knows the key."
       : agent !== ""
       ? `Check the ssh agent: ${CHECK_AGENT}`
       : "Load the key into ssh-agent, name it with IdentityFile or GIT_SSH_COMMAND, and see that the server knows it; nothing is asked for without a terminal.",

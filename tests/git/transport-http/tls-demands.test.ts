@@ -154,3 +154,15 @@ test("a server below the version, or outside the ciphers, is refused", async () 
     old.kill();
   }
 });
+
+test("the hint names the CA file in use and its source", async () => {
+  await assert.rejects(read({ "http.sslCAInfo": "sibling.pem" }), {
+    hint: /"sibling.pem" \(http.sslCAInfo\)/,
+  });
+  await assert.rejects(
+    readFrom(dir, `${server.url}/.git`, { "http.sslCAInfo": "root.pem" }, {
+      GIT_SSL_CAINFO: "sibling.pem",
+    }),
+    { hint: /"sibling.pem" \(GIT_SSL_CAINFO\).*overrides/ },
+  );
+});

@@ -178,6 +178,7 @@ test("a key that is not admitted, and none that can be used", async () => {
   chmodSync(join(home, ".ssh", "id_rsa"), 0o644);
   const refused = await fails(urlOf(sshd), "auth-required", { env: { PATH: "", HOME: home } });
   assert.equal(refused.details?.offered, 1);
+  assert.match(refused.hint, /chmod 600/);
   assert.deepEqual(refused.details?.passedOver, [
     `${home}/.ssh/id_rsa: others may read it`,
     `${home}/.ssh/id_ecdsa: encrypted, or of an unknown kind`,
