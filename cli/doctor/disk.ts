@@ -1,9 +1,9 @@
-/** Whether there is room where agentq writes. */
+/** Whether there is room where agentq writes, and programs run where it checks. */
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Repository } from "../../src/git/repository.ts";
 import { type Check, check } from "../../src/landing/doctor-check.ts";
-import { freeBytes, probeWriting } from "../../src/platform/probe.ts";
+import { freeBytes, isNoexec, probeWriting } from "../../src/platform/probe.ts";
 
 const MIB = 1024 * 1024;
 /** A lander keeps objects and a checkout in its clone or, without a full one, in the state directory. */
@@ -14,6 +14,18 @@ export function spaceCheck(name: string, directory: string, hint: string): Check
   if (free === null || free >= LOW_SPACE) return [];
   return [
     check(name, "warn", `only ${(free / MIB).toFixed(1)} MiB are free in ${directory}`, hint),
+  ];
+}
+
+export function execCheck(name: string, directory: string, otherwise: string): Check[] {
+  if (!isNoexec(directory)) return [];
+  return [
+    check(
+      name,
+      "warn",
+      `checks run below ${directory}, which is mounted noexec: programs in the checkout can't be started`,
+      `Mount it with exec, or ${otherwise}.`,
+    ),
   ];
 }
 
@@ -28,7 +40,10 @@ export function cloneDiskChecks({ commonDir, shallow }: Repository): Check[] {
     const probe = probeWriting(directory);
     if (!probe.able) return unwritable(directory, probe.why);
   }
-  return spaceCheck("clone-space", checkouts, "Free some space: checks run in a checkout there.");
+  return [
+    ...spaceCheck("clone-space", checkouts, "Free some space: checks run in a checkout there."),
+    ...execCheck("clone-exec", checkouts, "land from a clone on another file system"),
+  ];
 }
 
 /** A missing directory is not created here: it would belong to whoever runs doctor. */

@@ -6,7 +6,7 @@ import type { Context } from "../context.ts";
 import { describeKept, waitsHere } from "../kept-elsewhere.ts";
 import { cloneHere } from "../landing.ts";
 import { VERSION } from "../version.ts";
-import { spaceCheck } from "./disk.ts";
+import { execCheck, spaceCheck } from "./disk.ts";
 
 function machineChecks(stateDirectory: string): Check[] {
   const probe = probeDirectory(stateDirectory);
@@ -79,6 +79,11 @@ export async function machineAndState(context: Context, hasClone: boolean): Prom
     return [failed("state", error)];
   }
   const checks = machineChecks(directory);
+  if (!hasClone || context.repositoryOrNull()?.shallow.size) {
+    checks.push(
+      ...execCheck("state-exec", directory, "name another directory with --state or AGENTQ_STATE"),
+    );
+  }
   const trouble = await submissionsTrouble(
     "state",
     directory,

@@ -11,6 +11,7 @@ import {
   mkdtempSync,
   openSync,
   readFileSync,
+  realpathSync,
   rmSync,
   statfsSync,
   writeFileSync,
@@ -118,18 +119,32 @@ const NETWORK_TYPES = /^(nfs\d?|cifs|smb\d?|smbfs|9p|afs|ceph|glusterfs|lustre|f
  * `mounts` is as /proc/self/mounts has it.
  */
 export function networkFileSystem(dir: string, mounts = readMounts()): string | null {
-  let best = { point: "", type: "" };
+  const { type } = mountAt(dir, mounts);
+  return NETWORK_TYPES.test(type) ? type : null;
+}
+
+/** Whether `dir`, which exists, is on a mount that runs no programs. Linux only. */
+export function isNoexec(dir: string): boolean {
+  try {
+    return mountAt(realpathSync(dir), readMounts()).options.split(",").includes("noexec");
+  } catch {
+    return false;
+  }
+}
+
+function mountAt(dir: string, mounts: string): { type: string; options: string } {
+  let best = { point: "", type: "", options: "" };
   for (const line of mounts.split("\n")) {
-    const [, rawPoint, type] = line.split(" ");
+    const [, rawPoint, type, options = ""] = line.split(" ");
     if (!rawPoint || !type) continue;
     const point = rawPoint.replace(
       /\\([0-7]{3})/g,
       (_, octal) => String.fromCharCode(parseInt(octal, 8)),
     );
     const inside = point === "/" || dir === point || dir.startsWith(`${point}/`);
-    if (inside && point.length >= best.point.length) best = { point, type };
+    if (inside && point.length >= best.point.length) best = { point, type, options };
   }
-  return NETWORK_TYPES.test(best.type) ? best.type : null;
+  return best;
 }
 
 function readMounts(): string {
