@@ -2,6 +2,7 @@
  * Conflict markers committed without a merge commit: in a rebase, squash, cherry-pick or stash pop. There is no merge to
  * make again. They are told from examples by git's own labels, or by one side being lines that the file had.
  */
+import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { asBuffer } from "../../git/oid.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
@@ -9,6 +10,7 @@ import { isRegular, type Version } from "../entry.ts";
 import { hasNul } from "../similarity.ts";
 import type { Steps } from "../steps.ts";
 import { treePaths } from "../tree-paths.ts";
+import { wordList } from "./words.ts";
 
 /** Larger files aren't read for this: every landing pays for it. */
 const MAX_BYTES = 4 << 20;
@@ -58,16 +60,33 @@ export function* markedFiles(
     const old = sources.map(({ oid }) => db.read(oid).data);
     const examples = old.flatMap(conflictsIn);
     if (conflicts.length <= examples.length) continue;
-    const known = new Set(old.flatMap(linesOf));
+    const wasThere = sideMatcher(path, old);
     const shown = new Set(examples.map(({ sides }) => JSON.stringify(sides)));
     const regions = conflicts.filter(({ isGits, sides }) =>
       !shown.has(JSON.stringify(sides)) &&
       (earlier.length > 0 && isGits ||
-        sides.some((side) => side.every((line) => known.has(line))))
+        sides.some(wasThere))
     ).map(({ region }) => region);
     if (regions.length > 0) marked.push({ path, regions });
   }
   return marked;
+}
+
+/** Tells whether lines are such as the old texts had, though formatted or edited since. */
+function sideMatcher(
+  path: string,
+  old: readonly Uint8Array[],
+): (side: readonly string[]) => boolean {
+  const wordsOf = (line: string): string[] => wordList(Buffer.from(line, "latin1"));
+  const lines = old.flatMap(linesOf).map(wordsOf);
+  const [known, words] = [new Set(lines.map(String)), new Set(lines.flat())];
+  return (side) => {
+    const own = side.map(wordsOf);
+    if (own.every((line) => known.has(String(line)))) return true;
+    // An example in prose shares words with any text around it.
+    if (/\.(?:mdx?|markdown|rst|adoc|txt)$/i.test(path)) return false;
+    return own.flat().filter((word) => words.has(word)).length * 2 > own.flat().length;
+  };
 }
 
 /** So that a partial clone fetches them in one request. */

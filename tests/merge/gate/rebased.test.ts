@@ -74,6 +74,17 @@ test("an opening marker that was left behind is refused", () => {
   }
 });
 
+test("markers of a squash are found after their lines were formatted or edited", () => {
+  const file = (word: string) => ({ f: `x = foo('${word}')\n` });
+  const dir = apart(file("old"), file("hers"), file("his"));
+  step(dir, WAYS.squash!);
+  const marked = git(dir, "show", "HEAD:f");
+  for (const f of [marked.replaceAll(" = ", "="), marked.replaceAll("foo", "bar")]) {
+    step(dir, { f });
+    assert.deepEqual(refused(dir).regions, ["f:1-5"]);
+  }
+});
+
 test("examples of markers pass: hand-written, in a new file, or there before", () => {
   const example = (label: string) => `<<<<<<< HEAD\na\n=======\nb\n>>>>>>> ${label}\n`;
   const real = example("1234abc (Fix it)");
