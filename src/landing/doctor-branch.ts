@@ -2,6 +2,7 @@
 import { isAgentqError } from "../errors.ts";
 import type { Repository } from "../git/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../git/types.ts";
+import { shellWord } from "../store/shell-word.ts";
 import { readControl } from "./control.ts";
 import { anchorOf, isRewound, lastLanded } from "./decide.ts";
 import { type Check, check, failed } from "./doctor-check.ts";
@@ -83,7 +84,7 @@ async function rewoundCheck(
 }
 
 async function pinsChecks(
-  { origin }: Queue,
+  { origin, names, remote }: Queue,
   { tip }: Snapshot,
   options: BranchCheckOptions,
 ): Promise<Check[]> {
@@ -99,7 +100,9 @@ async function pinsChecks(
       "pins",
       "skip",
       `${PINS_FILE} isn't read: the branch's commit is not on this machine`,
-      "Run it in a whole clone, or git fetch there first.",
+      `Run it in a clone, after: git fetch ${shellWord(remote ?? origin.url)} ${
+        shellWord(names.branchName)
+      }`,
     )];
   }
   const { length } = pins.verify;

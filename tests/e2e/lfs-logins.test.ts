@@ -42,3 +42,20 @@ scenario("a login that only the LFS server turns down is not offered for ever", 
     assert.match(error.message, /does not accept the origin's login/);
   });
 });
+
+scenario("the password in an inline helper is in no argument", async () => {
+  const origin = lfsOrigin();
+  await withServer(origin, async (url) => {
+    const agent = lfsAgent(origin);
+    git(
+      agent.dir,
+      "config",
+      "credential.helper",
+      `!f() { echo username=u; echo password=${PASSWORD}; }; f`,
+    );
+    const log = join(tempDir(), "log");
+    const wrapper = ["strace", "-f", "-s9999", "-etrace=execve", "-o", log];
+    await runJson(agent, ["status", "--remote", url.replace(/u:.*@/, "")], 0, { wrapper });
+    assert.ok(!readFileSync(log, "utf8").includes(PASSWORD));
+  });
+});

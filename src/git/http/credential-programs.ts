@@ -52,6 +52,19 @@ export async function shellWords(line: string, context: ProgramContext): Promise
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
+/** Runs a helper's command line. It travels in the environment: an inline helper may hold a password, and `ps` shows arguments. */
+export function runHelper(
+  command: string,
+  input: string,
+  context: ProgramContext,
+): Promise<string | null> {
+  const env = { ...context.env, AGENTQ_HELPER: command };
+  return run("sh", ["-c", 'eval "unset AGENTQ_HELPER; $AGENTQ_HELPER"'], input, {
+    ...context,
+    env,
+  });
+}
+
 /** Time enough for a login in a browser. A locked keyring on a machine without people never answers. */
 const LIMIT_MS = 120_000;
 

@@ -8,7 +8,7 @@
  *                                       └──▶ 401: every helper is told to erase it, the search goes on
  */
 import type { GitConfig } from "../config.ts";
-import { helperCommand, type ProgramContext, run } from "./credential-programs.ts";
+import { helperCommand, type ProgramContext, run, runHelper } from "./credential-programs.ts";
 import { decode, helperName, helpersFor, placeOf, question } from "./credential-settings.ts";
 import { type CredentialPlace, forget, keep, lookUp, storeFiles } from "./credential-store.ts";
 import { netrcCredential } from "./netrc.ts";
@@ -145,7 +145,7 @@ export async function tellHelpers(
         ? { ...fields, username, password }
         : { "capability[]": "authtype", ...fields },
     );
-    if (input !== null) await run("sh", ["-c", `${command} ${action}`], input, context);
+    if (input !== null) await runHelper(`${command} ${action}`, input, context);
   }
 }
 
@@ -175,7 +175,7 @@ async function askHelper(
   const command = helperCommand(helper, context.env);
   if (command === null) return "is not installed";
   const input = `${AUTHTYPE}\n${question({ ...place })}`;
-  const output = await run("sh", ["-c", `${command} get`], input, context);
+  const output = await runHelper(`${command} get`, input, context);
   return output === null ? "failed" : answerOf(output);
 }
 
