@@ -10,7 +10,7 @@ import { wordCounts } from "./words.ts";
 
 /**
  * Whether the file `lost` is back under another number, as migrations get one: with every word, and at `path` but for
- * digits. Anywhere else even an equal file is another one (`__init__.py`, `.gitignore`).
+ * the number that its name begins with. Anywhere else even an equal file is another one (`__init__.py`, `.gitignore`).
  */
 export function isBroughtBack(
   db: ObjectReader,
@@ -58,7 +58,8 @@ export function movedMarkers(
   return null;
 }
 
-const unnumbered = (path: string): string => path.replace(/\d+(?=[^/]*$)/g, "0");
+const unnumbered = (path: string): string =>
+  path.replace(/(?<=(?:^|\/)V?)\d[\d_]*(?=[_-][^/]*$)/, "0");
 
 const linesOf = (data: Uint8Array): string[] =>
   asBuffer(data).toString("latin1").split("\n").map((line) => line.trim());

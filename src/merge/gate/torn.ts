@@ -5,7 +5,7 @@ import { isRegular } from "../entry.ts";
 import type { Loss, Lost, PathVersions } from "./loss.ts";
 import { readTexts, textOf } from "./texts.ts";
 
-/** Null unless both sides have a text, and the result has NUL bytes or ends within their last line. */
+/** Null unless both sides have a text, and the result has NUL bytes or breaks off before their end. */
 export function findTorn(
   db: ObjectReader,
   { ours, theirs, result, conflicted }: PathVersions,
@@ -19,19 +19,30 @@ export function findTorn(
   if (text === null) {
     return conflicted ? torn("has NUL bytes, though it is text on both sides") : null;
   }
-  if (text.length === 0 || text.at(-1) === LF || sides.some((side) => side.at(-1) !== LF)) {
-    return null;
+  const end = linesOf(text).at(-1)!;
+  const all = sides.map(linesOf);
+  if (end === "" || all.some((lines) => lines.at(-1) === end)) return null;
+  const lines = all.flat();
+  if (lines.includes(end)) {
+    const isOpen = depth(text) > 0 && sides.every((side) => depth(side) === 0);
+    return isOpen ? torn("breaks off before its brackets are closed") : null;
   }
-  const end = lastLine(text);
-  const ends = sides.map(lastLine);
-  const isCut = !ends.includes(end) &&
-    ends.some((whole) => whole.startsWith(end) && /[^\s;,]/.test(whole.slice(end.length)));
-  return isCut && end !== "" ? torn("breaks off within its last line") : null;
+  if (text.at(-1) === LF || sides.some((side) => side.at(-1) !== LF)) return null;
+  const last = end.trim();
+  const isCut = !all.some((side) => side.at(-1)!.trim() === last) &&
+    lines.map((line) => line.trim()).some((whole) =>
+      whole.startsWith(last) && /[^\s;,]/.test(whole.slice(last.length))
+    );
+  return isCut ? torn("breaks off within its last line") : null;
 }
 
 const LF = 10;
 
-function lastLine(data: Uint8Array): string {
-  const text = asBuffer(data).toString("latin1").trimEnd();
-  return text.slice(text.lastIndexOf("\n") + 1).trim();
+const linesOf = (data: Uint8Array): string[] =>
+  asBuffer(data).toString("latin1").trimEnd().split("\n").map((line) => line.trimEnd());
+
+/** How many more brackets a text opens than it closes. */
+function depth(data: Uint8Array): number {
+  const text = asBuffer(data).toString("latin1");
+  return text.replace(/[^([{]+/g, "").length - text.replace(/[^)\]}]+/g, "").length;
 }

@@ -134,3 +134,20 @@ describe("a file that both sides moved, and a stub at its old name", () => {
     });
   }
 });
+
+test("a file that breaks off is refused, whoever changed it", () => {
+  const file = (args: string) =>
+    `run(() => {\n  prepare(${args});\n  other();\n  more();\n  return finish(user);\n});\n`;
+  for (const now of [file("user"), file("user, token")]) {
+    for (const cut of [4, 14]) {
+      refused(merged({ f: file("user") }, { f: now }, {}, { f: now.slice(0, -cut) }));
+    }
+  }
+});
+
+test("a numbered sibling doesn't stand for a dropped file", () => {
+  const dir = apart({}, { "worker1.conf": "on\n" }, {});
+  merge(dir, ["-s", "ours"]);
+  step(dir, { "worker2.conf": "on\n" });
+  refused(dir);
+});
