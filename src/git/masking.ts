@@ -11,9 +11,13 @@ export function noteSent(secret: string): void {
   if (secret.length >= TELLING) sent.add(secret);
 }
 
-/** What a header says about who is asking, without its scheme; "" for any other header. */
+/** Services name their credentials as they like, so it is the harmless headers that are listed. */
+const HARMLESS =
+  /^\s*(?:accept(?:-\w+)?|content-\w+|user-agent|host|git-protocol|cache-control|pragma|connection|expect|transfer-encoding)\s*:/i;
+
+/** A header's value without its scheme; "" for a header that is known to hold no secret. */
 export function headerSecret(line: string): string {
-  return /^[^:]*(?:auth|token|cookie|key|secret)[^:]*:\s*(?:\w+\s+)?(.*\S)/is.exec(line)?.[1] ?? "";
+  return HARMLESS.test(line) ? "" : /^[^:]*:\s*(?:\w+\s+)?(.*\S)/s.exec(line)?.[1] ?? "";
 }
 
 /**

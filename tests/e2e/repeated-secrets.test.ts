@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { serveGit } from "../git/transport-http/server.ts";
+import { git } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { lfsAgent, lfsOrigin, PASSWORD } from "./harness/lfs.ts";
 import { makeOrigin } from "./harness/origin.ts";
@@ -54,4 +55,18 @@ scenario("a url in the wrong place is printed without its password", async () =>
       }
     }
   }
+});
+
+scenario("an extra header of any name isn't published", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin);
+  git(agent.dir, "config", "http.extraHeader", `X-Art-Api: ${PASSWORD}`);
+  agentCommit(agent, { x: "x" });
+  await runJson(
+    agent,
+    ["submit", "--verify-cmd", "/usr/bin/git config http.extraHeader; false"],
+    1,
+  );
+  const published = git(origin.dir, "log", "refs/weave/main/done");
+  assert.ok(published.includes("X-Art-Api") && !published.includes(PASSWORD), published);
 });

@@ -40,7 +40,7 @@ test("credentials in the clone's configuration are hidden, user names of ssh are
     { key: "url.https://who:other1@host/.insteadof", value: "short:" },
     { key: "remote.s.url", value: "ssh://git:port@host/o.git" },
     { key: "http.https://host/.extraheader", value: "AUTHORIZATION: basic eC1hY2Nlc3M=" },
-    { key: "http.extraheader", value: "X-Trace: nothing-secret" },
+    { key: "http.extraheader", value: "Accept: nothing-secret" },
     { key: "http.proxy", value: "http://u:pw@proxy:1" },
     { key: "user.email", value: "a@b.example" },
     { key: "core.bare", value: null },
@@ -52,7 +52,7 @@ test("credentials in the clone's configuration are hidden, user names of ssh are
       ["url.https://who:other1@host/.insteadof=short:", "url.https://…@host/.insteadof=short:"],
       ["ssh://git:port@host/o.git a@b.example", "ssh://git:port@host/o.git a@b.example"],
       ["extraheader=AUTHORIZATION: basic eC1hY2Nlc3M=", "extraheader=AUTHORIZATION: basic …"],
-      ["X-Trace: nothing-secret, pw, pw@proxy", "X-Trace: nothing-secret, pw, …@proxy"],
+      ["Accept: nothing-secret, pw, pw@proxy", "Accept: nothing-secret, pw, …@proxy"],
       ["token my-token", "token …"],
       ["https://x:y0urs7@host/", "https://…@host/"],
     ] as const
