@@ -36,7 +36,12 @@ export function* markedFiles(
   between: readonly Oid[],
 ): Steps<MarkedFile[]> {
   const lookup = treePaths(db);
-  const all = lookup.differences(before, after);
+  // What git mergetool leaves behind is a version of the file that it is named after.
+  const all = lookup.differences(before, after).map((one) =>
+    one.left.mode === 0 && one.path.endsWith(".orig")
+      ? { ...one, left: lookup.at(before, one.path.slice(0, -".orig".length)) }
+      : one
+  );
   const deleted = all.filter(({ left, right }) => isRegular(left.mode) && right.mode === 0).map((
     { left },
   ) => left);

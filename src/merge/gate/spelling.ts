@@ -12,7 +12,12 @@ export function respelled(path: string, data: Uint8Array): Uint8Array {
     )
     .replace(/(?<=[\s(,:=[-])\.(?=\d)/g, "0.");
   if (/\.(?:md|mdx|markdown)$/i.test(path)) {
-    text = text.replace(/(?<![\w`])(__?)(?=[^\s_])([^_\n]{1,400})\1(?![\w`])/g, "*$2*");
+    text = text.replace(/(?<![\w`])(__?)(?=[^\s_])([^_\n]{1,400})\1(?![\w`])/g, "*$2*")
+      // An underlined heading that gets a `#` instead isn't commented out.
+      .replace(
+        /^(\w.*\r?\n)(=|-)\2+\r?\n/gm,
+        (_, title, sign) => `${sign === "=" ? "#" : "##"} ${title}`,
+      );
   }
   if (/\.pyi?$/.test(path)) text = text.replace(/(?<=[\s(,:=[{])[uU](?=["'])/g, "");
   // Elsewhere, and between quotes, 1.10 is a version.

@@ -59,3 +59,11 @@ test("a Python string may lose its u in the merge", () =>
       "f.py": 'wait("k", 60)\n',
     }),
   ));
+
+test("an underlined heading may get a # in the merge", () => {
+  const old = "Changelog\n=========\n\n* first\n";
+  const settled = (text: string) =>
+    merged({ "f.md": old }, { "f.md": `${old}* second\n` }, {}, { "f.md": text });
+  passes(settled("# Changelog\n\n* first\n* second\n"));
+  refuses(settled("# Changelog\n\n* first\n"), ["f.md"]);
+});

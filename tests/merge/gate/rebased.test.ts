@@ -1,5 +1,7 @@
 /** Conflict markers that git wrote and that were committed without a merge commit. */
 import assert from "node:assert/strict";
+import { renameSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { git, tryGit, write } from "../../helpers/git.ts";
 import { apart, passes, refused, step } from "./repo.ts";
@@ -83,6 +85,14 @@ test("markers of a squash are found after their lines were formatted or edited",
     step(dir, { f });
     assert.deepEqual(refused(dir).regions, ["f:1-5"]);
   }
+});
+
+test("markers are found in a mergetool's backup", () => {
+  const dir = start();
+  WAYS.rebase!(dir);
+  renameSync(join(dir, "f"), join(dir, "f.orig"));
+  step(dir, { f: "a\nhers\nhis\nz\n" });
+  assert.deepEqual(refused(dir).regions, ["f.orig:2-6"]);
 });
 
 test("examples of markers pass: hand-written, in a new file, or there before", () => {
