@@ -69,6 +69,17 @@ function workTreeCheck(repository: Repository): Check[] {
         ),
       ];
     }
+    const lock = join(repository.gitDir, "index.lock");
+    if (existsSync(lock)) {
+      return [
+        check(
+          name,
+          "warn",
+          `${lock} exists: nothing can be merged or committed here`,
+          ERROR_KINDS["index-locked"].hint,
+        ),
+      ];
+    }
     const running = operationInProgress(repository);
     if (running !== null && running.operation !== "bisect") {
       const hint = ERROR_KINDS["operation-in-progress"].hint;

@@ -105,7 +105,9 @@ export async function leaveMergeInProgress(
   } catch (error) {
     // Whoever can fetch what is missing does so, and asks again.
     if (!(error instanceof AgentqError) || error.code === "object-missing") throw error;
-    return refused(error.code, error.message, []);
+    // Git stops at that lock too, so no other advice works before this.
+    const hint = error.code === "index-locked" ? ` ${error.hint}` : "";
+    return refused(error.code, error.message + hint, []);
   }
 }
 

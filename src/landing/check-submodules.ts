@@ -62,6 +62,15 @@ export function declareSubmodules(
   return [{ key: `includeif.gitdir:${pattern}.path`, value: file }];
 }
 
+/** Removes what {@link declareSubmodules} wrote, so that no copy of a password outlasts the checks. */
+export function forgetSubmodules(settings: readonly ConfigEntry[]): void {
+  try {
+    for (const { value } of settings) fs.unlinkSync(value!);
+  } catch {
+    // The verdict stands, and the next check replaces the file.
+  }
+}
+
 /** The origin's `url` as `repository` spells it, with the login that submodules beside it need too. */
 export function configuredUrl(repository: Repository, remote: string, url: string): string {
   const { config } = repository;

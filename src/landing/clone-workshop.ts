@@ -135,6 +135,7 @@ export function createCloneWorkshop(
         ready.commit,
         { signal, configure },
       ), signal);
+    let forget = () => {};
     try {
       noteIncomplete(worktree.checkout, options.onNote);
       const { outsideSparse } = worktree.checkout;
@@ -147,10 +148,14 @@ export function createCloneWorkshop(
       }
       const settings = isPrivate ? standIn(worktree.path, tip, place) : [];
       if (worktree.checkout.submodules.length > 0 || outsideSparse > 0) {
-        const { configuredUrl, declareSubmodules } = await import("./check-submodules.ts");
+        const { configuredUrl, declareSubmodules, forgetSubmodules } = await import(
+          "./check-submodules.ts"
+        );
         const base = configuredUrl(repository, place?.remote ?? "origin", origin.url);
         const declare = () => declareSubmodules(worktree.path, objects, ready.tree, base);
-        settings.push(...await objects.supplied(declare, signal));
+        const declared = await objects.supplied(declare, signal);
+        forget = () => forgetSubmodules(declared);
+        settings.push(...declared);
       }
       await pipes;
       const result = await runChecks(ticket, checks, pins, {
@@ -174,6 +179,7 @@ export function createCloneWorkshop(
       if (why === null) throw error;
       return { verdict: "left", why };
     } finally {
+      forget();
       worktree.release();
     }
   }

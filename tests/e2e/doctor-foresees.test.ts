@@ -100,3 +100,9 @@ scenario("an LFS rule in a subdirectory counts, and a comment does not", async (
   const without = await doctor(a);
   assert.throws(() => without.of("filters"), /0 checks/);
 });
+
+scenario("a lock on the index is named", async () => {
+  const a = makeAgent(makeOrigin());
+  writeFileSync(join(a.dir, ".git/index.lock"), "");
+  assert.match((await doctor(a)).of("work-tree").message, /index.lock exists/);
+});

@@ -1,5 +1,6 @@
 /** Secrets that come back: from a server, or in an error about a misplaced url. */
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { serveGit } from "../git/transport-http/server.ts";
 import { git } from "../helpers/git.ts";
@@ -69,4 +70,14 @@ scenario("an extra header of any name isn't published", async () => {
   );
   const published = git(origin.dir, "log", "refs/weave/main/done");
   assert.ok(published.includes("X-Art-Api") && !published.includes(PASSWORD), published);
+});
+
+scenario("the urls of submodules are on disk only while checks run", async () => {
+  const agent = makeAgent(makeOrigin());
+  const head = agentCommit(agent, { ".gitmodules": '[submodule "s"]\npath = s\nurl = ../s.git\n' });
+  git(agent.dir, "update-index", "--add", "--cacheinfo", `160000,${head},s`);
+  git(agent.dir, "commit", "-qm", "Add a submodule");
+  const file = `${agent.dir}/.git/worktrees/verify/agentq-submodules`;
+  await runJson(agent, ["submit", "--candidate", "HEAD", "--verify-cmd", `test -s ${file}`]);
+  assert.ok(!existsSync(file));
 });
