@@ -38,16 +38,36 @@ export const unformatted = (text: Uint8Array): string =>
 const styled = (text: Uint8Array): string =>
   items(Buffer.from(plain(text).replace(/[,;]\r?$/gm, ""), "latin1")).join("").replaceAll("'", '"');
 
-/** Whether a line that `own` added stands in `now` at another depth only, and so in another block. */
+/** Whether a line that `own` added stands in `now` only at another depth, or in a block that `now` added. */
 function isInOtherBlock(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Array]): boolean {
   const [old, own, now] = texts.map((text) =>
     plain(text).split("\n").map((line) => line.trimEnd())
   );
   const [before, there] = [new Set(old!.map((line) => line.trim())), new Set(now)];
-  return own!.length === now!.length &&
-    own!.some((line, i) =>
-      !before.has(line.trim()) && !there.has(line) && line.trim() === now![i]!.trim()
-    );
+  const mine = new Set(own!.map((line) => line.trim()));
+  const isOthers = (line: string): boolean => !before.has(line) && !mine.has(line);
+  const inOwnBlocks = new Set(
+    withOpeners(own!).filter(([, opener]) => opener !== null).map(([line]) => line),
+  );
+  const places = Map.groupBy(withOpeners(now!), ([line]) => line);
+  const isEnclosed = (line: string): boolean =>
+    !before.has(line) && !inOwnBlocks.has(line) &&
+    places.get(line)?.every(([, opener]) => opener !== null && isOthers(opener)) === true;
+  return [...mine].some(isEnclosed) || own!.length === now!.length &&
+      own!.some((line, i) =>
+        !before.has(line.trim()) && !there.has(line) && line.trim() === now![i]!.trim()
+      );
+}
+
+/** Each line with a word, and the line that opens its block (less indented, or a `[section]`); both trimmed. */
+function withOpeners(lines: readonly string[]): [line: string, opener: string | null][] {
+  const open: { depth: number; text: string }[] = [];
+  return lines.filter((line) => /\w/.test(line)).map((line) => {
+    const depth = /^\[.*\]$/.test(line) ? -1 : line.search(/\S/);
+    while (open.length > 0 && open.at(-1)!.depth >= depth) open.pop();
+    open.push({ depth, text: line.trim() });
+    return [line.trim(), open.at(-2)?.text ?? null];
+  });
 }
 
 /** Whether nothing but blanks within lines came or went: `X = 1` and `X=1` are two things to a shell. */

@@ -169,6 +169,20 @@ describe("one side as it stands", () => {
     }
   });
 
+  test("doesn't have the other's line because a new block has an equal one", () => {
+    for (
+      const [base, line, block] of [[
+        "def a():\n    write()\n",
+        "    commit()\n",
+        "\ndef b():\n    commit()\n    tell()\n",
+      ], ["[a]\nx=1\n", "tls=on\n", "[b]\ntls=on\ny=2\n"]] as const
+    ) {
+      const texts: Texts = [base, base + line, base + block];
+      refused(texts, base + block);
+      passes(texts, base + line + block);
+    }
+  });
+
   test("is refused with a line that the other deleted or moved", () => {
     const [base, his] = ["use(it)\nlock()\n", "use(it, now)\nlock()\n"];
     for (const hers of ["lock()\n", "lock()\nuse(it)\n"]) {
