@@ -29,7 +29,7 @@ export function holdsLogin(text: string): boolean {
 /**
  * `text` without users and passwords of the proxies that `env` names and of urls in `config`, as they are written
  * there and decoded, without `AGENTQ_TOKEN`, what configured headers say who is asking, settings that are named like
- * a secret, and credential helpers that are shell code. Encoded forms are hidden too, see {@link masked}.
+ * a secret, and credential helpers and ssh commands that are shell code. Encoded forms are hidden too, see {@link masked}.
  */
 export function withoutSecrets(text: string, env: Env, config: readonly Setting[] = []): string {
   const hidden = new Set<string>();
@@ -51,14 +51,16 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
   for (const [name, value] of Object.entries(env)) {
     if (/^(https?|ftp|all)_proxy$/i.test(name)) proxy(value ?? "");
   }
-  for (const { key, value } of config) {
+  for (
+    const { key, value } of [...config, { key: "core.sshcommand", value: env.GIT_SSH_COMMAND }]
+  ) {
     if (!value) continue;
     if (key.endsWith(".proxy")) proxy(value);
     const unclear = /\.(push)?url$|^agentq\.remote$/.test(key) && unclearLogin(value);
     if (unclear) login(unclear);
-    const isHelper = /^credential\.(.*\.)?helper$/s.test(key);
+    const isCode = /^credential\.(.*\.)?helper$|^core\.sshcommand$/s.test(key);
     // Code can hold a password in any form, so all of it is hidden.
-    if (isHelper ? /\s/.test(value) : SECRET_SETTING.test(key)) {
+    if (isCode ? /\s/.test(value) : SECRET_SETTING.test(key)) {
       word(value);
       word(quoteConfig(value).slice(1, -1));
     }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import fc from "fast-check";
+import { firstWord } from "../../src/git/ssh/command.ts";
 import { withoutSecrets } from "../../src/landing/published-secrets.ts";
 import { git, makeRepo } from "../helpers/git.ts";
 
@@ -93,4 +94,12 @@ test("secret-like settings are hidden as git lists them and as it stores them", 
   const shown = withoutSecrets(said, {}, config);
   assert.doesNotMatch(shown, /HIDDEN/);
   assert.match(shown, /helper=manager/);
+});
+
+test("a password in the ssh command is neither published nor taken for its program", () => {
+  for (const value of ["sshpass -p S3cretPW ssh", "A='a b' SSHPASS=S3cretPW sshpass -e ssh"]) {
+    assert.equal(withoutSecrets(value, { GIT_SSH_COMMAND: value }), "…");
+    assert.equal(withoutSecrets(value, {}, [{ key: "core.sshcommand", value }]), "…");
+    assert.equal(firstWord({ text: value, shell: true }), "sshpass");
+  }
 });

@@ -111,7 +111,12 @@ export function run(
       size += chunk.length;
       if (size < 65536) chunks.push(chunk);
     });
-    closed.then(() => settle(status === 0 ? Buffer.concat(chunks).toString("utf8") : null));
+    closed.then(() => {
+      const output = Buffer.concat(chunks).toString("utf8");
+      // Git takes a helper's answer whatever its exit status.
+      const hasAnswered = input !== "" && /^(?:password|credential)=.*\r?\n/m.test(output);
+      settle(status === 0 || hasAnswered ? output : null);
+    });
   });
   return whileWaiting("waiting for a credential helper or askpass program", answer);
 }

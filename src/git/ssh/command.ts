@@ -53,6 +53,8 @@ export function findProgram(name: string, env: Env): string | null {
 /** The first word of a command line, as far as it can be told without a shell. */
 export function firstWord({ text, shell }: SshProgram): string {
   if (!shell) return text;
+  // Assignments in front of it are no program, and may be a password.
+  text = text.replace(/^(?:\s*\w+=(?:"[^"]*"|'[^']*'|\\.|[^\s"'\\])*(?=\s|$))+/, "");
   const match = /^\s*(?:"([^"$`\\]*)"|'([^']*)'|([^\s"'$`;&|<>()]+))/.exec(text);
   return match?.[1] ?? match?.[2] ?? match?.[3] ?? "";
 }

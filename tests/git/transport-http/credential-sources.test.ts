@@ -30,6 +30,10 @@ test("a missing or failing helper is named, without its arguments or code", asyn
   });
 });
 
+test("a helper's answer counts whatever its exit status", async () => {
+  await read("!echo username=me; echo password=me; false");
+});
+
 test("the sources of rejected credentials are named", async () => {
   await assert.rejects(read("!echo password=SECRET; :", { AGENTQ_TOKEN: "SECRET" }), {
     message: /from AGENTQ_TOKEN or from the credential helper "echo"\.$/,
