@@ -2,6 +2,7 @@
 import { classifyLines, type Lines, splitLines } from "../text/lines.ts";
 import { lineOf, slice } from "./layout.ts";
 import { withoutBlanks } from "./prepared.ts";
+import { countKeys, numberOf } from "./tally.ts";
 import {
   countOf,
   countWords,
@@ -19,9 +20,8 @@ export const RESULT = 3;
 const IMPORT = /^\s*(?:import|from|use|using|require|#\s*include)\b|= require\(/;
 
 function counter(keys: Int32Array): (key: number) => number {
-  const times = new Map<number, number>();
-  for (const key of keys) times.set(key, (times.get(key) ?? 0) + 1);
-  return (key) => times.get(key) ?? 0;
+  const times = countKeys(keys);
+  return (key) => numberOf(times, key);
 }
 
 /**
