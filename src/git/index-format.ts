@@ -133,12 +133,7 @@ function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
     });
   }
   const end = data.length - 20;
-  const claimed = data.toString("hex", end);
-  // index.skipHash leaves the checksum at zero.
-  if (claimed !== "0".repeat(40)) {
-    const actual = createHash("sha1").update(data.subarray(0, end)).digest("hex");
-    if (actual !== claimed) throw corrupt("does not match its checksum");
-  }
+  if (!hasItsChecksum(data)) throw corrupt("does not match its checksum");
 
   const count = data.readUInt32BE(8);
   // Each entry is parsed, and mostly compared with its file: from here on compiling pays.
@@ -212,7 +207,16 @@ function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
   return { entries, trees, link, sparse };
 }
 
-function readStat(data: Buffer, at: number): StatData {
+/** index.skipHash leaves the checksum at zero, which passes. */
+export function hasItsChecksum(data: Buffer): boolean {
+  const end = data.length - 20;
+  const claimed = data.toString("hex", end);
+  return claimed === "0".repeat(40) ||
+    claimed === createHash("sha1").update(data.subarray(0, end)).digest("hex");
+}
+
+/** The stat fields of the entry at byte `at`. */
+export function readStat(data: Buffer, at: number): StatData {
   return {
     ctimeSec: data.readUInt32BE(at),
     ctimeNsec: data.readUInt32BE(at + 4),

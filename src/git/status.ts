@@ -15,6 +15,7 @@ import { parseCommit } from "./commit.ts";
 import { compareFile, type FileComparison } from "./file-compare.ts";
 import { type IndexFile, readSparseIndex } from "./index-file.ts";
 import type { IndexEntry } from "./index-format.ts";
+import { scanIndex } from "./index-scan.ts";
 import { quotePath } from "./path-quote.ts";
 import type { Repository } from "./repository.ts";
 import { expandIndex, isDirectoryEntry } from "./sparse-index.ts";
@@ -64,17 +65,26 @@ export function uncommittedChanges(repository: Repository, options: StatusOption
     throw new AgentqError("not-a-repository", `${repository.gitDir} has no work tree.`);
   }
   const limit = options.limit ?? Infinity;
-  const index = readSparseIndex(join(repository.gitDir, "index"));
   const changes: Change[] = [];
-  for (const change of stagedChanges(repository, index)) {
-    if (changes.length >= limit) return changes;
-    changes.push(change);
-  }
-  for (const change of unstagedChanges(repository, workTree, index)) {
-    if (changes.length >= limit) return changes;
+  for (const change of allChanges(repository, workTree)) {
+    if (changes.length >= limit) break;
     changes.push(change);
   }
   return changes;
+}
+
+function* allChanges(repository: Repository, workTree: string): Generator<Change> {
+  const path = join(repository.gitDir, "index");
+  const tree = headTree(repository);
+  const scan = scanIndex(path, tree, openWorkTree(workTree));
+  if (scan === null) {
+    const index = readSparseIndex(path);
+    yield* stagedChanges(repository, index, tree);
+    yield* unstagedChanges(repository, workTree, index);
+  } else if (scan.entries.length > 0) {
+    // Attributes are read from the index only where their file is missing, and such an entry is among these.
+    yield* unstagedChanges(repository, workTree, { ...scan, cacheTree: null });
+  }
 }
 
 /** What to say instead of "uncommitted changes" where none of `changes` is certain; else null. */
@@ -94,8 +104,7 @@ export function headTree(repository: Repository): Oid {
   return oid === null ? EMPTY_TREE : parseCommit(repository.objects.read(oid).data, oid).tree;
 }
 
-function* stagedChanges(repository: Repository, index: IndexFile): Generator<Change> {
-  const tree = headTree(repository);
+function* stagedChanges(repository: Repository, index: IndexFile, tree: Oid): Generator<Change> {
   const { objects } = repository;
   const { cacheTree } = index;
   if (cacheTree?.oid === tree && cacheTree.entryCount === index.entries.length) return;

@@ -20,6 +20,8 @@ export interface WorkTree {
   lstat(path: string): BigIntStats | null;
   /** The same in plain numbers, which are cheaper to make and compare; null also where it fails. */
   glance(path: string): Stats | null;
+  /** Whether the path and all above it are directories, and no links to any. */
+  isDirectory(path: string): boolean;
   /** A file's content, read without following links. */
   readFile(path: string): Buffer;
   readLink(path: string): Buffer;
@@ -172,6 +174,7 @@ export function openWorkTree(root: string): WorkTree {
     root,
     list,
     makeDirectory,
+    isDirectory: isReal,
     glance(path) {
       if (!isReal(parentOf(path))) return null;
       try {
