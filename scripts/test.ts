@@ -157,6 +157,15 @@ function testFolders(): string[] {
     );
 }
 
+const SHARDS = 6;
+
+/** The end-to-end test files, dealt out so that both cores have work until the end. */
+function endToEndShards(): string[][] {
+  const files = readdirSync(join(root, "tests", "e2e"), { recursive: true })
+    .map((file) => `./tests/e2e/${file}`).filter((file) => file.endsWith(".test.ts")).sort();
+  return Array.from({ length: SHARDS }, (_, shard) => files.filter((_, i) => i % SHARDS === shard));
+}
+
 async function main(): Promise<number> {
   mkdirSync(reports, { recursive: true });
   if (!debianPrograms()) {
@@ -206,13 +215,18 @@ async function main(): Promise<number> {
       `--junit-path=${junit("deno")}`,
       ...folders,
     ], junit("deno"));
-  const ofTheBinary = () =>
-    bunSuite("end-to-end tests of the binary", "e2e", ["--timeout=300000", "./tests/e2e/"]);
+  const ofTheBinary = (fast || !built ? [] : endToEndShards()).map((files, i) => () =>
+    bunSuite(`end-to-end tests of the binary, ${i + 1} of ${SHARDS}`, `e2e-${i}`, [
+      "--timeout=300000",
+      ...files,
+    ])
+  );
   // Two at a time: each waits for processes and servers most of the time, and none knows of another.
-  await Promise.all([
-    underBun().then(() => (!fast && built ? ofTheBinary() : undefined)),
-    underDeno(),
-  ]);
+  const waiting = [underBun, underDeno, ...ofTheBinary];
+  const lane = async () => {
+    while (waiting.length > 0) await waiting.shift()!();
+  };
+  await Promise.all([lane(), lane()]);
   rmSync(reports, { recursive: true, force: true });
   console.log(`\n${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
