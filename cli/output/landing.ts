@@ -3,6 +3,7 @@
  * here a stranger's text is kept on its own line, so that it can't pass for a line of ours.
  */
 import type { ResultDocument, ShowDocument, StatusDocument } from "../../src/landing/schemas.ts";
+import { supersededIn } from "../../src/landing/superseded.ts";
 import { shownPath } from "../../src/git/path-quote.ts";
 import { escapeLine } from "./escape.ts";
 
@@ -24,7 +25,8 @@ export function describeResult(result: ResultDocument): string {
         (result.report === "" ? "" : ` (${escapeLine(result.report)})`);
     case "landed":
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
-        (result.tip === null ? "" : ` on ${short(result.tip)}`);
+        (result.tip === null ? "" : ` on ${short(result.tip)}`) +
+        supersededIn(result.report).map((line) => `\n  ${escapeLine(line)}`).join("");
     case "refused":
       return `ticket ${ticket}: refused ${short(candidate)}: ${escapeLine(result.reason)}\n` +
         indent(result.files.map(shownPath)) + indent(result.regions.map(shownRegion)) +

@@ -6,7 +6,7 @@ import { quotePath } from "../git/path-quote.ts";
 import type { ObjectReader, Oid } from "../git/types.ts";
 import { findUnsafePath } from "../git/unsafe-tree.ts";
 import { treeFiles } from "../git/work-tree-settings.ts";
-import { gateSteps, LANDING_LABELS } from "../merge/gate.ts";
+import { type GateRequest, gateSteps, type GateVerdict, LANDING_LABELS } from "../merge/gate.ts";
 import { mergeSteps } from "../merge/merge-commits.ts";
 import { overlay } from "../merge/overlay.ts";
 import { pathText } from "../merge/state.ts";
@@ -17,6 +17,7 @@ import type { TicketEntry } from "./chain.ts";
 import { landingCommit } from "./merge-commit.ts";
 import { pinsEntry, readPins } from "./pins.ts";
 import { REASONS } from "./result.ts";
+import type { Superseded } from "./superseded.ts";
 import { inFront, type WorkingObjects } from "./working-objects.ts";
 import type { ReadyMerge, Refusal } from "./workshop.ts";
 
@@ -42,14 +43,21 @@ export function* landingMerge(
   }
   if (isAncestor(objects, candidate, tip)) return nothingToLand(candidate, tip);
   if (isAncestor(objects, tip, candidate)) {
-    const gate = yield* gateSteps(objects, {
+    const { gate, superseded } = yield* gated(objects, {
       tip,
       candidate,
       drops,
       options: mergeOptions(objects, tip),
     });
     if (!gate.ok) return { verdict: "refused", ...gate };
-    return guarded(objects, { verdict: "ready", commit: candidate, tree, base: tip, objects }, tip);
+    return guarded(objects, {
+      verdict: "ready",
+      commit: candidate,
+      tree,
+      base: tip,
+      objects,
+      superseded,
+    }, tip);
   }
   return yield* mergeBoth(objects, ticket, tip, drops);
 }
@@ -66,7 +74,7 @@ function* mergeBoth(
   try {
     const merged = yield* mergeSteps(scratch, tip, candidate, settings);
     const asked = { tip, candidate, merge: merged, drops, options: settings };
-    const gate = yield* gateSteps(scratch, asked);
+    const { gate, superseded } = yield* gated(scratch, asked);
     if (!gate.ok) return { verdict: "refused", ...gate };
     const commit = landingCommit(objects, ticket, tip, merged.tree);
     const made = [
@@ -80,6 +88,7 @@ function* mergeBoth(
       tree: merged.tree,
       base: merged.bases[0] ?? null,
       objects: inFront(made, objects),
+      superseded,
     }, tip);
   } catch (error) {
     if (!isAgentqError(error, "unrelated-histories")) throw error;
@@ -92,6 +101,15 @@ function* mergeBoth(
         `the candidate was not made from this branch.\n${error.hint}`,
     };
   }
+}
+
+function* gated(
+  objects: ObjectReader,
+  request: GateRequest,
+): Steps<{ gate: GateVerdict; superseded: Superseded[] }> {
+  const superseded: Superseded[] = [];
+  const onSuperseded = (merge: Oid, path: string) => void superseded.push({ merge, path });
+  return { gate: yield* gateSteps(objects, { ...request, onSuperseded }), superseded };
 }
 
 function mergeOptions(objects: ObjectReader, tip: Oid): MergeOptions {

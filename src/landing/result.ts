@@ -4,6 +4,7 @@ import type { Oid } from "../git/types.ts";
 import type { TicketEntry } from "./chain.ts";
 import type { Lists } from "./lists.ts";
 import { boundedList, NO_TIP, reportTail, type Result } from "./messages.ts";
+import { withSuperseded } from "./superseded.ts";
 import type { ReadyMerge, Refusal, Verified } from "./workshop.ts";
 
 /** The reasons a result can have; other clients may write others. */
@@ -110,7 +111,7 @@ function outcomeOf(verdict: Verdict): Told {
         ...NOTHING,
         landed: merge.commit,
         reason: REASONS.landed,
-        report: verified.report,
+        report: withSuperseded(verified.report, merge.superseded),
         tree: merge.tree,
         base: merge.base,
         verify: verified.verify,

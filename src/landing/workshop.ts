@@ -5,6 +5,7 @@
 import type { ObjectReader, Oid } from "../git/types.ts";
 import type { TicketEntry } from "./chain.ts";
 import type { VerifyRecord } from "./messages.ts";
+import type { Superseded } from "./superseded.ts";
 
 /** Why a ticket was not landed. */
 export interface Refusal {
@@ -26,6 +27,7 @@ export interface ReadyMerge {
   readonly base: Oid | null;
   /** Holds the objects of `commit` that the origin lacks. */
   readonly objects: ObjectReader;
+  readonly superseded?: readonly Superseded[];
 }
 
 export interface Verified {

@@ -45,6 +45,8 @@ export interface GateRequest {
   /** Paths whose loss was declared: exact, a directory, or a glob in which `*` matches slashes too. */
   readonly drops?: readonly string[];
   readonly options?: MergeOptions;
+  /** Told of each path (as text) where a merge lost work that passes only because a later commit changes the path. */
+  readonly onSuperseded?: (merge: Oid, path: string) => void;
 }
 
 export type GateVerdict = { readonly ok: true } | {
@@ -145,7 +147,7 @@ const counts = ({ kind, path }: Loss, declared: (path: string) => boolean): bool
 function* inspectCandidate(
   db: CommitReader,
   graph: CommitGraph,
-  { tip, candidate, options }: GateRequest,
+  { tip, candidate, options, onSuperseded }: GateRequest,
   declared: (path: string) => boolean,
 ): Steps<GateVerdict | null> {
   const commits = commitsBetween(db, tip, candidate).map((oid) => graph.get(oid));
@@ -160,7 +162,8 @@ function* inspectCandidate(
     if (found.length === 0) continue;
     lossy.push({ oid, paths: new Set(found.map(({ path }) => path)) });
     const later = commits.filter((commit) => commit.oid !== oid && isAncestor(db, oid, commit.oid));
-    const standing = forgiveness(db, oid, candidate, later);
+    const tell = ({ path }: Loss) => onSuperseded?.(oid, pathText(path));
+    const standing = forgiveness(db, oid, candidate, later, tell);
     const losses: StandingLoss[] = [];
     for (const judged of found) {
       const loss = yield* standing(judged);

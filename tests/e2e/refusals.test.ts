@@ -213,6 +213,25 @@ overBoth(
   },
 );
 
+scenario("a loss that passes for a later commit's sake is on record", async () => {
+  const origin = makeOrigin();
+  const [a, b] = [makeAgent(origin), makeAgent(origin)];
+  agentCommit(a, edit(5, "by a"));
+  assert.equal((await runJson(a, ["submit"])).report, "");
+  agentCommit(b, { "b.txt": "b\n" });
+  git(b.dir, "fetch", "-q", origin.dir, "main");
+  git(b.dir, "merge", "-q", "-s", "ours", "-m", "merged", "FETCH_HEAD");
+  const said = new RegExp(
+    `merge ${git(b.dir, "rev-parse", "--short=12", "HEAD")} lost a change to shared.txt`,
+  );
+  git(b.dir, "mv", "shared.txt", "moved.txt");
+  git(b.dir, "commit", "-q", "-m", "move");
+  assert.match((await run(b, ["submit"])).stdout, said);
+  const result = await runJson(a, ["wait", "1"]);
+  assert.equal(result.outcome, "landed");
+  assert.match(result.report, said);
+});
+
 scenario("a merge on the branch that took one side of a file both changed is refused", async () => {
   const origin = makeOrigin();
   const a = makeAgent(origin);

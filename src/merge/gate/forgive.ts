@@ -35,13 +35,14 @@ const REWRITTEN = 0.5;
 
 /**
  * Judges losses of the merge commit `merge` by `tip`, to which `later` commits lead from it: what of a loss
- * stands there, or null.
+ * stands there, or null. `onSuperseded` is told of work that the tip lacks and that is forgiven.
  */
 export function forgiveness(
   db: CommitReader,
   merge: Oid,
   tip: Oid,
   later: readonly { readonly oid: Oid; readonly parentOids: readonly Oid[] }[],
+  onSuperseded: (loss: Loss) => void = () => {},
 ): (loss: JudgedLoss) => Steps<Loss | null> {
   if (later.length === 0) {
     // deno-lint-ignore require-yield
@@ -133,7 +134,11 @@ export function forgiveness(
     if (left === null && isStillDropped(loss)) return loss;
     // Markers are what a repair that went wrong leaves, and no change on purpose.
     if (left === null || left.kind === "markers") return left;
-    if (isForgiven(loss) || wasRestored(loss)) return null;
+    if (wasRestored(loss)) return null;
+    if (isForgiven(loss)) {
+      onSuperseded(loss);
+      return null;
+    }
     return loss.where !== undefined && left.where === undefined ? left : loss;
   };
 }
