@@ -34,9 +34,10 @@ export const unformattedLines = (text: Uint8Array): string =>
 export const unformatted = (text: Uint8Array): string =>
   unformattedLines(text).replaceAll("\n", "");
 
-/** In one style of quotes, and without commas and semicolons at the ends of lines. */
+/** In one style of quotes (but around a `$`, which only one kind expands), and without commas and semicolons at the ends of lines. */
 const styled = (text: Uint8Array): string =>
-  items(Buffer.from(plain(text).replace(/[,;]\r?$/gm, ""), "latin1")).join("").replaceAll("'", '"');
+  items(Buffer.from(plain(text).replace(/[,;]\r?$/gm, ""), "latin1")).join("")
+    .replace(/'[^'"]*\$[^'"]*'|'/g, (quoted) => quoted === "'" ? '"' : quoted);
 
 /** Whether a line that `own` added stands in `now` only at another depth, or in a block that `now` added. */
 function isInOtherBlock(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Array]): boolean {

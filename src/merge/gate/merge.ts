@@ -11,7 +11,7 @@ import { lossSteps } from "./path.ts";
 import { findRevived, movedRemovals, withoutRemoved } from "./ported.ts";
 import { linesElsewhere } from "./elsewhere.ts";
 import { writtenLines } from "./written.ts";
-import { findReworded, moves, standApart } from "./moved.ts";
+import { findReworded, isBackupOf, moves, standApart } from "./moved.ts";
 import { repeatedLines } from "./put-again.ts";
 import { countOf, type Counts } from "./words.ts";
 import type { CommitGraph } from "../graph.ts";
@@ -97,10 +97,11 @@ export function* compareMerge(
       if (result.mode === 0) {
         // Of a file with two new names, one is enough.
         if (twin !== undefined && at(judged, twin).mode !== 0) return null;
+        const places = all.filter((one) => one.left.mode === 0 && !isBackupOf(one.path, path));
         for (const version of [expected, three.theirs, three.ours]) {
-          const found = find(version, all) ??
+          const found = find(version, places) ??
             (conflicted.has(path) && version !== expected
-              ? findReworded(db, version, all)
+              ? findReworded(db, version, places)
               : undefined);
           if (!found) continue;
           result = found.right;

@@ -79,6 +79,10 @@ function aside(words: string): RegExp {
   return new RegExp(`(?<![a-z])(?:${words})(?![a-z])`, "gi");
 }
 
+/** Whether a name is the one that git's tools and editors give a backup of `of`: moving a file there is no rename. */
+export const isBackupOf = (path: string, of: string): boolean =>
+  path.startsWith(of) && [".orig", ".bak", ".rej", "~"].includes(path.slice(of.length));
+
 /** Whether a name is one that a copy of `path` gets: `f.orig`, `f_REMOTE_12.txt`, `.backup/f`. */
 function isLeftOver(path: string, of: string): boolean {
   const known = of.toLowerCase();

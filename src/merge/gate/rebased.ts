@@ -135,8 +135,11 @@ function conflictsIn(data: Uint8Array): Conflict[] {
     if (line.startsWith("<<<<<<<")) {
       closeOpened();
       [opened, sides] = [i + 1, [[]]];
-    } else if (CLOSING.test(line)) close(i + 1, GITS.test(line.replace(CLOSING, "")));
-    else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
+    } else if (CLOSING.test(line)) {
+      // A squash's label is any branch's name, as an example's is; but an example has all three markers.
+      const isRemnant = sides.length < 2 && /^>{7} [\w./@-]+$/.test(line);
+      close(i + 1, isRemnant || GITS.test(line.replace(CLOSING, "")));
+    } else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
     else sides.at(-1)?.push(line);
   });
   closeOpened();

@@ -113,3 +113,10 @@ for (const [how, text] of [["another file", "a stub\n"], ["its own file", USER]]
     assert.equal(readFileSync(join(used, "d/.env"), "utf8"), "precious\n");
   });
 }
+
+test("a file that the merge moved to a backup's name is dropped", () => {
+  const movedTo = (name: string) =>
+    merged({}, { "user.py": USER }, { other: "his\n" }, (dir) => git(dir, "mv", "user.py", name));
+  refuses(movedTo("user.py.orig"), ["user.py"]);
+  passes(movedTo("users.py"));
+});

@@ -14,6 +14,7 @@ const sides = (base: string, hers: string, his: string): Texts => [
 const settled = (text: string): string => `import audit\n${within(text)}notify(owner)\n`;
 
 const OVERRULED = [
+  ["quotes that expand", "cd /home/me\n", 'cd "$HOME"\n', "cd '$HOME'\n", "cd '$HOME'\n"],
   [
     "a stray semicolon",
     "while (busy(a));\n",

@@ -106,3 +106,13 @@ test("examples of markers pass: hand-written, in a new file, or there before", (
     }),
   );
 });
+
+for (const marker of ["<", "=", ">"]) {
+  test(`markers of a squash are refused without their ${marker.repeat(7)}`, () => {
+    const dir = start();
+    step(dir, WAYS.squash!);
+    const lines = git(dir, "show", "HEAD:f").split("\n");
+    step(dir, { f: lines.filter((line) => !line.startsWith(marker)).join("\n") });
+    assert.deepEqual(refused(dir).files, ["f"]);
+  });
+}
