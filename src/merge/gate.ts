@@ -12,12 +12,12 @@
  */
 import { type CommitReader, commitsBetween, isAncestor } from "../git/history.ts";
 import type { Oid } from "../git/types.ts";
-import { commitTree, compareMerge } from "./gate/merge.ts";
+import { commitTree, compareMerge, type JudgedLoss } from "./gate/merge.ts";
 import { inspectMerge } from "./gate/remerge.ts";
 import { dropMatcher } from "./gate/drops.ts";
 import { forgiveness } from "./gate/forgive.ts";
 import { markedFiles } from "./gate/rebased.ts";
-import { isReverted } from "./gate/reverted.ts";
+import { isCaughtUp, isReverted, undoesLoss } from "./gate/reverted.ts";
 import type { Loss } from "./gate/loss.ts";
 import { adviceOn, type LossyMerge, oldestFirst, type StandingLoss } from "./gate/advice.ts";
 import {
@@ -151,7 +151,7 @@ function* inspectCandidate(
   declared: (path: string) => boolean,
 ): Steps<GateVerdict | null> {
   const commits = commitsBetween(db, tip, candidate).map((oid) => graph.get(oid));
-  const lossy: LossyMerge[] = [];
+  const lossy: (LossyMerge & { parentOids: readonly Oid[]; found: JudgedLoss[] })[] = [];
   const bad: { merge: MergeCommit; losses: StandingLoss[] }[] = [];
   const tipTree = commitTree(db, candidate);
   for (const { oid, parentOids } of commits) {
@@ -160,15 +160,21 @@ function* inspectCandidate(
       (yield* inspectMerge(db, graph, parentOids, commitTree(db, oid), options, tipTree))
         .filter((loss) => counts(loss, declared));
     if (found.length === 0) continue;
-    lossy.push({ oid, paths: new Set(found.map(({ path }) => path)) });
+    lossy.push({ oid, parentOids, found, paths: new Set(found.map(({ path }) => path)) });
+  }
+  for (const { oid, parentOids, found } of lossy) {
     const later = commits.filter((commit) => commit.oid !== oid && isAncestor(db, oid, commit.oid));
     const tell = ({ path }: Loss) => onSuperseded?.(oid, pathText(path));
     const standing = forgiveness(db, oid, candidate, later, tell);
     const losses: StandingLoss[] = [];
     for (const judged of found) {
+      if (undoesLoss(db, { oid, parentOids }, judged, lossy)) continue;
       const loss = yield* standing(judged);
-      if (loss?.kind !== "markers" && isReverted(db, tip, { oid, parentOids }, judged)) continue;
-      if (loss && counts(loss, declared)) losses.push({ judged, loss });
+      if (loss === null || !counts(loss, declared)) continue;
+      const isObsolete = loss.kind !== "markers" &&
+        (isReverted(db, tip, { oid, parentOids }, judged) ||
+          (yield* isCaughtUp(db, { tip, candidate }, parentOids, judged)));
+      if (!isObsolete) losses.push({ judged, loss });
     }
     if (losses.length === 0) continue;
     const sides = parentOids.map((parent) => ({

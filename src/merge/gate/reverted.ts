@@ -1,12 +1,14 @@
-/** A change of the branch's that a merge lost, and that the branch has taken back since: nobody misses it. */
+/** A change of the branch's that a merge lost, and that the branch has taken back or replaced since: nobody misses it. */
 import { Buffer } from "node:buffer";
-import { type CommitReader, isAncestor } from "../../git/history.ts";
+import { type CommitReader, isAncestor, mergeBases } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
+import type { Steps } from "../steps.ts";
 import { treePaths } from "../tree-paths.ts";
 import { sameVersion, type Version } from "../entry.ts";
 import { isPlain, mergedInto } from "./fitting.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { moves } from "./moved.ts";
+import { lossSteps } from "./path.ts";
 
 /** Whether landing on `tip` gives the path as it would be had the merge commit never been made. */
 export function isReverted(
@@ -33,4 +35,52 @@ export function isReverted(
   const withMerge = mergedInto(db, side, now, result, "histogram");
   const without = mergedInto(db, base, now, other, "histogram");
   return withMerge !== null && without !== null && Buffer.compare(withMerge, without) === 0;
+}
+
+/** Whether the candidate has merged a newer version of the file from the branch since, and has all of that one. */
+export function* isCaughtUp(
+  commits: CommitReader,
+  { tip, candidate }: { readonly tip: Oid; readonly candidate: Oid },
+  parentOids: readonly Oid[],
+  { path, scene, parent, advice }: JudgedLoss,
+): Steps<boolean> {
+  const from = parentOids.length === 2 ? parentOids[parent - 1] : undefined;
+  if (from === undefined || from === tip || advice !== undefined) return false;
+  const [newest, ...more] = mergeBases(commits, tip, candidate);
+  if (newest === undefined || more.length > 0 || !isAncestor(commits, from, newest)) return false;
+  const { db, base } = scene;
+  const lookup = treePaths(db);
+  const [before, after] = [commitTree(commits, from), commitTree(commits, newest)];
+  const side = lookup.at(before, path);
+  if (sameVersion(side, lookup.at(after, path))) return false;
+  const name = lookup.at(after, path).mode !== 0
+    ? path
+    : moves(db)(side, lookup.differences(before, after))?.path ?? path;
+  const [theirs, result] = [after, commitTree(commits, candidate)]
+    .map((tree) => lookup.at(tree, name)) as [Version, Version];
+  const ours = parent === 1 ? scene.theirs : scene.ours;
+  if (sameVersion(theirs, result) && (result.mode === 0 || sameVersion(ours, base))) return true;
+  if (![ours, theirs, result].every((one) => isPlain(db, one))) return false;
+  const context = { db, elsewhere: () => new Map(), parents: () => [ours, theirs] };
+  const versions = { path: name, base, ours, theirs, expected: theirs, result };
+  return (yield* lossSteps(context, { ...versions, conflicted: true, markerSize: 7 })) === null;
+}
+
+/** Whether a merge takes one side whole, where the other's "change" is only the stale file that an earlier merge left. */
+export function undoesLoss(
+  commits: CommitReader,
+  merge: { readonly oid: Oid; readonly parentOids: readonly Oid[] },
+  { path, scene, parent }: JudgedLoss,
+  lossy: readonly { readonly oid: Oid; readonly found: readonly JudgedLoss[] }[],
+): boolean {
+  const from = merge.parentOids.length === 2 ? merge.parentOids[parent - 1] : undefined;
+  if (from === undefined || lossy.length < 2) return false;
+  const [side, other] = parent === 1 ? [scene.ours, scene.theirs] : [scene.theirs, scene.ours];
+  const has = (commit: Oid, version: Version): boolean =>
+    sameVersion(treePaths(commits).at(commitTree(commits, commit), path), version);
+  return has(merge.oid, other) &&
+    lossy.some(({ oid, found }) =>
+      has(oid, side) && isAncestor(commits, oid, from) &&
+      found.some((earlier) => earlier.path === path && sameVersion(earlier.scene.base, side))
+    );
 }
