@@ -10,7 +10,8 @@ import { isNumberedOn } from "./numbers.ts";
 import { findOneSided } from "./one-side.ts";
 import { type PathTexts, prepare } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
-import { respelled } from "./spelling.ts";
+import { isMergedAndFormatted, skeleton } from "./reformatted.ts";
+import { rejoined, respelled } from "./spelling.ts";
 import { BARELY, findAgreedLoss, findTextLoss, ranges, readTexts, textOf } from "./texts.ts";
 import { shared, wordCounts } from "./words.ts";
 import type { Steps } from "../steps.ts";
@@ -23,9 +24,11 @@ export function* findContentLoss(
   const { base, ours, theirs, result, isPartial } = versions;
   const texts = readTexts(context.db, [base, ours, theirs, result]);
   if (!texts) return findOpaqueLoss(versions, lost);
-  const found = yield* findLossOfWords(context, versions, texts, lost);
-  if (found || isPartial) return found;
-  return yield* findOneSided(context, texts, lost);
+  const found = (yield* findLossOfWords(context, versions, texts, lost)) ??
+    (isPartial ? null : yield* findOneSided(context, texts, lost));
+  if (found === null) return null;
+  const plain = texts.map((text) => rejoined(versions.path, text));
+  return (yield* isMergedAndFormatted(plain)) ? null : found;
 }
 
 /** @param texts base, ours, theirs and the result */
@@ -41,9 +44,11 @@ function* findLossOfWords(
   // Only a merge that wrote something itself can have joined both edits of a line, or run a formatter.
   if (!found || [base, ours, theirs].some(({ oid }) => oid === result.oid)) return found;
   if (versions.conflicted && isMergedByWords(texts)) return null;
-  const plain = texts.map((text) => respelled(path, text));
+  const hasAll = merged && skeleton(rejoined(path, merged)) === skeleton(rejoined(path, texts[3]!));
+  const spell = hasAll ? rejoined : respelled;
+  const plain = texts.map((text) => spell(path, text));
   if (plain.every((text, i) => text === texts[i])) return found;
-  return (yield* findLossIn(context, versions, plain, merged && respelled(path, merged), lost)) &&
+  return (yield* findLossIn(context, versions, plain, merged && spell(path, merged), lost)) &&
     found;
 }
 

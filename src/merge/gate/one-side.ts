@@ -20,12 +20,10 @@ import { BASE, carriedLines, RESULT } from "./carried.ts";
 import { containsEdit, unformatted, unformattedLines, withoutRemarks } from "./contains.ts";
 import { isLaidOutAnew, type Place, SHOWN_LINES, slice } from "./layout.ts";
 import type { Loss, Lost, PathContext } from "./loss.ts";
+import { FORMATTED_LINES, skeleton } from "./reformatted.ts";
 import { unspelled } from "./spelling.ts";
 import { wordCounts } from "./words.ts";
 import { bareText } from "./written.ts";
-
-/** Other signs in fewer lines than this are somebody's fix. */
-const FORMATTED_LINES = 3;
 
 /** @param texts base, ours, theirs and the result */
 export function* findOneSided(
@@ -121,7 +119,7 @@ function addedLines(base: Lines, side: Lines, hunk: Hunk): number[] {
 function isFormatterRun(base: Uint8Array, side: Uint8Array, changes: readonly Change[]): boolean {
   const changed = changes.reduce((sum, { removed }) => sum + removed, 0);
   return (changed >= FORMATTED_LINES || changed > 1 && isLaidOutAnew(base, side)) &&
-    unformatted(unspelled(base)) === unformatted(unspelled(side));
+    [unformatted, skeleton].some((bare) => bare(unspelled(base)) === bare(unspelled(side)));
 }
 
 /** The conflicts, and edits of `theirs` alone, whose `ours` lines no edit that matters touches, and where the edits leave them. */

@@ -43,3 +43,15 @@ export function unspelled(data: Uint8Array): Uint8Array {
     );
   return Buffer.from(text, "latin1");
 }
+
+/**
+ * As `respelled`, with Python's adjacent string literals as one: formatters join those that fit a line.
+ * Only for exact comparisons, as it makes a lost line look like an edit.
+ */
+export function rejoined(path: string, data: Uint8Array): Uint8Array {
+  const plain = respelled(path, data);
+  if (!/\.pyi?$/.test(path)) return plain;
+  const text = asBuffer(plain).toString("latin1")
+    .replace(/(?<!["'])["'](?:(?: ?\\)?\r?\n[ \t]+| )[rbf]?["'](?!["'])/g, "");
+  return Buffer.from(text, "latin1");
+}

@@ -1,0 +1,53 @@
+/** One side ran a formatter, and the merge runs it over the other side's edits. */
+import { test } from "node:test";
+import { passes, refused, type Texts } from "../settled.ts";
+import * as repo from "./repo.ts";
+
+const BASE = `def notices():
+    page.title = forms.Label("title", site.title)
+    if site.kind == 'shop':
+        page.footer = forms.Label(
+            "footer",
+            "Prices include all taxes, and shipping within the country.")
+    else:
+        page.footer = forms.Label("footer", """\\
+    Written by volunteers from many places
+    for whoever wants to read it.""")
+    return page
+`;
+const FORMATTED = `def notices():
+    page.title = forms.Label("title", site.title)
+    if site.kind == "shop":
+        page.footer = forms.Label(
+            "footer", "Prices include all taxes, and shipping within the country."
+        )
+    else:
+        page.footer = forms.Label(
+            "footer",
+            """\\
+    Written by volunteers from many places
+    for whoever wants to read it.""",
+        )
+    return page
+`;
+const edited = (text: string): string => text.replaceAll("forms.", "widgets.");
+const TEXTS: Texts = [BASE, FORMATTED, edited(BASE)];
+
+test("edits of lines alike pass, formatted", () => passes(TEXTS, edited(FORMATTED)));
+
+test("one of them missing is refused", () => {
+  refused(TEXTS, edited(FORMATTED).replace("footer = widgets", "footer = forms"));
+});
+
+test("a line that a side moved into a block isn't lost in the formatting", () => {
+  const his = edited(BASE).replace("    return", "        return");
+  refused([BASE, FORMATTED, his], edited(FORMATTED));
+});
+
+test("adjacent string literals may be joined", () => {
+  const chars = (value: string) => ({ "a.py": `import os\nchars = ${value}\nprint(chars)\n` });
+  const as = (value: string) =>
+    repo.merged({}, chars('("abcdef"\n         "GHIJKL")'), { b: "b\n" }, chars(value));
+  repo.passes(as('"abcdefGHIJKL"'));
+  repo.refuses(as('"abcdef"'), ["a.py"]);
+});
