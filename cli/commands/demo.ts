@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentqError } from "../../src/errors.ts";
 import { selfCommand } from "../../src/platform/self.ts";
+import { shell } from "../../src/platform/shell.ts";
 import type { Context } from "../context.ts";
 import { type Clone, commitFiles, type Files, makeClone, makeOrigin } from "../demo/playground.ts";
 import type { Flags } from "../spec.ts";
@@ -77,6 +78,15 @@ function agentq(
   });
 }
 
+/** The error of a step is the demo's. */
+function throwIfFailed({ agent, document }: Finished): void {
+  const error = document.error as Pick<AgentqError, "code" | "message" | "hint"> | undefined;
+  if (!error) return;
+  throw new AgentqError(error.code, `${agent}'s agentq failed: ${error.message}`, {
+    hint: error.hint,
+  });
+}
+
 function sentence(finished: Finished, work: string): string {
   const { document, agent } = finished;
   const ticket = `ticket ${document.ticket}`;
@@ -102,13 +112,14 @@ export async function run(
       await commitFiles(clone, name, work, files);
       clones.set(name, clone);
     }
-    context.progress.line('all three run at once: agentq submit --verify-cmd "sh check.sh"');
+    const verify = `${shell()} check.sh`;
+    context.progress.line(`all three run at once: agentq submit --verify-cmd "${verify}"`);
     const finished = await Promise.all(
       AGENTS.map(({ name, work }) =>
         agentq(clones.get(name)!, name, context.signal, [
           "submit",
           "--verify-cmd",
-          "sh check.sh",
+          verify,
           "--title",
           work,
           "--poll",
@@ -116,8 +127,11 @@ export async function run(
         ])
       ),
     );
+    // Only now: the directory must not be removed under those that still run.
+    finished.forEach(throwIfFailed);
     finished.sort((a, b) => Number(a.document.ticket) - Number(b.document.ticket));
     const status = await agentq(clones.get("ada")!, "ada", context.signal, ["status"]);
+    throwIfFailed(status);
     const landed = finished.filter((one) => one.document.outcome === "landed").length;
     const good = landed === 2 && finished.length === 3 && status.document.complete === true &&
       finished.every((one) => one.code === (one.document.outcome === "landed" ? 0 : 1));

@@ -1,7 +1,8 @@
 /** What this machine can do: its runtime, its shell, and the directory of the local state. */
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { submissionsTrouble } from "../../src/landing/doctor-state.ts";
-import { findProgram, probeDirectory, runtimeName } from "../../src/platform/probe.ts";
+import { probeDirectory, runtimeName } from "../../src/platform/probe.ts";
+import { findShell } from "../../src/platform/shell.ts";
 import type { Context } from "../context.ts";
 import { describeKept, waitsHere } from "../kept-elsewhere.ts";
 import { cloneHere } from "../landing.ts";
@@ -10,13 +11,16 @@ import { execCheck, spaceCheck } from "./disk.ts";
 
 function machineChecks(stateDirectory: string): Check[] {
   const probe = probeDirectory(stateDirectory);
-  const shell = findProgram("sh");
+  const shell = findShell();
   const why = (one: { able: boolean; why?: string }) => one.able ? "" : `: ${one.why}`;
   const checks = [
     check("runtime", "ok", `agentq ${VERSION} (${runtimeName()})`),
-    shell
-      ? check("shell", "ok", `verify commands run with ${shell}`)
-      : check("shell", "fail", "no sh on PATH: no verify command can run here", "Install a shell."),
+    shell ? check("shell", "ok", `verify commands run with ${shell}`) : check(
+      "shell",
+      "fail",
+      "no sh on PATH or in /bin: no verify command can run here",
+      "Install a shell.",
+    ),
     probe.writable.able ? check("state", "ok", `local state is kept in ${stateDirectory}`) : check(
       "state",
       "fail",

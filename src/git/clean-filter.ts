@@ -1,6 +1,7 @@
 /** The clone's own `filter.NAME.clean` command, for files that can't be compared without it. */
 import { Buffer, isUtf8 } from "node:buffer";
 import { nodeChildProcess } from "../platform/builtins.ts";
+import { shell } from "../platform/shell.ts";
 import type { GitConfig } from "./config.ts";
 
 /** What a filter makes of the file at `path` (a byte string), which holds `content`; null when that is unknown. */
@@ -20,7 +21,7 @@ export function cleanFilter(config: GitConfig, workTree: string): CleanFilter {
     const quoted = `'${name.toString().replace(/['!]/g, "'\\$&'")}'`;
     const expanded = command.replace(/%[%f]/g, (key) => key === "%f" ? quoted : "%");
     // From the file itself: a pipe breaks where the command opens %f and ignores its input.
-    const run = nodeChildProcess().spawnSync("sh", ["-c", `exec <${quoted}\n${expanded}`], {
+    const run = nodeChildProcess().spawnSync(shell(), ["-c", `exec <${quoted}\n${expanded}`], {
       cwd: workTree,
       stdio: ["ignore", "pipe", "inherit"],
       maxBuffer: 2 ** 31 - 1,

@@ -1,5 +1,6 @@
 /** Whose fault it is when a ticket's checks could not be run: that decides whether it is refused. */
 import { AgentqError, type ErrorCode, isAgentqError } from "../errors.ts";
+import { shell } from "../platform/shell.ts";
 import type { Oid } from "../git/types.ts";
 
 /**
@@ -71,7 +72,7 @@ export function faultOf(error: unknown, candidate?: Oid): Fault {
  */
 function isMachinesOwn(error: AgentqError, errno: string | null): boolean {
   if (errno === null || errno === "E2BIG") return false;
-  return ERRNO_OF_SHORTAGE.has(errno) || error.details?.program === "sh";
+  return ERRNO_OF_SHORTAGE.has(errno) || error.details?.program === shell();
 }
 
 function errnoOf(error: unknown): string | null {

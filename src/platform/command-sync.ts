@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { writingTo } from "./durable.ts";
 import { nodeChildProcess } from "./builtins.ts";
+import { shell } from "./shell.ts";
 
 /**
  * Runs `command(paths)`, a byte string, with `sh -c` in `cwd`, its output on stderr, and gives its exit status as a shell
@@ -26,7 +27,7 @@ export function runOnFiles(
       const path = paths[name] = join(directory, name);
       writingTo(path, () => writeFileSync(path, data, { mode: 0o600 }));
     }
-    const run = nodeChildProcess().spawnSync("sh", shellArguments(command(paths), directory), {
+    const run = nodeChildProcess().spawnSync(shell(), shellArguments(command(paths), directory), {
       cwd,
       stdio: ["ignore", 2, 2],
     });

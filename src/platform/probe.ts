@@ -1,7 +1,5 @@
 /** What this machine and one directory's file system can do, found out by trying. */
-import { constants } from "node:fs";
 import {
-  accessSync,
   chmodSync,
   closeSync,
   fsyncSync,
@@ -16,7 +14,7 @@ import {
   statfsSync,
   writeFileSync,
 } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { join } from "node:path";
 import { errnoOf } from "./durable.ts";
 
 /** One answer: true, or false with the errno or words that say why. */
@@ -153,21 +151,6 @@ function readMounts(): string {
   } catch {
     return "";
   }
-}
-
-/** The first file called `name` on PATH that can be run, or null. */
-export function findProgram(name: string): string | null {
-  for (const dir of (process.env.PATH ?? "").split(delimiter)) {
-    if (dir === "") continue;
-    const path = join(dir, name);
-    try {
-      accessSync(path, constants.X_OK);
-      if (lstatSync(dirname(path)).isDirectory()) return path;
-    } catch {
-      // Not here; the next directory may have it.
-    }
-  }
-  return null;
 }
 
 /** Which runtime this is, for people: `bun 1.4.5, linux x64`. */

@@ -10,6 +10,7 @@ import type { Readable } from "node:stream";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { abortReason } from "./clock.ts";
 import { restoreVariables } from "./raw-environment.ts";
+import { shell } from "./shell.ts";
 import { type Piped, spawnPiped } from "./spawn-piped.ts";
 
 export type OnOutput = (chunk: Uint8Array, from: "stdout" | "stderr") => Promise<void> | void;
@@ -57,7 +58,7 @@ const DRAIN_MS = 2000;
  */
 const WATCHED =
   `(exec >/dev/null 2>&1 </dev/null; true <&3 || exit; read -r _ <&3; kill -9 -$$) & ` +
-  `echo >&3; exec 3<&- && exec sh -c "$1"`;
+  `echo >&3; exec 3<&- && exec "$0" -c "$1"`;
 
 const WHY_NOT_STARTED: Readonly<Record<string, string>> = {
   ENOENT: "there is no such program on PATH here",
@@ -108,7 +109,8 @@ export function notStarted(program: string, cause: unknown): AgentqError {
  */
 export function runCommand(command: string, options: CommandOptions): Promise<CommandResult> {
   const script = restoreVariables(options.env ?? {}) + command;
-  const words = [...(options.wrapper ?? []), "sh", "-c", WATCHED, "sh", script];
+  const sh = shell();
+  const words = [...(options.wrapper ?? []), sh, "-c", WATCHED, sh, script];
   const { signal } = options;
   if (signal?.aborted) return Promise.reject(abortReason(signal));
   const started = performance.now();

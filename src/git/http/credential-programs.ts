@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { accessSync, constants } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
+import { shell } from "../../platform/shell.ts";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { whileWaiting } from "../../platform/waiting.ts";
 import type { Env } from "../config-sources.ts";
@@ -45,7 +46,7 @@ const shellQuote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 /** The words that the shell makes of a command line; null when it can't. Plain ones need no shell. */
 export async function shellWords(line: string, context: ProgramContext): Promise<string[] | null> {
   if (/[$`\\*?[]|~[^/]/.test(line)) {
-    const output = await run("sh", ["-c", `printf '%s\\0' ${line}`], "", context);
+    const output = await run(shell(), ["-c", `printf '%s\\0' ${line}`], "", context);
     return output?.split("\0").slice(0, -1) ?? null;
   }
   const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
@@ -59,7 +60,7 @@ export function runHelper(
   context: ProgramContext,
 ): Promise<string | null> {
   const env = { ...context.env, AGENTQ_HELPER: command };
-  return run("sh", ["-c", 'eval "unset AGENTQ_HELPER; $AGENTQ_HELPER"'], input, {
+  return run(shell(), ["-c", 'eval "unset AGENTQ_HELPER; $AGENTQ_HELPER"'], input, {
     ...context,
     env,
   });
