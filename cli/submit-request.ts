@@ -1,10 +1,12 @@
 /** What `submit` is asked for, from its flags and the clone. */
-import { AgentqError } from "../src/errors.ts";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { AgentqError, isAgentqError } from "../src/errors.ts";
 import { recoverMerge } from "../src/git/in-progress-journal.ts";
 import { operationInProgress } from "../src/git/operation.ts";
 import type { Repository } from "../src/git/repository.ts";
 import { resolveCommit } from "../src/git/revision.ts";
-import { filterDoubt, uncommittedChanges } from "../src/git/status.ts";
+import { type Change, filterDoubt, uncommittedChanges } from "../src/git/status.ts";
 import { checkRequest, type SubmitRequest } from "../src/landing/submit-request.ts";
 import type { Flags } from "./spec.ts";
 
@@ -28,6 +30,27 @@ export function termsOf(flags: Flags): Omit<SubmitRequest, "candidate"> {
   return request;
 }
 
+/**
+ * After `git clone --no-checkout` every file looks deleted, which nobody should be told to commit.
+ * @throws `work-tree-dirty` there
+ */
+export function checkedOutChanges(repository: Repository, limit: number): Change[] {
+  const hasIndex = () => existsSync(join(repository.gitDir, "index"));
+  try {
+    const changes = uncommittedChanges(repository, { limit });
+    if (changes.length === 0 || hasIndex()) return changes;
+  } catch (error) {
+    if (!isAgentqError(error, "object-missing") || hasIndex()) throw error;
+  }
+  throw new AgentqError(
+    "work-tree-dirty",
+    `nothing is checked out in ${repository.workTree}: it has no index`,
+    {
+      hint: "Name the commit with agentq submit --candidate HEAD, or run git checkout first.",
+    },
+  );
+}
+
 /** HEAD stands for the work tree only when nothing in it is unfinished. */
 function assertFinished(repository: Repository): void {
   if (repository.workTree === null) return;
@@ -46,7 +69,7 @@ function assertFinished(repository: Repository): void {
       },
     );
   }
-  const changes = uncommittedChanges(repository, { limit: 20 });
+  const changes = checkedOutChanges(repository, 20);
   if (changes.length === 0) return;
   const doubt = filterDoubt(changes);
   const paths = changes.filter(({ kind }) => doubt || kind !== "filtered").map(({ path }) => path);

@@ -3,21 +3,22 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_KINDS, isAgentqError } from "../../src/errors.ts";
 import { parseCommit } from "../../src/git/commit.ts";
-import { hooksDirectory } from "../../src/git/file/hook-files.ts";
 import { hasHalfWrittenMerge } from "../../src/git/in-progress-journal.ts";
 import { promisorOf } from "../../src/git/missing-blobs.ts";
 import { operationInProgress } from "../../src/git/operation.ts";
 import { quotePath } from "../../src/git/path-quote.ts";
 import type { Repository } from "../../src/git/repository.ts";
 import { sparseMatcher } from "../../src/git/sparse.ts";
-import { filterDoubt, uncommittedChanges } from "../../src/git/status.ts";
+import { filterDoubt } from "../../src/git/status.ts";
 import { lfsStore } from "../../src/landing/before-push.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { isInstalled } from "../../src/landing/sandbox.ts";
 import type { FoundClone } from "../broken-clone.ts";
 import type { Context } from "../context.ts";
+import { checkedOutChanges } from "../submit-request.ts";
 import { cloneDiskChecks } from "./disk.ts";
 import { namedFilters } from "./filters.ts";
+import { prePushCheck } from "./pre-push.ts";
 
 /** Checks that begin with `clone`; what can't be read there fails it. */
 export function cloneChecks(context: Context, { repository, problem }: FoundClone): Check[] {
@@ -85,7 +86,7 @@ function workTreeCheck(repository: Repository): Check[] {
       const hint = ERROR_KINDS["operation-in-progress"].hint;
       return [check(name, "warn", `a ${running.operation} is in progress`, hint)];
     }
-    const [first] = uncommittedChanges(repository, { limit: 1 });
+    const [first] = checkedOutChanges(repository, 1);
     const doubt = first && filterDoubt([first]);
     if (doubt) return [check(name, "warn", doubt.message, doubt.hint)];
     return [
@@ -99,6 +100,9 @@ function workTreeCheck(repository: Repository): Check[] {
       ),
     ];
   } catch (error) {
+    if (isAgentqError(error, "work-tree-dirty")) {
+      return [check(name, "warn", error.message, error.hint)];
+    }
     if (isAgentqError(error, "object-missing") && promisorOf(repository)) {
       return [
         check(
@@ -114,7 +118,7 @@ function workTreeCheck(repository: Repository): Check[] {
 }
 
 function lacks(repository: Repository): Check[] {
-  const { config, workTree, gitDir, commonDir, shallow } = repository;
+  const { workTree, shallow } = repository;
   const checks: Check[] = [];
   if (shallow.size > 0) {
     checks.push(check(
@@ -130,7 +134,7 @@ function lacks(repository: Repository): Check[] {
       "partial-clone",
       "warn",
       `a partial clone of ${promisor}: objects that are not here are fetched when a merge needs them`,
-      null,
+      "Nothing to do while that remote can be reached.",
     ));
   }
   // A shallow clone lands in a private repository, whose tree is whole.
@@ -142,15 +146,7 @@ function lacks(repository: Repository): Check[] {
       "Where checks need the whole tree, submit with --no-wait and land from a full checkout.",
     ));
   }
-  const hooks = hooksDirectory(workTree ?? gitDir, commonDir, config.get("core.hooksPath"));
-  if (isInstalled(join(hooks, "pre-push"))) {
-    checks.push(check(
-      "pre-push",
-      "warn",
-      `agentq does not run the pre-push hook in ${hooks}; it uploads Git LFS content without it`,
-      "Put any checks of that hook into agentq.json or --verify-cmd.",
-    ));
-  }
+  checks.push(...prePushCheck(repository));
   const filters = namedFilters(repository);
   const usesLfs = filters.has("lfs") ||
     existsSync(lfsStore(repository));

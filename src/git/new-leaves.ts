@@ -33,3 +33,24 @@ export function* newLeaves(
     yield* below("", tree, parents.flatMap((parent) => treeOf(parent) ?? []));
   }
 }
+
+/** The files and links of the commits that those new commits build on. It reads their trees whole. */
+export function oldLeaves(
+  objects: ObjectReader,
+  want: Oid,
+  haves: readonly Oid[],
+  shallow?: ReadonlySet<Oid>,
+): Set<Oid> {
+  const { commits, treeOf } = newCommits(objects, [want], haves, undefined, shallow);
+  const fresh = new Set(commits.map(({ oid }) => oid));
+  const bases = commits.flatMap(({ parents }) => parents).filter((oid) => !fresh.has(oid));
+  const trees = new Set(bases.flatMap((oid) => treeOf(oid) ?? []));
+  const leaves = new Set<Oid>();
+  for (const tree of trees) {
+    if (!objects.has(tree)) continue;
+    for (const { mode, oid } of parseTree(objects.read(tree).data, tree)) {
+      (isTreeMode(mode) ? trees : leaves).add(oid);
+    }
+  }
+  return leaves;
+}

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { lfsPointer } from "../git/lfs-pointer.ts";
-import { newLeaves } from "../git/new-leaves.ts";
+import { newLeaves, oldLeaves } from "../git/new-leaves.ts";
 import { pacer } from "../git/pacer.ts";
 import { quotePath } from "../git/path-quote.ts";
 import { listRefs } from "../git/refs.ts";
@@ -41,18 +41,25 @@ export async function provideReferred(
   }
   const content = new Set<string>();
   const absent = new Set<string>();
+  const hasLfs = isInstalled("git-lfs") && isInstalled("git");
+  let old: Set<Oid> | undefined;
+  // A moved or copied file needs no upload. git-lfs finds that out without our reading every tree.
+  const isMoved = (blob: Oid) =>
+    !hasLfs && (old ??= oldLeaves(objects, candidate, published, shallow)).has(blob);
   const pause = pacer(target.signal);
   for (const leaf of newLeaves(objects, candidate, published, shallow)) {
     if (isGitlinkMode(leaf.mode)) {
       if (what.submodules) assertSubmodulePushed(clone, leaf);
     } else if (lfsStore !== null) {
       const pointer = lfsPointer(objects, leaf.oid);
-      if (pointer && isStored(lfsStore, pointer, leaf.path)) content.add(pointer.sha256);
-      else if (pointer) absent.add(leaf.path);
+      if (pointer && !isMoved(leaf.oid)) {
+        if (isStored(lfsStore, pointer, leaf.path)) content.add(pointer.sha256);
+        else absent.add(leaf.path);
+      }
     }
     await pause();
   }
-  const canAsk = absent.size > 0 && isInstalled("git-lfs") && isInstalled("git");
+  const canAsk = absent.size > 0 && hasLfs;
   if (absent.size > 0 && !canAsk) {
     const more = absent.size > 1 ? ` and ${absent.size - 1} more` : "";
     target.onWarning?.(

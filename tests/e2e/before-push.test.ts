@@ -30,7 +30,25 @@ scenario("LFS content of every new commit is uploaded, however the origin is nam
     await runJson(a, ["submit", "--no-wait", "--remote", remote]);
     assert.ok(holds(origin, `first ${remote}`) && holds(origin, `second ${remote}`), remote);
   }
+});
+
+scenario("doctor warns of a pre-push hook only if it does more than git-lfs's", async () => {
+  const a = lfsAgent(lfsOrigin());
+  assert.doesNotMatch((await run(a, ["doctor"])).stdout, /pre-push/);
+  writeFileSync(join(a.dir, ".git/hooks/pre-push"), "make lint\n", { flag: "a" });
   assert.match((await run(a, ["doctor"])).stdout, /does not run the pre-push hook/);
+});
+
+scenario("a moved LFS file needs git-lfs only if its content is new", async () => {
+  const a = lfsAgent(lfsOrigin());
+  agentCommit(a, { "d/x.bin": "x" });
+  git(a.dir, "mv", "d", "e");
+  agentCommit(a, {});
+  assert.equal((await runJson(a, ["submit"], 2, NO_GIT)).error.code, "lfs-upload-failed");
+  await runJson(a, ["submit"]);
+  git(a.dir, "mv", "e/x.bin", "moved.bin");
+  agentCommit(a, { "copy.bin": "x" });
+  assert.equal((await runJson(a, ["submit"], 0, NO_GIT)).outcome, "landed");
 });
 
 scenario(

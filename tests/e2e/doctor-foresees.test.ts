@@ -87,7 +87,11 @@ scenario("a partial clone without trees submits a named commit", async () => {
     "warn",
   ]);
   assert.match(of("work-tree").hint!, /--candidate/);
-  assert.equal((await runJson(a, ["submit"], 2)).error.code, "object-missing");
+  for (const clone of [a, makeAgent(origin, { clone: ["--no-checkout"] })]) {
+    const { error } = await runJson(clone, ["submit"], 2);
+    assert.match(error.message, /nothing is checked out/);
+    assert.equal(error.hint, of("work-tree").hint);
+  }
   assert.equal((await runJson(a, ["submit", "--candidate", "HEAD"])).outcome, "landed");
 });
 
