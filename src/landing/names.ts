@@ -113,6 +113,13 @@ export function assertNoCollision(names: QueueNames, refs: ReadonlyMap<string, s
   }
 }
 
+/** The ways out where an origin hides a ref of the queue. */
+export function hiddenHint({ namespace }: QueueNames): string {
+  const other = namespace === "refs/heads/agentq" ? "refs/agentq" : "refs/heads/agentq";
+  return `If the origin hides refs below ${namespace} (transfer, uploadpack or receive.hideRefs), ` +
+    `have that lifted, or let every agent use other refs: --namespace ${other}.`;
+}
+
 function collision(branchName: string, ours: string, theirs: string): AgentqError {
   return new AgentqError(
     "branch-name-collision",

@@ -10,6 +10,7 @@ import type { ObjectReader, Oid, PushOutcome, RefUpdate } from "../git/types.ts"
 import type { Entry } from "./chain.ts";
 import { type NewCommit, withCommits } from "./chain-commit.ts";
 import type { ChainName } from "./messages.ts";
+import { hiddenHint } from "./names.ts";
 import type { Queue } from "./snapshot.ts";
 
 export interface PushRequest {
@@ -57,16 +58,28 @@ export async function pushOnce(
     return { status: "unknown", ...(cause instanceof AgentqError && { fault: cause }) };
   }
   if (outcome.status !== "refused") return { status: outcome.status };
+  throw pushRefused(queue, outcome);
+}
+
+/** The error of a refusal, with the origin's own words. */
+export function pushRefused(
+  { names }: Queue,
+  outcome: Extract<PushOutcome, { status: "refused" }>,
+): AgentqError {
+  const hidden = outcome.refs.filter(({ reason }) => /hidden ref|hideRefs/.test(reason));
+  // No namespace helps where it is the branch.
+  const hint = outcome.hint ??
+    (hidden.some(({ ref }) => ref !== names.branch) ? hiddenHint(names) : undefined);
   const reasons = outcome.refs.map(({ ref, reason }) => `${ref}: ${reason}`);
   const said = outcome.remoteOutput.trim();
-  throw new AgentqError(
+  return new AgentqError(
     "push-refused",
     [
       `the origin refused the push: ${reasons.join("; ") || outcome.message}`,
       ...(said === "" ? [] : [said]),
     ].join("\n"),
     {
-      ...(outcome.hint !== undefined && { hint: outcome.hint }),
+      ...(hint !== undefined && { hint }),
       details: {
         refs: outcome.refs,
         remoteOutput: outcome.remoteOutput,
@@ -132,7 +145,7 @@ export function faultOf(pushed: Pushed): AgentqError | undefined {
 /** What a server that answered a push with an error status said about it, behind the error's message. */
 export function wordsOf(fault: AgentqError): string {
   const said = String(fault.details?.remoteOutput ?? "").trim();
-  return said === "" ? fault.message : `${fault.message}\n${said}`;
+  return fault.message.includes(said) ? fault.message : `${fault.message}\n${said}`;
 }
 
 /** True where the server answered the push, with an error status: nothing was lost on the way. */

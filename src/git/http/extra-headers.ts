@@ -5,7 +5,7 @@ import { hasControl } from "./send.ts";
 
 /** Names and values; an empty setting forgets those before it. @throws `config-invalid` */
 export function extraHeaders(headers: readonly string[]): (readonly [string, string])[] {
-  return headers.slice(headers.lastIndexOf("") + 1).flatMap((header) => {
+  return headers.slice(headers.lastIndexOf("") + 1).map((header) => {
     if (hasControl(header)) {
       throw new AgentqError("config-invalid", "http.extraHeader has a control character in it.");
     }
@@ -18,7 +18,19 @@ export function extraHeaders(headers: readonly string[]): (readonly [string, str
       );
     }
     noteSent(headerSecret(header));
-    const colon = header.indexOf(":");
-    return colon > 0 ? [[header.slice(0, colon).trim(), header.slice(colon + 1).trim()]] : [];
+    // `Name;` is curl's way to send an empty value.
+    const [, name, value = ""] = /^\s*([\w!#$%&'*+.^`|~-]+)\s*(?::(.*)|;\s*)$/s.exec(header) ?? [];
+    if (name === undefined) {
+      // Not quoted: it may be a bare token.
+      throw new AgentqError(
+        "config-invalid",
+        "http.extraHeader does not begin with a name and a colon.",
+        {
+          hint:
+            'Write it as "Name: value"; git config --show-origin --get-regexp extraheader shows where it is set.',
+        },
+      );
+    }
+    return [name, value.trim()];
   });
 }

@@ -96,13 +96,14 @@ export async function failureOf(
     ...(words === "" ? {} : { remoteOutput: words }),
     ...(retryAfter === null ? {} : { retryAfter }),
   };
+  const said = words === "" ? "" : `\n${words}`;
   if (status === 403) {
-    return new AgentqError("forbidden", `${name} forbids ${what} (HTTP 403).`, { details });
+    return new AgentqError("forbidden", `${name} forbids ${what} (HTTP 403).${said}`, { details });
   }
   if (status === 404 || status === 410) {
     return new AgentqError(
       "origin-not-found",
-      `There is no repository at ${name} (HTTP ${status}).`,
+      `There is no repository at ${name} (HTTP ${status}).${said}`,
       {
         details,
         hint:
@@ -114,7 +115,7 @@ export async function failureOf(
   if (status === 413) {
     return new AgentqError(
       "push-too-large",
-      `${name} refuses a request this large (HTTP 413).`,
+      `${name} refuses a request this large (HTTP 413).${said}`,
       {
         details,
       },
@@ -127,7 +128,7 @@ export async function failureOf(
     });
   }
   const retryable = status >= 500 || status === 429 || status === 408;
-  return new AgentqError("server-error", `${name} answered ${what} with HTTP ${status}.`, {
+  return new AgentqError("server-error", `${name} answered ${what} with HTTP ${status}.${said}`, {
     details,
     retryable,
   });

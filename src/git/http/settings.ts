@@ -135,6 +135,10 @@ export function proxyFor(
     throw new AgentqError(
       "config-invalid",
       `${name} names a proxy of kind ${proxy.protocol}//, which is not supported.`,
+      {
+        hint:
+          `Name an http:// or https:// proxy, or connect directly with no_proxy=${host}. For SOCKS, use an ssh url with ProxyCommand in ~/.ssh/config.`,
+      },
     );
   }
   const username = urlDecoded(proxy.username);

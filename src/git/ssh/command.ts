@@ -79,14 +79,18 @@ export async function sshVariant(
     }
   }
   const probe = commandLine(program, ["-G", ...sshOptions("ssh", target, {}), address(target)]);
-  return await answers(probe, env, base) ? "ssh" : "simple";
+  const exit = await exitOf(probe, env, base);
+  // A program that can't start is of no kind. Starting it again reports that, rather than the port.
+  const unstarted = (exit === 126 || exit === 127) && target.port !== null &&
+    findProgram(programFrom(base, firstWord(program)), env) === null;
+  return exit === 0 || unstarted ? "ssh" : "simple";
 }
 
-function answers(
+function exitOf(
   [file, args]: readonly [string, readonly string[]],
   env: Env,
   base: string,
-): Promise<boolean> {
+): Promise<number | null> {
   return new Promise((resolve) => {
     const child = nodeChildProcess().spawn(file, [...args], {
       env: env as NodeJS.ProcessEnv,
@@ -95,8 +99,8 @@ function answers(
       timeout: 10_000,
       killSignal: "SIGKILL",
     });
-    child.once("error", () => resolve(false));
-    child.once("exit", (code) => resolve(code === 0));
+    child.once("error", () => resolve(127));
+    child.once("exit", (code) => resolve(code));
   });
 }
 

@@ -151,10 +151,11 @@ function childChannel(
       await ended;
       clearTimeout(timer);
       const word = firstWord(program);
+      const code = end?.exit === 127 ? "ENOENT" : end?.exit === 126 ? "EACCES" : null;
       if (
-        failure !== null || (!opened && end?.exit === 127 && absent(programFrom(base, word), env))
+        failure !== null || (!opened && code && absent(programFrom(base, word), env))
       ) {
-        return notStarted(word || "ssh", failure ?? { code: "ENOENT" });
+        return notStarted(word || "ssh", failure ?? { code });
       }
       const { exit = null, killedBy = null } = end ?? {};
       return sshFault({ exit, killedBy, stderr: said(), name, command, opened });
