@@ -33,7 +33,12 @@ import type {
   RefUpdate,
 } from "../types.ts";
 import { contentionOf } from "./contention.ts";
-import { pushCommands, type PushReport, readPushReport } from "./receive-pack.ts";
+import {
+  assertNoneSkipped,
+  pushCommands,
+  type PushReport,
+  readPushReport,
+} from "./receive-pack.ts";
 
 /** One git-receive-pack that has advertised what it can do. */
 export interface PushSession {
@@ -128,6 +133,7 @@ export async function pushOver(
     if (updates.every(({ ref }) => ok.has(ref))) return { status: "won" };
     return { status: "unknown", message: `${wire.name} did not report on every ref` };
   }
+  assertNoneSkipped(report, wire.name);
   return await refusedOrLost(wire, updates, report, signal);
 }
 

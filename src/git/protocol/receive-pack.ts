@@ -48,6 +48,24 @@ export function checkPushCapabilities(capabilities: Capabilities, from: string):
   }
 }
 
+/**
+ * Git leaves a hidden ref out of an atomic push and moves the others. That looks like a lost race, and would each time.
+ * @throws `atomic-unsupported`
+ */
+export function assertNoneSkipped({ ok, refused }: PushReport, from: string): void {
+  const hidden = refused.find(({ reason }) => reason.includes("hidden ref"));
+  if (!hidden || ok.length === 0) return;
+  throw new AgentqError(
+    "atomic-unsupported",
+    `${from} hides ${hidden.ref} from pushes, and moved ${ok.join(", ")} without it.`,
+    {
+      hint:
+        "Have receive.hideRefs or transfer.hideRefs lifted there; agentq land then completes the landing. " +
+        "If a ref of the queue has to stay hidden, use another --namespace.",
+    },
+  );
+}
+
 /** The commands of a push, in the order in which the refs shall move; the pack follows them. */
 export function pushCommands(
   updates: readonly RefUpdate[],
