@@ -187,7 +187,7 @@ export function dutyOf(
 }
 
 /** What this machine knows of the queue's landers; nothing where there is no state. */
-function signsOf(context: Context, { origin, names }: Queue): Pick<DutyOptions, "signs"> {
+export function signsOf(context: Context, { origin, names }: Queue): Pick<DutyOptions, "signs"> {
   const name = hash("sha256", [origin.url, names.lock].join("\0")).slice(0, 16);
   try {
     return { signs: landerSigns(join(context.stateDirectory, "landers", name)) };

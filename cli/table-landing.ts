@@ -259,7 +259,8 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       "submit or land is told in their words: a clone or state that can't be read, a branch that isn't there or\n" +
       "lost what was landed, an agentq.json that can't be obeyed, lock files left in an origin on disk.\n" +
       'To see whether the origin lets us write the queue\'s refs, one entry that says "free" is appended to a\n' +
-      "free lock, where the branch or its queue exists. A sandbox is looked for, and not run.",
+      "free lock, where the branch or its queue exists. A second push, which moves nothing, tests the branch\n" +
+      "and the other refs. A sandbox is looked for, and not run.",
     flags: [
       {
         name: "read-only",

@@ -8,7 +8,7 @@ import type { Context } from "../context.ts";
 import { cloneChecks } from "../doctor/clone.ts";
 import { machineAndState } from "../doctor/machine.ts";
 import { settingsChecks } from "../doctor/settings.ts";
-import { reaches, remoteForHints } from "../landing.ts";
+import { reaches, remoteForHints, signsOf } from "../landing.ts";
 import { withoutGivenLogins } from "../output/logins.ts";
 import { openTellingOrigin } from "../slow-origin.ts";
 import type { Flags } from "../spec.ts";
@@ -44,6 +44,7 @@ async function originChecks(
       by: "doctor",
       push: flags["read-only"] !== true,
       clone,
+      signs: (queue) => signsOf(context, queue).signs,
       contains: (commit, ancestor) => reaches(context, origin!, commit, ancestor, clone),
       signal,
     });

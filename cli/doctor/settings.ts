@@ -1,6 +1,7 @@
 /** Settings in the environment and in git config that `submit` or `land` would reject. */
 import { openConfig } from "../../src/git/config.ts";
 import { resolveCommit } from "../../src/git/revision.ts";
+import { workTreeSettings } from "../../src/git/work-tree-settings.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import type { FoundClone } from "../broken-clone.ts";
 import { configured, resolveFlags, sourceOf } from "../settings.ts";
@@ -27,6 +28,14 @@ export function settingsChecks({ repository, config, problem }: FoundClone): Che
       const { message } = failed("settings", error);
       wrong.add(source === null ? message : `${source}: ${message}`);
     }
+  }
+  try {
+    if (repository && !problem) {
+      workTreeSettings(repository.config);
+      repository.config.getBoolean("submodule.recurse");
+    }
+  } catch (error) {
+    wrong.add(failed("settings", error).message);
   }
   if (wrong.size === 0) return [];
   return [

@@ -82,6 +82,11 @@ export interface PushOptions {
   remoteHas?: readonly Oid[];
   /** The objects are a partial clone's: all blobs that it lacks are named before anything is sent. */
   partial?: boolean;
+  /**
+   * Only asks whether settings or hooks refuse these refs; if none does, the push is `lost`. Servers know no
+   * dry run: each new value must equal its old one, and one of these must be wrong, so that the transaction fails.
+   */
+  dryRun?: boolean;
   signal?: AbortSignal;
   /**
    * Awaited before anything of the push can be seen; when it throws, nothing ever will be. Only the file

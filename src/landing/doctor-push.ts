@@ -36,7 +36,8 @@ export async function pushCheck(
         return check(
           "push",
           "skip",
-          `not tried: ${holderOf(snapshot.lock)} is landing now, or has gone quiet`,
+          `not tried: ${holderOf(snapshot.lock)} holds the lock`,
+          "Run it again when the lock is free.",
         );
       }
       const old = snapshot.lockHead;

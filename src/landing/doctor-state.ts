@@ -23,7 +23,12 @@ export async function submissionsTrouble(
     const submissions = await openSubmissions(stateDirectory);
     const records = await submissions?.list() ?? [];
     const remarks = [...submissions?.damaged() ?? [], ...remarksOn(records)];
-    return remarks.length === 0 ? null : check(name, "warn", remarks.join("; "));
+    return remarks.length === 0 ? null : check(
+      name,
+      "warn",
+      remarks.join("; "),
+      "Deal with each as it says; agentq flush delivers what is kept.",
+    );
   } catch (error) {
     // A submission makes it, or makes it anew where nothing can have been recorded.
     if (isAgentqError(error, "store-missing", "init-incomplete")) return null;

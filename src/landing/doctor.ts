@@ -5,7 +5,10 @@ import { systemClock } from "../platform/clock.ts";
 import { readControl } from "./control.ts";
 import { type BranchCheckOptions, branchChecks } from "./doctor-branch.ts";
 import { type Check, check, failed } from "./doctor-check.ts";
+import { dryRunCheck } from "./doctor-dry-run.ts";
 import { pushCheck, type PushCheckOptions } from "./doctor-push.ts";
+import { holderOf } from "./held-lock.ts";
+import type { LanderSigns } from "./lander-signs.ts";
 import { lockLost, openQueue, type Queue, type Snapshot } from "./snapshot.ts";
 
 export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOptions {
@@ -13,6 +16,8 @@ export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOption
   readonly push: boolean;
   /** See {@link Queue.remote}. */
   readonly remote?: string;
+  /** What this machine knows of the queue's landers. */
+  readonly signs?: (queue: Queue) => LanderSigns | undefined;
 }
 
 /** Checks one origin, from "can it be reached" to "does it let us write". Never throws for what it finds. */
@@ -34,14 +39,34 @@ export async function examineOrigin(
   const { queue, snapshot } = opened;
   const took = Math.round(clock.monotonic() - began);
   const { checks: locks, locked } = await lockChecks(queue, options);
-  return [
+  const holder = holderCheck(queue, snapshot, options);
+  const checks = [
     check("origin", "ok", `${origin.url} answers over ${origin.kind}, ${took} ms for one look`),
     ...ownerCheck(origin),
     ...locks,
     ...await branchChecks(queue, snapshot, options),
     await queueCheck(queue, snapshot, options.signal),
-    await maybePush(queue, snapshot, locked, options),
+    ...holder,
   ];
+  const push = await maybePush(queue, snapshot, locked, options);
+  if (!options.push || push.status === "fail" || snapshot.tip === null) return [...checks, push];
+  return [...checks, push, await dryRunCheck(queue, snapshot.tip, options.signal)];
+}
+
+function holderCheck(queue: Queue, { lock }: Snapshot, { signs }: OriginDoctorOptions): Check[] {
+  const holder = holderOf(lock);
+  const life = holder === null ? null : signs?.(queue)?.ask(holder);
+  if (life !== "gone" && life !== "left") return [];
+  return [check(
+    "lock",
+    "warn",
+    `its holder ${holder} ran on this machine and ${
+      life === "gone" ? "is dead" : "could not give it back"
+    }`,
+    `The next agentq land${
+      queue.options ?? ""
+    } or submit here takes it over at once; other machines wait for its ttl.`,
+  )];
 }
 
 /** The checks of an origin that can't be asked, all of them skipped for the same reason. */

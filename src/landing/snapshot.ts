@@ -15,7 +15,7 @@ import {
 } from "./chain.ts";
 import type { EntryCache } from "./entry-cache.ts";
 import { corruptChain } from "./messages.ts";
-import { assertNoCollision, type QueueNames, queueNames } from "./names.ts";
+import { assertNoCollision, hiddenHint, type QueueNames, queueNames } from "./names.ts";
 
 /** One landing queue: an origin, a branch of it, and where its chains live. */
 export interface Queue {
@@ -154,6 +154,7 @@ async function interpret(
       `has a result for ticket ${numberOf(heads.done)}, the queue ends at ${numberOf(heads.queue)}`,
     );
     throw new AgentqError("corrupt-chain", error.message, {
+      ...(queueHead === null && { hint: `${hiddenHint(names)} ${error.hint}` }),
       details: { ...error.details, outOfStep: true },
     });
   }
@@ -185,7 +186,7 @@ function assertConfirmed(
     "corrupt-chain",
     `${names.done} ${where}, though the lock says that ticket ${confirmed} has its result`,
     {
-      hint:
+      hint: (done === null ? `${hiddenHint(names)} ` : "") +
         "Have it put back to where it was: whoever fetched it, the origin's reflog or its backup has that. Where nobody has, begin " +
         `a new queue: git push ${
           shellWord(remote)

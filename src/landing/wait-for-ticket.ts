@@ -139,7 +139,12 @@ function lostTicket(ticket: number, gone = false): AgentqError {
   return new AgentqError(
     "ticket-unknown",
     `ticket ${ticket} is not in the queue any more: ${why}`,
-    { hint: "Submit the commit again.", details: { ticket, lost: true } },
+    {
+      hint: `Submit the commit again${
+        gone ? "; if the refs are hidden, with another --namespace" : ""
+      }.`,
+      details: { ticket, lost: true },
+    },
   );
 }
 

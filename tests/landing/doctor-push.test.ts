@@ -19,7 +19,10 @@ async function pushCheck(kind: Origin["kind"], ...steps: Step[]) {
   const origin = fake.as("me");
   const real = origin.push.bind(origin);
   let pushes = 0;
-  const push: Push = (...args) => steps[Math.min(pushes++, steps.length - 1)]!(real, fake)(...args);
+  const push: Push = (...args) =>
+    args[2]?.dryRun
+      ? real(...args)
+      : steps[Math.min(pushes++, steps.length - 1)]!(real, fake)(...args);
   const checks = await examineOrigin(() => Promise.resolve({ ...origin, kind, push }), {
     namespace: "refs/weave",
     branch: "main",

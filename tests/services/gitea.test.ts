@@ -43,7 +43,8 @@ for (const [way, { base, env }] of Object.entries(WAYS)) {
   scenario(`three agents at once land once each over ${way}`, async () => {
     const origin = await repository(`race-${way}`, base);
     const agents = [0, 1, 2].map(() => agentOf(origin, env));
-    assert.equal((await doctor(agents[0]!)).of("push").status, "ok");
+    const { of } = await doctor(agents[0]!);
+    assert.deepEqual([of("push").status, of("dry-run").status], ["ok", "ok"]);
     const results = await Promise.all(agents.map((agent, i) => {
       agentCommit(agent, { [`f${i}`]: `${i}\n` });
       return runJson(agent, ["submit", "--verify-cmd", `test -f f${i}`]);
@@ -62,11 +63,13 @@ scenario("a protected branch refuses the whole publication, and costs no ticket"
   await gitea.api("POST", rules, { rule_name: "main" });
   const agent = agentOf(origin, WAYS.http.env);
   const candidate = agentCommit(agent, { f: "1\n" });
+  assert.match((await doctor(agent)).of("dry-run").message, /protected branch/);
   const { error } = await runJson(agent, ["submit"], 2);
   assert.equal(error.code, "push-refused");
   assert.match(error.message, /protected branch/);
   assert.equal((await runJson(agent, ["status"])).unacked, 1);
   await gitea.api("PATCH", `${rules}/main`, { enable_push: true });
+  assert.equal((await doctor(agent)).of("dry-run").status, "ok");
   assert.equal((await runJson(agent, ["submit"])).ticket, 0);
   assert.equal(tipOf(origin), candidate);
 });

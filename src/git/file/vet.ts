@@ -37,7 +37,7 @@ export function vetPush(
   held: HeldRepository,
   updates: readonly RefUpdate[],
   from: ObjectReader,
-  options: Pick<PushOptions, "remoteHas" | "partial">,
+  options: Pick<PushOptions, "remoteHas" | "partial" | "dryRun">,
 ): Vetted {
   // Read anew each time: an operator's change must not wait for a watching lander to end.
   const pushers = currentConfig(origin, held, process.env);
@@ -55,7 +55,7 @@ export function vetPush(
   // Before anything is called lost: what is hidden when it is read could never be won.
   const hidden = hiddenUpdate(config, updates);
   if (hidden) return { status: "refused", reason: hidden.reason, culprit: hidden.ref };
-  const moved = movedRefs(held.commonDir, updates);
+  const moved = options.dryRun ? [] : movedRefs(held.commonDir, updates);
   if (moved.length > 0) return { status: "lost", refs: moved };
   const policy = refusedByPolicy({ ...held, bare }, config, updates, objects);
   if (policy) return { status: "refused", reason: policy.reason, culprit: policy.ref };

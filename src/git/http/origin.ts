@@ -8,6 +8,7 @@ import {
   readAdvertisement,
   shallowBy,
 } from "../protocol/advertisement.ts";
+import { dryRunOver } from "../protocol/dry-run.ts";
 import { pushOver, type PushWire } from "../protocol/push.ts";
 import { branchTips, type ReadingOptions, readingOver } from "../protocol/reading.ts";
 import { checkPushCapabilities } from "../protocol/receive-pack.ts";
@@ -118,7 +119,8 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
   const shown: ShownWire = {
     refs: reading.refs,
     listed: async (signal) => listedBy(await advertise("git-receive-pack", signal)),
-    push: (updates, objects, options) => pushOver(pushing, updates, objects, options),
+    push: (updates, objects, options) =>
+      (options.dryRun ? dryRunOver : pushOver)(pushing, updates, objects, options),
   };
 
   return {

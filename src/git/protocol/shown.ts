@@ -60,6 +60,12 @@ export async function pushShown(
   shownMs = SHOWN_MS,
 ): Promise<PushOutcome> {
   const outcome = await wire.push(updates, objects, options);
+  if (options.dryRun && outcome.status === "lost") {
+    const listed = await wire.listed(options.signal);
+    const there = updates.map(({ ref }) => ref).filter((ref) => listed?.has(ref));
+    const hidden = there.length === 0 ? [] : await unseen(wire, there, shownMs, options.signal);
+    return hidden.length > 0 ? hiddenFromReaders(hidden) : outcome;
+  }
   const made = updates.filter(({ old }) => old === null).map(({ ref }) => ref);
   if (made.length === 0) return outcome;
   const { signal } = options;

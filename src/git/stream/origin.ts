@@ -3,6 +3,7 @@ import { isAgentqError } from "../../errors.ts";
 import type { PktReader } from "../pkt-line.ts";
 import { type Advertisement, listedBy, shallowBy } from "../protocol/advertisement.ts";
 import { AGENT } from "../protocol/agent.ts";
+import { dryRunOver } from "../protocol/dry-run.ts";
 import { pushOver } from "../protocol/push.ts";
 import { branchTips, type ReadingOptions, readingOver } from "../protocol/reading.ts";
 import { checkPushCapabilities } from "../protocol/receive-pack.ts";
@@ -48,7 +49,7 @@ export function openStreamOrigin(
     shallow = shallowBy(session.advertisement);
     try {
       checkPushCapabilities(session.advertisement.capabilities, dial.name);
-      const lost = lostAlready(updates, session);
+      const lost = pushOptions.dryRun ? null : lostAlready(updates, session);
       if (lost !== null) {
         session.finish();
         // A ref that only who pushes is shown would be lost again and again.
@@ -57,7 +58,13 @@ export function openStreamOrigin(
         return hidden.length > 0 ? hiddenFromReaders(hidden) : lost;
       }
       const outcome = await session.limited(
-        () => pushOver(wire(session), updates, objects, pushOptions),
+        () =>
+          (pushOptions.dryRun ? dryRunOver : pushOver)(
+            wire(session),
+            updates,
+            objects,
+            pushOptions,
+          ),
         signal,
       );
       if (!lingering.has(session)) session.channel.finish();

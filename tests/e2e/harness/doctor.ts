@@ -26,5 +26,8 @@ export async function doctor(
   assert.equal(json.schema, "agentq.doctor/1", JSON.stringify(json));
   const failed = json.checks.filter((one: Check) => one.status === "fail");
   assert.deepEqual([json.ok, status], failed.length === 0 ? [true, 0] : [false, 1]);
+  for (const { name, status, hint } of json.checks) {
+    if (status === "warn" || status === "fail") assert.ok(hint, `${name} does not say what to do`);
+  }
   return { ok: json.ok, of: (name) => named(json.checks, name) };
 }
