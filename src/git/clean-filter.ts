@@ -1,6 +1,7 @@
 /** The clone's own `filter.NAME.clean` command, for files that can't be compared without it. */
 import { Buffer, isUtf8 } from "node:buffer";
 import { nodeChildProcess } from "../platform/builtins.ts";
+import { hiddenCommand } from "../platform/hidden-command.ts";
 import { shell } from "../platform/shell.ts";
 import type { GitConfig } from "./config.ts";
 
@@ -21,7 +22,9 @@ export function cleanFilter(config: GitConfig, workTree: string): CleanFilter {
     const quoted = `'${name.toString().replace(/['!]/g, "'\\$&'")}'`;
     const expanded = command.replace(/%[%f]/g, (key) => key === "%f" ? quoted : "%");
     // From the file itself: a pipe breaks where the command opens %f and ignores its input.
-    const run = nodeChildProcess().spawnSync(shell(), ["-c", `exec <${quoted}\n${expanded}`], {
+    const { args, env } = hiddenCommand(`exec <${quoted}\n${expanded}`);
+    const run = nodeChildProcess().spawnSync(shell(), args, {
+      env,
       cwd: workTree,
       stdio: ["ignore", "pipe", "inherit"],
       maxBuffer: 2 ** 31 - 1,

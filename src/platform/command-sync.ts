@@ -1,5 +1,5 @@
 /** Running a short command to its end where nothing else can go on meanwhile: merge drivers. */
-import { Buffer, isUtf8 } from "node:buffer";
+import { Buffer } from "node:buffer";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { nodeChildProcess } from "./builtins.ts";
 import { shell } from "./shell.ts";
 
 /**
- * Runs `command(paths)`, a byte string, with `sh -c` in `cwd`, its output on stderr, and gives its exit status as a shell
+ * Runs `command(paths)`, a byte string, with `sh` in `cwd`, its output on stderr, and gives its exit status as a shell
  * shows it (128 + signal when one ended it) and what the file `answer` holds afterwards. The files are
  * written to a directory of their own before, and removed after.
  * @throws `command-not-started` when there is no shell
@@ -47,10 +47,9 @@ export function runOnFiles(
   }
 }
 
-/** An argument can only be text. What isn't UTF-8 is read by the shell from a file. */
+/** The shell reads it from a file: an argument can only be text, and shows in `ps` with any password in it. */
 function shellArguments(command: string, directory: string): string[] {
   const bytes = Buffer.from(command, "latin1");
-  if (isUtf8(bytes)) return ["-c", bytes.toString("utf8")];
   const script = join(directory, "command");
   writingTo(script, () => writeFileSync(script, bytes, { mode: 0o600 }));
   return ["-c", '. "$0"', script];

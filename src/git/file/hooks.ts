@@ -7,6 +7,7 @@
  */
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
+import { hiddenCommand } from "../../platform/hidden-command.ts";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { abortReason } from "../../platform/clock.ts";
 import { childEnvironment } from "../child-environment.ts";
@@ -49,7 +50,7 @@ interface HookOptions {
   readonly args?: readonly string[];
   readonly input?: string;
   /** Added to what git itself would set. */
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string | undefined>>;
   readonly signal?: AbortSignal;
 }
 
@@ -68,9 +69,10 @@ export async function runHook(
     const given = options.args ?? [];
     // To the shell an empty command is a success; to git it is a program that isn't there.
     const line = command === "" ? "exit 127" : given.length > 0 ? `${command} "$@"` : command;
-    const args = ["-c", line, name, ...given];
+    const hidden = hiddenCommand(line, options.env ?? {});
+    const args = [...hidden.args, name, ...given];
     const called = `${event} ${JSON.stringify(name)}`;
-    outcomes.push(await runProgram(host, called, "/bin/sh", { ...options, args }));
+    outcomes.push(await runProgram(host, called, "/bin/sh", { ...options, args, env: hidden.env }));
   }
   if (hasHookFile(host, event)) {
     outcomes.push(await runProgram(host, event, join(host.hooksDir, event), options));

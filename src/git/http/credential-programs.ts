@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { accessSync, constants } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
+import { hiddenCommand } from "../../platform/hidden-command.ts";
 import { shell } from "../../platform/shell.ts";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { whileWaiting } from "../../platform/waiting.ts";
@@ -46,24 +47,21 @@ const shellQuote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 /** The words that the shell makes of a command line; null when it can't. Plain ones need no shell. */
 export async function shellWords(line: string, context: ProgramContext): Promise<string[] | null> {
   if (/[$`\\*?[]|~[^/]/.test(line)) {
-    const output = await run(shell(), ["-c", `printf '%s\\0' ${line}`], "", context);
+    const output = await runHelper(`printf '%s\\0' ${line}`, "", context);
     return output?.split("\0").slice(0, -1) ?? null;
   }
   const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
-/** Runs a helper's command line. It travels in the environment: an inline helper may hold a password, and `ps` shows arguments. */
+/** Runs a helper's command line. */
 export function runHelper(
   command: string,
   input: string,
   context: ProgramContext,
 ): Promise<string | null> {
-  const env = { ...context.env, AGENTQ_HELPER: command };
-  return run(shell(), ["-c", 'eval "unset AGENTQ_HELPER; $AGENTQ_HELPER"'], input, {
-    ...context,
-    env,
-  });
+  const { args, env } = hiddenCommand(command, context.env);
+  return run(shell(), args, input, { ...context, env });
 }
 
 /** Time enough for a login in a browser. A locked keyring on a machine without people never answers. */

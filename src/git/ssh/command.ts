@@ -6,6 +6,7 @@ import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { nodeChildProcess } from "../../platform/builtins.ts";
+import { hiddenCommand } from "../../platform/hidden-command.ts";
 import type { GitConfig } from "../config.ts";
 import { programFrom, runFrom } from "../run-from.ts";
 
@@ -78,8 +79,12 @@ export async function sshVariant(
       return name;
     }
   }
-  const probe = commandLine(program, ["-G", ...sshOptions("ssh", target, {}), address(target)]);
-  const exit = await exitOf(probe, env, base);
+  const probe = commandLine(
+    program,
+    ["-G", ...sshOptions("ssh", target, {}), address(target)],
+    env,
+  );
+  const exit = await exitOf(probe, base);
   // A program that can't start is of no kind. Starting it again reports that, rather than the port.
   const unstarted = (exit === 126 || exit === 127) && target.port !== null &&
     findProgram(programFrom(base, firstWord(program)), env) === null;
@@ -87,8 +92,7 @@ export async function sshVariant(
 }
 
 function exitOf(
-  [file, args]: readonly [string, readonly string[]],
-  env: Env,
+  { file, args, env }: CommandLine,
   base: string,
 ): Promise<number | null> {
   return new Promise((resolve) => {
@@ -141,12 +145,21 @@ export function address({ host, user }: SshTarget): string {
   return user === null ? host : `${user}@${host}`;
 }
 
+interface CommandLine {
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly env: Env;
+}
+
 /** What to start for a program with these arguments. */
 export function commandLine(
   { text, shell }: SshProgram,
   args: readonly string[],
-): readonly [string, readonly string[]] {
-  return shell ? ["sh", ["-c", `${text} "$@"`, text, ...args]] : [text, args];
+  env: Env,
+): CommandLine {
+  if (!shell) return { file: text, args, env };
+  const hidden = hiddenCommand(`${text} "$@"`, env);
+  return { file: "sh", args: [...hidden.args, "sh", ...args], env: hidden.env };
 }
 
 /** Quotes a path for the shell at the other end; `!` too, for those that read it as history. */

@@ -70,10 +70,10 @@ export function systemSshDial(
         address(target),
         command,
       ];
-      const [file, words] = commandLine(program, args);
-      const child = nodeChildProcess().spawn(file, [...words], {
-        // Without the environment's own offer, which would be passed on to receive-pack too.
-        env: withProtocol(env, version2 === "offer"),
+      // Without the environment's own offer, which would be passed on to receive-pack too.
+      const line = commandLine(program, args, withProtocol(env, version2 === "offer"));
+      const child = nodeChildProcess().spawn(line.file, [...line.args], {
+        env: line.env as NodeJS.ProcessEnv,
         ...runFrom(base),
         stdio: ["pipe", "pipe", "pipe"],
         // A session of its own has no terminal to ask on.
