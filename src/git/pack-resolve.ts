@@ -103,7 +103,8 @@ export async function resolveAll(
     }
     if (entries.some(({ oid }) => oid === null)) {
       const left = [...children.keys()].find((base) => typeof base === "string");
-      throw corrupt(from, left ? `lacks the delta base ${left}` : "has deltas without their base");
+      if (!left) throw corrupt(from, "has deltas without their base");
+      throw corrupt(from, `lacks the delta base ${left}`, undefined, { base: left });
     }
   }
   return [

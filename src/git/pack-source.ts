@@ -16,9 +16,15 @@ export interface PackSource {
 }
 
 /** What is wrong with a pack; `from`: who sent it. */
-export function corrupt(from: string | undefined, what: string, cause?: unknown): AgentqError {
+export function corrupt(
+  from: string | undefined,
+  what: string,
+  cause?: unknown,
+  details?: Record<string, unknown>,
+): AgentqError {
   return new AgentqError("protocol-error", `The pack from ${from ?? "the server"} ${what}.`, {
     cause,
+    details,
   });
 }
 

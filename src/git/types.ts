@@ -174,7 +174,7 @@ export interface FetchTarget extends ObjectDatabase {
   readonly isPartial?: boolean;
   /** Commits whose parents are not here on purpose. */
   shallow?(): ReadonlySet<Oid>;
-  /** Set in a repository of our own, where no branch tells what it holds. */
+  /** Set in a repository of our own, which keeps them in refs. */
   fetched?: FetchedTips;
 }
 

@@ -10,12 +10,13 @@ import { chainRef, makeOrigin } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 import { chainCommit } from "./harness/weave.ts";
 
-for (const way of ["path", "http"]) {
+for (const way of ["path", "http", "http, protocol 0"]) {
   scenario(`a ticket whose candidate the origin lacks is refused [${way}]`, async () => {
     const origin = makeOrigin();
     rmSync(join(origin.dir, "hooks"), { recursive: true });
     const server = await serveGit(dirname(origin.dir));
     try {
+      server.oldProtocol = way.endsWith("0");
       const author = makeAgent(origin);
       if (way !== "path") origin.url = `${server.url}/origin.git`;
       const lander = makeAgent(origin, { env: { AGENTQ_LEASE_TTL: "60" } });

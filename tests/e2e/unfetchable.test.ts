@@ -14,7 +14,7 @@ scenario("a ticket stays queued while the origin withholds its objects", async (
   try {
     origin.url = `${server.url}/origin.git`;
     const [author, lander] = [makeAgent(origin), makeAgent(origin)];
-    agentCommit(author, { x: "x" });
+    const candidate = agentCommit(author, { x: "x" });
     await runJson(author, ["submit", "--no-wait"]);
     for (const status of [200, 400, 401, 403, 404]) {
       server.intercept = ({ body }, response) => {
@@ -26,6 +26,16 @@ scenario("a ticket stays queued while the origin withholds its objects", async (
       const ended = await run(lander, ["land"]);
       assert.deepEqual([ended.status, results(origin)], [2, []], ended.stderr);
     }
+    // In protocol 0 these words don't say that the origin lacks it.
+    server.oldProtocol = true;
+    server.intercept = ({ body }, response) => {
+      if (!body.includes("done\n") || body.includes("deepen ")) return false;
+      response.writeHead(200, { "Content-Type": "application/x-git-upload-pack-result" });
+      response.end(pktLine(`ERR upload-pack: not our ref ${candidate}`));
+      return true;
+    };
+    for (let attempt = 0; attempt < 3; attempt++) await run(lander, ["land"]);
+    assert.deepEqual(results(origin), []);
     server.intercept = null;
     await run(lander, ["land"]);
     assert.equal(results(origin)[0]?.reason, "landed");

@@ -2,6 +2,7 @@
 import { AgentqError } from "../../errors.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { enumerate, type Enumerated } from "../enumerate.ts";
+import { fetchedList } from "../fetched-list.ts";
 import { storePack } from "../pack-store.ts";
 import { tidyPacks } from "../pack-tidy.ts";
 import type { FetchOptions, FetchTarget, ObjectReader, Oid } from "../types.ts";
@@ -21,14 +22,22 @@ export function copyObjects(
       });
     }
   }
-  const haves = (options.haves ?? []).filter((oid) => into.has(oid));
-  const missing: Enumerated[] = [];
-  for (const item of enumerate(origin, wants, haves, into, options.shallow)) {
-    if (!into.has(item.oid)) missing.push(item);
+  function copy(known: readonly Oid[]): void {
+    const haves = known.filter((oid) => into.has(oid));
+    const missing: Enumerated[] = [];
+    for (const item of enumerate(origin, wants, haves, into, options.shallow)) {
+      if (!into.has(item.oid)) missing.push(item);
+    }
+    throwIfAborted(options.signal);
+    const promisor = into.isPartial === true;
+    if (storePack(into.packDirectory, origin, missing, { promisor }) === null) return;
+    tidyPacks(into.packDirectory);
+    into.refresh();
   }
-  throwIfAborted(options.signal);
-  const promisor = into.isPartial === true;
-  if (storePack(into.packDirectory, origin, missing, { promisor }) === null) return;
-  tidyPacks(into.packDirectory);
-  into.refresh();
+  const { haves = [] } = options;
+  const record = into.fetched ?? fetchedList(into);
+  copy([...haves, ...record.list().filter((oid) => !wants.includes(oid))]);
+  // `git gc` may have removed it from behind a commit that no ref names.
+  if (!wants.every((oid) => into.has(oid))) copy(haves);
+  record.add(wants.filter((oid) => into.has(oid) && into.stat(oid).type === "commit"), []);
 }

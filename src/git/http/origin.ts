@@ -66,6 +66,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
       return server.name;
     },
     agent: AGENT,
+    isStateless: true,
     describe: (signal) => uploadPack(false, signal),
     list: (signal) => uploadPack(true, signal),
     offer: (signal) => uploadPack(true, signal),

@@ -3,15 +3,18 @@
  *
  *   by name ──▶ with the listed refs ──▶ with all refs
  *
- * Each is repeated without haves where these may hide what is wanted: a partial clone lacks objects behind them.
+ * Each is repeated without haves where these may hide what is wanted: a partial clone lacks objects behind them,
+ * and `git gc` may have removed some behind a commit that no ref names.
  */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
 import { isWhole } from "../connected.ts";
+import { fetchedList } from "../fetched-list.ts";
 import { indexPack } from "../index-pack.ts";
 import { tidyPacks } from "../pack-tidy.ts";
 import type { FetchOptions, FetchTarget, Oid } from "../types.ts";
 import {
   fetchPack,
+  heldByServer,
   type Listed,
   offered,
   refusalIn,
@@ -20,7 +23,7 @@ import {
   type UploadWire,
 } from "./upload-wire.ts";
 
-/** The commits that this process last fetched into a repository: in a clone no ref names them. */
+/** The commits that this process last fetched into a repository, for when they can't be recorded there. */
 const fetched = new WeakMap<FetchTarget, readonly Oid[]>();
 const REMEMBERED = 32;
 
@@ -40,7 +43,8 @@ export async function fetchObjects(
   if (missing.length === 0) return;
   const absent = () => missing.filter((oid) => !into.has(oid));
   const earlier = fetched.get(into) ?? [];
-  const recorded = into.fetched?.list() ?? [];
+  const record = into.fetched ?? fetchedList(into);
+  const recorded = record.list();
   const haves = here([...whole, ...earlier, ...recorded, ...listed.refs.values()]).filter((oid) =>
     !missing.includes(oid)
   );
@@ -48,13 +52,17 @@ export async function fetchObjects(
   const shallow = [...into.shallow?.() ?? []];
   let refusal = null as AgentqError | null;
 
-  async function brings(asked: Scope["tips"], haves: readonly Oid[]): Promise<boolean> {
+  async function brings(
+    asked: Scope["tips"],
+    haves: readonly Oid[],
+    thin = !promisor,
+  ): Promise<boolean> {
     let sent: readonly Oid[] = [];
     try {
       const path = await fetchPack(
         wire,
         "objects",
-        (used) => ({ wants: sent = asked(used), haves, shallow, thin: !promisor }),
+        (used) => ({ wants: sent = asked(used), haves, shallow, thin }),
         signal,
         (pack) =>
           indexPack(pack, into.packDirectory, { bases: into, signal, from: wire.name, promisor }),
@@ -67,9 +75,13 @@ export async function fetchObjects(
         into.stat(oid).type === "commit"
       );
       fetched.set(into, [...commits, ...earlier].slice(0, REMEMBERED));
-      into.fetched?.add(commits, [...listed.refs.values()]);
+      record.add(commits, [...listed.refs.values()]);
       return absent().length === 0;
     } catch (error) {
+      if (thin && isAgentqError(error, "protocol-error") && error.details?.base !== undefined) {
+        // The base of a delta is gone from here: only what refs reach can be relied on.
+        return await brings(asked, whole, false);
+      }
       refusal = refusalIn(error);
       if (refusal === null) throw error;
       return false;
@@ -77,17 +89,22 @@ export async function fetchObjects(
   }
 
   const named = await offered(wire, signal);
+  const isOld = (await wire.describe(signal)).version !== 2;
   let denied: Oid | undefined;
   if (named === null || missing.every((oid) => named.has(oid))) {
     if (await brings(() => missing, haves)) return;
     if (refusal === null && haves.length > 0 && await brings(absent, [])) return;
-    // Git's words for an object that it lacks, unless it gives out only what refs name.
-    const said = named === null ? String(refusal?.details?.remoteOutput) : "";
+    const said = String(refusal?.details?.remoteOutput);
     denied = missing.find((oid) => said.includes(`not our ref ${oid}`));
+    if (denied && isOld) {
+      // Before protocol 2 git says the same of what it has and won't give out.
+      const had = await heldByServer(wire, missing, signal) ?? missing;
+      denied = missing.find((oid) => !had.includes(oid));
+    }
   }
   for (const { tips } of await scopes(wire, listed, signal)) {
     if (await brings(tips, haves)) return;
-    if (haves.length > 0 && (promisor || named !== null) && await brings(tips, [])) return;
+    if (haves.length > 0 && (promisor || isOld) && await brings(tips, [])) return;
   }
   const [oid = missing[0]] = absent();
   throw new AgentqError("object-missing", `${wire.name} does not give out ${oid}.`, {

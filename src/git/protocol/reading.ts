@@ -12,16 +12,16 @@ import { readPackObjects } from "../index-pack.ts";
 import type { Oid, Origin, RefSnapshot } from "../types.ts";
 import type { Advertisement } from "./advertisement.ts";
 import type { BehindRefs } from "./behind-refs.ts";
+import { canDeepen, canFilter, lsRefsRequest, readLsRefs } from "./upload-pack.ts";
 import {
-  canDeepen,
-  canFilter,
-  canNegotiate,
-  lsRefsRequest,
-  negotiationRequest,
-  readLsRefs,
-  readNegotiation,
-} from "./upload-pack.ts";
-import { fetchPack, offered, refusalIn, under, type UploadWire } from "./upload-wire.ts";
+  fetchPack,
+  givesAny,
+  heldByServer,
+  offered,
+  refusalIn,
+  under,
+  type UploadWire,
+} from "./upload-wire.ts";
 
 export interface ReadingOptions {
   /** Commits that the clone being fetched into holds whole. */
@@ -43,6 +43,11 @@ const BATCH = 256;
 const MAX_COMMITS_PACK = 128 * 1024 * 1024;
 /** Parents that come along with what was asked for: somebody else's commits may be of any size. */
 const MAX_ALONG_PACK = 4 * 1024 * 1024;
+/**
+ * Reads by name after one listing, before protocol 2: enough to follow skip lists. More are a walk, for which a search is
+ * cheaper, since the server checks each name by a walk of its own.
+ */
+const MAX_CHECKED_READS = 16;
 
 /** The reading half of an {@link Origin} over `wire`. */
 export function readingOver(wire: UploadWire, options: ReadingOptions): Reading {
@@ -53,6 +58,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
       (await list([...listed.prefixes], signal)).refs,
   };
   let behind: BehindRefs | undefined;
+  let reads = 0;
 
   async function list(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot> {
     const advertisement = await wire.list(signal);
@@ -69,6 +75,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
 
   async function refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot> {
     const snapshot = await list(prefixes, signal);
+    reads = 0;
     // Servers may list more than they were asked for.
     const wanted = under(prefixes, snapshot.refs);
     for (const prefix of prefixes) listed.prefixes.add(prefix);
@@ -128,13 +135,14 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     if (behind) takeFrom(behind.kept);
     if (lacking().length === 0) return found;
     const tips = await offered(wire, signal);
-    const { version, capabilities } = await wire.describe(signal);
+    const advertisement = await wire.describe(signal);
+    const { version, capabilities } = advertisement;
     // Unfiltered, whoever's commits come along would bring all their files.
     const along = canFilter(version, capabilities) ? generations : 1;
-    // Without a depth a tip brings all its history, which a search can take in.
-    const named = lacking().filter((oid) =>
-      tips === null || tips.has(oid) && canDeepen(version, capabilities)
-    );
+    const isWalk = !givesAny(advertisement) && tips === null && ++reads > MAX_CHECKED_READS;
+    // Without a depth a commit brings all its history, which a search can take in.
+    const byName = givesAny(advertisement) || canDeepen(version, capabilities) && !isWalk;
+    const named = byName ? lacking().filter((oid) => tips?.has(oid) ?? true) : [];
     for (let at = 0; at < named.length; at += BATCH) {
       await readSome(named.slice(at, at + BATCH), along, found, signal);
     }
@@ -156,22 +164,8 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
   };
 
   async function common(near: readonly Oid[], signal?: AbortSignal): Promise<Oid[]> {
-    const advertisement = await wire.describe(signal);
-    if (!canNegotiate(advertisement.version, advertisement.capabilities)) return [];
     const haves = [...new Set([...near, ...options.localHaves()])];
-    if (haves.length === 0) return [];
-    const { agent, name } = wire;
-    const wanted = (one: Advertisement) =>
-      one.version === 2 ? "" : [...one.snapshot.refs.values()][0];
-    if (wanted(advertisement) === undefined) return [];
-    return await wire.ask(
-      "objects",
-      advertisement,
-      (used) =>
-        negotiationRequest(used.version, wanted(used) ?? "", haves, used.capabilities, agent),
-      (reader, { version }) => readNegotiation(version, reader, name),
-      signal,
-    );
+    return await heldByServer(wire, haves, signal) ?? [];
   }
 
   return { refs, readCommits, fetch, common };

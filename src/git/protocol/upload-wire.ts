@@ -2,13 +2,21 @@
  * Asking a server for a pack, and what may be asked of it.
  *
  * In protocol 2 git gives out any object by name; in the older ones only what refs name, unless its operator allows
- * more. Other servers may refuse in any protocol. What can't be had by name comes with the refs that reach it.
+ * more, and over HTTP the commits that refs reach. Other servers may refuse in any protocol.
+ * What can't be had by name comes with the refs that reach it.
  */
 import { type AgentqError, isAgentqError } from "../../errors.ts";
 import type { PktReader } from "../pkt-line.ts";
 import type { Oid } from "../types.ts";
 import { type Advertisement, listedBy } from "./advertisement.ts";
-import { type FetchRequest, fetchRequest, readFetch } from "./upload-pack.ts";
+import {
+  canNegotiate,
+  type FetchRequest,
+  fetchRequest,
+  negotiationRequest,
+  readFetch,
+  readNegotiation,
+} from "./upload-pack.ts";
 
 /** What a request to git-upload-pack is for: some may follow others on one connection. */
 export type Asking = "list" | "commits" | "objects";
@@ -18,6 +26,8 @@ export interface UploadWire {
   /** How the server is called in messages. */
   readonly name: string;
   readonly agent: string;
+  /** Each request meets a new process, as over HTTP. */
+  readonly isStateless?: boolean;
   /** What the server can do; an earlier answer will do. */
   describe(signal?: AbortSignal): Promise<Advertisement>;
   /** An advertisement for listing refs: one that lists them itself is made after the call. */
@@ -54,12 +64,16 @@ export interface Scope {
   tips(used: Advertisement): Oid[];
 }
 
-const givesAny = ({ version, capabilities }: Advertisement) =>
+/** True when the server says that it gives out more than its refs name. */
+export const givesAny = ({ version, capabilities }: Advertisement) =>
   version === 2 || capabilities.has("allow-reachable-sha1-in-want");
 
 /** All that may be wanted by name; null for anything. */
 export async function offered(wire: UploadWire, signal?: AbortSignal): Promise<Set<Oid> | null> {
-  if (givesAny(await wire.describe(signal))) return null;
+  const known = await wire.describe(signal);
+  if (givesAny(known)) return null;
+  // Git allows it without saying so, since a ref may have moved between two requests.
+  if (wire.isStateless && known.capabilities.get("agent")?.startsWith("git/")) return null;
   const advertisement = await wire.offer(signal);
   return givesAny(advertisement) ? null : new Set(listedBy(advertisement)!.values());
 }
@@ -70,7 +84,7 @@ export async function scopes(
   listed: Listed,
   signal?: AbortSignal,
 ): Promise<Scope[]> {
-  const advertisement = await wire.describe(signal);
+  const advertisement = await (wire.isStateless ? wire.offer(signal) : wire.describe(signal));
   const known = listedBy(advertisement) ?? await listed.again(signal);
   return (givesAny(advertisement) ? [false] : [false, true]).flatMap((isAll) => {
     const prefixes = isAll ? [""] : [...listed.prefixes];
@@ -92,6 +106,28 @@ export function under(
 /** An ERR packet instead of a pack: the server has no such object, or doesn't give it out. */
 export function refusalIn(error: unknown): AgentqError | null {
   return isAgentqError(error, "server-error") && error.details?.status === undefined ? error : null;
+}
+
+/** Those of `haves` that the server has; null where it can't be asked. */
+export async function heldByServer(
+  wire: UploadWire,
+  haves: readonly Oid[],
+  signal?: AbortSignal,
+): Promise<Oid[] | null> {
+  const advertisement = await wire.describe(signal);
+  if (!canNegotiate(advertisement.version, advertisement.capabilities)) return null;
+  if (haves.length === 0) return [];
+  const { agent, name } = wire;
+  const wanted = (one: Advertisement) =>
+    one.version === 2 ? "" : [...one.snapshot.refs.values()][0];
+  if (wanted(advertisement) === undefined) return null;
+  return await wire.ask(
+    "objects",
+    advertisement,
+    (used) => negotiationRequest(used.version, wanted(used) ?? "", haves, used.capabilities, agent),
+    (reader, { version }) => readNegotiation(version, reader, name),
+    signal,
+  );
 }
 
 /** One fetch; the pack goes to `take`. */

@@ -38,7 +38,8 @@ served(
   async (origin, { log }) => {
     await origin.refs(["refs/q/"]);
     for (const oid of chain) assert.ok((await origin.readCommits([oid])).has(oid));
-    assert.ok(log.length < 15, `${log.length} requests`);
+    // Sixteen are read by name before it counts as a walk.
+    assert.ok(log.length < 16 + 15, `${log.length} requests`);
     assert.ok(log.every(({ answered }) => answered < 1 << 20));
   },
 );
