@@ -1,6 +1,6 @@
 /** Landing over http(s): servers of protocol 0, and where a secret must never turn up. */
 import assert from "node:assert/strict";
-import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
@@ -52,7 +52,15 @@ function everything(dir: string): string {
     .map((path) => readFileSync(path, "latin1")).join("\n");
 }
 
-const WAYS = ["url", "AGENTQ_TOKEN", "GIT_ASKPASS", "credential.helper", "http.extraHeader"];
+const WAYS = [
+  "url",
+  "AGENTQ_TOKEN",
+  "GIT_ASKPASS",
+  "credential.helper",
+  "http.extraHeader",
+  ".netrc",
+  ".git-credentials",
+];
 for (const way of WAYS) {
   scenario(
     `a secret from ${way} is in no output, state, error, object or process list`,
@@ -87,6 +95,11 @@ for (const way of WAYS) {
         origin.cloneConfig["http.extraHeader"] = `Authorization: Basic ${basic}`;
       }
       const a = makeAgent(origin, { env });
+      const file = join(a.env.HOME!, way);
+      if (way === ".netrc") {
+        writeFileSync(file, `machine 127.0.0.1 login ${USER} password ${PASSWORD}\n`);
+      }
+      if (way === ".git-credentials") writeFileSync(file, `${new URL("/", withLogin)}\n`);
       agentCommit(a, { "a.txt": "a\n" });
       const seen = join(dir, "processes");
       const look = `cat /proc/[0-9]*/cmdline > ${seen} 2>/dev/null || :; env > ${seen}.env`;
@@ -106,6 +119,7 @@ for (const way of WAYS) {
       await keep(["status", "--json", "--verbose"]);
       assert.match(outputs.at(-2)!, /origin-not-found/);
       await keep(["status", "--verbose"]);
+      rmSync(file, { force: true });
       const processes = readFileSync(seen, "latin1");
       assert.ok(processes.includes("submit"), "the list was seen");
       const environment = readFileSync(`${seen}.env`, "utf8");

@@ -24,6 +24,8 @@ export interface WebServer {
   serve(origin: TestOrigin): { https: string; http: string; old: string };
   /** What nginx and the CGI programs wrote to the error log. */
   errors(): string;
+  /** A line for each request: path, status, and how its bodies were encoded. */
+  requests(): string;
   stop(): void;
 }
 
@@ -151,6 +153,7 @@ export async function startWebServer(): Promise<WebServer> {
         old: `http://${login}@127.0.0.1:${httpPort}/${path.replace(/^git/, "old")}`,
       };
     },
+    requests: () => readFileSync(join(dir, "access.log"), "utf8"),
     errors: () => errorLog(dir),
     stop,
   };
@@ -191,7 +194,8 @@ function configuration(
   return `daemon off; worker_processes 1; pid ${dir}/nginx.pid; ${user}
 events { worker_connections 256; }
 http {
-  access_log off; ${temporary}
+  log_format bodies '$uri $status in=$http_content_encoding,$http_transfer_encoding out=$sent_http_content_encoding expect=$http_expect';
+  access_log ${dir}/access.log bodies; ${temporary}
   server {
     listen 127.0.0.1:${httpPort};
     listen 127.0.0.1:${httpsPort} ssl;
@@ -201,6 +205,8 @@ http {
     client_max_body_size 64m;
     ${location("git", "fastcgi_param GIT_PROTOCOL $http_git_protocol;")}
     ${location("old", "")}
+    ${location("gzip", "gzip on; gzip_types *; gzip_min_length 0;")}
+    location ~ ^/moved(/.*)$ { return 301 /git$1$is_args$args; }
   }
 }
 `;
