@@ -15,6 +15,7 @@ import process from "node:process";
 import { openRepository } from "../src/git/repository.ts";
 import { uncommittedChanges } from "../src/git/status.ts";
 import { prepareWorktree } from "../src/git/worktree.ts";
+import { say } from "./scale/measure.ts";
 
 const FILES = Number(process.argv[2] ?? 20_000);
 const CHANGED = 100;
@@ -131,3 +132,5 @@ for (const [name, { ours, git }] of Object.entries(times)) {
   };
   console.log(`${name.padEnd(6)} agentq and git ${of("ms")}   processor time ${of("cpu")}`);
 }
+const firsts = times.first!.ours.map(({ ms }, i) => ms / times.first!.git[i]!.ms);
+say("the first ÷ git worktree add", "", median(firsts), 1.5);

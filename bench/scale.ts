@@ -10,7 +10,7 @@
  * Usage: bun bench/scale.ts [ROUNDS] [PART…]. Needs dist/agentq (or AGENTQ_BIN), git and GNU time, 3 GB
  * in the temporary directory; the fixtures are kept there. AGENTQ_BENCH_SMALL=1 for a quick run.
  */
-import { spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { measureBig } from "./scale/big.ts";
@@ -45,7 +45,7 @@ try {
         await measureRefs(bench);
         break;
       case "checkout":
-        spawnSync(
+        execFileSync(
           process.execPath,
           [join(import.meta.dirname!, "checkout.ts"), small ? "2000" : "20000"],
           { stdio: "inherit" },
