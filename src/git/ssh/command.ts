@@ -7,6 +7,7 @@ import { delimiter, isAbsolute, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { nodeChildProcess } from "../../platform/builtins.ts";
 import { hiddenCommand } from "../../platform/hidden-command.ts";
+import { shell as systemShell } from "../../platform/shell.ts";
 import type { GitConfig } from "../config.ts";
 import { programFrom, runFrom } from "../run-from.ts";
 
@@ -159,7 +160,7 @@ export function commandLine(
 ): CommandLine {
   if (!shell) return { file: text, args, env };
   const hidden = hiddenCommand(`${text} "$@"`, env);
-  return { file: "sh", args: [...hidden.args, "sh", ...args], env: hidden.env };
+  return { file: systemShell(), args: [...hidden.args, "sh", ...args], env: hidden.env };
 }
 
 /** Quotes a path for the shell at the other end; `!` too, for those that read it as history. */
