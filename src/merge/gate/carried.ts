@@ -25,7 +25,7 @@ function counter(keys: Int32Array): (key: number) => number {
 }
 
 /**
- * Tells whether a line of a side stands in the result: as it is, formatted, or with its new words in lines written by hand.
+ * Tells whether a line of a side stands in the result: as it is, formatted, or with most of its words in one stretch written by hand.
  * `old` are the words that stood at its place before.
  * @param bare the classes of each text's lines, formatting aside
  * @param elsewhere words that the merge moved to other files
@@ -38,10 +38,10 @@ export function carriedLines(
   const keys = classifyLines(lines.map(({ data }) => splitLines(withoutBlanks(data)))).ids;
   const [counts, bareCounts] = [keys.map(counter), bare.map(counter)];
   const words = lines.map(({ data }) => wordCounts(data));
-  const byHand = countWords(
-    [...bare[RESULT]!].flatMap((key, i) =>
+  const byHand = stretches(
+    [...bare[RESULT]!].map((key, i) =>
       [BASE, 1, 2].some((text) => bareCounts[text]!(key) > 0)
-        ? []
+        ? null
         : wordList(slice(lines[RESULT]!, i, 1))
     ),
   );
@@ -63,9 +63,30 @@ export function carriedLines(
       fresh.length === 0
         ? Infinity
         : Math.max(0, countOf(words[RESULT]!, word) - countOf(words[other]!, word));
-    const { found, total } = shared(countWords(fresh.length > 0 ? fresh : all), {
-      get: (word) => Math.min(countOf(byHand, word), gained(word)) + countOf(elsewhere(), word),
+    const [wanted, whole] = [countWords(fresh.length > 0 ? fresh : all), countWords(all)];
+    return byHand.some((stretch) => {
+      const moved = (word: string): number => countOf(elsewhere(), word);
+      const { found, total } = shared(wanted, {
+        get: (word) => Math.min(countOf(stretch, word), gained(word)) + moved(word),
+      });
+      // One word in common is chance.
+      const alike = shared(whole, { get: (word) => countOf(stretch, word) + moved(word) });
+      return total > 0 && found * 2 >= total &&
+        (found > 1 && found * 2 > total || alike.found * 2 > alike.total ||
+          shared(wanted, elsewhere()).found * 2 >= total);
     });
-    return total > 0 && found * 2 >= total;
   };
+}
+
+/** More stretches than this are taken as one, so that the cost stays linear. */
+const MAX_STRETCHES = 200;
+
+/** The words of each run of lines that aren't null; one run at least, be it empty. */
+function stretches(lines: readonly (readonly string[] | null)[]): KnownCounts[] {
+  const runs: (readonly string[])[][] = [[]];
+  for (const words of lines) {
+    if (words !== null) runs.at(-1)!.push(words);
+    else if (runs.at(-1)!.length > 0) runs.push([]);
+  }
+  return (runs.length > MAX_STRETCHES ? [runs.flat()] : runs).map((run) => countWords(run.flat()));
 }

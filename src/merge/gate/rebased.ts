@@ -138,7 +138,9 @@ function conflictsIn(data: Uint8Array): Conflict[] {
     } else if (CLOSING.test(line)) {
       // A squash's label is any branch's name, as an example's is; but an example has all three markers.
       const isRemnant = sides.length < 2 && /^>{7} [\w./@-]+$/.test(line);
-      close(i + 1, isRemnant || GITS.test(line.replace(CLOSING, "")));
+      // A formatter took it for a quotation, so it stood in no code block.
+      const isMangled = opened > 0 && line.startsWith("> ");
+      close(i + 1, isRemnant || isMangled || GITS.test(line.replace(CLOSING, "")));
     } else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
     else sides.at(-1)?.push(line);
   });

@@ -32,11 +32,12 @@ export function respelled(path: string, data: Uint8Array): Uint8Array {
 
 /**
  * The text without anything that some formatter might respell: case, underscores, zeros about a decimal point, the
- * numbers of a list, prefixes of strings. Too coarse to find losses by; a change that it hides forgives none.
+ * numbers of a list, prefixes of strings, HTML's optional end tags. Too coarse to find losses by; a change that it hides forgives none.
  */
 export function unspelled(data: Uint8Array): Uint8Array {
   const text = asBuffer(data).toString("latin1")
     .replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
+    .replace(/(?<=\d)\.0{1,20}(?![\d.])|<\/(?:li|p|t[dhr]|d[dt]|option)>/g, "")
     .replace(
       /_|\b0(?=\.\d)|(?<=\.\d{0,20})0{1,20}(?![\d.])|(?<=\de)\+|\bu(?=["'])|^[ \t]*\d+[.)] /gm,
       "",

@@ -116,3 +116,11 @@ for (const marker of ["<", "=", ">"]) {
     assert.deepEqual(refused(dir).files, ["f"]);
   });
 }
+
+test("markers of a squash are refused as a formatter leaves them in a list", () => {
+  const dir = apart({ "a.md": "- First\n" }, {}, {
+    "a.md":
+      "- First\n  <<<<<<< HEAD\n- Fix crash\n  \\=======\n- Add login\n\n> > > > > > > feat\n",
+  });
+  assert.deepEqual(refused(dir).files, ["a.md"]);
+});

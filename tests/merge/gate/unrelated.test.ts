@@ -1,0 +1,25 @@
+/** Later commits that have nothing to do with a loss don't make it good. */
+import { test } from "node:test";
+import { apart, merge, passes, refuses, step } from "./repo.ts";
+
+const options = (lines: string): string => `const o = {\n  ratio: 1.50,\n${lines}};\n`;
+const HIS = options("  margin: 1.0rem,\n");
+
+for (
+  const [name, later] of Object.entries({
+    "a number respelled elsewhere": HIS.replace("1.50", "1.5"),
+    "a number respelled in place": HIS.replace("1.0rem", "1rem"),
+    "a line with the same number": `${HIS}const pageSize = 5;\n`,
+    "a comment with the same name": `${HIS}// think about retries\n`,
+    "both words, far apart": `let retries;\n${HIS}const pageSize = 5;\n`,
+  })
+) {
+  test(`${name} forgives nothing`, () => {
+    const dir = apart({ f: options("") }, { f: options("  retries: 5,\n") }, { f: HIS });
+    merge(dir, ["-X", "ours"]);
+    step(dir, { f: later });
+    refuses(dir, ["f"]);
+    step(dir, { f: `${later}o.retries = 5;\n` });
+    passes(dir);
+  });
+}
