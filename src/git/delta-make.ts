@@ -32,7 +32,7 @@ function hashAt(data: Uint8Array, at: number): number {
  */
 export function makeDelta(base: Uint8Array, target: Uint8Array, limit: number): Buffer | null {
   if (base.length < BLOCK || target.length < BLOCK) return null;
-  const bits = Math.min(20, Math.max(6, 32 - Math.clz32(base.length / BLOCK)));
+  const bits = Math.min(22, Math.max(6, 32 - Math.clz32(base.length / BLOCK)));
   const slot = (hash: number) => Math.imul(hash, 0x9e3779b1) >>> (32 - bits);
   const heads = new Int32Array(1 << bits).fill(-1);
   const blocks = Math.floor(base.length / BLOCK);
@@ -77,6 +77,7 @@ export function makeDelta(base: Uint8Array, target: Uint8Array, limit: number): 
     }
     if (bestFrom < 0) {
       if (at + BLOCK >= target.length) break;
+      if (length + at - pending > limit + BLOCK) return null;
       hash = (Math.imul(hash - Math.imul(target[at]!, OUT), PRIME) + target[at + BLOCK]!) | 0;
       at++;
       continue;

@@ -18,7 +18,7 @@ const REF_DELTA = 7;
 
 /** Objects between these sizes are tried as deltas: below nothing is won, above it costs memory. */
 const DELTA_MIN = 128;
-const DELTA_MAX = 8 * 1024 * 1024;
+const DELTA_MAX = 64 * 1024 * 1024;
 
 /** What a pack's index needs to know of one entry. */
 export interface PackedEntry {

@@ -59,3 +59,30 @@ for (const wire of ["http", "http, protocol 0", "git://"] as const) {
     }
   });
 }
+
+scenario("moved, copied, similar and large files cost what is new in them", async () => {
+  const noise = (bytes: number) => randomBytes(bytes).toString("base64");
+  const [one, two, fresh] = [noise(200_000), noise(100_000), noise(50_000)];
+  const large = one.repeat(40);
+  const origin = makeOrigin({ files: { "d/one": one, "d/two": two, large } });
+  const server = await serveCounted(origin, "git://");
+  try {
+    origin.url = server.url;
+    const agent = makeAgent(origin, { env });
+    const costs = async (files: Record<string, string>, limit: number) => {
+      agentCommit(agent, files);
+      const { sent } = await server.during(() => runJson(agent, ["submit"]));
+      assert.ok(sent < limit, `${Object.keys(files)}: ${sent}`);
+    };
+    git(agent.dir, "mv", "d", "e");
+    await costs({ copy: one }, 20_000);
+    git(agent.dir, "rm", "e/two");
+    await costs({ renamed: `edited\n${two}` }, 20_000);
+    await costs({ large: `${large}more\n` }, 20_000);
+    await costs({ a: `a${fresh}`, b: `b${fresh}`, c: `c${fresh}` }, 70_000);
+    git(origin.dir, "fsck", "--strict");
+    assert.equal(git(origin.dir, "rev-parse", "main"), git(agent.dir, "rev-parse", "HEAD"));
+  } finally {
+    await server.stop();
+  }
+});

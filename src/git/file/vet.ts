@@ -5,6 +5,7 @@ import { type GitConfig, openConfig } from "../config.ts";
 import { parseConfig } from "../config-file.ts";
 import { type Env, readConfigFile } from "../config-sources.ts";
 import { enumerate, type Enumerated } from "../enumerate.ts";
+import { withoutMoved } from "../moved-objects.ts";
 import { refuseUnsendable } from "../missing-blobs.ts";
 import { refusedByFsck } from "../fsck/check.ts";
 import { isOid, ZERO_OID } from "../oid.ts";
@@ -104,7 +105,8 @@ function newObjects(
   const haves = [...new Set([...claimed, ...olds])].filter((oid) => origin.objects.has(oid));
   // A shallow origin doesn't have all that lies behind its branches.
   const receiver = origin.shallow.size > 0 ? origin.objects : undefined;
-  return [...enumerate(both, updates.map((update) => update.new), haves, receiver)];
+  const wants = updates.map((update) => update.new);
+  return withoutMoved(both, [...enumerate(both, wants, haves, receiver)]);
 }
 
 function union(first: ObjectReader, second: ObjectReader): ObjectReader {

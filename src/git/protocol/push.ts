@@ -20,6 +20,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason, systemClock, throwIfAborted } from "../../platform/clock.ts";
 import { parseCommitLinks } from "../commit.ts";
 import { enumerate } from "../enumerate.ts";
+import { withoutMoved } from "../moved-objects.ts";
 import { refuseUnsendable } from "../missing-blobs.ts";
 import { writePack } from "../pack-write.ts";
 import { ZERO_OID } from "../oid.ts";
@@ -101,7 +102,7 @@ export async function pushOver(
     const near = recentAncestors(objects, wants, haves);
     if (near.length > 0) haves.push(...await wire.common(near, signal));
   }
-  const list = [...enumerate(objects, wants, haves)];
+  const list = withoutMoved(objects, [...enumerate(objects, wants, haves)]);
   if (options.partial) refuseUnsendable(list, objects);
   const commands = pushCommands(updates, capabilities, wire.agent);
   const thin = !capabilities.has("no-thin");
