@@ -11,6 +11,7 @@ import { findOneSided } from "./one-side.ts";
 import { type PathTexts, prepare } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
 import { isMergedAndFormatted, skeleton } from "./reformatted.ts";
+import { findRewrapped } from "./rewrapped.ts";
 import { rejoined, respelled } from "./spelling.ts";
 import { BARELY, findAgreedLoss, findTextLoss, ranges, readTexts, textOf } from "./texts.ts";
 import { shared, wordCounts } from "./words.ts";
@@ -25,7 +26,9 @@ export function* findContentLoss(
   const texts = readTexts(context.db, [base, ours, theirs, result]);
   if (!texts) return findOpaqueLoss(versions, lost);
   const found = (yield* findLossOfWords(context, versions, texts, lost)) ??
-    (isPartial ? null : yield* findOneSided(context, texts, lost));
+    (isPartial
+      ? null
+      : (yield* findOneSided(context, texts, lost)) ?? (yield* findRewrapped(texts, lost)));
   if (found === null) return null;
   const plain = texts.map((text) => rejoined(versions.path, text));
   return (yield* isMergedAndFormatted(plain)) ? null : found;

@@ -13,7 +13,7 @@ import { countOf, countWords } from "./words.ts";
 
 /** Other signs in fewer lines than this are somebody's fix. */
 export const FORMATTED_LINES = 3;
-const MAX_BYTES = 400_000;
+export const MAX_BYTES = 400_000;
 
 const plain = (text: Uint8Array): string => asBuffer(text).toString("latin1");
 const linesOf = (text: string): string[] => text.split("\n").filter((line) => /\w/.test(line));

@@ -1,6 +1,6 @@
 /** One side ran a formatter, and the merge runs it over the other side's edits. */
 import { test } from "node:test";
-import { passes, refused, type Texts } from "../settled.ts";
+import { passes, refused, type Texts, within } from "../settled.ts";
 import * as repo from "./repo.ts";
 
 const BASE = `def notices():
@@ -51,3 +51,19 @@ test("adjacent string literals may be joined", () => {
   repo.passes(as('"abcdefGHIJKL"'));
   repo.refuses(as('"abcdef"'), ["a.py"]);
 });
+
+for (
+  const [old, edit, format] of [
+    ["if (u.admin) { deny(); }", "if (!u.admin) { deny(); }", /[{;] /g],
+    ["if (ok) { copy(src, dst); }", "if (ok) { copy(dst, src); }", /[{;] /g],
+    ["a{color:red;margin:.5px}", "a{color:red;top:0;margin:.5px}", /[{;]/g],
+  ] as const
+) {
+  test(`breaking the line doesn't hide the loss of ${edit}`, () => {
+    const formatted = (line: string) =>
+      within(`${line.replace(format, "$&\n").replace(".5", "0.5")}\n`);
+    const texts: Texts = [within(`${old}\n`), within(`${edit}\n`), `mine\n${within(`${old}\n`)}`];
+    refused(texts, `mine\n${formatted(old)}more\n`);
+    passes(texts, `mine\n${formatted(edit)}more\n`);
+  });
+}
