@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/oid.ts";
 import { splitLines } from "../text/lines.ts";
 import { areApart, isMergedByWords } from "./by-words.ts";
+import { lacksArgument } from "./calls.ts";
 import { wordList } from "./words.ts";
 
 /** Past so many edits nothing is proved: the cost grows with their square. */
@@ -83,7 +84,8 @@ export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array):
   if (isRespaced(old, own)) {
     return isMergedByWords([old, now, own, now]) || plain(now).includes(plain(own).trim());
   }
-  return !isInOtherBlock(old, own, now) && hasEdit(old, own, now) &&
+  return !isInOtherBlock(old, own, now) && !lacksArgument(old, own, now) &&
+    hasEdit(old, own, now) &&
     hasEdit(withoutRemarks(old), withoutRemarks(own), withoutRemarks(now));
 }
 

@@ -22,7 +22,7 @@ import { markersStand } from "./markers.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { moves } from "./moved.ts";
 import type { Loss } from "./loss.ts";
-import { unspelled } from "./spelling.ts";
+import { rejoined, unspelled } from "./spelling.ts";
 import { isText, textOf } from "./texts.ts";
 import { shared, wordCounts, wordList } from "./words.ts";
 import { diffLines } from "../text/diff.ts";
@@ -32,6 +32,13 @@ import { type Difference, treePaths } from "../tree-paths.ts";
 
 /** Less of a text's words than this are left: it was written anew. */
 const REWRITTEN = 0.5;
+
+/** Joining string literals moves their prefixes. */
+const coarse = (data: Uint8Array): Uint8Array =>
+  Buffer.from(
+    Buffer.from(unspelled(data)).toString("latin1").replace(/\b[frb](?=["'])/g, ""),
+    "latin1",
+  );
 
 /**
  * Judges losses of the merge commit `merge` by `tip`, to which `later` commits lead from it: what of a loss
@@ -61,10 +68,10 @@ export function forgiveness(
   const since = () =>
     differences ??= lookup.differences(commitTree(db, merge), commitTree(db, tip));
 
-  const sameWords = (a: Version, b: Version): boolean => {
+  const sameWords = (path: string, a: Version, b: Version): boolean => {
     if (!isRegular(a.mode) || a.mode !== b.mode) return false;
-    const x = wordCounts(unspelled(text(a)));
-    const y = wordCounts(unspelled(text(b)));
+    const x = wordCounts(coarse(rejoined(path, text(a))));
+    const y = wordCounts(coarse(rejoined(path, text(b))));
     return x.size === y.size && [...x].every(([word, count]) => y.get(word) === count);
   };
   /** Whether a later commit changes the path itself: a merge, if it differs from all its parents. */
@@ -72,7 +79,7 @@ export function forgiveness(
     later.some(({ oid, parentOids }) => {
       const own = at(oid, path);
       const before = parentOids.length === 0 ? [NOTHING] : parentOids.map((p) => at(p, path));
-      return before.every((old) => !sameVersion(old, own) && !sameWords(old, own));
+      return before.every((old) => !sameVersion(old, own) && !sameWords(path, old, own));
     });
 
   /**
@@ -110,7 +117,7 @@ export function forgiveness(
     const merged = at(merge, loss.where ?? loss.path);
     if (loss.kind === "mode") return now.mode !== merged.mode;
     if (!isRegular(now.mode) || !isRegular(merged.mode)) return !sameVersion(now, merged);
-    const [old, current] = [unspelled(text(merged)), unspelled(text(now))];
+    const [old, current] = [coarse(text(merged)), coarse(text(now))];
     const { found, total } = shared(wordCounts(old), wordCounts(current));
     if (found < total * REWRITTEN) return true;
     if (loss.kind === "back") return false;

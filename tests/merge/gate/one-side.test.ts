@@ -14,6 +14,14 @@ const sides = (base: string, hers: string, his: string): Texts => [
 const settled = (text: string): string => `import audit\n${within(text)}notify(owner)\n`;
 
 const OVERRULED = [
+  [
+    "an argument of another call",
+    "get(url)\n",
+    "get(url, timeout=5)\n",
+    "retry(get(url), timeout=5)\n",
+    "retry(get(url), timeout=5)\n",
+  ],
+  ["a last argument taken out", "run(debug)\n", "run()\n", "run(trace)\n", "run(trace)\n"],
   ["quotes that expand", "cd /home/me\n", 'cd "$HOME"\n', "cd '$HOME'\n", "cd '$HOME'\n"],
   [
     "a stray semicolon",

@@ -23,3 +23,11 @@ for (
     passes(dir);
   });
 }
+
+test("joining string literals forgives nothing", () => {
+  const log = (rest: string) => ({ "a.py": `log(f"hi {a}, ${rest})\n` });
+  const dir = apart(log('" f"bye"'), log('" f"bye", redact=True'), {});
+  merge(dir, ["-s", "ours"]);
+  step(dir, log('bye"'));
+  refuses(dir, ["a.py"]);
+});
