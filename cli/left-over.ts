@@ -28,7 +28,8 @@ export async function warnOfUnfinished(
     if (!now.some((one) => one.submission === submission && !isBeingSent(one))) continue;
     context.progress.warn(
       `a submit of ${candidate.slice(0, 12)} ended before its ticket was known: ` +
-        `agentq flush${stateOption(context)} finds or makes that ticket`,
+        `agentq flush${stateOption(context)} finds or makes that ticket; ` +
+        `to take it back: ${dropCommand(context, { submission })}`,
     );
   }
 }

@@ -1,6 +1,7 @@
 /** What a submitter is offered where the merge was refused: the same merge, in progress in the work tree. */
 import { AgentqError, isAgentqError } from "../src/errors.ts";
 import type { Repository } from "../src/git/repository.ts";
+import { addCommand } from "../src/git/sparse.ts";
 import type { ResultDocument } from "../src/landing/schemas.ts";
 import { readSnapshot } from "../src/landing/snapshot.ts";
 import type { Context } from "./context.ts";
@@ -33,7 +34,9 @@ export async function offerResolution(
     if (left.left) {
       context.progress.line(
         `the merge with ${label} is left in progress in ${repository.workTree}: resolve the marked ` +
-          `files so that both sides' changes are in them, git add them, git commit, submit again`,
+          `files so that both sides' changes are in them, ${
+            addCommand(repository)
+          } them, git commit, submit again`,
       );
     } else if (left.reason === "clean" && tip === document.tip) {
       // The lander met the very same: a submodule that is checked out here, a merge driver of this clone alone.

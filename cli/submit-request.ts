@@ -6,6 +6,7 @@ import { recoverMerge } from "../src/git/in-progress-journal.ts";
 import { operationInProgress } from "../src/git/operation.ts";
 import type { Repository } from "../src/git/repository.ts";
 import { resolveCommit } from "../src/git/revision.ts";
+import { addCommand } from "../src/git/sparse.ts";
 import { type Change, filterDoubt, uncommittedChanges } from "../src/git/status.ts";
 import { checkRequest, type SubmitRequest } from "../src/landing/submit-request.ts";
 import type { Flags } from "./spec.ts";
@@ -62,7 +63,9 @@ function assertFinished(repository: Repository): void {
       `a ${running.operation} is in progress in ${repository.workTree}`,
       {
         hint: running.operation === "merge"
-          ? "Resolve the marked files, git add them, git commit, then submit again; " +
+          ? `Resolve the marked files, ${
+            addCommand(repository)
+          } them, git commit, then submit again; ` +
             `or end it with ${running.abort}.`
           : `Finish it, or end it with ${running.abort}; or name the commit with --candidate REV.`,
         details: { operation: running.operation },

@@ -41,3 +41,7 @@ export function compileSparse(content: Uint8Array, ignoreCase: boolean): SparseM
     lastMatch(patterns, path, false) ??
       directory(path.slice(0, Math.max(path.lastIndexOf("/"), 0)));
 }
+
+/** The command that stages resolved files: plain `git add` refuses those outside a sparse checkout. */
+export const addCommand = ({ config }: Pick<Repository, "config">): string =>
+  config.getBoolean("core.sparseCheckout") ? "git add --sparse" : "git add";

@@ -33,7 +33,10 @@ scenario("land, wait and another submit warn of a killed plain submit", async ()
   const agent = await killedBeforePush();
   agentCommit(agent, { "b.txt": "b\n" });
   for (const args of [["land"], ["submit", "--no-wait"], ["wait", "0"]]) {
-    assert.match((await run(agent, args)).stderr, /ended before its ticket was known/);
+    assert.match(
+      (await run(agent, args)).stderr,
+      /ended before its ticket was known.*flush --drop [0-9a-f]{32}/,
+    );
   }
 });
 

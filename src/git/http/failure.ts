@@ -154,6 +154,10 @@ export async function expectType(
   throw new AgentqError(
     "protocol-error",
     `${name} does not speak git's smart protocol: it answered with ${JSON.stringify(type)}.`,
+    {
+      hint:
+        "Check the url. agentq needs smart HTTP (git http-backend) or ssh: a repository served as plain files won't do.",
+    },
   );
 }
 

@@ -35,7 +35,7 @@ export function mergeReport(merge: MergeResult): string {
     "",
     "Next: merge the branch into the candidate, settle each path so that both sides' changes are in it,",
     "commit the merge and submit again. Where the merge was left in progress in the clone: edit the marked",
-    "files, `git add` them (`git rm` those that are to be gone), `git commit`.",
+    "files, `git add` them (`git rm` those that are to be gone; both with --sparse in a sparse checkout), `git commit`.",
   ];
   return lines.join("\n") + "\n";
 }

@@ -375,6 +375,10 @@ test("failures are typed errors within their time, and name no secret", async ()
     }
     say(200, { "Content-Type": "text/html" }, "<h1>log in</h1>");
     await expect("protocol-error");
+    say(200, { "Content-Type": "text/plain" }, `${"1".repeat(40)}\trefs/heads/main\n`);
+    const dumb = await open({});
+    await assert.rejects(dumb.refs(["refs/"]), { hint: /needs smart HTTP/ });
+    dumb.close();
     const type = { "Content-Type": "application/x-git-upload-pack-advertisement" };
     for (
       const body of [
