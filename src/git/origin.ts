@@ -52,6 +52,10 @@ export async function openOrigin(
   if (!repository) return origin;
   return {
     ...origin,
+    async fetch(wants, into, asked = {}) {
+      const filter = into.isPartial ? filterFor(repository, origin.url, options) : undefined;
+      await origin.fetch(wants, into, { filter, ...asked });
+    },
     async push(updates, objects, asked = {}) {
       const partial = promisorOf(repository) !== null;
       const push = () => origin.push(updates, objects, { ...asked, partial });
@@ -65,6 +69,23 @@ export async function openOrigin(
       }
     },
   };
+}
+
+/**
+ * The clone's filter, where `url` is a promisor's: git asks no other server for what was left out. Trees always
+ * come along, since a merge would ask for them one by one.
+ */
+function filterFor(
+  { config, workTree, gitDir }: Repository,
+  url: string,
+  { base = workTree ?? gitDir }: OriginOptions,
+): string | undefined {
+  for (const name of config.subsections("remote")) {
+    const filter = config.get(`remote.${name}.partialCloneFilter`);
+    if (!filter || !config.get(`remote.${name}.url`)) continue;
+    if (redactUrl(resolveRemote(config, name, base, true).fetchUrl) !== url) continue;
+    return /^blob:limit=\d+[kmg]?$/i.test(filter) ? filter : "blob:none";
+  }
 }
 
 async function openTransport(nameOrUrl: string, options: OriginOptions): Promise<Origin> {

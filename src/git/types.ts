@@ -74,6 +74,8 @@ export type PushOutcome =
 export interface FetchOptions {
   /** Commits known to be complete locally, offered to the server as `have`. */
   haves?: readonly Oid[];
+  /** The blobs that a server may leave out, as `git fetch --filter` names them. */
+  filter?: string | undefined;
   signal?: AbortSignal;
 }
 

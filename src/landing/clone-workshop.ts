@@ -10,6 +10,7 @@ import { pacer } from "../git/pacer.ts";
 import type { Repository } from "../git/repository.ts";
 import type { Oid, Origin } from "../git/types.ts";
 import { prepareWorktree } from "../git/worktree.ts";
+import { missingBetween } from "../merge/missing.ts";
 import { inTurns } from "../merge/steps.ts";
 import { preparePipes } from "../platform/pipes.ts";
 import { runCommand } from "../platform/process.ts";
@@ -122,6 +123,12 @@ export function createCloneWorkshop(
     const pipes = preparePipes();
     const wants = [ready.commit, ticket.message.candidate, ...(tip === null ? [] : [tip])];
     await objects.ensureOnDisk(wants, ready.tree, signal);
+    if (tip !== null && repository.objects.isPartial) {
+      // Checks often diff against the tip, and their git may have no way to fetch.
+      const { tree } = parseCommit(objects.read(tip).data, tip);
+      const blobs = await objects.supplied(() => missingBetween(objects, tree, ready.tree), signal);
+      await objects.ensure(blobs, signal);
+    }
     const { place } = options;
     const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
     const configure = isPrivate

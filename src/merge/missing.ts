@@ -3,9 +3,10 @@
  * is going to read, so that whoever fetches them asks once, not once for each file.
  */
 import { AgentqError, isAgentqError } from "../errors.ts";
-import type { Oid } from "../git/types.ts";
+import type { ObjectReader, Oid } from "../git/types.ts";
 import { isLink, isRegular, type Version } from "./entry.ts";
 import type { MergeState } from "./state.ts";
+import { treePaths } from "./tree-paths.ts";
 
 /** `object-missing` naming, in details.oids, everything of its kind; any other error as it is. */
 export function namingAllMissing(state: MergeState, error: unknown): unknown {
@@ -27,4 +28,27 @@ export function namingAllMissing(state: MergeState, error: unknown): unknown {
   if (oids.length < 2) return error;
   const { code, message, hint } = error as AgentqError;
   return new AgentqError(code, message, { cause: error, hint, details: { oid: first, oids } });
+}
+
+/** The blobs that a diff of two trees reads and `db` lacks. */
+export function missingBetween(db: ObjectReader, before: Oid, after: Oid): Oid[] {
+  return treePaths(db).differences(before, after).flatMap(({ left, right }) => [left, right])
+    .filter(({ mode, oid }) => (isRegular(mode) || isLink(mode)) && !db.has(oid))
+    .map(({ oid }) => oid);
+}
+
+/** `object-missing` naming all that the first of `diffs` with that blob lacks; any other error as it is. */
+export function namingWholeDiff(
+  db: ObjectReader,
+  diffs: readonly (readonly [before: Oid, after: Oid])[],
+  error: unknown,
+): unknown {
+  if (!isAgentqError(error, "object-missing")) return error;
+  const { code, message, hint, details } = error;
+  for (const [before, after] of diffs) {
+    const oids = missingBetween(db, before, after);
+    if (!oids.some((oid) => oid === details?.oid)) continue;
+    return new AgentqError(code, message, { cause: error, hint, details: { oids, ...details } });
+  }
+  return error;
 }

@@ -1,7 +1,7 @@
 /**
  * Fetching into a repository, the cheapest way first:
  *
- *   by name ──▶ with the listed refs ──▶ with all refs
+ *   by name, filtered ──▶ by name ──▶ with the listed refs ──▶ with all refs
  *
  * Each is repeated without haves where these may hide what is wanted: a partial clone lacks objects behind them,
  * and `git gc` may have removed some behind a commit that no ref names.
@@ -12,8 +12,10 @@ import { fetchedList } from "../fetched-list.ts";
 import { indexPack } from "../index-pack.ts";
 import { tidyPacks } from "../pack-tidy.ts";
 import type { FetchOptions, FetchTarget, Oid } from "../types.ts";
+import { canFilter, type FetchRequest } from "./upload-pack.ts";
 import {
   fetchPack,
+  givesAny,
   heldByServer,
   type Listed,
   offered,
@@ -33,7 +35,7 @@ export async function fetchObjects(
   listed: Listed,
   wants: readonly Oid[],
   into: FetchTarget,
-  { haves: given = [], signal }: FetchOptions,
+  { haves: given = [], filter, signal }: FetchOptions,
 ): Promise<void> {
   const here = (oids: readonly Oid[]) => [...new Set(oids)].filter((oid) => into.has(oid));
   const whole = here(given);
@@ -55,14 +57,14 @@ export async function fetchObjects(
   async function brings(
     asked: Scope["tips"],
     haves: readonly Oid[],
-    thin = !promisor,
+    { thin = !promisor, filter }: Pick<FetchRequest, "thin" | "filter"> = {},
   ): Promise<boolean> {
     let sent: readonly Oid[] = [];
     try {
       const path = await fetchPack(
         wire,
         "objects",
-        (used) => ({ wants: sent = asked(used), haves, shallow, thin }),
+        (used) => ({ wants: sent = asked(used), haves, shallow, thin, filter }),
         signal,
         (pack) =>
           indexPack(pack, into.packDirectory, { bases: into, signal, from: wire.name, promisor }),
@@ -80,7 +82,7 @@ export async function fetchObjects(
     } catch (error) {
       if (thin && isAgentqError(error, "protocol-error") && error.details?.base !== undefined) {
         // The base of a delta is gone from here: only what refs reach can be relied on.
-        return await brings(asked, whole, false);
+        return await brings(asked, whole, { thin: false });
       }
       refusal = refusalIn(error);
       if (refusal === null) throw error;
@@ -89,7 +91,15 @@ export async function fetchObjects(
   }
 
   const named = await offered(wire, signal);
-  const isOld = (await wire.describe(signal)).version !== 2;
+  const server = await wire.describe(signal);
+  const isOld = server.version !== 2;
+  // Only what can be had by name later may be left out.
+  if (filter && givesAny(server) && canFilter(server.version, server.capabilities)) {
+    if (await brings(() => missing, haves, { filter })) return;
+    if (refusal === null && haves.length > 0 && await brings(absent, [], { filter })) return;
+    // It may be the filter that the server refuses.
+    refusal = null as AgentqError | null;
+  }
   let denied: Oid | undefined;
   if (named === null || missing.every((oid) => named.has(oid))) {
     if (await brings(() => missing, haves)) return;

@@ -19,6 +19,8 @@ export interface FetchRequest {
   readonly depth?: number;
   /** Commits alone, without trees; only where the server filters. */
   readonly commitsOnly?: boolean;
+  /** Otherwise, what to leave out there. */
+  readonly filter?: string | undefined;
   /** False where the asking side may lack what the haves reach: no deltas against that. */
   readonly thin?: boolean;
 }
@@ -95,7 +97,8 @@ export function fetchRequest(
   const haves = request.haves.slice(0, MAX_HAVES).map((oid) => pktLine(`have ${oid}\n`));
   const shallow = (request.shallow ?? []).map((oid) => pktLine(`shallow ${oid}\n`));
   const depth = canDeepen(version, capabilities) ? request.depth : undefined;
-  const filter = request.commitsOnly && canFilter(version, capabilities);
+  const filter = canFilter(version, capabilities) &&
+    (request.commitsOnly ? "tree:0" : request.filter);
   const isAllowed = (word: string) => word !== "thin-pack" || request.thin !== false;
   if (version === 2) {
     return Buffer.concat([
@@ -105,7 +108,7 @@ export function fetchRequest(
       ...request.wants.map((oid) => pktLine(`want ${oid}\n`)),
       ...shallow,
       ...(depth === undefined ? [] : [pktLine(`deepen ${depth}\n`)]),
-      ...(filter ? [pktLine("filter tree:0\n")] : []),
+      ...(filter ? [pktLine(`filter ${filter}\n`)] : []),
       ...haves,
       pktLine("done\n"),
       FLUSH,
@@ -123,7 +126,7 @@ export function fetchRequest(
     ),
     ...shallow,
     ...(depth === undefined ? [] : [pktLine(`deepen ${depth}\n`)]),
-    ...(filter ? [pktLine("filter tree:0\n")] : []),
+    ...(filter ? [pktLine(`filter ${filter}\n`)] : []),
     FLUSH,
     ...haves,
     pktLine("done\n"),

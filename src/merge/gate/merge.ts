@@ -15,6 +15,7 @@ import { findReworded, isBackupOf, moves, standApart } from "./moved.ts";
 import { repeatedLines } from "./put-again.ts";
 import { countOf, type Counts } from "./words.ts";
 import type { CommitGraph } from "../graph.ts";
+import { namingWholeDiff } from "../missing.ts";
 import type { Overlay } from "../overlay.ts";
 import type { PairedVersions } from "../rename-state.ts";
 import { pathText } from "../state.ts";
@@ -26,7 +27,19 @@ import type { MergeOptions, MergeResult } from "../types.ts";
  * Compares `tree` with a merge already made in `db`; `tip` is the tree that later commits made of it. The paths
  * `partly` were in conflict in this or an earlier step of an octopus: more than these two sides made them.
  */
-export function* compareMerge(
+export function* compareMerge(...args: Parameters<typeof compare>): Steps<JudgedLoss[]> {
+  try {
+    return yield* compare(...args);
+  } catch (error) {
+    const [db, graph, merged, tree] = args;
+    const sides = [merged.ours, merged.theirs].map((side) =>
+      [merged.baseTree, graph.tree(side)] as const
+    );
+    throw namingWholeDiff(db, [[merged.tree, tree], ...sides], error);
+  }
+}
+
+function* compare(
   db: Overlay,
   graph: CommitGraph,
   merged: MergeResult,

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { asBuffer } from "../../git/oid.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
-import { isRegular, type Version } from "../entry.ts";
+import { isLink, isRegular, type Version } from "../entry.ts";
 import { hasNul } from "../similarity.ts";
 import type { Steps } from "../steps.ts";
 import { treePaths } from "../tree-paths.ts";
@@ -50,7 +50,9 @@ export function* markedFiles(
     isRegular(right.mode) && left.oid !== right.oid &&
     (left.mode === 0 ? deleted.length + between.length > 0 : isRegular(left.mode))
   );
-  need(db, changed.map(({ right }) => right));
+  // A landing reads the targets of new links next.
+  const links = all.filter(({ right }) => isLink(right.mode));
+  need(db, [...changed, ...links].map(({ right }) => right));
   const marked: MarkedFile[] = [];
   for (const { path, left, right } of changed) {
     yield;
