@@ -21,7 +21,7 @@ import { containsEdit, unformatted, unformattedLines, withoutRemarks } from "./c
 import { isLaidOutAnew, type Place, SHOWN_LINES, slice } from "./layout.ts";
 import type { Loss, Lost, PathContext } from "./loss.ts";
 import { FORMATTED_LINES, skeleton } from "./reformatted.ts";
-import { unspelled } from "./spelling.ts";
+import { renumbered, unspelled } from "./spelling.ts";
 import { wordCounts } from "./words.ts";
 import { bareText } from "./written.ts";
 
@@ -70,8 +70,12 @@ export function* findOneSided(
       }
       if (containsEdit(old, own, now)) continue;
       // What looks like formatting may be the side's very edit.
-      const isMended = !verbatim.has(hunk) && (unformatted(old) === unformatted(own) ||
-        containsEdit(bare(old), bare(own), bare(now)));
+      const end = Math.min(place.to, lines[RESULT]!.count);
+      const start = Math.max(0, Math.min(place.from, end));
+      const isMended = !verbatim.has(hunk) &&
+        (unformatted(old) === unformatted(own)
+          ? followsSigns(old, own, now, slice(lines[RESULT]!, start, end - start))
+          : containsEdit(bare(old), bare(own), bare(now)));
       if (isMended) continue;
       const added = addedLines(lines[BASE]!, lines[side]!, hunk);
       const known = wordCounts(old);
@@ -94,6 +98,21 @@ export function* findOneSided(
   return null;
 }
 
+/** Whether parentheses or commas that a side added or removed within its lines came or went in the result too. */
+function followsSigns(
+  ...texts: [old: Uint8Array, own: Uint8Array, taken: Uint8Array, result: Uint8Array]
+): boolean {
+  const trends = (sign: RegExp): [side: number, merge: number] => {
+    const [old, own, taken, result] = texts.map((text) =>
+      Buffer.from(text).toString("latin1").match(sign)?.length ?? 0
+    );
+    return [Math.sign(own! - old!), Math.sign(result! - taken!)];
+  };
+  // Wrapping a line brings signs of its own.
+  if (trends(/\n/g)[0] !== 0) return true;
+  return [/\(/g, /,(?!\r?\n)/g].map(trends).every(([side, merge]) => side === 0 || side === merge);
+}
+
 /** As many lines, without what a formatter changes. */
 const unstyled = (text: Uint8Array): Buffer =>
   Buffer.from(
@@ -104,7 +123,7 @@ const unstyled = (text: Uint8Array): Buffer =>
 /** Without comments too. */
 const bare = (text: Uint8Array): Uint8Array =>
   Buffer.from(
-    unstyled(withoutRemarks(text)).toString("latin1").replace(/^(?:#|\/\/).*/gm, ""),
+    unstyled(renumbered(withoutRemarks(text))).toString("latin1").replace(/^(?:#|\/\/).*/gm, ""),
     "latin1",
   );
 

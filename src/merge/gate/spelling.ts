@@ -56,3 +56,13 @@ export function rejoined(path: string, data: Uint8Array): Uint8Array {
     .replace(/(?<!["'])["'](?:(?: ?\\)?\r?\n[ \t]+| )[rbf]?["'](?!["'])/g, "");
   return Buffer.from(text, "latin1");
 }
+
+/** As many lines, with decimal numbers by their value and without the numbers of a list. */
+export function renumbered(data: Uint8Array): Uint8Array {
+  const text = asBuffer(data).toString("latin1").replace(/^[ \t]*\d+[.)] /gm, "")
+    .replace(
+      /(?<![\w.])(?:(?:\d{1,7}\.\d{0,7}|\.\d{1,7})(?:e[+-]?\d\d?)?|\d{1,7}e[+-]?\d\d?)(?![\d.])/gi,
+      (number) => String(Number(number)),
+    );
+  return Buffer.from(text, "latin1");
+}

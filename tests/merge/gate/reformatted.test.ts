@@ -67,3 +67,19 @@ for (
     passes(texts, `mine\n${formatted(edit)}more\n`);
   });
 }
+
+for (
+  const [old, hers, his, formatted, both] of [
+    ["x = a + b * c", "x = (a + b) * c", "x = a + b * d", "x = a + b * d;", "x = (a + b) * d;"],
+    ['H = ("a")', 'H = ("a",)', 'H = ("b")', 'H = "b"', 'H = ("b",)'],
+    ["price = 1.25", "price = 2.75", "price = 3.50", "price = 3.5;", "price = 4.5"],
+    ["lr = 1E-5", "lr = 2E-5", "lr = 3E-5", "lr = 3e-5", "lr = 4e-5"],
+  ] as const
+) {
+  test(`formatting the side that was taken doesn't answer ${hers}`, () => {
+    const file = (line: string): string => within(`${line}\n`);
+    const texts: Texts = [file(old), file(hers), file(his)];
+    refused(texts, file(formatted));
+    passes(texts, file(both));
+  });
+}
