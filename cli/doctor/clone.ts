@@ -124,8 +124,8 @@ function lacks(repository: Repository): Check[] {
     checks.push(check(
       "shallow",
       "warn",
-      "a shallow clone: history that a merge needs may have to be fetched first",
-      "Nothing to do; git fetch --unshallow makes the first landing quicker.",
+      "a shallow clone: the first landing fetches the history into the state directory",
+      "Nothing to do. In a clone made with --filter=blob:none that history comes without old files; submit --no-wait needs none.",
     ));
   }
   const promisor = promisorOf(repository);

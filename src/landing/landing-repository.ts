@@ -1,8 +1,10 @@
 /** Where a lander keeps objects and worktrees. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { quoteConfig } from "../git/config-file.ts";
 import { fetchedRefs, forgetFetched } from "../git/fetched-refs.ts";
 import { initRepository } from "../git/init.ts";
+import { promisorOf } from "../git/missing-blobs.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
 import { infoRules } from "../git/work-tree-settings.ts";
@@ -25,15 +27,19 @@ export function landingRepository(
   }
   // Git has one info/attributes for all worktrees, so only clones that agree on it can share a repository.
   const attributes = clone && infoRules(clone, "attributes");
-  if (attributes) {
-    const digest = createHash("sha256").update(attributes).digest("hex").slice(0, 16);
+  // A partial clone's is partial too, so that history comes without its blobs.
+  const promisor = clone && promisorOf(clone);
+  const config = promisor ? `[remote ${quoteConfig(promisor)}]\n\tpromisor = true\n` : "";
+  for (const part of [attributes, config]) {
+    if (!part) continue;
+    const digest = createHash("sha256").update(part).digest("hex").slice(0, 16);
     directory = directory.replace(/(\.git)?$/, `-${digest}.git`);
   }
   if (!fs.existsSync(join(directory, "HEAD"))) {
     // Made aside and renamed, so that nobody ever finds half of it.
     const made = `${directory}.${randomBytes(8).toString("hex")}`;
     try {
-      initRepository(made, { bare: true, branch: "main" });
+      initRepository(made, { bare: true, branch: "main", config });
       if (attributes) replaceFileDurable(join(made, "info", "attributes"), attributes);
       fs.renameSync(made, directory);
     } catch (error) {

@@ -1,11 +1,14 @@
 /** A partial clone's fetches leave out what its filter does, and landings get what they need all the same. */
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import process from "node:process";
 import { openRepository } from "../../src/git/repository.ts";
 import { git } from "../helpers/git.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { results } from "./harness/chains.ts";
-import { pushOutside, SHARED_FILE, type TestOrigin } from "./harness/origin.ts";
+import { serveCounted } from "./harness/counted.ts";
+import { makeOrigin, pushOutside, SHARED_FILE, type TestOrigin } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 import { webServer } from "./harness/transports.ts";
 import { makeHttpsOrigin } from "./harness/webserver.ts";
@@ -88,4 +91,31 @@ scenario("a conflict outside the sparse checkout is resolved as advised", async 
   assert.match((await run(a, ["submit"])).stderr, /left in progress.*git add --sparse them/);
   assert.match((await run(a, ["submit"])).stderr, /Resolve.*git add --sparse them/);
   git(a.dir, "add", "--sparse", "out/shared.txt");
+});
+
+scenario("a clone that is shallow too gets the history without its blobs", async () => {
+  const origin = makeOrigin({
+    files: { "shared.txt": SHARED_FILE, asset: randomBytes(300_000).toString("hex") },
+  });
+  git(origin.dir, "config", "uploadpack.allowFilter", "true");
+  pushOutside(origin, { asset: "small\n" });
+  const server = await serveCounted(origin, "git://");
+  try {
+    origin.url = server.url;
+    const a = makeAgent(origin, {
+      env: { AGENTQ_LEASE_TTL: "60", PATH: process.env.PATH! },
+      clone: ["--no-local", "--filter=blob:none", "--depth=1"],
+    });
+    pushOutside(origin, { "shared.txt": edited(40, "theirs") });
+    agentCommit(a, { "shared.txt": edited(4, "mine") });
+    const check = "grep -q theirs shared.txt && git diff $AGENTQ_TIP && git fsck && git gc";
+    const { received } = await server.during(() => runJson(a, ["submit", "--verify-cmd", check]));
+    assert.ok(received < 100_000, String(received));
+    agentCommit(a, { more: "more\n" });
+    await runJson(a, ["submit", "--verify-cmd", `git cat-file -s ${origin.initial}:asset`]);
+    agentCommit(a, { "shared.txt": edited(40, "against") });
+    assert.deepEqual((await runJson(a, ["submit"], 1)).files, ["shared.txt"]);
+  } finally {
+    await server.stop();
+  }
 });
