@@ -106,6 +106,12 @@ function seekerOf(layout: Layout): (line: Versions) => boolean {
     if (stands(rewrites, others) || stands(fromSide, own)) return true;
     if (isEnough(layout, keys.side[own]!) || isEnough(layout, keys.other[others]!)) return true;
     const all = [slice(side, own, 1), slice(other, others, 1), slice(base, old, 1)];
+    // A third number may leave the line with few of its words.
+    const isRenumbered = around(rewrites, others, others).some(({ at, removed, newAt, added }) =>
+      at <= others && others < at + removed && removed === added &&
+      all.every((line) => isRenumberedText(line, slice(layout.result, newAt + others - at, 1)))
+    );
+    if (isRenumbered) return true;
     runs ??= runsIn(tokensOf(texts.result));
     for (const [i, key] of [keys.side[own]!, keys.other[others]!].entries()) {
       if (!known.keys.result.has(key) && runs(tokensOf(all[i]!)) > 0) return true;
