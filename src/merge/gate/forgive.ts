@@ -22,7 +22,8 @@ import { markersStand } from "./markers.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { moves } from "./moved.ts";
 import type { Loss } from "./loss.ts";
-import { rejoined, unspelled } from "./spelling.ts";
+import { coarse, withoutFormatting } from "./later-formatting.ts";
+import { rejoined } from "./spelling.ts";
 import { isText, textOf } from "./texts.ts";
 import { shared, wordCounts, wordList } from "./words.ts";
 import { diffLines } from "../text/diff.ts";
@@ -32,13 +33,6 @@ import { type Difference, treePaths } from "../tree-paths.ts";
 
 /** Less of a text's words than this are left: it was written anew. */
 const REWRITTEN = 0.5;
-
-/** Joining string literals moves their prefixes. */
-const coarse = (data: Uint8Array): Uint8Array =>
-  Buffer.from(
-    Buffer.from(unspelled(data)).toString("latin1").replace(/\b[frb](?=["'])/g, ""),
-    "latin1",
-  );
 
 /**
  * Judges losses of the merge commit `merge` by `tip`, to which `later` commits lead from it: what of a loss
@@ -137,7 +131,7 @@ export function forgiveness(
   return function* (loss) {
     yield;
     if (loss.kind === "markers" || loss.isTorn) return yield* unmarked(loss);
-    const left = yield* loss.again(commitTree(db, tip));
+    const left = yield* loss.again(withoutFormatting(db, loss, merge, tip));
     if (left === null && isStillDropped(loss)) return loss;
     // Markers are what a repair that went wrong leaves, and no change on purpose.
     if (left === null || left.kind === "markers") return left;

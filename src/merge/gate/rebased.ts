@@ -84,7 +84,8 @@ function sideMatcher(
   path: string,
   old: readonly Uint8Array[],
 ): (side: readonly string[]) => boolean {
-  const wordsOf = (line: string): string[] => wordList(Buffer.from(line, "latin1"));
+  const wordsOf = (line: string): string[] =>
+    wordList(Buffer.from(line, "latin1")).map((word) => word.toLowerCase());
   const lines = old.flatMap(linesOf).map(wordsOf);
   const [known, words] = [new Set(lines.map(String)), new Set(lines.flat())];
   return (side) => {
@@ -120,6 +121,8 @@ function conflictsIn(data: Uint8Array): Conflict[] {
   const bytes = asBuffer(data);
   if (!["<<<<<<< ", ">>>>>>> "].some((marker) => bytes.includes(marker)) || hasNul(data)) return [];
   const conflicts: Conflict[] = [];
+  // In a table it stands within a cell.
+  const hasOpening = bytes.includes("<<<<<<< HEAD");
   let opened = 0;
   let sides: string[][] = [];
   const lines = linesOf(data);
@@ -141,7 +144,7 @@ function conflictsIn(data: Uint8Array): Conflict[] {
       // A squash's label is any branch's name, as an example's is; but an example has all three markers.
       const isRemnant = sides.length < 2 && /^>{7} [\w./@-]+$/.test(line);
       // A formatter took it for a quotation, so it stood in no code block.
-      const isMangled = opened > 0 && line.startsWith("> ");
+      const isMangled = line.startsWith("> ") && (opened > 0 || hasOpening);
       close(i + 1, isRemnant || isMangled || GITS.test(line.replace(CLOSING, "")));
     } else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
     else sides.at(-1)?.push(line);

@@ -111,7 +111,6 @@ function seekerOf(layout: Layout): (line: Versions) => boolean {
       at <= others && others < at + removed && removed === added &&
       all.every((line) => isRenumberedText(line, slice(layout.result, newAt + others - at, 1)))
     );
-    if (isRenumbered) return true;
     runs ??= runsIn(tokensOf(texts.result));
     for (const [i, key] of [keys.side[own]!, keys.other[others]!].entries()) {
       if (!known.keys.result.has(key) && runs(tokensOf(all[i]!)) > 0) return true;
@@ -130,6 +129,6 @@ function seekerOf(layout: Layout): (line: Versions) => boolean {
           }) && ++matches >= nth
       );
     };
-    return isIn(fresh.lines, 0.5) || isIn(fresh.runs, 1);
+    return nth === 1 && isRenumbered || isIn(fresh.lines, 0.5) || isIn(fresh.runs, 1);
   };
 }

@@ -124,3 +124,11 @@ test("markers of a squash are refused as a formatter leaves them in a list", () 
   });
   assert.deepEqual(refused(dir).files, ["a.md"]);
 });
+
+test("markers of a squash are refused as a formatter leaves them in a table", () => {
+  const head = "| a |\n| - |\n";
+  const dir = apart({ "a.md": head }, {}, {
+    "a.md": `${head}| <<<<<<< HEAD |\n| x |\n| ======= |\n| y |\n\n> > > > > > > feat\n`,
+  });
+  assert.deepEqual(refused(dir).files, ["a.md"]);
+});

@@ -31,3 +31,11 @@ test("joining string literals forgives nothing", () => {
   step(dir, log('bye"'));
   refuses(dir, ["a.py"]);
 });
+
+test("a word that a formatter spells as the lost line did brings nothing back", () => {
+  const css = (more: string) => ({ f: `a{COLOR:red}\n${more}` });
+  const dir = apart(css(""), css(".main{color:blue}\n"), css(".c{top:0}\n"));
+  merge(dir, ["-s", "ours"]);
+  step(dir, { f: "a {\n  color: red;\n}\n.c {\n  top: 0;\n}\n" });
+  refuses(dir, ["f"]);
+});
