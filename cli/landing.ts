@@ -244,7 +244,11 @@ export async function reaches(
   ancestor: Oid,
   clone?: Repository | null,
 ): Promise<boolean> {
-  const { originReaches } = await import("../src/landing/origin-reaches.ts");
+  const { originReaches, reachesNearby } = await import("../src/landing/origin-reaches.ts");
+  const here = clone === undefined ? context.repositoryOrNull() : clone;
+  // Without a full clone, fetching would bring the whole history.
+  const lacksHistory = here === null || here.shallow.size > 0;
+  if (lacksHistory && await reachesNearby(origin, commit, ancestor, context.signal)) return true;
   const open = (shallow?: readonly Oid[]) => workingRepository(context, origin, shallow, clone);
   return await originReaches(origin, open, commit, ancestor, context.signal);
 }

@@ -146,6 +146,8 @@ export interface Origin {
     signal?: AbortSignal,
     generations?: number,
   ): Promise<Map<Oid, Uint8Array>>;
+  /** Whether a server gives `readCommits` several generations at once, and without their trees. */
+  filtersCommits?(signal?: AbortSignal): Promise<boolean>;
   /**
    * The commits at which a shallow origin's history ends; none for a whole one. A server tells those who may
    * push, and isn't asked again after a push.

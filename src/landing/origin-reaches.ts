@@ -1,5 +1,6 @@
 /** Ancestry in the origin's history, for those who only look. */
 import { isAgentqError } from "../errors.ts";
+import { parseCommitLinks } from "../git/commit.ts";
 import { isAncestor } from "../git/history.ts";
 import type { Repository } from "../git/repository.ts";
 import type { Oid, Origin } from "../git/types.ts";
@@ -26,4 +27,24 @@ export async function originReaches(
     // Only now: asking takes the right to push, which a reader may lack.
     return await walk(await origin.shallow?.(signal));
   });
+}
+
+/** Whether the newest commits alone show that `commit` reaches `ancestor`. False proves nothing. */
+export async function reachesNearby(
+  origin: Origin,
+  commit: Oid,
+  ancestor: Oid,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  if (!await origin.filtersCommits?.(signal)) return false;
+  for (const generations of [8, 256]) {
+    const commits = await origin.readCommits([commit], signal, generations);
+    const reached = new Set([commit]);
+    for (const oid of reached) {
+      const data = commits.get(oid);
+      for (const parent of data ? parseCommitLinks(data, oid).parents : []) reached.add(parent);
+    }
+    if (reached.has(ancestor)) return true;
+  }
+  return false;
 }

@@ -7,7 +7,7 @@ import { makeLongQueue } from "../../bench/fixtures/long-queue.ts";
 import { git } from "../helpers/git.ts";
 import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
 import { serveCounted } from "./harness/counted.ts";
-import { makeOrigin } from "./harness/origin.ts";
+import { makeOrigin, pushOutside } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 
 const env = { AGENTQ_LEASE_TTL: "60" };
@@ -82,6 +82,26 @@ scenario("moved, copied, similar and large files cost what is new in them", asyn
     await costs({ a: `a${fresh}`, b: `b${fresh}`, c: `c${fresh}` }, 70_000);
     git(origin.dir, "fsck", "--strict");
     assert.equal(git(origin.dir, "rev-parse", "main"), git(agent.dir, "rev-parse", "HEAD"));
+  } finally {
+    await server.stop();
+  }
+});
+
+scenario("after a direct push, a shallow clone looks without fetching the history", async () => {
+  const origin = makeOrigin({ files: { asset: randomBytes(300_000).toString("hex") } });
+  git(origin.dir, "config", "uploadpack.allowFilter", "true");
+  const server = await serveCounted(origin, "http");
+  try {
+    origin.url = server.url;
+    const author = makeAgent(origin, { env });
+    agentCommit(author, { asset: "small\n" });
+    await runJson(author, ["submit"]);
+    for (let n = 0; n < 10; n++) pushOutside(origin, { direct: `${n}\n` });
+    const reader = makeAgent(origin, { env, clone: ["--no-local", "--depth=1"] });
+    for (const args of [["status"], ["doctor", "--read-only"]]) {
+      const { received } = await server.during(() => runJson(reader, args));
+      assert.ok(received < 40_000, `${args}: ${received}`);
+    }
   } finally {
     await server.stop();
   }

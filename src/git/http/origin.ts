@@ -134,6 +134,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     },
     refs: reading.refs,
     readCommits: reading.readCommits,
+    filtersCommits: reading.filtersCommits,
     fetch: reading.fetch,
     shallow: async (signal) => shallowBy(await receivePack(signal)),
     objects: () => null,

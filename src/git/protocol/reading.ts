@@ -30,6 +30,7 @@ export interface ReadingOptions {
 
 /** What a wire can do for an {@link Origin}. */
 export interface Reading extends Pick<Origin, "refs" | "readCommits" | "fetch"> {
+  filtersCommits: NonNullable<Origin["filtersCommits"]>;
   /**
    * Those of the clone's own commits that the server has, `near` asked about besides; none where the
    * server can't be asked.
@@ -169,7 +170,12 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     return await heldByServer(wire, haves, signal) ?? [];
   }
 
-  return { refs, readCommits, fetch, common };
+  async function filtersCommits(signal?: AbortSignal): Promise<boolean> {
+    const { version, capabilities } = await wire.describe(signal);
+    return version === 2 && canFilter(version, capabilities);
+  }
+
+  return { refs, readCommits, filtersCommits, fetch, common };
 }
 
 /** What the branches of an advertisement that lists them hold. */
