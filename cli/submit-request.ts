@@ -9,6 +9,7 @@ import { resolveCommit } from "../src/git/revision.ts";
 import { addCommand } from "../src/git/sparse.ts";
 import { type Change, filterDoubt, uncommittedChanges } from "../src/git/status.ts";
 import { checkRequest, type SubmitRequest } from "../src/landing/submit-request.ts";
+import { compiledEagerly } from "../src/platform/jit.ts";
 import type { Flags } from "./spec.ts";
 
 /** What is to be landed. @throws `work-tree-dirty`, `operation-in-progress`, `revision-unknown` */
@@ -38,7 +39,7 @@ export function termsOf(flags: Flags): Omit<SubmitRequest, "candidate"> {
 export function checkedOutChanges(repository: Repository, limit: number): Change[] {
   const hasIndex = () => existsSync(join(repository.gitDir, "index"));
   try {
-    const changes = uncommittedChanges(repository, { limit });
+    const changes = compiledEagerly(() => uncommittedChanges(repository, { limit }));
     if (changes.length === 0 || hasIndex()) return changes;
   } catch (error) {
     if (!isAgentqError(error, "object-missing") || hasIndex()) throw error;

@@ -40,7 +40,8 @@ export function scanIndex(path: string, tree: Oid, files: WorkTree): Scan | null
   if (end === null || !holdsTree(data, end * 4, count, tree)) return null;
 
   const entries: IndexEntry[] = [];
-  const root = `${files.root}/`;
+  // The kernel walks every component of a path, so the shorter the better.
+  const root = isCurrentDirectory(files.root) ? "" : `${files.root}/`;
   const written = timestamp.sec * 1e3 + timestamp.nsec / 1e6;
   let previous = "";
   let directory = "";
@@ -115,6 +116,15 @@ function isUntouched(path: string, words: Uint32Array, at: number, written: numb
       stat.ino >>> 0 === words[at + 5] &&
       ((stat.mode ^ words[at + 6]!) & TYPE_AND_EXECUTABLE) === 0 &&
       stat.uid === words[at + 7] && stat.gid === words[at + 8] && stat.size === words[at + 9];
+  } catch {
+    return false;
+  }
+}
+
+function isCurrentDirectory(path: string): boolean {
+  try {
+    const [here, there] = [".", path].map((one) => fs.statSync(one, { bigint: true }));
+    return here!.dev === there!.dev && here!.ino === there!.ino;
   } catch {
     return false;
   }

@@ -77,10 +77,19 @@ export function openWorkTree(root: string): WorkTree {
     }
   };
 
+  /** Plain numbers first: big integers cost several times the system call. */
+  const holdsDirectory = (path: string): boolean => {
+    try {
+      return fs.lstatSync(at(path), { throwIfNoEntry: false })?.isDirectory() ?? false;
+    } catch {
+      return lookAt(path)?.isDirectory() ?? false;
+    }
+  };
+
   const isReal = (directory: string): boolean => {
     const known = directories.get(directory);
     if (known !== undefined) return known;
-    const real = isReal(parentOf(directory)) && (lookAt(directory)?.isDirectory() ?? false);
+    const real = isReal(parentOf(directory)) && holdsDirectory(directory);
     directories.set(directory, real);
     return real;
   };
