@@ -10,15 +10,16 @@ import { overlay } from "../../src/merge/overlay.ts";
 const missing = (oid: Oid): never => assert.fail(`${oid} is missing`);
 const WHO = "A <a@b> 1700000000 +0000";
 
-/** The verdict on a merge of `hers` (the branch) and `his` (the candidate) that was settled as `result`. */
+/** The verdict on a merge of `hers` (the branch) and `his` (the candidate) that was settled as `result`, and changed to `later` in the next commit. */
 export function judge(
-  [base, hers, his, result]: readonly [string, string, string, string],
+  [base, hers, his, result, later]: readonly [string, string, string, string, string?],
   drops: readonly string[] = [],
+  path = "f",
 ): GateVerdict {
   const db = overlay({ read: missing, has: () => false, stat: missing });
   const commit = (text: string, parents: Oid[], message = "x\n"): Oid => {
     const oid = db.write("blob", Buffer.from(text));
-    const tree = db.write("tree", serializeTree([{ path: "f", mode: 0o100644, oid }]));
+    const tree = db.write("tree", serializeTree([{ path, mode: 0o100644, oid }]));
     return db.write(
       "commit",
       serializeCommit({ tree, parents, author: WHO, committer: WHO, message }),
@@ -26,7 +27,8 @@ export function judge(
   };
   const root = commit(base, []);
   const tip = commit(hers, [root], "hers\n");
-  const candidate = commit(result, [commit(his, [root], "his\n"), tip]);
+  const merge = commit(result, [commit(his, [root], "his\n"), tip]);
+  const candidate = later === undefined ? merge : commit(later, [merge]);
   return checkGate(db, { tip, candidate, drops });
 }
 

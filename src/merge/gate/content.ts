@@ -1,6 +1,7 @@
 /** Whether a path's content, there as a file of the right type, lacks what a side did to it. */
 import { isRegular, isSubmodule } from "../entry.ts";
 import { withAdapted } from "./adapted.ts";
+import { compareTokens } from "./by-tokens.ts";
 import { isMergedByWords } from "./by-words.ts";
 import { cutsOf, type Merged, mergedText } from "./cuts.ts";
 import { withoutCommented } from "./commented.ts";
@@ -11,7 +12,6 @@ import { findOneSided } from "./one-side.ts";
 import { type PathTexts, prepare } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
 import { isMergedAndFormatted, skeleton } from "./reformatted.ts";
-import { findRewrapped } from "./rewrapped.ts";
 import { rejoined, respelled } from "./spelling.ts";
 import { BARELY, findAgreedLoss, findTextLoss, ranges, readTexts, textOf } from "./texts.ts";
 import { shared, wordCounts } from "./words.ts";
@@ -26,9 +26,10 @@ export function* findContentLoss(
   const texts = readTexts(context.db, [base, ours, theirs, result]);
   if (!texts) return findOpaqueLoss(versions, lost);
   const found = (yield* findLossOfWords(context, versions, texts, lost)) ??
-    (isPartial
-      ? null
-      : (yield* findOneSided(context, texts, lost)) ?? (yield* findRewrapped(texts, lost)));
+    (isPartial ? null : yield* findOneSided(context, texts, lost));
+  const byTokens = isPartial ? null : yield* compareTokens(context, versions.path, texts, lost);
+  if (byTokens === "whole") return null;
+  if (byTokens !== null) return found ?? byTokens;
   if (found === null) return null;
   const plain = texts.map((text) => rejoined(versions.path, text));
   return (yield* isMergedAndFormatted(plain)) ? null : found;

@@ -94,3 +94,21 @@ export function* isMergedAndFormatted(texts: readonly Uint8Array[]): Steps<boole
   const { data, conflicts } = mergeTexts(one!, two!, three!, { labels, algorithm: "bounded" });
   return conflicts === 0 && four!.equals(data);
 }
+
+/**
+ * Whether no line that a side only laid out anew is back as it was: tokens don't show that.
+ * @param texts base, ours, theirs and the result
+ */
+export function keepsLayout(texts: readonly Uint8Array[]): boolean {
+  const [base, ours, theirs, result] = texts.map((text) => countWords(linesOf(plain(text))));
+  if (texts.slice(0, 3).some((text) => asBuffer(text).equals(texts[3]!))) return false;
+  return ([[1, ours!], [2, theirs!]] as const).every(([side, own]) => {
+    const edits = editsOf(texts[0]!, texts[side]!);
+    const gone = edits.flatMap(({ old }) => old).filter((line) =>
+      countOf(own, line) < countOf(base!, line)
+    );
+    const back = gone.filter((line) => countOf(result!, line) > countOf(own, line));
+    // A line that the other side shortened needn't be wrapped any more.
+    return back.length === 0 || isFormatted(edits) && back.length * 2 < gone.length;
+  });
+}

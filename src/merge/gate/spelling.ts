@@ -16,7 +16,7 @@ export function respelled(path: string, data: Uint8Array): Uint8Array {
       // An underlined heading that gets a `#` instead isn't commented out.
       .replace(
         /^(\w.*\r?\n)(=|-)\2+\r?\n/gm,
-        (_, title, sign) => `${sign === "=" ? "#" : "##"} ${title}`,
+        (_, title, sign) => `${sign === "=" ? "#" : "##"} ${title}\n`,
       );
   }
   if (/\.pyi?$/.test(path)) text = text.replace(/(?<=[\s(,:=[{])[uU](?=["'])/g, "");

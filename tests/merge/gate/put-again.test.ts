@@ -41,7 +41,7 @@ describe("in one file, a guard of every handler, put into the other side's new o
     }));
   });
 
-  test("stands for none of a handler that the other side deleted: that is to be said", () => {
+  test("stands for that of a handler which the other side deleted for it", () => {
     const all = (guard: string): string =>
       handler("users", guard, OLD) + handler("orders", guard, OLD) + handler("carts", guard, OLD);
     const fewer = (guard: string, items: string): string =>
@@ -50,7 +50,8 @@ describe("in one file, a guard of every handler, put into the other side's new o
       const dir = merged({ "a.ts": all("") }, { "a.ts": all(GUARD) }, { "a.ts": fewer("", "") }, {
         "a.ts": fewer(GUARD, items),
       });
-      refuses(dir, ["a.ts"]);
+      if (items === GUARD) passes(dir);
+      else refuses(dir, ["a.ts"]);
       passes(dir, ["a.ts"]);
     }
   });
