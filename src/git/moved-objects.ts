@@ -4,7 +4,7 @@
  */
 import { parseCommitLinks } from "./commit.ts";
 import type { Enumerated } from "./enumerate.ts";
-import { isGitlinkMode, isTreeMode, parseTree } from "./tree.ts";
+import { reachable } from "./reachable.ts";
 import { EMPTY_TREE, type ObjectReader, type Oid } from "./types.ts";
 
 /** Bytes at new paths below which sending them is cheaper than reading every directory. */
@@ -27,7 +27,7 @@ export function withoutMoved(objects: ObjectReader, list: Enumerated[]): Enumera
   );
   const roots = [...commits.values()].flatMap(({ parents }) => parents)
     .filter((oid) => !commits.has(oid) && objects.has(oid)).map((oid) => linksOf(oid).tree);
-  const held = reachable(objects, roots, new Map());
+  const held = reachable(objects, roots);
   const rest = list.filter(({ oid }) => !held.has(oid));
 
   const newest = [...commits.values()].findLast(({ tree }) => tree !== EMPTY_TREE);
@@ -46,20 +46,6 @@ export function withoutMoved(objects: ObjectReader, list: Enumerated[]): Enumera
 }
 
 const isAdded = ({ type, base }: Enumerated): boolean => type === "blob" && base === undefined;
-
-type Found = Map<Oid, "tree" | "blob">;
-
-/** The trees `roots` and all below them; those in `closed`, and those that aren't here, aren't looked into. */
-function reachable(objects: ObjectReader, roots: readonly Oid[], closed: Found): Found {
-  const found: Found = new Map(roots.map((oid) => [oid, "tree"]));
-  for (const [tree, type] of found) {
-    if (type !== "tree" || tree === EMPTY_TREE || closed.has(tree) || !objects.has(tree)) continue;
-    for (const { mode, oid } of parseTree(objects.read(tree).data, tree)) {
-      if (!isGitlinkMode(mode)) found.set(oid, isTreeMode(mode) ? "tree" : "blob");
-    }
-  }
-  return found;
-}
 
 interface Base {
   readonly oid: Oid;

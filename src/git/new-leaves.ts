@@ -1,5 +1,6 @@
 /** The files and submodule links that commits introduce, with their paths. */
 import { newCommits } from "./enumerate.ts";
+import { reachable } from "./reachable.ts";
 import { isTreeMode, parseTree, type TreeEntry } from "./tree.ts";
 import type { ObjectReader, Oid } from "./types.ts";
 
@@ -34,8 +35,8 @@ export function* newLeaves(
   }
 }
 
-/** The files and links of the commits that those new commits build on. It reads their trees whole. */
-export function oldLeaves(
+/** The trees and blobs of the commits that those new commits build on. It reads their trees whole. */
+export function oldObjects(
   objects: ObjectReader,
   want: Oid,
   haves: readonly Oid[],
@@ -44,13 +45,5 @@ export function oldLeaves(
   const { commits, treeOf } = newCommits(objects, [want], haves, undefined, shallow);
   const fresh = new Set(commits.map(({ oid }) => oid));
   const bases = commits.flatMap(({ parents }) => parents).filter((oid) => !fresh.has(oid));
-  const trees = new Set(bases.flatMap((oid) => treeOf(oid) ?? []));
-  const leaves = new Set<Oid>();
-  for (const tree of trees) {
-    if (!objects.has(tree)) continue;
-    for (const { mode, oid } of parseTree(objects.read(tree).data, tree)) {
-      (isTreeMode(mode) ? trees : leaves).add(oid);
-    }
-  }
-  return leaves;
+  return new Set(reachable(objects, bases.flatMap((oid) => treeOf(oid) ?? [])).keys());
 }

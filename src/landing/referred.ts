@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { lfsPointer } from "../git/lfs-pointer.ts";
-import { newLeaves, oldLeaves } from "../git/new-leaves.ts";
+import { newLeaves, oldObjects } from "../git/new-leaves.ts";
 import { pacer } from "../git/pacer.ts";
 import { quotePath } from "../git/path-quote.ts";
 import { listRefs } from "../git/refs.ts";
@@ -45,7 +45,7 @@ export async function provideReferred(
   let old: Set<Oid> | undefined;
   // A moved or copied file needs no upload. git-lfs finds that out without our reading every tree.
   const isMoved = (blob: Oid) =>
-    !hasLfs && (old ??= oldLeaves(objects, candidate, published, shallow)).has(blob);
+    !hasLfs && (old ??= oldObjects(objects, candidate, published, shallow)).has(blob);
   const pause = pacer(target.signal);
   for (const leaf of newLeaves(objects, candidate, published, shallow)) {
     if (isGitlinkMode(leaf.mode)) {
