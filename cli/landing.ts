@@ -228,11 +228,14 @@ export async function workingRepository(
   clone = context.repositoryOrNull(),
 ): Promise<Repository> {
   const { landingRepository } = await import("../src/landing/landing-repository.ts");
+  const { remoteName } = await import("../src/landing/stand-in.ts");
+  const filters = await origin.filtersCommits?.(context.signal);
   const name = hash("sha256", origin.url).slice(0, 16);
   return landingRepository(
     clone,
     join(context.stateDirectory, "clones", `${name}.git`),
     shallow,
+    filters ? remoteName({ clone, remote: context.remote }) : undefined,
   );
 }
 

@@ -125,7 +125,7 @@ function lacks(repository: Repository): Check[] {
       "shallow",
       "warn",
       "a shallow clone: the first landing fetches the history into the state directory",
-      "Nothing to do. In a clone made with --filter=blob:none that history comes without old files; submit --no-wait needs none.",
+      "Nothing to do. From a server that filters, that history comes without old files; submit --no-wait needs none.",
     ));
   }
   const promisor = promisorOf(repository);

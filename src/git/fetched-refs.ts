@@ -13,6 +13,8 @@ import type { Repository } from "./repository.ts";
 import type { FetchedTips, Oid } from "./types.ts";
 
 const PREFIX = "refs/agentq-fetched/";
+/** A commit whose history is here with all its blobs, in a partial repository. */
+export const BACKFILLED = "refs/agentq-backfilled/last";
 const KEPT = 32;
 
 export function fetchedRefs(repository: Repository): FetchedTips {
@@ -45,7 +47,7 @@ export function fetchedRefs(repository: Repository): FetchedTips {
 
 /** For when the history behind them may no longer count as complete. */
 export function forgetFetched(repository: Repository): void {
-  for (const { name } of repository.refs.list(PREFIX)) {
+  for (const { name } of repository.refs.list(PREFIX, BACKFILLED)) {
     updateRef(repository, { ref: name, new: null });
   }
 }

@@ -76,6 +76,8 @@ export interface FetchOptions {
   haves?: readonly Oid[];
   /** The blobs that a server may leave out, as `git fetch --filter` names them. */
   filter?: string | undefined;
+  /** Generations that a server need send. The cut is recorded nowhere: only for a store that is thrown away. */
+  depth?: number | undefined;
   signal?: AbortSignal;
 }
 
@@ -180,6 +182,8 @@ export interface FetchTarget extends ObjectDatabase {
   shallow?(): ReadonlySet<Oid>;
   /** Set in a repository of our own, which keeps them in refs. */
   fetched?: FetchedTips;
+  /** Set in a repository of our own that is partial by our choice, not the user's: what fetches leave out. */
+  filter?: string;
 }
 
 /** Fetched commits whose whole history is on disk, remembered from one process to the next. */

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { parseCommit } from "../git/commit.ts";
+import { enumerate } from "../git/enumerate.ts";
 import { isAncestor } from "../git/history.ts";
 import { pacer } from "../git/pacer.ts";
 import type { Repository } from "../git/repository.ts";
@@ -16,10 +17,10 @@ import { preparePipes } from "../platform/pipes.ts";
 import { runCommand } from "../platform/process.ts";
 import type { TicketEntry } from "./chain.ts";
 import { landingMerge } from "./landing-merge.ts";
+import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
 import { type Pins, pinsAt } from "./pins.ts";
-import { REASONS } from "./result.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
-import { configureStandIn, type LanderPlace, standIn } from "./stand-in.ts";
+import { configureStandIn, type LanderPlace, remoteName, standIn } from "./stand-in.ts";
 import { checksOf, runChecks } from "./verify.ts";
 import { createWorkingObjects } from "./working-objects.ts";
 import type { ReadyMerge, Refusal, Verified, Workshop } from "./workshop.ts";
@@ -41,10 +42,14 @@ export function createCloneWorkshop(
   repository: Repository,
   options: CloneWorkshopOptions,
 ): Workshop {
-  const objects = createWorkingObjects(origin, repository.objects);
+  const { place } = options;
+  const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
+  const nearby = isPrivate ? place.clone?.objects : undefined;
+  const objects = createWorkingObjects(origin, repository.objects, nearby);
   /** The newest answer of `contains`: asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
   let warned = false;
+  let canFetch: boolean | undefined;
 
   async function contains(commit: Oid, ancestor: Oid, signal: AbortSignal): Promise<boolean> {
     if (contained?.commit === commit && contained.ancestor === ancestor) return true;
@@ -61,10 +66,16 @@ export function createCloneWorkshop(
   ): Promise<ReadyMerge | Refusal> {
     const { candidate } = ticket.message;
     await objects.ensure(tip === null ? [candidate] : [tip, candidate], signal);
-    return await objects.supplied(
+    const made = await objects.supplied(
       () => inTurns(landingMerge(objects, ticket, tip), pacer(signal)),
       signal,
     );
+    if (made.verdict === "ready" && tip !== null && isPrivate && repository.objects.isPartial) {
+      // A merge may move blobs without reading them. The push reads them, and can fetch only into the clone.
+      const sent = [...enumerate(made.objects, [made.commit], [tip, candidate])];
+      await objects.ensure(sent.map(({ oid }) => oid), signal);
+    }
+    return made;
   }
 
   /** What goes wrong in a clone that somebody has removed says nothing about the ticket. */
@@ -129,8 +140,6 @@ export function createCloneWorkshop(
       const blobs = await objects.supplied(() => missingBetween(objects, tree, ready.tree), signal);
       await objects.ensure(blobs, signal);
     }
-    const { place } = options;
-    const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
     const configure = isPrivate
       ? (path: string) => configureStandIn(path, origin.url, place)
       : undefined;
@@ -165,6 +174,13 @@ export function createCloneWorkshop(
         settings.push(...declared);
       }
       await pipes;
+      if (isPrivate && repository.objects.filter) {
+        const { backfill, gitCanFetch } = await import("./backfill.ts");
+        // A sandbox may shut out the network or hide credentials.
+        const isLazy = pins.sandbox.length === 0 &&
+          (canFetch ??= await gitCanFetch(worktree.path, remoteName(place), settings, signal));
+        if (!isLazy) await backfill(repository, objects, ready.commit, signal);
+      }
       const result = await runChecks(ticket, checks, pins, {
         path: worktree.path,
         repository: repository.workTree ?? repository.gitDir,
@@ -216,34 +232,4 @@ function noteIncomplete(
     );
   }
   if (submodules.length > 0) note?.(`submodules are left empty: ${submodules.join(", ")}`);
-}
-
-function notAllowed(command: string): Refusal {
-  return {
-    verdict: "refused",
-    reason: REASONS.command,
-    files: [],
-    regions: [],
-    report: `The branch's agentq.json allows only its own checks. This ticket brought: ${command}`,
-  };
-}
-
-function noSem(): Refusal {
-  return {
-    verdict: "refused",
-    reason: REASONS.sem,
-    files: [],
-    regions: [],
-    report: "The ticket asks for `sem check`, which isn't installed where it was to be landed.",
-  };
-}
-
-function unknownCheck(check: string): Refusal {
-  return {
-    verdict: "refused",
-    reason: REASONS.failed,
-    files: [],
-    regions: [],
-    report: `The ticket asks for the check ${JSON.stringify(check)}, which agentq doesn't know.`,
-  };
 }

@@ -12,24 +12,31 @@ import { replaceFileDurable } from "../platform/durable.ts";
 import { createHash, randomBytes } from "../platform/hash.ts";
 import { removeFile } from "../platform/remove-file.ts";
 
+const FILTER = "blob:none";
+
 /**
  * The repository a lander works in: the clone, unless there is none or its history is cut off, in which
  * case a bare one below `directory`, kept for the next time.
  * @param shallow where the origin's history ends, if it was asked. That is noted in our own repository, never in a clone
+ * @param filtering the origin's name as a remote, if it can leave blobs out and send them later
  */
 export function landingRepository(
   clone: Repository | null,
   directory: string,
   shallow?: readonly Oid[],
+  filtering?: string,
 ): Repository {
   if (clone && clone.shallow.size === 0 && (shallow ?? []).every((oid) => clone.objects.has(oid))) {
     return clone;
   }
   // Git has one info/attributes for all worktrees, so only clones that agree on it can share a repository.
   const attributes = clone && infoRules(clone, "attributes");
-  // A partial clone's is partial too, so that history comes without its blobs.
-  const promisor = clone && promisorOf(clone);
-  const config = promisor ? `[remote ${quoteConfig(promisor)}]\n\tpromisor = true\n` : "";
+  // Partial where the clone is or the origin allows it, so that history comes without its blobs.
+  const inherited = clone && promisorOf(clone);
+  const promisor = inherited ?? filtering;
+  const isOurChoice = promisor !== undefined && inherited === null;
+  const config = (promisor ? `[remote ${quoteConfig(promisor)}]\n\tpromisor = true\n` : "") +
+    (isOurChoice ? `\tpartialCloneFilter = ${FILTER}\n` : "");
   for (const part of [attributes, config]) {
     if (!part) continue;
     const digest = createHash("sha256").update(part).digest("hex").slice(0, 16);
@@ -50,6 +57,7 @@ export function landingRepository(
   const repository = openRepository(directory);
   if (shallow) endHistoryAt(repository, shallow);
   repository.objects.fetched = fetchedRefs(repository);
+  if (isOurChoice) repository.objects.filter = FILTER;
   return repository;
 }
 

@@ -68,7 +68,8 @@ function track(worktree: Repository, ref: string, tip: Oid | null): void {
   }
 }
 
-function remoteName({ clone, remote }: LanderPlace): string {
+/** What git calls the origin inside a check. */
+export function remoteName({ clone, remote }: Pick<LanderPlace, "clone" | "remote">): string {
   return clone?.config.get(`remote.${remote}.url`) ? remote : "origin";
 }
 

@@ -33,7 +33,12 @@ export interface WorkingObjects extends CommitReader {
 /** How much may be kept in memory before it is written to the clone. */
 const KEPT_BYTES = 16 * 1024 * 1024;
 
-export function createWorkingObjects(origin: Origin, store: ObjectStore): WorkingObjects {
+/** @param nearby the clone's objects, where `store` is a private repository's: blobs come from there first */
+export function createWorkingObjects(
+  origin: Origin,
+  store: ObjectStore,
+  nearby?: ObjectReader,
+): WorkingObjects {
   const direct = origin.objects() as CommitReader | null;
   const kept = new Map<Oid, RawObject>();
   let keptBytes = 0;
@@ -63,6 +68,14 @@ export function createWorkingObjects(origin: Origin, store: ObjectStore): Workin
     keptBytes = 0;
   }
 
+  async function fetch(oids: readonly Oid[], signal?: AbortSignal): Promise<void> {
+    if (oids.length > 0 && nearby && store.isPartial) {
+      const { copyBlobs } = await import("../git/copy-blobs.ts");
+      oids = await copyBlobs(nearby, oids, store, signal);
+    }
+    if (oids.length > 0) await origin.fetch(oids, store, signal ? { signal } : {});
+  }
+
   /** Brings single objects into the clone: from memory or the origin's files, else by fetching. */
   async function supply(oids: readonly Oid[], signal?: AbortSignal): Promise<void> {
     const here = direct ? oids.filter((oid) => objects.has(oid)) : [];
@@ -72,8 +85,7 @@ export function createWorkingObjects(origin: Origin, store: ObjectStore): Workin
         store.write(type, data);
       }
     });
-    const away = oids.filter((oid) => !here.includes(oid));
-    if (away.length > 0) await origin.fetch(away, store, signal ? { signal } : {});
+    await fetch(oids.filter((oid) => !here.includes(oid)), signal);
   }
 
   const objects: WorkingObjects = {
@@ -103,12 +115,10 @@ export function createWorkingObjects(origin: Origin, store: ObjectStore): Workin
     },
     async ensure(oids, signal) {
       if (direct) return;
-      const missing = oids.filter((oid) => !objects.has(oid));
-      if (missing.length > 0) await origin.fetch(missing, store, signal ? { signal } : {});
+      await fetch(oids.filter((oid) => !objects.has(oid)), signal);
     },
     async ensureOnDisk(oids, tree, signal) {
-      const missing = oids.filter((oid) => !kept.has(oid) && !store.has(oid));
-      if (missing.length > 0) await origin.fetch(missing, store, signal ? { signal } : {});
+      await fetch(oids.filter((oid) => !kept.has(oid) && !store.has(oid)), signal);
       // What a merge made may lie in the origin already, from a lander that died after sending it:
       // then it counted as nothing new. The tree and its commit become one pack, with one set of syncs.
       const write = () =>

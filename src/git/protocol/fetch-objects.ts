@@ -35,7 +35,7 @@ export async function fetchObjects(
   listed: Listed,
   wants: readonly Oid[],
   into: FetchTarget,
-  { haves: given = [], filter, signal }: FetchOptions,
+  { haves: given = [], filter = into.filter, depth, signal }: FetchOptions,
 ): Promise<void> {
   const here = (oids: readonly Oid[]) => [...new Set(oids)].filter((oid) => into.has(oid));
   const whole = here(given);
@@ -64,7 +64,7 @@ export async function fetchObjects(
       const path = await fetchPack(
         wire,
         "objects",
-        (used) => ({ wants: sent = asked(used), haves, shallow, thin, filter }),
+        (used) => ({ wants: sent = asked(used), haves, shallow, depth, thin, filter }),
         signal,
         (pack) =>
           indexPack(pack, into.packDirectory, { bases: into, signal, from: wire.name, promisor }),

@@ -155,13 +155,12 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     return found;
   }
 
-  const fetch: Origin["fetch"] = async (wants, into, { haves = [], filter, signal } = {}) => {
-    throwIfAborted(signal);
+  const fetch: Origin["fetch"] = async (wants, into, { haves = [], ...rest } = {}) => {
+    throwIfAborted(rest.signal);
     const { fetchObjects } = await import("./fetch-objects.ts");
     await fetchObjects(wire, listed, wants, into, {
       haves: [...haves, ...options.localHaves()],
-      filter,
-      signal,
+      ...rest,
     });
   };
 
