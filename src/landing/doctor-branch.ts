@@ -136,7 +136,7 @@ function sandboxCheck({ sandbox, verify }: Pins): Check[] {
   )];
 }
 
-/** What `work` reads of the branch's commit, fetched where a clone lacks it; null where that would be all of it. */
+/** What `work` reads of the branch's commit, fetched where a clone lacks it; null where it can't be had. */
 async function readingTip<T>(
   origin: Origin,
   tip: Oid | null,
@@ -151,7 +151,10 @@ async function readingTip<T>(
   } catch (error) {
     if (!isAgentqError(error, "object-missing")) throw error;
   }
-  if (clone.shallow.size > 0) return null;
+  if (clone.shallow.size > 0) {
+    const { peek } = await import("../git/peek.ts");
+    return await peek(origin, clone, work, signal);
+  }
   const objects = createWorkingObjects(origin, clone.objects);
   if (tip !== null) await objects.ensure([tip], signal);
   return await objects.supplied(() => work(objects), signal);

@@ -1,0 +1,41 @@
+/** Reading commits that a shallow clone lacks, without their history and without changing the clone. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { isAgentqError } from "../errors.ts";
+import { promisorOf } from "./missing-blobs.ts";
+import { openObjectStore } from "./odb.ts";
+import type { Repository } from "./repository.ts";
+import { supplied } from "./supply.ts";
+import type { ObjectReader, Origin } from "./types.ts";
+
+/** What `work` misses is fetched into a temporary directory. Null where there is none, or the origin refuses. */
+export async function peek<T>(
+  origin: Origin,
+  clone: Repository,
+  work: (objects: ObjectReader) => T,
+  signal?: AbortSignal,
+): Promise<T | null> {
+  let directory: string;
+  try {
+    directory = mkdtempSync(join(tmpdir(), "agentq-peek-"));
+  } catch {
+    return null;
+  }
+  const objects = openObjectStore(directory, {
+    // Quoted, since a colon would end the path.
+    alternates: `"${clone.objects.directory.replace(/["\\]/g, "\\$&")}"`,
+    shallow: () => clone.shallow,
+    promisor: () => promisorOf(clone),
+  });
+  try {
+    const options = { depth: 1, filter: "blob:none", signal };
+    return await supplied(() => work(objects), (oids) => origin.fetch(oids, objects, options));
+  } catch (error) {
+    if (isAgentqError(error, "object-missing")) return null;
+    throw error;
+  } finally {
+    objects.close();
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
