@@ -1,7 +1,7 @@
 /** The lists that a new entry carries, from what the entries before it say; see skip.ts. */
 import { isAgentqError } from "../errors.ts";
 import { type ChainReader, type Entry, type NumberedChain, numberOf, STRETCH } from "./chain.ts";
-import type { SkipList } from "./messages.ts";
+import { isBehindGap, type SkipList } from "./messages.ts";
 import { blockList, blockParts, nextSkipList } from "./skip.ts";
 
 /** As they stand in the message. */
@@ -32,7 +32,7 @@ export async function listsAfter<C extends NumberedChain>(
     return block.length > 0 ? { skip, block } : { skip };
   } catch (error) {
     // A list that leads nowhere: readers will go without the block.
-    if (isAgentqError(error, "corrupt-chain")) return { skip };
+    if (isAgentqError(error, "corrupt-chain") || isBehindGap(error)) return { skip };
     throw error;
   }
 }
@@ -52,7 +52,7 @@ async function skipAfter<C extends NumberedChain>(
     }
   } catch (error) {
     // What is wrong behind the head is for those to say who read it.
-    if (!isAgentqError(error, "corrupt-chain")) throw error;
+    if (!isAgentqError(error, "corrupt-chain") && !isBehindGap(error)) throw error;
   }
   // As if those that have no list had theirs.
   let list: SkipList | undefined = without.at(-1)!.message.agentq?.skip;

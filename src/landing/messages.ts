@@ -7,7 +7,7 @@
  * are kept as they are.
  */
 import { Buffer } from "node:buffer";
-import { AgentqError } from "../errors.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import type { Oid } from "../git/types.ts";
 import type { Genesis, Lock, Paused, Result, Ticket, VerifyRecord } from "./message-schemas.ts";
 import { isKnownShape } from "./message-shapes.ts";
@@ -123,4 +123,9 @@ export function boundedList(list: readonly string[]): string[] {
     kept.push(one);
   }
   return kept;
+}
+
+/** True where an entry can't be read because the origin lacks the candidate of a later ticket (protocol/gaps.ts). */
+export function isBehindGap(error: unknown): boolean {
+  return isAgentqError(error, "object-missing") && error.details?.gap !== undefined;
 }

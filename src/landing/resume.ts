@@ -11,6 +11,7 @@ import { enqueue, findSubmission } from "./enqueue.ts";
 import { patientWithOthers } from "./others-delivery.ts";
 import { isRefusedForGood } from "./push.ts";
 import { REASONS } from "./result.ts";
+import { isBehindGap } from "./messages.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 import { draftOf, isUnderWay, type SubmissionRecord } from "./submissions.ts";
 import type { SubmitOptions, Submitted } from "./submit.ts";
@@ -209,7 +210,10 @@ export async function recentTicket(
     const its = at.message.agentq;
     if (its?.submission === submission) return at;
     if (its && (its.submittedAt ?? Infinity) < submittedAt - RECENT.ms) return null;
-    at = await queue.chains.before("queue", at, signal);
+    at = await queue.chains.before("queue", at, signal).catch((error) => {
+      if (isBehindGap(error)) return null;
+      throw error;
+    });
   }
   return null;
 }

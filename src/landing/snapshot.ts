@@ -14,7 +14,7 @@ import {
   type TicketEntry,
 } from "./chain.ts";
 import type { EntryCache } from "./entry-cache.ts";
-import { corruptChain } from "./messages.ts";
+import { corruptChain, isBehindGap } from "./messages.ts";
 import { assertNoCollision, hiddenHint, type QueueNames, queueNames } from "./names.ts";
 
 /** One landing queue: an origin, a branch of it, and where its chains live. */
@@ -142,10 +142,14 @@ async function interpret(
     ...(lockHead && { lock: lockHead }),
   }, signal);
   // A head that doesn't continue its own chain is believed by nobody. Read once: entries are kept.
-  await Promise.all([
-    heads.queue && chains.before("queue", heads.queue, signal),
-    heads.done && chains.before("done", heads.done, signal),
-  ]);
+  const checkDone = () => heads.done && chains.before("done", heads.done, signal);
+  try {
+    await Promise.all([heads.queue && chains.before("queue", heads.queue, signal), checkDone()]);
+  } catch (error) {
+    if (!isBehindGap(error)) throw error;
+    // The two shared a request.
+    await checkDone();
+  }
   const unacked = numberOf(heads.queue) - numberOf(heads.done);
   if (unacked < 0) {
     const error = corruptChain(

@@ -1,7 +1,9 @@
 /** Commits that a server doesn't give out by name: its refs are fetched, deeper each time, until they have come. */
+import { AgentqError } from "../../errors.ts";
 import { createBoundedCache } from "../bounded-cache.ts";
 import { scanPack } from "../index-pack.ts";
 import type { Oid, RawObject } from "../types.ts";
+import { aroundGaps, type Gap } from "./gaps.ts";
 import { canDeepen } from "./upload-pack.ts";
 import { fetchPack, type Listed, scopes, type UploadWire } from "./upload-wire.ts";
 
@@ -36,21 +38,51 @@ export function behindRefs(wire: UploadWire, listed: Listed): BehindRefs {
       };
       const { version, capabilities } = await wire.describe(signal);
       const depths = [...canDeepen(version, capabilities) ? DEPTHS : [], undefined];
-      for (const { isAll, head, tips } of await scopes(wire, listed, signal)) {
+      let gap: Gap | undefined;
+      for (const scope of await scopes(wire, listed, signal)) {
+        const { isAll, head, tips } = scope;
         // Saying that we have HEAD keeps the project's files out of the answer, also where nothing is filtered.
         const haves = isAll || head === undefined ? [] : [head];
-        for (const depth of depths) {
-          await fetchPack(
-            wire,
-            "commits",
-            (used) => ({ wants: tips(used), haves, depth, commitsOnly: true, thin: false }),
-            signal,
-            (pack) => scanPack(pack, { signal, from: wire.name }, take),
-          );
-          if (found.size === wanted.size) return found;
-        }
+        await aroundGaps(wire, scope, signal, async (gaps) => {
+          const above = gaps.find(({ parents }) => wanted.has(parents[0]!));
+          if (above) throw behindGap(wire, above);
+          [gap] = gaps;
+          const shallow = gaps.map(({ commit }) => commit);
+          // With a depth git walks on past shallow commits.
+          for (const depth of gap ? [undefined] : depths) {
+            await fetchPack(
+              wire,
+              "commits",
+              (used) => ({
+                wants: tips(used),
+                haves,
+                shallow,
+                depth,
+                commitsOnly: true,
+                thin: false,
+              }),
+              signal,
+              (pack) => scanPack(pack, { signal, from: wire.name }, take),
+            );
+            if (found.size === wanted.size) return;
+          }
+        });
+        if (found.size === wanted.size) return found;
       }
+      if (gap) throw behindGap(wire, gap);
       return found;
     },
   };
+}
+
+function behindGap({ name }: UploadWire, { commit, absent }: Gap): AgentqError {
+  return new AgentqError(
+    "object-missing",
+    `${name} lacks commit ${absent}, so in protocol 0 it can't give out what is older than ${commit}.`,
+    {
+      hint:
+        "Restore that commit in the origin (see git fsck there), or let the server speak protocol 2.",
+      details: { gap: absent },
+    },
+  );
 }

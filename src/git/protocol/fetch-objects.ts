@@ -12,6 +12,7 @@ import { fetchedList } from "../fetched-list.ts";
 import { indexPack } from "../index-pack.ts";
 import { tidyPacks } from "../pack-tidy.ts";
 import type { FetchOptions, FetchTarget, Oid } from "../types.ts";
+import { aroundGaps, type Gap } from "./gaps.ts";
 import { canFilter, type FetchRequest } from "./upload-pack.ts";
 import {
   fetchPack,
@@ -52,6 +53,7 @@ export async function fetchObjects(
   );
   const promisor = into.isPartial === true;
   const shallow = [...into.shallow?.() ?? []];
+  let gaps: readonly Gap[] = [];
   let refusal = null as AgentqError | null;
 
   async function brings(
@@ -59,12 +61,13 @@ export async function fetchObjects(
     haves: readonly Oid[],
     { thin = !promisor, filter }: Pick<FetchRequest, "thin" | "filter"> = {},
   ): Promise<boolean> {
+    const ends = [...shallow, ...gaps.map(({ commit }) => commit)];
     let sent: readonly Oid[] = [];
     try {
       const path = await fetchPack(
         wire,
         "objects",
-        (used) => ({ wants: sent = asked(used), haves, shallow, depth, thin, filter }),
+        (used) => ({ wants: sent = asked(used), haves, shallow: ends, depth, thin, filter }),
         signal,
         (pack) =>
           indexPack(pack, into.packDirectory, { bases: into, signal, from: wire.name, promisor }),
@@ -73,6 +76,8 @@ export async function fetchObjects(
         tidyPacks(into.packDirectory);
         into.refresh();
       }
+      // Refs that were cut off at a gap aren't whole, so they are not recorded.
+      if (gaps.length > 0) return missing.every((oid) => isWhole(into, oid, whole));
       const commits = here(sent.slice(0, REMEMBERED)).filter((oid) =>
         into.stat(oid).type === "commit"
       );
@@ -112,9 +117,22 @@ export async function fetchObjects(
       denied = missing.find((oid) => !had.includes(oid));
     }
   }
-  for (const { tips } of await scopes(wire, listed, signal)) {
-    if (await brings(tips, haves)) return;
-    if (haves.length > 0 && (promisor || isOld) && await brings(tips, [])) return;
+  for (const scope of await scopes(wire, listed, signal)) {
+    const lacked = () => missing.find((oid) => gaps.some((gap) => gap.absent === oid));
+    const isHere = await aroundGaps(wire, scope, signal, async (found) => {
+      gaps = found;
+      if (lacked()) return false;
+      const before = refusal;
+      if (await brings(scope.tips, haves)) return true;
+      if (haves.length > 0 && (promisor || isOld) && await brings(scope.tips, [])) return true;
+      if (refusal !== before) throw refusal;
+      return false;
+    }).catch((error) => {
+      if (error !== refusal) throw error;
+    });
+    if (isHere) return;
+    denied ??= lacked();
+    if (lacked()) break;
   }
   const [oid = missing[0]] = absent();
   throw new AgentqError("object-missing", `${wire.name} does not give out ${oid}.`, {
