@@ -6,7 +6,10 @@ import { toAgentqError } from "./output/errors.ts";
 export function whileQueued(thrown: unknown, ticket: number): AgentqError {
   const error = toAgentqError(thrown);
   if (error.details?.lost === true) return error;
-  return new AgentqError(error.code, `ticket ${ticket} stays queued; ${error.message}`, {
+  // Where the results are hidden, this ticket's may be among them.
+  const isUnknown = /\/done: the server takes this ref and hides it/.test(error.message);
+  const state = isUnknown ? "may have landed" : "stays queued";
+  return new AgentqError(error.code, `ticket ${ticket} ${state}; ${error.message}`, {
     cause: error.cause ?? error,
     hint: error.hint,
     retryable: error.retryable,

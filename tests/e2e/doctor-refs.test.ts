@@ -123,3 +123,19 @@ scenario("a branch that can't be locked, on disk and behind a server", async () 
   writeFileSync(`${heads}/main.lock`, "");
   assert.match((await doctor(a)).of("dry-run").message, /main\.lock': File exists/);
 });
+
+scenario(
+  "the first result is hidden from readers: the hint says that the landing stands",
+  async () => {
+    const config = { "uploadpack.hideRefs": "refs/weave/main/done" };
+    const origin = makeHttpsOrigin(await webServer(), { config });
+    const a = makeAgent(origin, { env: { AGENTQ_LEASE_TTL: "60" } });
+    const commit = agentCommit(a, { "a.txt": "a\n" });
+    const { error } = await runJson(a, ["submit"], 2);
+    assert.equal(tipOf(origin), commit);
+    assert.match(error.hint, /queued or landed stands/);
+    assert.doesNotMatch(error.message + error.hint, /stays queued|Nothing was changed/);
+    git(origin.dir, "config", "--unset", "uploadpack.hideRefs");
+    assert.equal((await runJson(a, ["wait", "0"])).landed, commit);
+  },
+);

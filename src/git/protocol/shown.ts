@@ -35,16 +35,24 @@ const ASK =
   "Ask who runs it to let readers see these refs too (there: git config --get-all uploadpack.hideRefs), " +
   "or keep the queue in refs that are shown: --namespace refs/heads/agentq.";
 
-/** The refusal of refs that readers aren't shown. `left`: what was pushed is still there. */
-export function hiddenFromReaders(refs: readonly string[], left = false): PushOutcome {
+const STATES = {
+  there:
+    "The ref exists there: what earlier pushes queued or landed stands, and shows once readers see the ref.",
+  undone: "Nothing was changed.",
+  left: "What was pushed could not be taken back: it stands there, for them to remove.",
+};
+
+/** The refusal of refs that readers aren't shown. */
+export function hiddenFromReaders(
+  refs: readonly string[],
+  state: keyof typeof STATES = "there",
+): PushOutcome {
   return {
     status: "refused",
     message: `${refs[0]}: ${REASON}`,
     remoteOutput: "",
     refs: refs.map((ref) => ({ ref, reason: REASON })),
-    hint: left
-      ? `${ASK} What was pushed could not be taken back: it stands there, for them to remove.`
-      : `${ASK} Nothing was changed.`,
+    hint: `${ASK} ${STATES[state]}`,
   };
 }
 
@@ -86,7 +94,7 @@ export async function pushShown(
   if (hidden.length === 0) return outcome;
   const undo = updates.map((update) => ({ ...update, old: update.new, new: ZERO_OID }));
   const undone = await wire.push(undo, objects, options).catch(() => null);
-  return hiddenFromReaders(hidden, undone?.status !== "won");
+  return hiddenFromReaders(hidden, undone?.status === "won" ? "undone" : "left");
 }
 
 /** Those of `refs` that readers aren't shown within `forMs`, and git-receive-pack lists. */

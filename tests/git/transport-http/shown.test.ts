@@ -85,8 +85,8 @@ for (const oldProtocol of [false, true]) {
     "one that is there already is refused by that name, before anything is changed",
     async (at) => {
       git(at.bare, "update-ref", LOCK, at.first);
-      refused(await at.make(LOCK), /Nothing was changed\.$/);
-      refused(await at.make(LOCK, QUEUE), /Nothing was changed\.$/);
+      refused(await at.make(LOCK), /The ref exists there/);
+      refused(await at.make(LOCK, QUEUE), /The ref exists there/);
       assert.equal(at.there(), LOCK);
     },
   );
