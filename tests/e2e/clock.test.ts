@@ -1,9 +1,11 @@
 /** Clocks lie: an hour forward or back on any machine changes nothing about who holds the lock. */
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { pktLine } from "../../src/git/pkt-line.ts";
+import { serveGit } from "../git/transport-http/server.ts";
 import { tempDir } from "../helpers/git.ts";
-import { type Agent, agentCommit, makeAgent, start } from "./harness/agent.ts";
+import { type Agent, agentCommit, makeAgent, runJson, start } from "./harness/agent.ts";
 import { readChain } from "./harness/chains.ts";
 import { makeGate } from "./harness/faults.ts";
 import { checkLaws } from "./harness/laws.ts";
@@ -96,4 +98,30 @@ scenario("a dead holder is taken over although the waiter's clock went back an h
   gate.open();
   assert.equal(result.status, 0, result.stdout + result.stderr);
   checkLaws(origin, { killed: true });
+});
+
+scenario("an HTTP answer that trickles for ever ends at the total timeout", async () => {
+  const origin = makeOrigin();
+  const server = await serveGit(dirname(origin.dir));
+  try {
+    origin.url = `${server.url}/origin.git`;
+    const agent = makeAgent(origin);
+    const setClock = withClock(agent);
+    Object.assign(agent.env, { FAKETIME_DONT_FAKE_MONOTONIC: "0", DONT_FAKE_MONOTONIC: "0" });
+    // Keeps the idle timeout from being the first.
+    Object.assign(agent.env, { GIT_HTTP_LOW_SPEED_LIMIT: "1", GIT_HTTP_LOW_SPEED_TIME: "86400" });
+    server.intercept = ({ body }, response) => {
+      if (!body.includes("ls-refs")) return false;
+      response.writeHead(200, { "Content-Type": "application/x-git-upload-pack-result" });
+      setClock("+31m");
+      const drip = setInterval(() => response.write(pktLine(`${origin.initial} refs/x\n`)), 20);
+      response.on("close", () => clearInterval(drip));
+      return true;
+    };
+    const { error } = await runJson(agent, ["status"], 2);
+    assert.equal(error.code, "origin-timeout");
+    assert.match(error.message, /longer than 1800 s/);
+  } finally {
+    await server.close();
+  }
 });

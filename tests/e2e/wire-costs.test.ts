@@ -106,3 +106,29 @@ scenario("after a direct push, a shallow clone looks without fetching the histor
     await server.stop();
   }
 });
+
+for (const wire of ["http", "git://"] as const) {
+  scenario(`a push reads neither old history nor unchanged files [${wire}]`, async () => {
+    const origin = makeOrigin({ files: { "same/file": "same\n", "d/file": "old\n" } });
+    for (let n = 0; n < 12; n++) pushOutside(origin, { "d/file": `${n}\n` });
+    const server = await serveCounted(origin, wire);
+    try {
+      origin.url = server.url;
+      const agent = makeAgent(origin, { env });
+      const candidate = agentCommit(agent, { "d/file": "new\n" });
+      const names = [origin.initial, "@~4^{tree}", "@~4:d", "@~4:d/file", "@:same/file"];
+      for (const oid of git(agent.dir, "rev-parse", ...names).split("\n")) {
+        // Damaged, not removed: a missing object might be passed over.
+        const file = join(agent.dir, ".git/objects", oid.slice(0, 2), oid.slice(2));
+        rmSync(file);
+        writeFileSync(file, "unreadable");
+        assert.throws(() => git(agent.dir, "cat-file", "-p", oid));
+      }
+      await runJson(agent, ["submit", "--no-wait"]);
+      assert.equal(git(origin.dir, "show", `${candidate}:d/file`), "new");
+      git(origin.dir, "fsck", "--strict");
+    } finally {
+      await server.stop();
+    }
+  });
+}
