@@ -42,10 +42,11 @@ export async function uploadLfs(
   const what = incomplete
     ? "Git LFS content"
     : `${ids.length} Git LFS object${ids.length === 1 ? "" : "s"}`;
-  const failure = (why: string) =>
+  const failure = (why: string, hint?: string) =>
     new AgentqError(
       "lfs-upload-failed",
       `${what} of the new commits could not be uploaded: ${why}`,
+      hint ? { hint } : {},
     );
   const missing = ["git-lfs", "git"].find((program) => !isInstalled(program));
   if (missing) throw failure(`${missing} is not installed`);
@@ -60,7 +61,7 @@ export async function uploadLfs(
   else if (location.kind === "file") settings.push({ key: `remote.${name}.pushurl`, value: url });
   const withheld = origin.tokenWithheld ? { AGENTQ_TOKEN: undefined } : {};
   const given = location.kind === "http" &&
-    givenCredential(location.url, { ...process.env, ...withheld });
+    givenCredential(location.url, { ...process.env, ...withheld }, clone.config);
   // git-lfs asks git's helpers, and knows nothing of the other places where agentq finds a login.
   const login = await origin.login?.(signal) ?? (given && { ...given, server: location.url });
   if (login) settings.push(...soleCredentialHelper(login.server, GIVE_LOGIN, WITHDRAW_LOGIN));
@@ -108,6 +109,13 @@ export async function uploadLfs(
       ...settings,
       ...(login ? [{ key: "lfs.password", value: login.password || login.username }] : []),
     ]);
-    throw failure(said.trim().slice(-2000) || `git-lfs ended with ${exit ?? killedBy}`);
+    throw failure(
+      said.trim().slice(-2000) || `git-lfs ended with ${exit ?? killedBy}`,
+      incomplete && /missing|Unable to find/i.test(said) ? fetchHint(incomplete) : undefined,
+    );
   }
 }
+
+const fetchHint = (commit: string) =>
+  `No ticket was made. Get the missing content from a remote that has it (git lfs fetch --all REMOTE ${commit}) ` +
+  "and try again; GIT_LFS_SKIP_PUSH=1 submits the pointers without their content.";

@@ -69,7 +69,7 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
       if (!secret.startsWith("$")) word(secret);
     }
   }
-  word(env.AGENTQ_TOKEN ?? "");
+  word(env.AGENTQ_TOKEN?.trimEnd() ?? "");
   const urls = [env.AGENTQ_REMOTE ?? "", ...config.flatMap(({ key, value }) => [key, value ?? ""])];
   for (const url of urls) {
     for (const [, given] of url.matchAll(LOGIN)) if (given) login(given);

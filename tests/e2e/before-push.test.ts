@@ -94,10 +94,9 @@ scenario(
     rmSync(join(a.dir, ".git/lfs/objects"), { recursive: true });
     mkdirSync(join(a.dir, ".git/lfs/objects"));
     await runJson(a, ["submit", "--candidate", moved]);
-    assert.equal(
-      (await runJson(a, ["submit", "--candidate", lost], 2)).error.code,
-      "lfs-upload-failed",
-    );
+    const { error } = await runJson(a, ["submit", "--candidate", lost], 2);
+    assert.equal(error.code, "lfs-upload-failed");
+    assert.match(error.hint, /git lfs fetch/, error.message);
   },
 );
 

@@ -52,3 +52,19 @@ for (const [way, give] of Object.entries(WAYS)) {
     }
   });
 }
+
+scenario("AGENTQ_TOKEN may end in a newline, and goes with credential.username", async () => {
+  const origin = makeOrigin({ config: { "http.receivepack": "false" } });
+  const server = await serveGit(dirname(origin.dir), { basic: `deploy:${TOKEN}` });
+  origin.url = `${server.url}/origin.git`;
+  try {
+    const agent = makeAgent(origin, { env: { AGENTQ_TOKEN: `${TOKEN}\r\n` } });
+    git(agent.dir, "config", `credential.${server.url}.username`, "deploy");
+    git(agent.dir, "config", "credential.https://elsewhere.example.username", "other");
+    assert.equal((await run(agent, ["status"])).status, 0);
+    agentCommit(agent, { x: "x" });
+    assert.match((await run(agent, ["submit"])).stderr, /forbids the push \(HTTP 403\)/);
+  } finally {
+    await server.close();
+  }
+});

@@ -47,15 +47,17 @@ const AUTHTYPE = "capability[]=authtype";
 
 /**
  * What is known without being asked. A token alone goes with the user name that the big hosts document
- * for tokens, or with the one in the url.
+ * for tokens, or with the one in the url or `credential.username`.
  */
-export function givenCredential(url: URL, env: Env): FoundCredential | null {
+export function givenCredential(url: URL, env: Env, config: GitConfig): FoundCredential | null {
   const username = decode(url.username);
   const password = decode(url.password);
   if (password !== "") return { username, password, source: "the url" };
-  const token = env.AGENTQ_TOKEN;
+  // A token that was read from a file often ends in a newline.
+  const token = env.AGENTQ_TOKEN?.replace(/[\r\n]+$/, "");
   if (token) {
-    return { username: username || "x-access-token", password: token, source: "AGENTQ_TOKEN" };
+    const user = username || placeOf(url, config)?.username || "x-access-token";
+    return { username: user, password: token, source: "AGENTQ_TOKEN" };
   }
   return null;
 }

@@ -50,6 +50,7 @@ export interface SmartOptions extends ConnectOptions {
   readonly timeouts: { connect?: number; idle?: number; total?: number };
 }
 
+const ASKED = { "git-upload-pack": "the request", "git-receive-pack": "the push" };
 const MAX_REDIRECTS = 5;
 const MAX_CREDENTIALS = 8;
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -73,7 +74,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   if (hasControl(userAgent)) {
     throw new AgentqError("config-invalid", "GIT_HTTP_USER_AGENT has a control character in it.");
   }
-  let credential = givenCredential(base, env);
+  let credential = givenCredential(base, env, config);
   /** The credential in use where helpers are to be told of it, and whether they were. */
   let helped: StoredCredential | null = null;
   let told = false;
@@ -142,7 +143,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   function withheld(): string | null {
     const left = new URL(url);
     if (base.origin === home) return null;
-    const had = givenCredential(left, env) !== null ||
+    const had = givenCredential(left, env, config) !== null ||
       httpSettings(config, left).all("extraHeader").length > 0;
     return had ? redactUrl(left.href) : null;
   }
@@ -194,7 +195,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
           redirect(response, requested, suffix);
           continue;
         }
-        if (response.status !== 200) throw await failureOf(response, name(), `to read ${service}`);
+        if (response.status !== 200) throw await failureOf(response, name(), ASKED[service]);
         await expectType(response, `application/x-${service}-advertisement`, name());
         return response.body;
       }
@@ -226,8 +227,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
         const always = /^(true|yes|on|1)$/i.test(followRedirects());
         const followed = always && [307, 308].includes(response.status);
         if (!followed || redirects >= MAX_REDIRECTS) {
-          const what = service === "git-receive-pack" ? "the push" : "the request";
-          throw await failureOf(response, name(), what);
+          throw await failureOf(response, name(), ASKED[service]);
         }
         await drain(response);
         redirect(response, requested, suffix);
