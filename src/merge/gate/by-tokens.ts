@@ -69,7 +69,7 @@ export function* compareTokens(
     };
     yield;
     if (side === 2 && isWhole(view)) {
-      return languageOf(path) !== UNKNOWN && keepsLayout(texts) ? "whole" : null;
+      return languageOf(path) !== UNKNOWN && keepsLayout(path, texts) ? "whole" : null;
     }
     const missing = missingEdits(context, view);
     if (missing.length === 0 || isBetween(view.base, view.own, view.result)) continue;

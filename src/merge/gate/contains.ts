@@ -1,19 +1,16 @@
 /** Whether one version of a text contains another's edit, decided by edit distance and not by likeness. */
 import { Buffer } from "node:buffer";
-import { asBuffer } from "../../git/oid.ts";
 import { splitLines } from "../text/lines.ts";
 import { areApart, isMergedByWords } from "./by-words.ts";
 import { lacksArgument } from "./calls.ts";
-import { wordList } from "./words.ts";
+import { latin1, wordList } from "./words.ts";
 
 /** Past so many edits nothing is proved: the cost grows with their square. */
 const MAX_EDITS = 4000;
 
-const plain = (text: Uint8Array): string => asBuffer(text).toString("latin1");
-
 const STRING = /"[^"\n]{0,200}"|(?<!\w)'[^'\n]{0,200}'/g;
 
-const tokens = (text: Uint8Array): string[] => plain(text).match(/[\w\x80-\xff]+|^\t|\S/gm) ?? [];
+const tokens = (text: Uint8Array): string[] => latin1(text).match(/[\w\x80-\xff]+|^\t|\S/gm) ?? [];
 
 /**
  * Statements, arguments, conditions, remarks, and what separates them. Each is compared whole, but for its blanks:
@@ -21,7 +18,7 @@ const tokens = (text: Uint8Array): string[] => plain(text).match(/[\w\x80-\xff]+
  * Blanks in a string count, and so does a leading tab, which is syntax to make.
  */
 const items = (text: Uint8Array): string[] =>
-  plain(text).replace(/^\t+(?=\S)/gm, "\0\n")
+  latin1(text).replace(/^\t+(?=\S)/gm, "\0\n")
     .replace(STRING, (string) => string.replaceAll(" ", "\x01"))
     .replace(/(?<=\w)[([]/g, "\x02$&")
     .split(/([\n,;()[\]{}]|[:.](?=\s)|&&|\|\|| import | and | or | # | \/\/ )/)
@@ -29,7 +26,7 @@ const items = (text: Uint8Array): string[] =>
 
 /** Without what formatters change within lines: blanks, quotes, parentheses, commas, semicolons and bullets. */
 export const unformattedLines = (text: Uint8Array): string =>
-  plain(text).replace(/^[ \t]*[*+-] |[ \t\r'",;()\\]/gm, "");
+  latin1(text).replace(/^[ \t]*[*+-] |[ \t\r'",;()\\]/gm, "");
 
 /** Without line breaks too. */
 export const unformatted = (text: Uint8Array): string =>
@@ -37,13 +34,13 @@ export const unformatted = (text: Uint8Array): string =>
 
 /** In one style of quotes (but around a `$`, which only one kind expands), and without commas and semicolons at the ends of lines. */
 const styled = (text: Uint8Array): string =>
-  items(Buffer.from(plain(text).replace(/[,;]\r?$/gm, ""), "latin1")).join("")
+  items(Buffer.from(latin1(text).replace(/[,;]\r?$/gm, ""), "latin1")).join("")
     .replace(/'[^'"]*\$[^'"]*'|'/g, (quoted) => quoted === "'" ? '"' : quoted);
 
 /** Whether a line that `own` added stands in `now` only at another depth, or in a block that `now` added. */
 function isInOtherBlock(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Array]): boolean {
   const [old, own, now] = texts.map((text) =>
-    plain(text).split("\n").map((line) => line.trimEnd())
+    latin1(text).split("\n").map((line) => line.trimEnd())
   );
   const [before, there] = [new Set(old!.map((line) => line.trim())), new Set(now)];
   const mine = new Set(own!.map((line) => line.trim()));
@@ -75,14 +72,14 @@ function withOpeners(lines: readonly string[]): [line: string, opener: string | 
 /** Whether nothing but blanks within lines came or went: `X = 1` and `X=1` are two things to a shell. */
 function isRespaced(old: Uint8Array, own: Uint8Array): boolean {
   const spaced = (text: Uint8Array, by: string): string =>
-    plain(text).split("\n").map((line) => line.trim().replace(/[ \t]+/g, by)).join("\n");
+    latin1(text).split("\n").map((line) => line.trim().replace(/[ \t]+/g, by)).join("\n");
   return spaced(old, "") === spaced(own, "") && spaced(old, " ") !== spaced(own, " ");
 }
 
 /** Whether `now` has what `own` made of `old`. */
 export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
   if (isRespaced(old, own)) {
-    return isMergedByWords([old, now, own, now]) || plain(now).includes(plain(own).trim());
+    return isMergedByWords([old, now, own, now]) || latin1(now).includes(latin1(own).trim());
   }
   return !isInOtherBlock(old, own, now) && !lacksArgument(old, own, now) &&
     hasEdit(old, own, now) &&
@@ -91,7 +88,7 @@ export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array):
 
 /** Without remarks after code: one that quotes an edit doesn't make it. */
 export const withoutRemarks = (text: Uint8Array): Uint8Array =>
-  Buffer.from(plain(text).replace(/(?<=\S)[ \t]{1,40}(?:#|\/\/|\/\*|--) .*/g, ""), "latin1");
+  Buffer.from(latin1(text).replace(/(?<=\S)[ \t]{1,40}(?:#|\/\/|\/\*|--) .*/g, ""), "latin1");
 
 function hasEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
   // By items alone, an edit of what the other deleted would look like a deletion and an insertion.

@@ -1,20 +1,12 @@
 /** A formatter run after a merge brings nothing back, though it may spell a word as a lost line had it. */
-import { Buffer } from "node:buffer";
 import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { treePaths } from "../tree-paths.ts";
 import { draftOf } from "./draft.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { MAX_BYTES, skeleton } from "./reformatted.ts";
-import { unspelled } from "./spelling.ts";
+import { coarse } from "./spelling.ts";
 import { textOf } from "./texts.ts";
-
-/** Joining string literals moves their prefixes. */
-export const coarse = (data: Uint8Array): Uint8Array =>
-  Buffer.from(
-    Buffer.from(unspelled(data)).toString("latin1").replace(/\b[frb](?=["'])/g, ""),
-    "latin1",
-  );
 
 /** The tree of `tip`; with the file as `merge` had it, where it was only formatted since and lacks more than formatting. */
 export function withoutFormatting(db: CommitReader, loss: JudgedLoss, merge: Oid, tip: Oid): Oid {

@@ -1,5 +1,5 @@
 /** Conflict markers in sets of three, commented out and indented ones too, and in files of their own. */
-import { Buffer } from "node:buffer";
+import { latin1 } from "./words.ts";
 
 /**
  * What may stand before a marker that somebody indented, quoted or commented out: signs (but `=`, as in headings), or
@@ -25,7 +25,7 @@ export function newMarkerSets(
   sources: () => readonly Uint8Array[],
   size: number,
 ): [first: number, last: number][] {
-  const text = plain(result);
+  const text = latin1(result);
   const sizes = new Set([...text.matchAll(OPENING)].map(([run]) => run.length));
   if (size < SMALLEST && text.includes("<".repeat(size))) sizes.add(size);
   return [...sizes].flatMap((each) => {
@@ -63,7 +63,7 @@ function formattedSets(
   const sets = setsIn(text);
   if (sets.length === 0) return [];
   // Files that show markers on purpose have them in a version that was merged.
-  return sets.length > sources().flatMap((source) => setsIn(plain(source))).length ? sets : [];
+  return sets.length > sources().flatMap((source) => setsIn(latin1(source))).length ? sets : [];
 }
 
 const OPENING = new RegExp(`<{${SMALLEST},}`, "g");
@@ -133,7 +133,7 @@ export function newMarkers(
   };
   const markers = (data: Uint8Array): Map<number, string> => {
     const found = new Map<number, string>();
-    const text = plain(data);
+    const text = latin1(data);
     if (!/^[<>|=]{3}/m.test(text)) return found;
     text.split("\n").forEach((line, i) => {
       if (/^[<>|=]/.test(line) && isMarker(line)) found.set(i + 1, line);
@@ -161,8 +161,5 @@ function isUnderline(lines: readonly string[], n: number): boolean {
     gap === "";
 }
 
-const plain = (data: Uint8Array): string =>
-  Buffer.from(data.buffer, data.byteOffset, data.length).toString("latin1");
-
 const linesOf = (data: Uint8Array): string[] =>
-  plain(data).split("\n").map((line) => line.trimEnd());
+  latin1(data).split("\n").map((line) => line.trimEnd());

@@ -4,6 +4,7 @@ import { hash } from "../../platform/hash.ts";
 import { isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { findLoss, isSame } from "./path.ts";
 import type { FileSpec } from "../rename-state.ts";
+import { coarse } from "./spelling.ts";
 import { textOf } from "./texts.ts";
 import { wordList } from "./words.ts";
 import { bareLines } from "./written.ts";
@@ -32,7 +33,7 @@ export function moves(db: ObjectReader): FindMoved {
   const wordsOf = (version: Version): string => {
     let digest = digests.get(version.oid);
     if (digest === undefined) {
-      const words = wordList(textOf(db, version) ?? new Uint8Array());
+      const words = wordList(coarse(textOf(db, version) ?? new Uint8Array()));
       digests.set(
         version.oid,
         digest = words.length === 0 ? version.oid : hash("sha256", words.join(" ")),

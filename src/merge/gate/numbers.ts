@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { isFresh, type Layout, placeOf, slice } from "./layout.ts";
 import type { Lines } from "../text/lines.ts";
 import type { Hunk } from "../text/hunks.ts";
+import { latin1 } from "./words.ts";
 
 const PRERELEASE =
   "alpha|beta|rc|cr|pre|preview|dev|post|snapshot|next|canary|nightly|final|ga|build";
@@ -40,9 +41,6 @@ const KEYED =
 /** Longer texts aren't compared number by number. */
 const BYTES = 1_000_000;
 
-const plain = (data: Uint8Array): string =>
-  Buffer.from(data.buffer, data.byteOffset, data.length).toString("latin1");
-
 /** Numbers, ranges of them, and days: `1.2`, `2021-2024`, `11/2026`, `2024_02_01_101010`. */
 const PLAIN = /\d+(?:[._]\d+)*(?:(?:[-/]|\xe2\x80[\x93\x94])\d+(?:[._]\d+)*)*/g;
 /** The years of a copyright notice: `2021, 2023 - present`. */
@@ -67,7 +65,7 @@ const BY_KIND: readonly (readonly [RegExp, string])[] = [
 function differInNumbers(...texts: readonly Uint8Array[]): boolean {
   if (texts.some(({ length }) => length > BYTES)) return false;
   const bare = texts.map((data) =>
-    BY_KIND.reduce((text, [kind, instead]) => text.replace(kind, instead), plain(data))
+    BY_KIND.reduce((text, [kind, instead]) => text.replace(kind, instead), latin1(data))
       .replace(/\s+/g, "")
   );
   return bare.every((one) => one === bare[0]);
@@ -76,7 +74,7 @@ function differInNumbers(...texts: readonly Uint8Array[]): boolean {
 const ANY_NUMBER = new RegExp(BY_KIND.map(([{ source }]) => `(?:${source})`).join("|"), "gi");
 
 /** The numbers and checksums of a text, one after the other. */
-export const numbersOf = (data: Uint8Array): string[] => plain(data).match(ANY_NUMBER) ?? [];
+export const numbersOf = (data: Uint8Array): string[] => latin1(data).match(ANY_NUMBER) ?? [];
 
 /** Whether texts differ, and in nothing but numbers. */
 export const isRenumberedText = (old: Uint8Array, own: Uint8Array): boolean =>
@@ -135,7 +133,7 @@ export function isHunkNumberAnswered(layout: Layout, hunk: Hunk): boolean {
 /** Whether `result` goes on from what both sides made of `base`: other numbers, and none of them the old ones. */
 export function isNumberedOn(base: Uint8Array, both: Uint8Array, result: Uint8Array): boolean {
   if (!differInNumbers(both, result)) return false;
-  const [old, wanted, got] = [base, both, result].map((data) => plain(data).split("\n"));
+  const [old, wanted, got] = [base, both, result].map((data) => latin1(data).split("\n"));
   const known = new Set(old);
   return wanted!.length === got!.length &&
     got!.every((line, i) => line === wanted![i] || !known.has(line));
@@ -195,8 +193,8 @@ function keysOf(text: Lines, from: number, to: number): Map<string, number[]> {
 }
 
 const keyOf = (text: Lines, line: number): string | undefined =>
-  KEYED.exec(plain(slice(text, line, 1)))?.[1]?.replace(/\s+/g, "");
+  KEYED.exec(latin1(slice(text, line, 1)))?.[1]?.replace(/\s+/g, "");
 
 /** A line without what ends it. */
 const bareLine = (text: Lines, line: number): Uint8Array =>
-  Buffer.from(plain(slice(text, line, 1)).replace(/[,;]?\s*$/, ""), "latin1");
+  Buffer.from(latin1(slice(text, line, 1)).replace(/[,;]?\s*$/, ""), "latin1");

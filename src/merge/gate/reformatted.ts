@@ -1,6 +1,6 @@
 /**
- * A formatter, run by a side or in the merge, moves so many line breaks that rules which pair lines go astray.
- * Such a file is first merged token by token, without what formatters change.
+ * Telling a formatter's run from somebody's fix of the layout, in any language. A text's skeleton is coarser than its
+ * tokens (by-tokens.ts), so it clears a merge only where such a run is evident.
  */
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/oid.ts";
@@ -9,18 +9,18 @@ import { diffLines } from "../text/diff.ts";
 import { classifyLines, splitLines } from "../text/lines.ts";
 import { mergeTexts } from "../text/merge3.ts";
 import { slice } from "./layout.ts";
-import { countOf, countWords } from "./words.ts";
+import { tokenize } from "./syntax/lexer.ts";
+import { countOf, countWords, latin1 } from "./words.ts";
 
 /** Other signs in fewer lines than this are somebody's fix. */
 export const FORMATTED_LINES = 3;
 export const MAX_BYTES = 400_000;
 
-const plain = (text: Uint8Array): string => asBuffer(text).toString("latin1");
 const linesOf = (text: string): string[] => text.split("\n").filter((line) => /\w/.test(line));
 
 /** A token a line; without blanks, commas, semicolons, the kind of quotes, and parentheses other than `()`. */
 export function skeleton(text: Uint8Array): string {
-  const tokens = plain(text).replaceAll("'", '"').replaceAll("\\", "")
+  const tokens = latin1(text).replaceAll("'", '"').replaceAll("\\", "")
     .match(/[\w\x80-\xff]+|\(\)|[^\s,;()]/g) ?? [];
   return tokens.map((token) => `${token}\n`).join("");
 }
@@ -40,8 +40,8 @@ function editsOf(from: Uint8Array, to: Uint8Array): Edit[] {
   return diffLines(ids[0]!, ids[1]!, tables, "bounded").map(({ at, removed, newAt, added }) => {
     const [old, now] = [slice(lines[0]!, at, removed), slice(lines[1]!, newAt, added)];
     return {
-      old: linesOf(plain(old)),
-      now: linesOf(plain(now)),
+      old: linesOf(latin1(old)),
+      now: linesOf(latin1(now)),
       isFormatting: isAllFormatting || skeleton(old) === skeleton(now),
     };
   });
@@ -69,7 +69,7 @@ function isOfLayout({ old, now, isFormatting }: Edit): boolean {
 export function* isMergedAndFormatted(texts: readonly Uint8Array[]): Steps<boolean> {
   if (texts.some(({ length }) => length > MAX_BYTES)) return false;
   const [base, ours, theirs, result] = texts as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
-  const counted = (text: Uint8Array) => countWords(linesOf(plain(text)));
+  const counted = (text: Uint8Array) => countWords(linesOf(latin1(text)));
   const there = counted(result);
   const sides = [ours, theirs].map((text) => ({
     text,
@@ -96,14 +96,22 @@ export function* isMergedAndFormatted(texts: readonly Uint8Array[]): Steps<boole
 }
 
 /**
- * Whether no line that a side only laid out anew is back as it was: tokens don't show that.
+ * Whether the result has what the sides did to the layout, which tokens don't show: a fix as it is, of a formatter's run most.
  * @param texts base, ours, theirs and the result
  */
-export function keepsLayout(texts: readonly Uint8Array[]): boolean {
-  const [base, ours, theirs, result] = texts.map((text) => countWords(linesOf(plain(text))));
+export function keepsLayout(path: string, texts: readonly Uint8Array[]): boolean {
+  const [base, ours, theirs, result] = texts.map((text) => countWords(linesOf(latin1(text))));
+  const tokens = (lines: readonly string[]): string =>
+    tokenize(path, Buffer.from(lines.join("\n"), "latin1")).map(({ text }) => text).join("\n");
   if (texts.slice(0, 3).some((text) => asBuffer(text).equals(texts[3]!))) return false;
   return ([[1, ours!], [2, theirs!]] as const).every(([side, own]) => {
     const edits = editsOf(texts[0]!, texts[side]!);
+    const isUnseen = ({ old, now }: Edit): boolean =>
+      now.some((line) => !result!.has(line)) && tokens(old) === tokens(now);
+    if (
+      edits.filter(({ isFormatting }) => isFormatting).length < FORMATTED_LINES &&
+      !isFormatted(edits) && edits.some(isUnseen)
+    ) return false;
     const gone = edits.flatMap(({ old }) => old).filter((line) =>
       countOf(own, line) < countOf(base!, line)
     );

@@ -66,3 +66,10 @@ export function renumbered(data: Uint8Array): Uint8Array {
     );
   return Buffer.from(text, "latin1");
 }
+
+/** As `unspelled`, without the prefixes of string literals, which joining them moves. */
+export const coarse = (data: Uint8Array): Uint8Array =>
+  Buffer.from(
+    Buffer.from(unspelled(data)).toString("latin1").replace(/\b[frb](?=["'])/g, ""),
+    "latin1",
+  );

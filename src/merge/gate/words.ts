@@ -1,5 +1,8 @@
 /** Words of a text: what the gate counts, so that layout doesn't matter. */
-import { Buffer } from "node:buffer";
+import { asBuffer } from "../../git/oid.ts";
+
+/** The bytes as a string, a character for each. */
+export const latin1 = (data: Uint8Array): string => asBuffer(data).toString("latin1");
 
 export type Counts = Map<string, number>;
 /** Counts that others look into too. */
@@ -24,7 +27,7 @@ const WORD = new RegExp(
 
 /** The words of a text in order, as byte strings. */
 export function wordList(data: Uint8Array): string[] {
-  const text = Buffer.from(data.buffer, data.byteOffset, data.length).toString("latin1");
+  const text = latin1(data);
   if (!/[\x80-\xff]/.test(text)) return text.match(/\w+/g) ?? [];
   const words: string[] = [];
   for (const [, word] of text.matchAll(WORD)) if (word !== undefined) words.push(word);

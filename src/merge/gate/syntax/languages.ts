@@ -7,12 +7,14 @@ export interface Language {
   readonly optional: string;
   /** Where blocks are made by indentation: matches that of a line which begins a statement. */
   readonly indentation?: RegExp;
+  /** `(a,)` is another thing than `(a)`. */
+  readonly hasTuples?: boolean;
   /** Gives one spelling to what has several, and keeps the lines. */
   readonly respell?: (text: string) => string;
 }
 
 const raw = String.raw;
-const QUOTED = raw`"(?:[^"\\\n]|\\.){0,2000}"|'(?:[^'\\\n]|\\.){0,2000}'`;
+const QUOTED = raw`"(?<!\\.)(?:[^"\\\n]|\\.){0,2000}"|'(?<!\\.)(?:[^'\\\n]|\\.){0,2000}'`;
 const BLOCK_COMMENT = raw`/\*[^]*?(?:\*/|$)`;
 const COMMENT = raw`(//.*|${BLOCK_COMMENT})`;
 /** Interpolated code, with one level of braces in it, and so with other templates. */
@@ -29,6 +31,7 @@ const PYTHON: Language = {
     raw`(?:\b[rbfuRBFU]{1,2})?(?:"""[^]*?(?:"""|$)|'''[^]*?(?:'''|$)|${QUOTED})`,
   ),
   optional: ";\\",
+  hasTuples: true,
   indentation: /^[ \t]*/,
   respell: (text) =>
     text.replace(/\b(class \w+)\(\):/g, "$1:")
@@ -55,7 +58,8 @@ const CSS: Language = {
 };
 
 const YAML: Language = {
-  optional: ",'\"\\",
+  optional: "\\",
+  respell: (text) => text.replace(/["']+/g, '"'),
   // A sequence may be indented or not, so its dashes count as indentation.
   indentation: /^ *(?:(?:- +)+|(?=[^\s#:][^\s:]*:(?:\s|$)))/,
 };
@@ -66,7 +70,7 @@ const MARKDOWN: Language = {
     text.replace(/^[ \t>]*>|\\/gm, "")
       .replace(/^[ \t]*(?:(?:[-*_] ?){3,}|=+|-+)[ \t\r]*$/gm, "")
       .replace(/^[ \t]*\d+[.)](?= )/gm, "1.")
-      .replace(/(?<!\S)[*+](?!\S)|-+/g, "-")
+      .replace(/^[ \t]*[*+](?!\S)|-+/gm, "-")
       .replace(/\b_{1,3}|_{1,3}\b|[*|]|\((?!\))|(?<!\()\)|<(?=https?:)/g, " ")
       .replace(/>(?<=https?:\S{1,400})/g, "").replace(/`+/g, "`"),
 };
@@ -78,7 +82,7 @@ const BY_EXTENSION: readonly (readonly [RegExp, Language])[] = [
   [/\.[cm]?tsx?$/, { ...JAVASCRIPT, optional: ";," }],
   [/\.go$/, { literals: anyOf(COMMENT, QUOTED, "`[^`]*`"), optional: ";" }],
   [/\.(?:[ch](?:pp|xx)?|cc|cs|java|rs)$/, {
-    literals: anyOf(COMMENT, raw`"(?:[^"\\]|\\[^]){0,2000}"|'(?:[^'\\\n]|\\.\w{0,8})'`),
+    literals: anyOf(COMMENT, raw`"(?:[^"\\]|\\[^]){0,2000}"?|'(?:[^'\\\n]|\\.\w{0,8})'`),
     optional: "\\",
   }],
   [/\.(?:s?css|less)$/, CSS],

@@ -6,6 +6,8 @@ import { withoutRedundant } from "./punctuation.ts";
 import type { Token } from "./token.ts";
 
 const TOKEN = /[\w\x80-\xff]+|[=!]==?|[<>]=|&&|\|\||\?[?.]|[=-]>|\*\*|<<|[ \t]+|[^\r]/g;
+/** Bytes up to which a word grows from strings that are joined, so that the cost stays linear. */
+const MAX_WORD = 200;
 const [INDENT, DEDENT] = ["\x01", "\x02"];
 
 /** Python's and JavaScript's numbers, by value. */
@@ -42,12 +44,12 @@ export function tokenize(path: string, data: Uint8Array): Token[] {
     else if (isAdjacent) {
       // Formatters join adjacent strings and split long ones.
       tokens.pop();
-      const last = tokens.pop()?.text ?? "";
+      const last = (tokens.at(-1)?.text.length ?? Infinity) < MAX_WORD ? tokens.pop()!.text : "";
       add(last + requoted(found).slice(1), "literal", true);
     } else add(requoted(found), "literal", !isDocstring);
   }
   addCode(text.slice(end));
-  return withoutRedundant(withBlocks(tokens, text, language), language.optional);
+  return withoutRedundant(withBlocks(tokens, text, language), language);
 }
 
 /** With one kind of quotes, no blanks in interpolated code, and a prefix only where it has an effect. */
@@ -66,7 +68,8 @@ function requoted(literal: string): string {
 }
 
 /** A carriage return parts tokens and is none. */
-const compact = (code: string): string => code.replace(/[ \t,)]|(?<!\w)\(/g, "\r");
+const compact = (code: string): string =>
+  code.replace(/("[^"\n]*")|[ \t,)]|(?<!\w)\(/g, (_, string?: string) => string ?? "\r");
 
 /** With a token wherever a block made by indentation begins or ends. */
 function withBlocks(tokens: Token[], text: string, { indentation }: Language): Token[] {
