@@ -8,7 +8,8 @@
  * one apt line to run is printed and the run fails.
  */
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
@@ -16,7 +17,6 @@ import process from "node:process";
 const root = resolve(import.meta.dirname!, "..");
 const bin = (name: string) => join(root, "node_modules", ".bin", name);
 const fast = process.argv.includes("--fast");
-const reports = mkdtempSync(join(tmpdir(), "agentq-reports-"));
 /** Generated cases are the same in every run unless AGENTQ_TEST_SEED says otherwise. */
 const seed = process.env.AGENTQ_TEST_SEED === "random"
   ? String(Math.floor(Math.random() * 0x7fffffff))
@@ -125,11 +125,17 @@ function withoutPasses(output: string): string {
 async function suite(
   name: string,
   command: string,
-  args: readonly string[],
-  report: string,
+  args: (report: string) => readonly string[],
 ): Promise<void> {
-  const result = await run(command, args);
+  // Test runners skip exit handlers, so what tests leave is removed here. Some act as other users.
+  const scratch = mkdtempSync(join(tmpdir(), "aq"));
+  chmodSync(scratch, 0o1777);
+  const report = join(scratch, "junit.xml");
+  const result = await run(command, args(report), { TMPDIR: scratch });
   const counts = count(report);
+  await rm(scratch, { recursive: true, force: true }).catch((error) =>
+    console.log(`left behind: ${error}`)
+  );
   const ran = counts ? counts.passed + counts.failed : 0;
   passed += counts?.passed ?? 0;
   let bad = counts?.failed ?? 0;
@@ -145,29 +151,20 @@ async function suite(
   if (bad > 0) console.log(withoutPasses(result.output).slice(-100_000));
 }
 
-/** Test files below tests/, by folder. */
-function testFolders(): string[] {
-  return readdirSync(join(root, "tests"), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && !["e2e", "services"].includes(entry.name))
-    .map((entry) => `tests/${entry.name}/`)
-    .filter((dir) =>
-      readdirSync(join(root, dir), { recursive: true }).some((file) =>
-        String(file).endsWith(".test.ts")
-      )
-    );
-}
+/** Short-lived processes: one that has run many files collects garbage and starts programs slowly. */
+const SHARDS = 8;
+/** One more than a small machine has cores, since tests also wait: for servers, disks and timeouts. */
+const LANES = 3;
 
-const SHARDS = 6;
-
-/** The end-to-end test files, dealt out so that both cores have work until the end. */
-function endToEndShards(): string[][] {
-  const files = readdirSync(join(root, "tests", "e2e"), { recursive: true })
-    .map((file) => `./tests/e2e/${file}`).filter((file) => file.endsWith(".test.ts")).sort();
+/** The test files whose path below tests/ matches, dealt out evenly. */
+function shards(pattern: RegExp): string[][] {
+  const files = readdirSync(join(root, "tests"), { recursive: true }).map(String)
+    .filter((file) => file.endsWith(".test.ts") && pattern.test(file)).sort()
+    .map((file) => `./tests/${file}`);
   return Array.from({ length: SHARDS }, (_, shard) => files.filter((_, i) => i % SHARDS === shard));
 }
 
 async function main(): Promise<number> {
-  mkdirSync(reports, { recursive: true });
   if (!debianPrograms()) {
     console.log("\n0 passed, 1 failed");
     return 1;
@@ -190,44 +187,29 @@ async function main(): Promise<number> {
   await check("import arrows", bun, ["scripts/arrows.ts"]);
   await check("generated docs", bun, ["scripts/docs.ts", "--check"]);
   const built = await check("compile", "sh", ["./compile.sh"]);
-  const folders = testFolders();
-  const junit = (name: string) => join(reports, `${name}.xml`);
-  const bunSuite = (name: string, report: string, args: readonly string[]) =>
-    suite(
-      name,
-      bun,
-      ["test", "--reporter=junit", `--reporter-outfile=${junit(report)}`, ...args],
-      junit(report),
+  const jobs = (name: string, pattern: RegExp, command: string, args: readonly string[]) =>
+    shards(pattern).map((files, i) => () =>
+      suite(`${name}, ${i + 1} of ${SHARDS}`, command, (report) => [
+        "test",
+        ...command === bun
+          ? ["--reporter=junit", `--reporter-outfile=${report}`]
+          : [`--junit-path=${report}`],
+        ...args,
+        ...files,
+      ])
     );
-  const underBun = () =>
-    bunSuite("unit tests under Bun", "bun", [
-      "--preload=./tests/helpers/seed.ts",
-      "--timeout=120000",
-      ...folders.map((folder) => `./${folder}`),
-    ]);
-  const underDeno = () =>
-    suite("unit tests under Deno", deno, [
-      "test",
-      "-A",
-      "--preload=tests/helpers/seed.ts",
-      "--no-check",
-      "--quiet",
-      `--junit-path=${junit("deno")}`,
-      ...folders,
-    ], junit("deno"));
-  const ofTheBinary = (fast || !built ? [] : endToEndShards()).map((files, i) => () =>
-    bunSuite(`end-to-end tests of the binary, ${i + 1} of ${SHARDS}`, `e2e-${i}`, [
-      "--timeout=300000",
-      ...files,
-    ])
-  );
-  // Two at a time: each waits for processes and servers most of the time, and none knows of another.
-  const waiting = [underBun, underDeno, ...ofTheBinary];
-  const lane = async () => {
+  const unit = /^(?!e2e\/|services\/)/;
+  const preload = "--preload=./tests/helpers/seed.ts";
+  const waiting = [
+    ...fast || !built
+      ? []
+      : jobs("end-to-end tests of the binary", /^e2e\//, bun, ["--timeout=300000"]),
+    ...jobs("unit tests under Deno", unit, deno, ["-A", preload, "--no-check", "--quiet"]),
+    ...jobs("unit tests under Bun", unit, bun, [preload, "--timeout=300000"]),
+  ];
+  await Promise.all(Array.from({ length: LANES }, async () => {
     while (waiting.length > 0) await waiting.shift()!();
-  };
-  await Promise.all([lane(), lane()]);
-  rmSync(reports, { recursive: true, force: true });
+  }));
   console.log(`\n${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }
