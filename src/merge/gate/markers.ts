@@ -1,4 +1,5 @@
 /** Conflict markers in sets of three, commented out and indented ones too, and in files of their own. */
+import { reflowedSets } from "./reflowed-markers.ts";
 import { latin1 } from "./words.ts";
 
 /**
@@ -58,6 +59,8 @@ function formattedSets(
       if (isGits || line.includes("> > >")) sets.push([first, i + 1]);
       first = 0;
     });
+    const ends = new Set(sets.map(([, last]) => last));
+    for (const { first, last } of reflowedSets(text)) if (!ends.has(last)) sets.push([first, last]);
     return sets;
   };
   const sets = setsIn(text);

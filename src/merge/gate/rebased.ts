@@ -10,6 +10,7 @@ import { isLink, isRegular, type Version } from "../entry.ts";
 import { hasNul } from "../similarity.ts";
 import type { Steps } from "../steps.ts";
 import { treePaths } from "../tree-paths.ts";
+import { reflowedSets } from "./reflowed-markers.ts";
 import { wordList } from "./words.ts";
 
 /** Larger files aren't read for this: every landing pays for it. */
@@ -119,7 +120,9 @@ const linesOf = (data: Uint8Array): string[] =>
 
 function conflictsIn(data: Uint8Array): Conflict[] {
   const bytes = asBuffer(data);
-  if (!["<<<<<<< ", ">>>>>>> "].some((marker) => bytes.includes(marker)) || hasNul(data)) return [];
+  if (
+    !["<<<<<<< ", "<<<<<<<\n", ">>>>>>> "].some((marker) => bytes.includes(marker)) || hasNul(data)
+  ) return [];
   const conflicts: Conflict[] = [];
   // In a table it stands within a cell.
   const hasOpening = bytes.includes("<<<<<<< HEAD");
@@ -150,5 +153,12 @@ function conflictsIn(data: Uint8Array): Conflict[] {
     else sides.at(-1)?.push(line);
   });
   closeOpened();
+  for (const { first, last, label, sides } of reflowedSets(bytes.toString("latin1"))) {
+    conflicts.push({
+      region: `${first}-${last}`,
+      isGits: GITS.test(label),
+      sides: sides.map((side) => [side]),
+    });
+  }
   return conflicts;
 }

@@ -9,6 +9,7 @@ import { diffLines } from "../text/diff.ts";
 import { classifyLines, splitLines } from "../text/lines.ts";
 import { mergeTexts } from "../text/merge3.ts";
 import { slice } from "./layout.ts";
+import { languageOf } from "./syntax/languages.ts";
 import { tokenize } from "./syntax/lexer.ts";
 import { countOf, countWords, latin1 } from "./words.ts";
 
@@ -109,7 +110,9 @@ export function keepsLayout(path: string, texts: readonly Uint8Array[]): boolean
     const isUnseen = ({ old, now }: Edit): boolean =>
       now.some((line) => !result!.has(line)) && tokens(old) === tokens(now);
     if (
-      edits.filter(({ isFormatting }) => isFormatting).length < FORMATTED_LINES &&
+      !languageOf(path).literals && edits.filter(({ isFormatting }) =>
+          isFormatting
+        ).length < FORMATTED_LINES &&
       !isFormatted(edits) && edits.some(isUnseen)
     ) return false;
     const gone = edits.flatMap(({ old }) => old).filter((line) =>

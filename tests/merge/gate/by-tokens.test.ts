@@ -1,12 +1,13 @@
 /** The gate's verdict doesn't depend on who ran a formatter, or when. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { tokenize } from "../../../src/merge/gate/syntax/lexer.ts";
-import { git, write } from "../../helpers/git.ts";
+import { git, tryGit, write } from "../../helpers/git.ts";
 import { format, formattedMerges, seeded } from "../formatted-merges.ts";
 import { judge } from "../settled.ts";
-import { merged, passes } from "./repo.ts";
+import { apart, merged, passes, refuses, step } from "./repo.ts";
 
 const FILES = {
   "orders.py": `import logging
@@ -72,7 +73,9 @@ for (
     ["a.js", "x=await a.b", "x=(await a).b"],
     ["a.js", 'x=`${a.join("")}`', 'x=`${a.join(" ")}`'],
     ["a.js", "x=/a b/", "x=/a  b/"],
+    ["a.js", "function f() {return\ngo(1)}", "function f() {return go(1)}"],
     ["a.css", ".a.b{TOP:0}", ".a .b{TOP:0}"],
+    ["a.css", "a{top:calc(1px+2em)}", "a{top:calc(1px + 2em)}"],
     ["a.yml", "python:   3.10", 'python:   "3.10"'],
     ["a.yml", "a:\n b: 1\n c: 2", "a:\n b: 1\nc: 2"],
   ] as const
@@ -99,3 +102,21 @@ test("a merge may move a file and format it", async () => {
     write(dir, "b.css", neat);
   }));
 });
+
+for (const command of ["merge", "merge --squash", "cherry-pick"]) {
+  test(`markers of a ${command} are refused wherever a formatter wraps them`, async () => {
+    for (const words of [0, 5, 9, 10, 11]) {
+      const page = (who: string) => ({
+        "a.html": `<p>\n${"word ".repeat(words)}\nhello ${who}\n</p>\n`,
+      });
+      const dir = apart(page("world"), page("all"), page("you"));
+      tryGit(dir, [...command.split(" "), "main"]);
+      step(dir, { "a.html": (await format("a.html", readFileSync(`${dir}/a.html`, "utf8")))! });
+      // Without a merge commit, the candidate stands on the branch as after a rebase.
+      if (command !== "merge") {
+        git(dir, "reset", "-q", git(dir, "commit-tree", "-p", "main", "-m", "x", "HEAD^{tree}"));
+      }
+      refuses(dir, ["a.html"], /conflict markers/);
+    }
+  });
+}

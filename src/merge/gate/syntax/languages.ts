@@ -43,6 +43,8 @@ const JAVASCRIPT: Language = {
   optional: ";",
   respell: (text) =>
     text.replace(/(["'])(?<=[{,;\n][ \t]{0,80}.)([\w$]+)\1(?=\??:)/g, "$2")
+      // These end a statement where a line does.
+      .replace(/\b(return|yield)(?=[ \t]{0,80}[;}\r\n])/gm, "$1 undefined")
       .replace(/\b(new [\w.]+)\(\)/g, "$1")
       .replace(/([=:<(,]\s{1,80})[|&] /g, "$1"),
 };
@@ -53,6 +55,8 @@ const CSS: Language = {
   respell: (text) =>
     text.replace(/=(["'])([\w-]+)\1\]/g, "=$2]")
       .replace(/(?<![\w.#$/"'-])[A-Za-z][\w-]*|(?<=\d)[A-Za-z]+/g, (word) => word.toLowerCase())
+      // In calc(), only with blanks about them are these operators.
+      .replace(/[+-](?=\s)(?<=\bcalc\([^;{}]{0,200}\s.)/g, "_ $&")
       // The descendant combinator.
       .replace(/(?<=[\w\])&*])(?=\s{1,80}[.#:[][^;{}]{1,400}\{)/g, " _"),
 };
