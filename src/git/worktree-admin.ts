@@ -96,10 +96,11 @@ function makeAdministration(admin: string, path: string, name: string, commit: O
       writeMark(gitDir, { v: 1, bootId: null, conversion: null });
       // As git does: while it is locked, git worktree prune leaves the unfinished thing alone.
       writeFile(join(gitDir, "locked"), "initializing\n");
-      writeFile(join(gitDir, "gitdir"), dotGit + "\n");
       writeFile(join(gitDir, "commondir"), "../..\n");
       writeFile(join(gitDir, "HEAD"), commit + "\n");
       removeFile(join(gitDir, "index"));
+      // Last: git sees the worktree from here on, and git fsck fails on one without HEAD.
+      writeFile(join(gitDir, "gitdir"), dotGit + "\n");
       makeBelow(dirname(path), path);
       writeFile(dotGit, `gitdir: ${gitDir}\n`);
       fs.unlinkSync(join(gitDir, "locked"));
