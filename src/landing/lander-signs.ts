@@ -125,10 +125,8 @@ export function landerSigns(
     ask(holder) {
       if (!PARTICIPANT.test(holder)) return "unknown";
       const noted = read<Note>(join(directory, holder), isNote);
-      if (noted === null) return "unknown";
-      if (noted.isLeft) return "left";
-      const life = noted.mark === null ? "unknown" : askLife(directory, noted.mark);
-      return life === "unknown" ? isProcessAlive(noted.process) : life;
+      if (noted === null) return askOtherQueues(dirname(directory), holder);
+      return noted.isLeft ? "left" : livenessOf(directory, noted);
     },
     tidy() {
       try {
@@ -165,6 +163,27 @@ export function landerSigns(
       return own;
     },
   };
+}
+
+function livenessOf(directory: string, noted: Note): Liveness {
+  const life = noted.mark === null ? "unknown" : askLife(directory, noted.mark);
+  return life === "unknown" ? isProcessAlive(noted.process) : life;
+}
+
+/** A queue has one directory for each URL of its origin; a participant is the same process in all. */
+function askOtherQueues(landers: string, holder: string): Liveness | "left" {
+  try {
+    for (const name of readdirSync(landers)) {
+      const noted = read<Note>(join(landers, name, holder), isNote);
+      if (noted === null) continue;
+      const life = livenessOf(join(landers, name), noted);
+      // One that still runs may have left a different queue.
+      return life === "gone" && noted.isLeft ? "left" : life;
+    }
+  } catch {
+    // Nobody has landed from here.
+  }
+  return "unknown";
 }
 
 function makeBelowState(state: string, directory: string): void {

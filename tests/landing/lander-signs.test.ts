@@ -51,6 +51,15 @@ describe("a lander's sign", () => {
     mine.hide();
   });
 
+  test("is found by one who reaches the origin by another URL", async () => {
+    const directory = queueDir();
+    const asking = landerSigns(`${directory}-alias`);
+    const lander = await other(directory);
+    const before = asking.ask(OTHER);
+    await lander.kill();
+    assert.deepEqual([before, asking.ask(OTHER), asking.ask(ME)], ["alive", "gone", "unknown"]);
+  });
+
   test("proves that its process was killed", async () => {
     const directory = queueDir();
     const asking = landerSigns(directory);
