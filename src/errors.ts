@@ -306,7 +306,7 @@ export interface AgentqErrorOptions {
 
 /** What to do about an error of the system; better than looking at a file that is quite in order. */
 const ERRNO_HINTS: Readonly<Record<string, string>> = {
-  ENOSPC: "The disk is full: free some space and run the command again.",
+  ENOSPC: "The disk is full: free some space (df -h) or inodes (df -i) and run the command again.",
   EDQUOT: "The disk quota is used up: free some space and run the command again.",
   EROFS: "The file system is read-only: remount it or use another directory.",
   EACCES: "Check who owns the directory and its permissions.",

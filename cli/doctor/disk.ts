@@ -3,13 +3,25 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Repository } from "../../src/git/repository.ts";
 import { type Check, check } from "../../src/landing/doctor-check.ts";
-import { freeBytes, isNoexec, probeWriting } from "../../src/platform/probe.ts";
+import { freeBytes, freeInodes, isNoexec, probeWriting } from "../../src/platform/probe.ts";
 
 const MIB = 1024 * 1024;
 /** A lander keeps objects and a checkout in its clone or, without a full one, in the state directory. */
 const LOW_SPACE = 100 * MIB;
+const LOW_INODES = 1000;
 
 export function spaceCheck(name: string, directory: string, hint: string): Check[] {
+  const inodes = freeInodes(directory);
+  if (inodes !== null && inodes < LOW_INODES) {
+    return [
+      check(
+        name,
+        "warn",
+        `only ${inodes} inodes are free in ${directory}`,
+        "Remove files on that file system (see df -i), or use another: each new file needs an inode.",
+      ),
+    ];
+  }
   const free = freeBytes(directory);
   if (free === null || free >= LOW_SPACE) return [];
   return [

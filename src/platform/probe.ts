@@ -163,3 +163,13 @@ export function runtimeName(): string {
     : "node";
   return `${name}, ${process.platform} ${process.arch}`;
 }
+
+/** How many more files fit below `dir`; null where that is unknown or has no limit. */
+export function freeInodes(dir: string): number | null {
+  try {
+    const { files, ffree } = statfsSync(dir, { bigint: true });
+    return files > 0 && ffree >= 0 ? Number(ffree) : null;
+  } catch {
+    return null;
+  }
+}

@@ -22,3 +22,12 @@ scenario("doctor warns of little space for the state", async () => {
   const { checks } = await runJson(agent, ["doctor", "--state", `${disk}/state`], 0, { wrapper });
   assert.match(named(checks, "state-space").message, /only 2\.0 MiB/);
 });
+
+scenario("doctor warns of few inodes for the state", async () => {
+  const disk = tempDir();
+  const mount = 'mount -t tmpfs -o size=500m,nr_inodes=40 none "$0" && exec "$@"';
+  const wrapper = contained("sh", "-c", mount, disk);
+  const agent = makeAgent(makeOrigin(), { env: WITH_GIT });
+  const { checks } = await runJson(agent, ["doctor", "--state", `${disk}/state`], 0, { wrapper });
+  assert.match(named(checks, "state-space").message, /only \d+ inodes/);
+});
