@@ -1,6 +1,7 @@
 /** The note that a merge is being left in progress, and what to do when it is found: the writer was killed. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { isAgentqError } from "../errors.ts";
 import { exactly, isOid, isText, listOf, optional, shape, textLike } from "../platform/shapes.ts";
 import { type FileWriter, undoChanges } from "./in-progress-apply.ts";
 import { planMerge } from "./in-progress-plan.ts";
@@ -16,6 +17,8 @@ import type { Oid } from "./types.ts";
 import { openWorkTree } from "./work-tree.ts";
 import { leafFiles, repositoryAttributes, workTreeSettings } from "./work-tree-settings.ts";
 import { removeFile } from "../platform/remove-file.ts";
+import { removeStaleRefLocks } from "./stale-ref-locks.ts";
+import { updateRef } from "./ref-update.ts";
 
 export interface Journal {
   readonly v: 1;
@@ -40,9 +43,25 @@ const isJournal = shape({
 });
 
 const JOURNAL = "agentq-merge";
+const PINS = "refs/agentq-merging/";
+
 /** Writes the journal; it is on disk when this returns. */
-export function writeJournal(gitDir: string, journal: Journal): void {
-  writeSynced(join(gitDir, JOURNAL), JSON.stringify(journal));
+export function writeJournal(repository: Repository, journal: Journal): void {
+  writeSynced(join(repository.gitDir, JOURNAL), JSON.stringify(journal));
+  setPins(repository, journal, true);
+}
+
+/** Refs that keep `git gc` from pruning what a repair needs, for as long as the journal exists. */
+function setPins(repository: Repository, journal: Journal, pinned: boolean): void {
+  try {
+    for (const name of ["tree", "theirs"] as const) {
+      const ref = `${PINS}${journal.nonce}-${name}`;
+      updateRef(repository, { ref, new: pinned ? journal[name] : null });
+    }
+  } catch (error) {
+    // Only a precaution: no reason to withhold the merge.
+    if (!isAgentqError(error, "ref-locked", "io-error")) throw error;
+  }
 }
 
 /** Writers of the files as HEAD's tree has them, and as the merged tree has them. */
@@ -68,8 +87,10 @@ export function makeWriters(
   };
 }
 
-export function dropJournal(gitDir: string): void {
-  removeFile(join(gitDir, JOURNAL));
+export function dropJournal(repository: Repository, journal: Journal): void {
+  removeStaleRefLocks(repository.commonDir, PINS);
+  setPins(repository, journal, false);
+  removeFile(join(repository.gitDir, JOURNAL));
 }
 
 function readJournal(gitDir: string): Journal | null {
@@ -108,16 +129,16 @@ export function recoverMerge(
 ): { outcome: "nothing" | "undone" | "finished" | "mixed"; paths: readonly string[] } {
   const { gitDir, workTree, objects } = repository;
   const journal = readJournal(gitDir);
+  if (journal === null) return { outcome: "nothing", paths: [] };
   const result = (outcome: "nothing" | "undone" | "finished" | "mixed", paths: string[] = []) => {
-    dropJournal(gitDir);
+    dropJournal(repository, journal);
     return { outcome, paths };
   };
-  if (journal === null) return { outcome: "nothing", paths: [] };
-  if (workTree === null || !applies(repository, journal)) {
-    return result("nothing");
-  }
+  if (workTree === null) return result("nothing");
+  // Even with nothing to repair: this breaks the killed writer's lock.
   const lock = lockIndex(join(gitDir, "index"), repository);
   try {
+    if (!applies(repository, journal)) return result("nothing");
     if (operationInProgress(repository) !== null) return result("finished");
     const index = readIndex(join(gitDir, "index"), objects);
     const head = expandTree(objects, headTree(repository));

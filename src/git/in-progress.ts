@@ -188,7 +188,7 @@ async function leave(
       conflicts,
       ...(merge.clean !== undefined && { clean: merge.clean }),
     };
-    writeJournal(gitDir, journal);
+    writeJournal(repository, journal);
     const writers = makeWriters(repository, workTree, journal.nonce, index.entries, merged.leaves);
     const filtered = unfiltered(writers.after, plan).filter((path) =>
       isSmudged(
@@ -197,7 +197,7 @@ async function leave(
       )
     );
     if (filtered.length > 0) {
-      dropJournal(gitDir);
+      dropJournal(repository, journal);
       const message = `${
         naming(filtered)
       } would need a content filter of this clone, and none is run.`;
@@ -210,11 +210,11 @@ async function leave(
       lock.commit({ entries, cacheTree }, { sync: true });
     } catch (error) {
       undoChanges(writers.before, writers.after, plan.changes);
-      dropJournal(gitDir);
+      dropJournal(repository, journal);
       throw error;
     }
     writeMergeState(gitDir, config, journal);
-    dropJournal(gitDir);
+    dropJournal(repository, journal);
     return { left: true, conflicts, unfiltered: unfiltered(writers.after, plan) };
   } finally {
     lock.release();

@@ -21,7 +21,7 @@ import {
   unlinkSync,
   writeSync,
 } from "node:fs";
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import type { GitConfig } from "./config.ts";
 import {
@@ -125,7 +125,11 @@ const baseOf = (home: RefDirectories, name: string) =>
     ? home.gitDir
     : home.commonDir;
 
-function withLock(path: string, name: string, base: string, work: () => void): void {
+/** Where a ref's new value is written before it is renamed into place. */
+export const pendingValue = (path: string): string =>
+  `${dirname(path)}/.${basename(path)}.agentq.lock`;
+
+export function withLock(path: string, name: string, base: string, work: () => void): void {
   const { text } = newLockText();
   const deadline = performance.now() + LOCK_TIMEOUT_MS;
   for (let wait = 1; createLock(path, text, { base }) === "exists"; wait = Math.min(wait * 2, 50)) {
@@ -209,7 +213,7 @@ function put(home: RefDirectories, name: string, content: string, before: () => 
   const directory = dirname(path);
   const created = makeBelow(baseOf(home, name), directory)[0];
   // Under the lock nobody else writes this name; what a crash left there is overwritten.
-  const value = `${directory}/.${path.slice(directory.length + 1)}.agentq.lock`;
+  const value = pendingValue(path);
   try {
     writeSynced(value, content, "w");
     before();

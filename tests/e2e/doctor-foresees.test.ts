@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeJournal } from "../../src/git/in-progress-journal.ts";
+import { openRepository } from "../../src/git/repository.ts";
 import { contained } from "../helpers/containers.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
@@ -17,7 +18,7 @@ scenario("a half-written merge is left for submit to repair", async () => {
   const theirs = agentCommit(a, { "a.txt": "merged\n" });
   const tree = git(a.dir, "rev-parse", "HEAD^{tree}");
   git(a.dir, "reset", "-q", ours);
-  writeJournal(join(a.dir, ".git"), {
+  writeJournal(openRepository(a.dir), {
     v: 1,
     nonce: "0".repeat(16),
     ours,
