@@ -11,6 +11,7 @@ import { fsyncDirectory } from "./loose.ts";
 import { updateRef } from "./ref-update.ts";
 import type { Repository } from "./repository.ts";
 import type { FetchedTips, Oid } from "./types.ts";
+import { removeStaleRefLocks } from "./stale-ref-locks.ts";
 
 const PREFIX = "refs/agentq-fetched/";
 /** A commit whose history is here with all its blobs, in a partial repository. */
@@ -19,6 +20,7 @@ const KEPT = 32;
 
 export function fetchedRefs(repository: Repository): FetchedTips {
   const { objects, refs } = repository;
+  removeStaleRefLocks(repository.commonDir, PREFIX);
   const list = () => refs.list(PREFIX).map(({ oid }) => oid).filter((oid) => objects.has(oid));
   return {
     list,

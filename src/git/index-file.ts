@@ -30,6 +30,7 @@ import { serializeIndex } from "./index-write.ts";
 import { expandIndex } from "./sparse-index.ts";
 import type { ObjectReader } from "./types.ts";
 import { removeFile } from "../platform/remove-file.ts";
+import { removeAbandoned, temporaryPath } from "../platform/temporary.ts";
 
 export interface IndexFile extends IndexContent {
   /** The index's own mtime, against which entries are racy; null when there is no index. */
@@ -122,7 +123,8 @@ export function lockIndex(path: string, home: IndexHome | null = null): IndexLoc
     throw error;
   }
   if (home !== null) buryDead(home.gitDir, home.objects.packDirectory, life);
-  const temp = `${path}.agentq-${nonce}`;
+  removeAbandoned(dirname(path), ["index.agentq-"]);
+  const temp = temporaryPath(dirname(path), "index.agentq-");
   let held = true;
   const release = () => {
     if (!held) return;

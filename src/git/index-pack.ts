@@ -39,7 +39,6 @@ export async function indexPack(
   options: IndexOptions = {},
 ): Promise<string | null> {
   const { path, fd } = temporaryFile(packDirectory, "pack");
-  let open = true;
   try {
     await spool(stream, fd, path, options);
     const source = fileSource(fd);
@@ -53,14 +52,12 @@ export async function indexPack(
       ? writingTo(path, () => complete(fd, source, entries))
       : source.read(source.size - 20, 20);
     writingTo(path, () => fsyncSync(fd));
-    closeSync(fd);
-    open = false;
     return installPack(packDirectory, path, Buffer.from(checksum), entries, options);
   } catch (error) {
     discard(path);
     throw error;
   } finally {
-    if (open) closeSync(fd);
+    closeSync(fd);
   }
 }
 

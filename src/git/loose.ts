@@ -23,9 +23,9 @@ import { dirname } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { nodeZlib } from "../platform/builtins.ts";
 import { deflate, inflateWholeQuickly } from "../platform/compress.ts";
-import { randomBytes } from "../platform/hash.ts";
 import { makeBelow } from "../platform/make-below.ts";
 import type { ObjectType, Oid, RawObject } from "./types.ts";
+import { removeAbandoned, temporaryPath } from "../platform/temporary.ts";
 
 const HEADER = /^(commit|tree|blob|tag) (0|[1-9][0-9]*)$/;
 
@@ -201,7 +201,8 @@ export function writeLoose(
     for (const { oid, type, data } of objects) {
       const path = looseObjectPath(objectsDir, oid);
       const directory = path.slice(0, objectsDir.length + 3);
-      const temp = `${directory}/tmp_obj_${randomBytes(6).toString("hex")}`;
+      if (!directories.has(directory)) removeAbandoned(directory, ["tmp_obj_"]);
+      const temp = temporaryPath(directory, "tmp_obj_");
       const fd = openBelow(directory, temp, () => {
         if (sharedMode) chmodSync(directory, 0o2700 | sharedMode | ((sharedMode & 0o444) >> 2));
         directories.add(objectsDir);

@@ -4,28 +4,29 @@
  *   tmp_pack_…, tmp_idx_… written ─▶ both fsync ─▶ rename .pack ─▶ rename .idx ─▶ fsync directory
  *
  * Readers look for `.idx` files, so a pack exists for them with the last rename only. What a crash
- * leaves is named `tmp_…`, which `git gc` prunes. Never a hard link.
+ * leaves is named `tmp_…`, which the next writer removes (or `git gc`). Never a hard link.
  */
 import { Buffer } from "node:buffer";
 import {
   chmodSync,
   closeSync,
   fsyncSync,
-  openSync,
+  lstatSync,
   renameSync,
   unlinkSync,
   writeFileSync,
   writeSync,
 } from "node:fs";
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { ioError } from "../platform/durable.ts";
-import { createHash, randomBytes } from "../platform/hash.ts";
+import { createHash } from "../platform/hash.ts";
 import type { Enumerated } from "./enumerate.ts";
 import { fsyncDirectory } from "./loose.ts";
 import { makeBelow } from "../platform/make-below.ts";
 import { type PackedEntry, packIndexBytes, writePack } from "./pack-write.ts";
 import type { ObjectReader } from "./types.ts";
+import { openTemporary, removeAbandoned } from "../platform/temporary.ts";
 
 export interface StoreOptions {
   /** What `core.sharedRepository` adds to permission bits (0 for none). */
@@ -38,15 +39,29 @@ export interface StoreOptions {
   readonly keep?: string;
 }
 
-/** A temporary file in a pack directory; the descriptor is the caller's to close. */
+/** Removes the unfinished packs of agentq processes that are proven gone. Never throws. */
+export function removeAbandonedPacks(packDirectory: string): void {
+  removeAbandoned(packDirectory, ["tmp_pack_", "tmp_idx_"], (temporary) => {
+    // A kill between the two renames leaves a pack without an index.
+    const name = finalName(packDirectory, temporary);
+    if (lstatSync(`${name}.idx`, { throwIfNoEntry: false })) return;
+    for (const suffix of ["pack", "promisor", "keep"]) discard(`${name}.${suffix}`);
+  });
+}
+
+/** Never the name of a pack with the same content, which a gc may be about to remove by that name. */
+const finalName = (packDirectory: string, temporaryIndex: string) =>
+  `${packDirectory}/pack-${createHash("sha1").update(basename(temporaryIndex)).digest("hex")}`;
+
+/** A temporary file in a pack directory. The caller closes it, but not before it is installed. */
 export function temporaryFile(
   packDirectory: string,
   kind: "pack" | "idx",
 ): { path: string; fd: number } {
-  const path = `${packDirectory}/tmp_${kind}_${randomBytes(8).toString("hex")}`;
+  if (kind === "pack") removeAbandonedPacks(packDirectory);
   for (let attempt = 0;; attempt++) {
     try {
-      return { path, fd: openSync(path, "wx+", 0o444) };
+      return openTemporary(packDirectory, `tmp_${kind}_`, 0o444);
     } catch (cause) {
       const code = (cause as { code?: string }).code;
       if (code !== "ENOENT" || attempt > 0) {
@@ -86,10 +101,10 @@ export function installPack(
     try {
       writeAll(index.fd, packIndexBytes(entries, checksum));
       fsyncSync(index.fd);
+      return moveIn(packDirectory, temporary, index.path, options);
     } finally {
       closeSync(index.fd);
     }
-    return moveIn(packDirectory, temporary, index.path, checksum, options);
   } catch (error) {
     discard(index.path);
     throw ioError("store a pack in", packDirectory, error);
@@ -101,12 +116,9 @@ function moveIn(
   packDirectory: string,
   pack: string,
   index: string,
-  checksum: Buffer,
   options: StoreOptions,
 ): string {
-  // Never the name of a pack with the same content, which a gc may be about to remove by that name.
-  const unique = createHash("sha1").update(checksum).update(randomBytes(16)).digest("hex");
-  const name = `${packDirectory}/pack-${unique}`;
+  const name = finalName(packDirectory, index);
   try {
     if (options.sharedMode) { for (const path of [pack, index]) chmodSync(path, 0o444); }
     if (options.keep !== undefined) writeFileSync(`${name}.keep`, options.keep, { flag: "wx" });
@@ -161,11 +173,11 @@ export function stagePack(
     return {
       fds: open.map(({ fd }) => fd),
       install(given = {}) {
-        close();
         const [pack, index] = paths as [string, string];
         try {
-          const path = moveIn(packDirectory, pack, index, checksum, { ...options, ...given });
+          const path = moveIn(packDirectory, pack, index, { ...options, ...given });
           paths.length = 0;
+          close();
           return path;
         } catch (error) {
           discardAll();

@@ -153,10 +153,10 @@ function combine(
     try {
       writeAll(fd, Buffer.concat([body, checksum]));
       fsyncSync(fd);
+      installPack(packDirectory, path, checksum, [...entries.values()], options);
     } finally {
       closeSync(fd);
     }
-    installPack(packDirectory, path, checksum, [...entries.values()], options);
   } catch (error) {
     discard(path);
     throw ioError("store a pack in", packDirectory, error);

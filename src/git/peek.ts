@@ -1,13 +1,13 @@
 /** Reading commits that a shallow clone lacks, without their history and without changing the clone. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { isAgentqError } from "../errors.ts";
 import { promisorOf } from "./missing-blobs.ts";
 import { openObjectStore } from "./odb.ts";
 import type { Repository } from "./repository.ts";
 import { supplied } from "./supply.ts";
 import type { ObjectReader, Origin } from "./types.ts";
+import { temporaryDirectory } from "../platform/temporary.ts";
 
 /** What `work` misses is fetched into a temporary directory. Null where there is none, or the origin refuses. */
 export async function peek<T>(
@@ -18,7 +18,7 @@ export async function peek<T>(
 ): Promise<T | null> {
   let directory: string;
   try {
-    directory = mkdtempSync(join(tmpdir(), "agentq-peek-"));
+    directory = temporaryDirectory(tmpdir(), "agentq-peek-");
   } catch {
     return null;
   }

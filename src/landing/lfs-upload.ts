@@ -1,6 +1,6 @@
 /** Uploads LFS content with the installed git-lfs, which `git push` does through its pre-push hook. */
 import { Buffer } from "node:buffer";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
@@ -17,6 +17,7 @@ import type { PushTarget } from "./before-push.ts";
 import { withoutSecrets } from "./published-secrets.ts";
 import { isInstalled } from "./sandbox.ts";
 import { placeOfUrl } from "./submit-request.ts";
+import { temporaryDirectory } from "../platform/temporary.ts";
 
 /** Ids in one command line: git-lfs before 3.3 reads none from standard input. */
 const BATCH = 1000;
@@ -84,7 +85,7 @@ export async function uploadLfs(
   // Only when it pushes a commit does git-lfs ask the server for what it lacks itself.
   if (incomplete) pushes.push(`-- ${to} ${incomplete}`);
   for (const words of pushes) {
-    const valid = login ? mkdtempSync(join(tmpdir(), "agentq-lfs-")) : undefined;
+    const valid = login ? temporaryDirectory(tmpdir(), "agentq-lfs-") : undefined;
     // Content may be of any size; git-lfs ends connections that are silent.
     const options = {
       cwd,

@@ -1,0 +1,51 @@
+/** What a kill leaves in the clone and the state directory does no harm, and the next run removes it. */
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { git } from "../helpers/git.ts";
+import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
+import { faultAt, killAtCall } from "./harness/faults.ts";
+import { makeOrigin, pushOutside } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
+
+const filesIn = (directory: string): string[] =>
+  readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    return entry.isDirectory() ? filesIn(path) : [path];
+  });
+
+scenario("a lander killed before its check leaves nothing for good", async () => {
+  for (let nth = 1, attached = false; !attached; nth++) {
+    assert.ok(nth < 40, "no worktree was made");
+    const origin = makeOrigin();
+    pushOutside(origin, { a: "a\n" });
+    const agent = makeAgent(origin, { clone: ["--depth=1"] });
+    agentCommit(agent, { b: "b\n" });
+    await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "true"]);
+    pushOutside(origin, { c: "c\n" });
+    const files = () => [agent.state, agent.dir].flatMap(filesIn);
+    await killAtCall(agent, ["land"], { call: "/^rename", nth });
+    const link = files().find((path) => path.endsWith("/worktrees/verify/gitdir"));
+    attached = link !== undefined;
+    if (link) git(join(link, "../../.."), "fsck");
+    await runJson(agent, ["land"]);
+    const left = files().filter((path, _, all) =>
+      /tmp_(pack|idx)_|\.new-|agentq-fetched.*\.lock$/.test(path) ||
+      path.endsWith(".pack") && !all.includes(path.replace(/pack$/, "idx"))
+    );
+    assert.deepEqual(left, [], `rename ${nth}`);
+  }
+});
+
+scenario("a half-written merge is repaired after git gc", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin);
+  agentCommit(agent, { README: "ours\n" });
+  pushOutside(origin, { README: "theirs\n" });
+  const kill = faultAt(join(agent.dir, ".git/ORIG_HEAD.agentq-new"), "fsync:signal=KILL");
+  await run(agent, ["submit"], kill);
+  git(agent.dir, "gc", "-q", "--prune=now");
+  assert.match((await run(agent, ["submit"])).stderr, /a merge is in progress/);
+  assert.equal(git(agent.dir, "show", "MERGE_HEAD:README"), "theirs");
+  assert.equal(git(agent.dir, "for-each-ref", "refs/agentq-merging"), "");
+});

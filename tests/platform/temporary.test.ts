@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { removeAbandoned } from "../../src/platform/temporary.ts";
+import { holder, scriptRun, speak } from "../helpers/containers.ts";
+import { tempDir } from "../helpers/git.ts";
+
+const script = join(import.meta.dirname!, "temporary-child.ts");
+
+function survivors(directory: string): string[] {
+  removeAbandoned(directory, ["file_", "dir_"]);
+  return readdirSync(directory).map((name) => name.replace(/_by-.*/, "")).sort();
+}
+
+test("only what a dead process named as its own is removed", async () => {
+  const directory = tempDir();
+  writeFileSync(join(directory, "file_Ab12Cd"), "git's");
+  const writer = speak(scriptRun(script, directory));
+  await writer.line();
+  const before = survivors(directory);
+  writer.child.kill("SIGKILL");
+  await writer.ended;
+  assert.deepEqual(before, ["dir", "file", "file_Ab12Cd"]);
+  assert.deepEqual(survivors(directory), ["file_Ab12Cd"]);
+});
+
+test("a file's lock proves the end of a writer in another container", async () => {
+  const directory = tempDir();
+  const writer = await holder(script, directory);
+  const before = survivors(directory);
+  await writer.kill();
+  assert.deepEqual(before, ["dir", "file"]);
+  assert.deepEqual(survivors(directory), ["dir"]);
+});
