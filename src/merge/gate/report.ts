@@ -165,6 +165,7 @@ function remake({ oid, candidate, laterMerges, sides }: MergeCommit): string[] {
         `  commit that too, then: ${since} && ${rebase}`,
         `  Where that stops, BRANCH has merges made since: put the difference on top: ${onTop}`,
       ],
+    "  (For BRANCH, put the name of your own local branch.)",
   ];
 }
 
