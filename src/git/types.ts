@@ -76,6 +76,8 @@ export interface FetchOptions {
   haves?: readonly Oid[];
   /** The blobs that a server may leave out, as `git fetch --filter` names them. */
   filter?: string | undefined;
+  /** Asks a server for all between `haves` and the wants, unfiltered, even if the commits are here. */
+  refetch?: boolean;
   /** Generations that a server need send. The cut is recorded nowhere: only for a store that is thrown away. */
   depth?: number | undefined;
   signal?: AbortSignal;
@@ -148,6 +150,8 @@ export interface Origin {
     signal?: AbortSignal,
     generations?: number,
   ): Promise<Map<Oid, Uint8Array>>;
+  /** Whether a server says that it filters, in protocol 2. It may still reject any filter. */
+  offersFilters?(signal?: AbortSignal): Promise<boolean>;
   /** Whether a server gives `readCommits` several generations at once, and without their trees. */
   filtersCommits?(signal?: AbortSignal): Promise<boolean>;
   /**

@@ -36,9 +36,13 @@ export async function reachesNearby(
   ancestor: Oid,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  if (!await origin.filtersCommits?.(signal)) return false;
   for (const generations of [8, 256]) {
-    const commits = await origin.readCommits([commit], signal, generations);
+    if (!await origin.filtersCommits?.(signal)) return false;
+    const commits = await origin.readCommits([commit], signal, generations).catch(async (error) => {
+      // A server that has just rejected the filter may have sent more files than fit into memory.
+      if (signal?.aborted || await origin.filtersCommits?.(signal)) throw error;
+      return new Map<Oid, Uint8Array>();
+    });
     const reached = new Set([commit]);
     for (const oid of reached) {
       const data = commits.get(oid);

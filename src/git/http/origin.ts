@@ -134,6 +134,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     },
     refs: reading.refs,
     readCommits: reading.readCommits,
+    offersFilters: reading.offersFilters,
     filtersCommits: reading.filtersCommits,
     fetch: reading.fetch,
     shallow: async (signal) => shallowBy(await receivePack(signal)),

@@ -3,6 +3,7 @@ import { AgentqError } from "../../errors.ts";
 import { createBoundedCache } from "../bounded-cache.ts";
 import { scanPack } from "../index-pack.ts";
 import type { Oid, RawObject } from "../types.ts";
+import { COMMITS_ONLY } from "./filters.ts";
 import { aroundGaps, type Gap } from "./gaps.ts";
 import { canDeepen } from "./upload-pack.ts";
 import { fetchPack, type Listed, scopes, type UploadWire } from "./upload-wire.ts";
@@ -58,7 +59,7 @@ export function behindRefs(wire: UploadWire, listed: Listed): BehindRefs {
                 haves,
                 shallow,
                 depth,
-                commitsOnly: true,
+                filter: COMMITS_ONLY,
                 thin: false,
               }),
               signal,

@@ -36,12 +36,12 @@ export async function fetchObjects(
   listed: Listed,
   wants: readonly Oid[],
   into: FetchTarget,
-  { haves: given = [], filter = into.filter, depth, signal }: FetchOptions,
+  { haves: given = [], filter = into.filter, depth, refetch, signal }: FetchOptions,
 ): Promise<void> {
   const here = (oids: readonly Oid[]) => [...new Set(oids)].filter((oid) => into.has(oid));
   const whole = here(given);
   const missing = [...new Set(wants)].filter((oid) =>
-    !whole.includes(oid) && !isWhole(into, oid, whole)
+    !whole.includes(oid) && (refetch || !isWhole(into, oid, whole))
   );
   if (missing.length === 0) return;
   const absent = () => missing.filter((oid) => !into.has(oid));
@@ -95,6 +95,11 @@ export async function fetchObjects(
     }
   }
 
+  if (refetch) {
+    // If that is refused, the caller can still ask for the blobs by name.
+    await brings(() => missing, whole, { thin: true });
+    return;
+  }
   const named = await offered(wire, signal);
   const server = await wire.describe(signal);
   const isOld = server.version !== 2;

@@ -10,6 +10,7 @@ import { parseCommitLinks } from "../commit.ts";
 import { scanPack } from "../index-pack.ts";
 import type { Oid, RawObject } from "../types.ts";
 import { shallowBy } from "./advertisement.ts";
+import { COMMITS_ONLY } from "./filters.ts";
 import { canDeepen } from "./upload-pack.ts";
 import { fetchPack, givesAny, heldByServer, type Scope, type UploadWire } from "./upload-wire.ts";
 
@@ -101,7 +102,7 @@ async function parentsWithin(
     await fetchPack(
       wire,
       "commits",
-      (used) => ({ wants: tips(used), haves, depth, commitsOnly: true, thin: false }),
+      (used) => ({ wants: tips(used), haves, depth, filter: COMMITS_ONLY, thin: false }),
       signal,
       (pack) => scanPack(pack, { signal, from: wire.name }, take),
     );

@@ -12,6 +12,7 @@ import { readPackObjects } from "../index-pack.ts";
 import type { Oid, Origin, RefSnapshot } from "../types.ts";
 import type { Advertisement } from "./advertisement.ts";
 import type { BehindRefs } from "./behind-refs.ts";
+import { COMMITS_ONLY, usableFilter } from "./filters.ts";
 import { canDeepen, canFilter, lsRefsRequest, readLsRefs } from "./upload-pack.ts";
 import {
   fetchPack,
@@ -30,6 +31,7 @@ export interface ReadingOptions {
 
 /** What a wire can do for an {@link Origin}. */
 export interface Reading extends Pick<Origin, "refs" | "readCommits" | "fetch"> {
+  offersFilters: NonNullable<Origin["offersFilters"]>;
   filtersCommits: NonNullable<Origin["filtersCommits"]>;
   /**
    * Those of the clone's own commits that the server has, `near` asked about besides; none where the
@@ -60,6 +62,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
   };
   let behind: BehindRefs | undefined;
   let reads = 0;
+  const sendsTrees = () => usableFilter(wire, COMMITS_ONLY) !== COMMITS_ONLY;
 
   async function list(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot> {
     const advertisement = await wire.list(signal);
@@ -94,12 +97,16 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     if (oids.length === 0) return;
     const limit = generations > 1 ? MAX_ALONG_PACK : MAX_COMMITS_PACK;
     try {
-      const request = { wants: oids, haves: [], depth: generations, commitsOnly: true };
       const options = { signal, from: wire.name };
       const objects = await fetchPack(
         wire,
         "commits",
-        () => request,
+        () => ({
+          wants: oids,
+          haves: [],
+          depth: sendsTrees() ? 1 : generations,
+          filter: COMMITS_ONLY,
+        }),
         signal,
         (pack) => readPackObjects(pack, limit, options),
       );
@@ -159,7 +166,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     throwIfAborted(rest.signal);
     const { fetchObjects } = await import("./fetch-objects.ts");
     await fetchObjects(wire, listed, wants, into, {
-      haves: [...haves, ...options.localHaves()],
+      haves: rest.refetch ? haves : [...haves, ...options.localHaves()],
       ...rest,
     });
   };
@@ -169,12 +176,15 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     return await heldByServer(wire, haves, signal) ?? [];
   }
 
-  async function filtersCommits(signal?: AbortSignal): Promise<boolean> {
+  async function offersFilters(signal?: AbortSignal): Promise<boolean> {
     const { version, capabilities } = await wire.describe(signal);
     return version === 2 && canFilter(version, capabilities);
   }
 
-  return { refs, readCommits, filtersCommits, fetch, common };
+  const filtersCommits = async (signal?: AbortSignal) =>
+    await offersFilters(signal) && !sendsTrees();
+
+  return { refs, readCommits, offersFilters, filtersCommits, fetch, common };
 }
 
 /** What the branches of an advertisement that lists them hold. */

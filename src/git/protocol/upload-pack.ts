@@ -17,9 +17,7 @@ export interface FetchRequest {
   readonly shallow?: readonly Oid[];
   /** Only this many generations of commits. */
   readonly depth?: number;
-  /** Commits alone, without trees; only where the server filters. */
-  readonly commitsOnly?: boolean;
-  /** Otherwise, what to leave out there. */
+  /** What to leave out, where the server filters. */
   readonly filter?: string | undefined;
   /** False where the asking side may lack what the haves reach: no deltas against that. */
   readonly thin?: boolean;
@@ -98,7 +96,7 @@ export function fetchRequest(
   const shallow = (request.shallow ?? []).map((oid) => pktLine(`shallow ${oid}\n`));
   const depth = canDeepen(version, capabilities) ? request.depth : undefined;
   const filter = canFilter(version, capabilities) &&
-    (request.commitsOnly ? "tree:0" : request.filter);
+    request.filter;
   const isAllowed = (word: string) => word !== "thin-pack" || request.thin !== false;
   if (version === 2) {
     return Buffer.concat([

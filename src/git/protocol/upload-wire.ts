@@ -9,6 +9,7 @@ import { type AgentqError, isAgentqError } from "../../errors.ts";
 import type { PktReader } from "../pkt-line.ts";
 import type { Oid } from "../types.ts";
 import { type Advertisement, listedBy } from "./advertisement.ts";
+import { noteRejected, usableFilter } from "./filters.ts";
 import {
   canNegotiate,
   type FetchRequest,
@@ -130,7 +131,7 @@ export async function heldByServer(
   );
 }
 
-/** One fetch; the pack goes to `take`. */
+/** One fetch, repeated with a weaker filter while the server rejects it; the pack goes to `take`. */
 export async function fetchPack<T>(
   wire: UploadWire,
   kind: "commits" | "objects",
@@ -138,12 +139,24 @@ export async function fetchPack<T>(
   signal: AbortSignal | undefined,
   take: (pack: AsyncIterable<Uint8Array>) => Promise<T>,
 ): Promise<T> {
-  return await wire.ask(
-    kind,
-    await wire.describe(signal),
-    (used) => fetchRequest(used.version, request(used), used.capabilities, wire.agent),
-    (reader, { version, capabilities }) =>
-      take(readFetch(version, reader, capabilities, wire.name)),
-    signal,
-  );
+  for (;;) {
+    let filter: string | undefined;
+    try {
+      return await wire.ask(
+        kind,
+        await wire.describe(signal),
+        (used) => {
+          const asked = request(used);
+          filter = usableFilter(wire, asked.filter);
+          return fetchRequest(used.version, { ...asked, filter }, used.capabilities, wire.agent);
+        },
+        (reader, { version, capabilities }) =>
+          take(readFetch(version, reader, capabilities, wire.name)),
+        signal,
+      );
+    } catch (error) {
+      const refusal = refusalIn(error);
+      if (!filter || !refusal || !noteRejected(wire, filter, refusal)) throw error;
+    }
+  }
 }

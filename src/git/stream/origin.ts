@@ -105,6 +105,7 @@ export function openStreamOrigin(
     url: printable,
     refs: reading.refs,
     readCommits: reading.readCommits,
+    offersFilters: reading.offersFilters,
     filtersCommits: reading.filtersCommits,
     fetch: reading.fetch,
     shallow: async (signal) => shallow ??= shallowBy(await advertise(signal)),
