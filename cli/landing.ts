@@ -211,6 +211,8 @@ async function openWorkshop(
     onOutput: (chunk) => context.progress.stream(decoder.decode(chunk, { stream: true })),
     onNote: (text) => context.progress.line(text),
     onWarning: (text) => context.progress.warn(text),
+    isSubmittedHere: async (ticket) =>
+      (await import("./submitted-here.ts")).isSubmittedHere(context, ticket),
     place: {
       clone: context.repositoryOrNull(),
       remote: context.remote,
@@ -229,7 +231,7 @@ export async function workingRepository(
 ): Promise<Repository> {
   const { landingRepository } = await import("../src/landing/landing-repository.ts");
   const { remoteName } = await import("../src/landing/stand-in.ts");
-  const filters = await origin.filtersCommits?.(context.signal);
+  const filters = await origin.offersFilters?.(context.signal);
   const name = hash("sha256", origin.url).slice(0, 16);
   return landingRepository(
     clone,

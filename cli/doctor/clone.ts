@@ -125,7 +125,7 @@ function lacks(repository: Repository): Check[] {
       "shallow",
       "warn",
       "a shallow clone: the first landing fetches the history into the state directory",
-      "Nothing to do. From a server that filters, that history comes without old files; submit --no-wait needs none.",
+      "Nothing to do. From a server that filters, old files are fetched only before the first check; submit --no-wait needs no history.",
     ));
   }
   const promisor = promisorOf(repository);
@@ -134,7 +134,7 @@ function lacks(repository: Repository): Check[] {
       "partial-clone",
       "warn",
       `a partial clone of ${promisor}: objects that are not here are fetched when a merge needs them`,
-      "Nothing to do while that remote can be reached.",
+      "If checks read history, land from a clone without a filter: here a fetch that fails inside a check can change its result.",
     ));
   }
   // A shallow clone lands in a private repository, whose tree is whole.
@@ -142,8 +142,8 @@ function lacks(repository: Repository): Check[] {
     checks.push(check(
       "sparse",
       "warn",
-      "a sparse checkout: checks run without the files outside it, for every ticket that is landed here",
-      "Where checks need the whole tree, submit with --no-wait and land from a full checkout.",
+      "a sparse checkout: checks run without the files outside it, for tickets submitted from this clone, unless the branch pins checks",
+      "Where checks need the whole tree, pin them in agentq.json.",
     ));
   }
   checks.push(...prePushCheck(repository));

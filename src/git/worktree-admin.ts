@@ -139,25 +139,25 @@ const LEFTOVERS = [
 
 /**
  * Takes away what the command that ran last left in the administration, and carries the clone's sparse
- * checkout over. The caller holds the worktree's lock, so a lock file here is a dead command's.
+ * checkout over unless `whole`. The caller holds the worktree's lock, so a lock file here is a dead command's.
  */
-export function resetAdministration(repository: Repository, gitDir: string): void {
+export function resetAdministration(repository: Repository, gitDir: string, whole = false): void {
   try {
     for (const name of LEFTOVERS) fs.rmSync(join(gitDir, name), { recursive: true, force: true });
-    carrySparseCheckout(repository, gitDir);
+    carrySparseCheckout(repository, gitDir, whole);
   } catch (error) {
     throw ioError("reset", gitDir, error);
   }
 }
 
 /** A worktree of a sparse clone is sparse in the same way, as `git worktree add` makes it. */
-function carrySparseCheckout(repository: Repository, gitDir: string): void {
+function carrySparseCheckout(repository: Repository, gitDir: string, whole: boolean): void {
   const { config } = repository;
   const from = join(repository.gitDir, "info", "sparse-checkout");
   const to = join(gitDir, "info", "sparse-checkout");
   const own = join(gitDir, "config.worktree");
   const sparse = config.getBoolean("core.sparseCheckout") === true && fs.existsSync(from);
-  if (!sparse) {
+  if (whole || !sparse) {
     removeFile(to);
     removeFile(own);
     return;

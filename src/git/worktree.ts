@@ -34,6 +34,8 @@ export interface WorktreeOptions extends CheckoutOptions {
   max?: number;
   /** Gives the worktree settings of its own, once it is held and before files are written. */
   configure?: (path: string) => void;
+  /** Checks out every file, also in a sparse clone. */
+  whole?: boolean;
   clock?: Clock;
   /** See worktree-lock.ts; for tests. */
   silenceMs?: number;
@@ -76,7 +78,7 @@ export async function prepareWorktree(
   const { lock, taken, gitDir } = await takeOne(repository, root, name, commit, options);
   const path = join(root, taken);
   try {
-    resetAdministration(repository, gitDir);
+    resetAdministration(repository, gitDir, options.whole);
     options.configure?.(path);
     const linked = withObjects(openRepository(path), repository);
     const before = readMark(gitDir);

@@ -9,6 +9,7 @@ import { enumerate } from "../git/enumerate.ts";
 import { isAncestor } from "../git/history.ts";
 import { pacer } from "../git/pacer.ts";
 import type { Repository } from "../git/repository.ts";
+import { sparseMatcher } from "../git/sparse.ts";
 import type { Oid, Origin } from "../git/types.ts";
 import { prepareWorktree } from "../git/worktree.ts";
 import { missingBetween } from "../merge/missing.ts";
@@ -20,7 +21,7 @@ import { landingMerge } from "./landing-merge.ts";
 import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
 import { type Pins, pinsAt } from "./pins.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
-import { configureStandIn, type LanderPlace, remoteName, standIn } from "./stand-in.ts";
+import { configureStandIn, type LanderPlace, standIn } from "./stand-in.ts";
 import { checksOf, runChecks } from "./verify.ts";
 import { createWorkingObjects } from "./working-objects.ts";
 import type { ReadyMerge, Refusal, Verified, Workshop } from "./workshop.ts";
@@ -33,6 +34,8 @@ export interface CloneWorkshopOptions {
   readonly onNote?: (text: string) => void;
   /** Told, once, that checks may pass here which fail elsewhere. Default: `onNote`. */
   readonly onWarning?: (text: string) => void;
+  /** Whether a ticket came from the lander's clone. Default: none did. */
+  readonly isSubmittedHere?: (ticket: TicketEntry) => Promise<boolean>;
   /** Needed where the repository isn't the lander's clone. */
   readonly place?: LanderPlace;
 }
@@ -49,7 +52,6 @@ export function createCloneWorkshop(
   /** The newest answer of `contains`: asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
   let warned = false;
-  let canFetch: boolean | undefined;
 
   async function contains(commit: Oid, ancestor: Oid, signal: AbortSignal): Promise<boolean> {
     if (contained?.commit === commit && contained.ancestor === ancestor) return true;
@@ -132,8 +134,11 @@ export function createCloneWorkshop(
     if (checks.length === 0) return { verdict: "verified", report: "", verify: null };
     begin?.();
     const pipes = preparePipes();
-    const wants = [ready.commit, ticket.message.candidate, ...(tip === null ? [] : [tip])];
-    await objects.ensureOnDisk(wants, ready.tree, signal);
+    const sides = [ticket.message.candidate, ...(tip === null ? [] : [tip])];
+    if (isPrivate && repository.objects.filter) {
+      const { backfill } = await import("./backfill.ts");
+      await backfill(repository, { origin, objects, nearby }, ready, sides, signal);
+    } else await objects.ensureOnDisk([ready.commit, ...sides], ready.tree, signal);
     if (tip !== null && repository.objects.isPartial) {
       // Checks often diff against the tip, and their git may have no way to fetch.
       const { tree } = parseCommit(objects.read(tip).data, tip);
@@ -143,13 +148,16 @@ export function createCloneWorkshop(
     const configure = isPrivate
       ? (path: string) => configureStandIn(path, origin.url, place)
       : undefined;
+    // The branch's checks, and other people's, were not written for this clone's part of the tree.
+    const sparse = pins.verify.length === 0 && sparseMatcher(repository) !== null &&
+      await options.isSubmittedHere?.(ticket);
     const worktree = await objects.supplied(() =>
       prepareWorktree(
         repository,
         join(repository.commonDir, "agentq", "worktrees"),
         "verify",
         ready.commit,
-        { signal, configure },
+        { signal, configure, whole: !sparse },
       ), signal);
     let forget = () => {};
     try {
@@ -159,7 +167,7 @@ export function createCloneWorkshop(
         warned = true;
         (options.onWarning ?? options.onNote)?.(
           `${outsideSparse} files lie outside the sparse checkout of this clone: checks run without them, ` +
-            "for every ticket that is landed here",
+            "for tickets submitted from it",
         );
       }
       const settings = isPrivate ? standIn(worktree.path, tip, place) : [];
@@ -174,13 +182,6 @@ export function createCloneWorkshop(
         settings.push(...declared);
       }
       await pipes;
-      if (isPrivate && repository.objects.filter) {
-        const { backfill, gitCanFetch } = await import("./backfill.ts");
-        // A sandbox may shut out the network or hide credentials.
-        const isLazy = pins.sandbox.length === 0 &&
-          (canFetch ??= await gitCanFetch(worktree.path, remoteName(place), settings, signal));
-        if (!isLazy) await backfill(repository, objects, ready.commit, signal);
-      }
       const result = await runChecks(ticket, checks, pins, {
         path: worktree.path,
         repository: repository.workTree ?? repository.gitDir,

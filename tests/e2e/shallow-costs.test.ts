@@ -1,8 +1,10 @@
-/** Without a full clone, neither old files nor those that the clone has are downloaded, and checks miss nothing. */
+/** Without a full clone, old files are downloaded once and only for checks, which miss nothing. */
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { dirname } from "node:path";
+import { promisify } from "node:util";
 import { serveGit } from "../git/transport-http/server.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
@@ -39,7 +41,7 @@ async function assertCheap(server: Counted, work: () => Promise<unknown>) {
 
 for (const [wire, ...flags] of [["http"], ["git://"], ["http", "--filter=blob:none"]] as const) {
   scenario(
-    `a checked merge at depth 1 downloads no big file [${[wire, ...flags]}]`,
+    `a checked merge at depth 1 downloads big files at most once [${[wire, ...flags]}]`,
     () =>
       served(wire, async (origin, server) => {
         const a = makeAgent(origin, { env, clone: ["--depth=1", ...flags] });
@@ -47,7 +49,8 @@ for (const [wire, ...flags] of [["http"], ["git://"], ["http", "--filter=blob:no
         agentCommit(a, { "shared.txt": edited(4, "mine") });
         const check = "grep theirs shared.txt && git diff $AGENTQ_TIP && git gc --prune=now && " +
           "git fsck && git show HEAD:asset | cmp - asset";
-        await assertCheap(server, () => runJson(a, ["submit", "--verify-cmd", check]));
+        const first = () => runJson(a, ["submit", "--verify-cmd", check]);
+        await (flags.length > 0 ? assertCheap(server, first) : first());
 
         const b = makeAgent(origin, {
           env: { ...env, AGENTQ_STATE: a.state },
@@ -78,6 +81,46 @@ scenario(
       );
       assert.deepEqual(results(origin).map(({ reason }) => reason), Array(4).fill("landed"));
       assert.equal(git(origin.dir, "show", "main:moved.txt"), "shared.txt");
+    }),
+);
+
+scenario(
+  "a check reads old files while the origin is away",
+  () =>
+    served("http", async (origin, server) => {
+      const a = makeAgent(origin, SHALLOW);
+      agentCommit(a, { mine: "unchecked\n" });
+      await assertCheap(server, () => runJson(a, ["submit"]));
+      agentCommit(a, { mine: "checked\n" });
+      await runJson(a, ["submit", "--verify-cmd", "GIT_ALLOW_PROTOCOL=none git log --stat"]);
+    }),
+);
+
+scenario(
+  "old files cost about as much as a full fetch, and later ones come as deltas",
+  () =>
+    served("git://", async (origin, server) => {
+      // Of one size, so that only their paths tell which are alike.
+      const texts = Array.from({ length: 60 }, () => randomBytes(10_000).toString("hex"));
+      const change = (n: number) =>
+        pushOutside(origin, Object.fromEntries(texts.map((text) => [text.slice(0, 16), text + n])));
+      for (const n of [1, 2, 3]) change(n);
+      const a = makeAgent(origin, SHALLOW);
+      const submit = (mine: string, end: number) => {
+        agentCommit(a, { mine });
+        const check = `GIT_ALLOW_PROTOCOL=none git log --stat && exit ${end}`;
+        return runJson(a, ["submit", "--verify-cmd", check], end);
+      };
+      change(4);
+      const full = await server.during(() =>
+        promisify(execFile)("git", ["clone", "--bare", server.url, tempDir()])
+      );
+      const { received } = await server.during(() => submit("first", 0));
+      assert.ok(received < full.received * 1.2, `${received} bytes against ${full.received}`);
+      change(5);
+      await assertCheap(server, () => submit("refused", 1));
+      change(6);
+      await assertCheap(server, () => submit("last", 0));
     }),
 );
 
