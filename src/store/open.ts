@@ -92,11 +92,17 @@ async function waitForIdentity(
 ): Promise<StoreIdentity> {
   const started = performance.now();
   let ended = false;
+  let isUsed = false;
   for (let tries = 1;; tries++) {
     try {
       return readValidFiles(platform, paths, wait);
     } catch (cause) {
       const error = orDamaged(platform, paths, cause);
+      if (error !== cause && !isUsed) {
+        // It may have been finished and used since its files were read. Only a reading after that shows damage.
+        isUsed = true;
+        continue;
+      }
       const renamed = isAgentqError(error, "identity-changed") && tries <= GRACE_TRIES;
       if (!isAgentqError(error, "init-incomplete") && !renamed) throw error;
       const held = isHeld(platform, paths);

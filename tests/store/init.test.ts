@@ -364,3 +364,18 @@ describe("a file system that keeps no permissions", () => {
 function listing(directory: string): string[] {
   return readdirSync(directory, { recursive: true, encoding: "utf8" }).sort();
 }
+
+test("a store that is finished and used while another process opens it isn't damaged", async () => {
+  const root = join(tempDir(), "store");
+  await initStore(root);
+  await (await openStore(root)).enqueue("jobs", "a", 1);
+  const { format, objects } = storePaths(root);
+  const aside = join(tempDir(), "format");
+  renameSync(format, aside);
+  const readdir: typeof nodeFiles.readdir = (path) => {
+    if (path === objects && existsSync(aside)) renameSync(aside, format);
+    return nodeFiles.readdir(path);
+  };
+  const store = await openStore(root, { platform: { files: { ...nodeFiles, readdir } } });
+  assert.equal((await store.messages({ queue: "jobs" })).length, 1);
+});
