@@ -1,5 +1,6 @@
 /** What a submitter is offered where the merge was refused: the same merge, in progress in the work tree. */
 import { AgentqError, isAgentqError } from "../src/errors.ts";
+import { hasHalfWrittenMerge } from "../src/git/in-progress-journal.ts";
 import type { Repository } from "../src/git/repository.ts";
 import { addCommand } from "../src/git/sparse.ts";
 import type { ResultDocument } from "../src/landing/schemas.ts";
@@ -47,6 +48,11 @@ export async function offerResolution(
     } else if (left.reason === "clean") {
       context.progress.line(`${left.message} Submitting it again.`);
       return true;
+    } else if (left.reason === "io-error" && hasHalfWrittenMerge(repository)) {
+      context.progress.warn(
+        `the merge is half written here: ${left.message}. Make room or fix that, then run agentq submit again, ` +
+          "which repairs it. Don't commit before that.",
+      );
     } else {
       context.progress.warn(`the merge was not left in progress here: ${left.message}`);
       goOnBy(context, queue.names.branchName, document);

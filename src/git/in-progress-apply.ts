@@ -5,6 +5,7 @@
  * held or exactly what it will hold. Undoing touches only paths that hold one of the two.
  */
 import type { Buffer } from "node:buffer";
+import { currentDirectoryOrNull } from "../platform/directory.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { conversionFor, toWorkTree } from "./eol.ts";
 import { compareFile, type FileComparison } from "./file-compare.ts";
@@ -23,6 +24,9 @@ export interface FileWriter extends Omit<FileComparison, "timestamp" | "exact"> 
   /** Part of the name of unfinished files: `.agentq-<nonce>`. */
   readonly nonce: string;
 }
+
+/** Matches the names of unfinished files, as a line of `info/exclude`. */
+export const UNFINISHED = `.agentq-${"?".repeat(16)}`;
 
 /** The name of an unfinished file in a directory. */
 export function unfinishedPath(directory: string, nonce: string): string {
@@ -56,7 +60,8 @@ function removeTracked(files: WorkTree, path: string, mode: number): void {
   if (isGitlinkMode(mode)) return files.pruneEmpty(path);
   const stat = files.lstat(path);
   if (stat !== null && !stat.isDirectory()) files.remove(path);
-  files.pruneEmpty(parentOf(path));
+  // As git does: the user's shell stands there.
+  files.pruneEmpty(parentOf(path), currentDirectoryOrNull());
 }
 
 function writeReplacing(writer: FileWriter, leaf: TreeLeaf): StatData {

@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { isAgentqError } from "../errors.ts";
 import { exactly, isOid, isText, listOf, optional, shape, textLike } from "../platform/shapes.ts";
-import { type FileWriter, undoChanges } from "./in-progress-apply.ts";
+import { type FileWriter, undoChanges, UNFINISHED } from "./in-progress-apply.ts";
 import { planMerge } from "./in-progress-plan.ts";
 import { lockIndex, readIndex } from "./index-file.ts";
 import { writeMergeState, writeSynced } from "./merge-state.ts";
@@ -49,6 +49,19 @@ const PINS = "refs/agentq-merging/";
 export function writeJournal(repository: Repository, journal: Journal): void {
   writeSynced(join(repository.gitDir, JOURNAL), JSON.stringify(journal));
   setPins(repository, journal, true);
+  ignoreUnfinished(repository);
+}
+
+/** So that `git add -A` doesn't commit a file that a killed process left. */
+function ignoreUnfinished({ commonDir }: Repository): void {
+  const path = join(commonDir, "info", "exclude");
+  try {
+    if (fs.existsSync(path) && fs.readFileSync(path, "latin1").includes(UNFINISHED)) return;
+    fs.mkdirSync(join(commonDir, "info"), { recursive: true });
+    fs.appendFileSync(path, `\n${UNFINISHED}\n`);
+  } catch {
+    // Only a precaution: no reason to withhold the merge.
+  }
 }
 
 /** Refs that keep `git gc` from pruning what a repair needs, for as long as the journal exists. */

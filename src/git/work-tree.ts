@@ -43,8 +43,8 @@ export interface WorkTree {
   remove(path: string): void;
   /** Removes a directory that nothing is in; false where something is. @throws `io-error`, where something is mounted there */
   removeIfEmpty(directory: string): boolean;
-  /** Removes a directory, and those above it, as long as they are empty. Never the root. */
-  pruneEmpty(directory: string): void;
+  /** Removes a directory, and those above it, as long as they are empty. Never the root, nor the absolute path `spared`. */
+  pruneEmpty(directory: string, spared?: string | null): void;
 }
 
 export interface Listed {
@@ -264,8 +264,9 @@ export function openWorkTree(root: string): WorkTree {
         forget(path);
       }
     },
-    pruneEmpty(directory) {
+    pruneEmpty(directory, spared) {
       for (let path = directory; path !== "" && isReal(path); path = parentOf(path)) {
+        if (spared && byteString(spared) === `${byteString(root)}/${path}`) return;
         try {
           permitted(parentOf(path), () => fs.rmdirSync(at(path)));
         } catch (error) {

@@ -105,7 +105,7 @@ scenario(
     const lock = join(agent.dir, ".git/index.lock");
     let locks = 0;
     // The clone is written at the end of it.
-    for (const place of places.slice(-14)) {
+    for (const place of places.slice(-26)) {
       restore();
       await killAtCall(anew(agent), ["submit"], place, { wrapper });
       // Who has it in progress must end it first.

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { git } from "../helpers/git.ts";
+import { git, write } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { faultAt, killAtCall } from "./harness/faults.ts";
 import { makeOrigin, pushOutside } from "./harness/origin.ts";
@@ -48,4 +48,35 @@ scenario("a half-written merge is repaired after git gc", async () => {
   assert.match((await run(agent, ["submit"])).stderr, /a merge is in progress/);
   assert.equal(git(agent.dir, "show", "MERGE_HEAD:README"), "theirs");
   assert.equal(git(agent.dir, "for-each-ref", "refs/agentq-merging"), "");
+});
+
+scenario(
+  "a merge that a full disk left half written is said to be, with advice that works",
+  async () => {
+    const origin = makeOrigin();
+    const agent = makeAgent(origin);
+    agentCommit(agent, { README: "ours\n" });
+    pushOutside(origin, { README: "theirs\n" });
+    const full = faultAt(join(agent.dir, ".git/MERGE_HEAD.agentq-new"), "fsync:error=ENOSPC");
+    assert.match((await run(agent, ["submit"], full)).stderr, /half written.*agentq submit again/);
+    await run(agent, ["submit"]);
+    assert.equal(git(agent.dir, "show", "MERGE_HEAD:README"), "theirs");
+
+    write(agent.dir, "src/.agentq-0123456789abcdef", "as a kill leaves it");
+    assert.equal(git(agent.dir, "status", "--porcelain"), "UU README");
+  },
+);
+
+scenario("leaving a merge spares the directory that the user is in", async () => {
+  const origin = makeOrigin();
+  pushOutside(origin, { "src/a": "a\n" });
+  const agent = makeAgent(origin);
+  agentCommit(agent, { README: "ours\n" });
+  const other = makeAgent(origin);
+  git(other.dir, "rm", "-q", "src/a");
+  agentCommit(other, { README: "theirs\n" });
+  await runJson(other, ["submit"]);
+  const cwd = join(agent.dir, "src");
+  assert.match((await run(agent, ["submit"], { cwd })).stderr, /is left in progress/);
+  assert.deepEqual(readdirSync(cwd), []);
 });
