@@ -21,6 +21,7 @@ import { sshSettings } from "./client-settings.ts";
 import { keyFiles, usualKeys } from "./keys.ts";
 import { type ExecStream, type LoginClient, loginsOf } from "./logins.ts";
 import { judgeHostKey, readKnownHosts, type Verdict } from "./known-hosts.ts";
+import { unknownHostHint } from "./unknown-host.ts";
 import { whyUnreachable } from "../unreachable.ts";
 
 export interface EmbeddedSshOptions {
@@ -109,6 +110,7 @@ function connect(
     ...keys.map(({ data }) => ({ type: "publickey", username, key: data })),
   ];
   let verdict: Verdict | null = null;
+  let shown: Buffer;
   const tried: Tried = { passed, offered: ways.length, asked: false, agent: null, signing: false };
   return new Promise((resolve, reject) => {
     const client = new Client();
@@ -130,7 +132,8 @@ function connect(
         return;
       }
       onEnd();
-      fail(connectError(error, name, verdict, tried, connectMs));
+      if (verdict === "unknown") fail(hostKeyUnknown(name, {}, unknownHostHint(settings, shown)));
+      else fail(connectError(error, name, verdict, tried, connectMs));
     });
     // A host that is known by one kind of key is asked for that kind.
     const preferred = [
@@ -145,7 +148,8 @@ function connect(
       readyTimeout: connectMs,
       keepaliveInterval: 30_000,
       algorithms: { serverHostKey: [...preferred, ...others] },
-      hostVerifier: (key: Buffer) => (verdict = judgeHostKey(known, key, portless)) === "known",
+      hostVerifier: (key: Buffer) =>
+        (verdict = judgeHostKey(known, shown = key, portless)) === "known",
       authHandler: () => {
         tried.asked = true;
         return queue.shift() ?? false;
@@ -182,7 +186,6 @@ function connectError(
   tried: Tried,
   connectMs: number,
 ): AgentqError {
-  if (verdict === "unknown") return hostKeyUnknown(name, {});
   if (verdict === "changed") return hostKeyChanged(name, {});
   if (verdict === "revoked") return hostKeyRevoked(name, {});
   // The server ends it by itself after a few keys: the number of its reason says no more than that.

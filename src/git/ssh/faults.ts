@@ -93,9 +93,14 @@ function connectionFault({ name, stderr }: SshEnd, details: Record<string, unkno
   return new AgentqError("origin-unreachable", `Can't reach ${name}: ${why}.`, { details });
 }
 
-export function hostKeyUnknown(name: string, details: Record<string, unknown>): AgentqError {
+export function hostKeyUnknown(
+  name: string,
+  details: Record<string, unknown>,
+  hint?: string,
+): AgentqError {
   return new AgentqError("host-key-unknown", `Nobody has vouched for the host key of ${name}.`, {
     details,
+    ...(hint && { hint }),
   });
 }
 

@@ -106,7 +106,7 @@ export function matchesPattern(pattern: string, name: string): boolean {
 }
 
 /** The type that a key in ssh's wire format says it has. */
-function keyType(key: Buffer): string | null {
+export function keyType(key: Buffer): string | null {
   if (key.length < 4) return null;
   const length = key.readUInt32BE(0);
   return length > 64 ? null : key.toString("latin1", 4, 4 + length);

@@ -249,6 +249,18 @@ test("the embedded client goes where ~/.ssh/config says, with its keys and host 
   };
   config();
   assert.equal(await read(), first);
+  // The hint for an unknown key works when followed.
+  const hint = () => read().then(() => "", (error) => String(error.hint));
+  writeFileSync(join(home, "hosts"), "");
+  const [, fingerprint, file, line] = /^Looked for forge in .*(SHA256:\S+) .* line to (\S+): (.*)$/
+    .exec(await hint())!;
+  writeFileSync(file!, `${line}\n`);
+  assert.ok(String(spawnSync("ssh-keygen", ["-lf", file!]).stdout).includes(` ${fingerprint} `));
+  assert.equal(await read(), first);
+  const path = join(home, ".ssh", "config");
+  writeFileSync(path, `UserKnownHostsFile /dev/null\n${readFileSync(path)}`);
+  assert.match(await hint(), /forge in \/dev\/null, .*change UserKnownHostsFile/);
+
   config(" ProxyJump elsewhere\n");
   await assert.rejects(
     read(),
