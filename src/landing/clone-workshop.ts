@@ -1,9 +1,7 @@
 /**
  * The workshop of a real machine: merges in a clone's objects, checks in a persistent worktree.
  */
-import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../errors.ts";
 import { parseCommit } from "../git/commit.ts";
 import { enumerate } from "../git/enumerate.ts";
 import { isAncestor } from "../git/history.ts";
@@ -19,6 +17,7 @@ import { runCommand } from "../platform/process.ts";
 import type { TicketEntry } from "./chain.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
+import { damageGuard } from "./own-damage.ts";
 import { type Pins, pinsAt } from "./pins.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
 import { configureStandIn, type LanderPlace, standIn } from "./stand-in.ts";
@@ -49,6 +48,7 @@ export function createCloneWorkshop(
   const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
   const nearby = isPrivate ? place.clone?.objects : undefined;
   const objects = createWorkingObjects(origin, repository.objects, nearby);
+  const { guard, assertStands } = damageGuard(repository, isPrivate);
   /** The newest answer of `contains`: asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
   let warned = false;
@@ -80,17 +80,9 @@ export function createCloneWorkshop(
     return made;
   }
 
-  /** What goes wrong in a clone that somebody has removed says nothing about the ticket. */
-  async function whileItStands<T>(work: Promise<T>): Promise<T> {
-    return await work.catch((error) => {
-      assertStands(repository);
-      throw error;
-    });
-  }
-
-  return {
+  const workshop: Workshop = {
     contains,
-    merge: (...args) => whileItStands(merge(...args)),
+    merge,
     async reading(commit, signal) {
       await objects.ensure([commit], signal);
       return objects;
@@ -123,7 +115,16 @@ export function createCloneWorkshop(
       }
       return null;
     },
-    verify: (...args) => whileItStands(verify(...args)),
+    verify,
+  };
+  return {
+    contains: guard(workshop.contains),
+    merge: guard(workshop.merge),
+    reading: guard(workshop.reading),
+    parents: guard(workshop.parents),
+    mergedCommit: guard(workshop.mergedCommit),
+    admit: guard(workshop.admit),
+    verify: guard(workshop.verify),
   };
 
   async function verify(
@@ -196,7 +197,7 @@ export function createCloneWorkshop(
         run: runCommand,
         ...(options.onOutput && { onOutput: options.onOutput }),
       }) satisfies Verified | Refusal;
-      assertStands(repository);
+      assertStands();
       return result;
     } catch (error) {
       const why = unstartableSandbox(pins.sandbox, error);
@@ -209,17 +210,6 @@ export function createCloneWorkshop(
   }
 }
 
-/** Checks that ran while somebody removed the clone, and their worktree with it, say nothing. */
-function assertStands({ gitDir, commonDir }: Repository): void {
-  // A worktree may go by itself.
-  const gone = [commonDir, gitDir].find((path) => !existsSync(join(path, "HEAD")));
-  if (gone === undefined) return;
-  throw new AgentqError("io-error", `${gone} was removed while a ticket was being landed in it`, {
-    hint: "Leave the clone in place until its agentq has ended.",
-    details: { path: gone },
-  });
-}
-
 /** What isn't in the worktree as a person would have it is said out loud. */
 function noteIncomplete(
   checkout: { unfiltered: readonly string[]; submodules: readonly string[] },
@@ -227,10 +217,12 @@ function noteIncomplete(
 ): void {
   const { unfiltered, submodules } = checkout;
   if (unfiltered.length > 0) {
-    note?.(
-      `${unfiltered.length} files with a filter (Git LFS and the like) hold what the repository ` +
-        `holds, such as ${unfiltered[0]}`,
-    );
+    const files = unfiltered.length === 1
+      ? `${unfiltered[0]} is checked out without its filter`
+      : `${unfiltered.length} files, such as ${
+        unfiltered[0]
+      }, are checked out without their filters`;
+    note?.(`${files}: checks see what was committed (for Git LFS, the pointer)`);
   }
   if (submodules.length > 0) note?.(`submodules are left empty: ${submodules.join(", ")}`);
 }

@@ -52,6 +52,9 @@ export function faultOf(error: unknown, candidate?: Oid): Fault {
   if (candidate && isAgentqError(error, "object-missing") && error.details?.absent === candidate) {
     return "unclear";
   }
+  if (isAgentqError(error, "repository-corrupt") && error.details?.landerRepository) {
+    return "machine";
+  }
   const errno = errnoOf(error);
   if (error instanceof AgentqError && error.code === "command-not-started") {
     return isMachinesOwn(error, errno) ? "machine" : "unclear";

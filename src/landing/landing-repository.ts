@@ -1,9 +1,7 @@
 /** Where a lander keeps objects and worktrees. */
-import fs from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { quoteConfig } from "../git/config-file.ts";
 import { fetchedRefs, forgetFetched } from "../git/fetched-refs.ts";
-import { initRepository } from "../git/init.ts";
 import { promisorOf } from "../git/missing-blobs.ts";
 import { removeAbandonedPacks } from "../git/pack-store.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
@@ -12,7 +10,7 @@ import { infoRules } from "../git/work-tree-settings.ts";
 import { replaceFileDurable } from "../platform/durable.ts";
 import { createHash } from "../platform/hash.ts";
 import { removeFile } from "../platform/remove-file.ts";
-import { removeAbandoned, temporaryPath } from "../platform/temporary.ts";
+import { ensurePrivateRepository } from "./private-repository.ts";
 
 const FILTER = "blob:none";
 
@@ -44,19 +42,7 @@ export function landingRepository(
     const digest = createHash("sha256").update(part).digest("hex").slice(0, 16);
     directory = directory.replace(/(\.git)?$/, `-${digest}.git`);
   }
-  removeAbandoned(dirname(directory), [".new-"]);
-  if (!fs.existsSync(join(directory, "HEAD"))) {
-    // Made aside and renamed, so that nobody ever finds half of it.
-    const made = temporaryPath(dirname(directory), ".new-");
-    try {
-      initRepository(made, { bare: true, branch: "main", config });
-      if (attributes) replaceFileDurable(join(made, "info", "attributes"), attributes);
-      fs.renameSync(made, directory);
-    } catch (error) {
-      fs.rmSync(made, { recursive: true, force: true });
-      if (!fs.existsSync(join(directory, "HEAD"))) throw error;
-    }
-  }
+  ensurePrivateRepository(directory, config, attributes);
   const repository = openRepository(directory);
   // Before any write: they may have filled the disk.
   removeAbandonedPacks(repository.objects.packDirectory);

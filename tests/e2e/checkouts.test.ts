@@ -46,7 +46,7 @@ scenario(
     agentCommit(a, { "one.bin": pointer("3") });
     const outside = pushOutside(origin, { "two.bin": pointer("4") });
     const said = await lands(a, origin, "grep -q ^oid one.bin && grep -q ^oid two.bin");
-    assert.match(said, /2 files with a filter \(Git LFS and the like\) hold what the repository/);
+    assert.match(said, /2 files, such as .*, are checked out without their filters: .*Git LFS/);
     assert.equal(git(origin.dir, "show", "main:one.bin") + "\n", pointer("3"));
     assert.equal(git(origin.dir, "show", "main:two.bin") + "\n", pointer("4"));
     const b = makeAgent(origin);
