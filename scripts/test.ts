@@ -152,7 +152,7 @@ async function suite(
 }
 
 /** Short-lived processes: one that has run many files collects garbage and starts programs slowly. */
-const SHARDS = 8;
+const SHARDS = 16;
 /** One more than a small machine has cores, since tests also wait: for servers, disks and timeouts. */
 const LANES = 3;
 
@@ -201,11 +201,11 @@ async function main(): Promise<number> {
   const unit = /^(?!e2e\/|services\/)/;
   const preload = "--preload=./tests/helpers/seed.ts";
   const waiting = [
+    ...jobs("unit tests under Deno", unit, deno, ["-A", preload, "--no-check", "--quiet"]),
+    ...jobs("unit tests under Bun", unit, bun, [preload, "--timeout=300000"]),
     ...fast || !built
       ? []
       : jobs("end-to-end tests of the binary", /^e2e\//, bun, ["--timeout=300000"]),
-    ...jobs("unit tests under Deno", unit, deno, ["-A", preload, "--no-check", "--quiet"]),
-    ...jobs("unit tests under Bun", unit, bun, [preload, "--timeout=300000"]),
   ];
   await Promise.all(Array.from({ length: LANES }, async () => {
     while (waiting.length > 0) await waiting.shift()!();
