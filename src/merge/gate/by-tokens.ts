@@ -137,6 +137,22 @@ const isWord = (token: string): boolean => /^[\w\x80-\xff]/.test(token);
 const roughly = (words: Words): string =>
   String(unspelled(Buffer.from(words.join("").replace(/[\0- ",;]/g, ""), "latin1")));
 
+/**
+ * Tells words that only the side has, where the merge wrote no word of its own that could stand for them. That holds
+ * whatever signs a formatter added, in any language.
+ */
+function goneWords(
+  context: PathContext,
+  { base, own, other, result }: View,
+): (token: string) => boolean {
+  const isName = (token: string): boolean => /^[A-Za-z]{3}/.test(token) && !isJoining(token);
+  const names = (words: Words) => new Set(words.filter(isName).map((word) => word.toLowerCase()));
+  const [known, there] = [names(base).union(names(other)), names(result)];
+  if (base.length === 0 || !there.isSubsetOf(known.union(names(own)))) return () => false;
+  const gone = names(own).difference(known).difference(there);
+  return (token) => gone.has(token.toLowerCase()) && countOf(context.elsewhere(), token) === 0;
+}
+
 /** Tokens within which another edit of the side's shows that a place was resolved by hand. */
 const NEAR = 30;
 
@@ -155,7 +171,12 @@ function missingEdits(context: PathContext, view: View): Hunk[] {
   };
   const isFormatter = view.hunks.filter(isStyle).length >= FORMATTED_LINES;
 
+  const isGone = goneWords(context, view);
+
   return view.hunks.filter((hunk) => {
+    if (hunk.take === "theirs" && !isStyle(hunk) && partsOf(view, hunk)[1].some(isGone)) {
+      return true;
+    }
     if (isTouched(hunk) || isFormatter && isStyle(hunk)) return false;
     const [old, own, other] = partsOf(view, hunk);
     if (isBetween(old, own, other)) return false;

@@ -2,10 +2,19 @@
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/oid.ts";
 
+/** With the flags of regular expressions in order, `rb"…"` for `br"…"`, and no zeros before an exponent. */
+const inUsualOrder = (text: string): string =>
+  text.replace(
+    /(?<=[^\s/]\/)[dgimsuvy]{2,8}(?=[\s,;).\]}])/g,
+    (flags) => [...flags].sort().join(""),
+  )
+    .replace(/(?<=[\s(,=[])([bf])r(?=["'])/g, "r$1")
+    .replace(/\b(\d{1,20}[eE][+-]?)0{1,20}(?=\d{1,3}\b)/g, "$1");
+
 /** The text with one spelling for each such word; the very same array where that changes nothing. */
 export function respelled(path: string, data: Uint8Array): Uint8Array {
   const before = asBuffer(data).toString("latin1");
-  let text = before
+  let text = inUsualOrder(before)
     .replace(
       /(?:#|\b0[xob])[0-9a-f]+\b|\b\d+e[+-]?\d+\b/gi,
       (word) => word.toLowerCase().replace("+", ""),
@@ -35,7 +44,7 @@ export function respelled(path: string, data: Uint8Array): Uint8Array {
  * numbers of a list, prefixes of strings, HTML's optional end tags. Too coarse to find losses by; a change that it hides forgives none.
  */
 export function unspelled(data: Uint8Array): Uint8Array {
-  const text = asBuffer(data).toString("latin1")
+  const text = inUsualOrder(asBuffer(data).toString("latin1"))
     .replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
     .replace(/(?<=\d)\.0{1,20}(?![\d.])|<\/(?:li|p|t[dhr]|d[dt]|option)>/g, "")
     .replace(

@@ -120,3 +120,22 @@ for (const command of ["merge", "merge --squash", "cherry-pick"]) {
     }
   });
 }
+
+for (
+  const [path, base, hers] of [
+    ["a.html", "<ul><li>one<li>two</ul>\n", "<ul><li>one<li>two<li>tenant</ul>\n"],
+    ["a.js", "input.replace(/foo/ig, name)\n", "input.replace(/foo/ig, escape(name))\n"],
+    ["a.js", "wait(1e03, name)\n", "wait(1e03, !name)\n"],
+    ["a.py", 'find(br"a", name)\n', 'find(br"a", not name)\n'],
+  ] as const
+) {
+  test(`a formatter that respells or adds words makes no loss good: ${hers.trim()}`, async () => {
+    const [lossy, whole] = [(await format(path, base))!, (await format(path, hers))!];
+    // A template's name doesn't tell its language.
+    for (const name of [path, "a.tpl"]) {
+      assert.equal(judge([base, hers, base, lossy], [], name).ok, false, name);
+      assert.equal(judge([base, hers, base, base, lossy], [], name).ok, false, name);
+    }
+    assert.equal(judge([base, hers, base, whole], [], path).ok, true);
+  });
+}

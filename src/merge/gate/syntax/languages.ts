@@ -79,6 +79,17 @@ const MARKDOWN: Language = {
       .replace(/>(?<=https?:\S{1,400})/g, "").replace(/`+/g, "`"),
 };
 
+const HTML: Language = {
+  optional: ",;'\"\\",
+  // End tags and slashes that may be left out.
+  respell: (text) =>
+    text.replace(/<[/!]?[A-Z][A-Z\d]*\b/g, (tag) => tag.toLowerCase())
+      .replace(
+        /<\/(?:li|p|t[dhr]|t(?:head|body|foot)|d[dt]|option|head|body|html)(\s*)>|\/(?=>)/g,
+        "$1",
+      ),
+};
+
 const BY_EXTENSION: readonly (readonly [RegExp, Language])[] = [
   [/\.pyi?$/, PYTHON],
   [/\.(?:[cm]?jsx?|json[c5]?)$/, JAVASCRIPT],
@@ -90,6 +101,7 @@ const BY_EXTENSION: readonly (readonly [RegExp, Language])[] = [
     optional: "\\",
   }],
   [/\.(?:s?css|less)$/, CSS],
+  [/\.(?:html?|vue|svelte)$/, HTML],
   [/\.ya?ml$/, YAML],
   [/\.(?:mdx?|markdown)$/, MARKDOWN],
 ];
