@@ -8,6 +8,7 @@
  *
  * Crashes: until the last step the old index stands. It describes files by their stat, so whatever an
  * interrupted run wrote no longer fits it and is compared by content, or written, again by the next run.
+ * What it added is known from checkout-journal.ts.
  * Files are not synced one by one: after a power cut nothing of a work tree is believed
  * (`distrust`), which costs one reading of it instead of twenty thousand fsyncs each time.
  */
@@ -16,6 +17,7 @@ import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { removeDebris } from "./clean.ts";
+import { noteAdded, readAdded } from "./checkout-journal.ts";
 import { type CheckoutPlan, newEntry, planCheckout } from "./checkout-plan.ts";
 import { ENOUGH_TO_SHARE, startHelper } from "./checkout-share.ts";
 import { isPlain, makeRoom, writeLeaf, writePlain } from "./checkout-write.ts";
@@ -123,7 +125,9 @@ export async function checkoutTree(
     refuseMissing(repository, plan.writes.map((at) => leaves[at]!), objects);
 
     let removed = 0;
-    for (const path of plan.removals) {
+    const clean = cleanPlan(repository, files, leaves, plan, ignoreCase);
+    const strays = readAdded(repository.gitDir).filter((path) => !clean.wanted.has(path));
+    for (const path of [...plan.removals, ...strays]) {
       const stat = files.lstat(path);
       if (stat === null || stat.isDirectory()) continue;
       files.remove(path);
@@ -133,11 +137,17 @@ export async function checkoutTree(
       if (waiting) await waiting;
     }
     const debris: string[] = [];
-    for (const path of removeDebris(cleanPlan(repository, files, leaves, plan, ignoreCase))) {
+    // Without an index nothing tells a cache from a file of another commit.
+    const keepsIgnored = old.entries.length > 0;
+    for (const path of removeDebris({ ...clean, keepsIgnored })) {
       if (path !== null) debris.push(path);
       const waiting = pause();
       if (waiting) await waiting;
     }
+    const indexed = new Set(
+      old.entries.filter((entry) => !entry.skipWorktree).map(({ path }) => path),
+    );
+    noteAdded(repository.gitDir, keepsIgnored ? [...clean.wanted.difference(indexed)] : []);
     await writePlainFiles(repository, root, files, plan, leaves, settings, attributes, pause);
     for (const at of plan.writes) {
       if (plan.entries[at] !== null) continue;

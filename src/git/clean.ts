@@ -10,6 +10,7 @@ import type { WorkTree } from "./work-tree.ts";
 export interface CleanPlan {
   readonly files: WorkTree;
   readonly ignores: IgnoreLookup;
+  readonly keepsIgnored: boolean;
   /** Paths that the new tree has, and all directories above them. */
   readonly wanted: ReadonlySet<string>;
   readonly wantedDirectories: ReadonlySet<string>;
@@ -55,7 +56,7 @@ function* cleanUntracked(
   isDirectory: boolean,
 ): Generator<string | null, void> {
   const { files, ignores, outside } = plan;
-  if (!outside.has(path) && ignores.ignores(path, isDirectory)) return;
+  if (plan.keepsIgnored && !outside.has(path) && ignores.ignores(path, isDirectory)) return;
   if (isDirectory) {
     if (files.removeIfEmpty(path)) return;
     const below = files.list(path);

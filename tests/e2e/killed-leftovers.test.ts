@@ -80,3 +80,31 @@ scenario("leaving a merge spares the directory that the user is in", async () =>
   assert.match((await run(agent, ["submit"], { cwd })).stderr, /is left in progress/);
   assert.deepEqual(readdirSync(cwd), []);
 });
+
+for (const isFirst of [true, false]) {
+  scenario(
+    `ignored files of a killed ${isFirst ? "first" : "later"} checkout reach no other check`,
+    async () => {
+      const origin = makeOrigin();
+      pushOutside(origin, { ".gitignore": "gen/\ncache\n" });
+      const agent = makeAgent(origin);
+      agentCommit(agent, { a: "a\n" });
+      if (!isFirst) await runJson(agent, ["submit", "--verify-cmd", "touch cache"]);
+      write(agent.dir, "gen/1", "1\n");
+      git(agent.dir, "add", "-f", "gen");
+      agentCommit(agent, { z: "z\n" });
+      const { ticket } = await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "false"]);
+      const verify = join(agent.dir, ".git/agentq/worktrees/verify");
+      await run(agent, ["land"], faultAt(join(verify, "z"), "openat:signal=KILL"));
+      assert.deepEqual(readdirSync(join(verify, "gen")), ["1"]);
+      await runJson(agent, ["cancel", String(ticket)]);
+      git(agent.dir, "reset", "-q", "--hard", "HEAD~");
+      agentCommit(agent, { b: "b\n" });
+      await runJson(agent, [
+        "submit",
+        "--verify-cmd",
+        `test ! -e gen${isFirst ? "" : " -a -e cache"}`,
+      ]);
+    },
+  );
+}
