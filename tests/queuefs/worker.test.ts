@@ -265,7 +265,8 @@ describe("startWorker()", () => {
     await worker.done;
     assert.equal(worker.metrics.processed, 1);
     assert.equal(worker.metrics.error_count, 2);
-    assert.deepEqual(told, ["started", "away", "back", "acked"]);
+    // A renewal that succeeds between the two failures ends the first outage.
+    assert.match(told.join(" "), /^started (away back ){1,2}acked$/);
 
     await backend.enqueue("q", [{ data: bytes("b") }]);
     failures = Infinity;
