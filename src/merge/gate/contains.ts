@@ -52,7 +52,11 @@ function isInOtherBlock(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8A
   const isEnclosed = (line: string): boolean =>
     !before.has(line) && !inOwnBlocks.has(line) &&
     places.get(line)?.every(([, opener]) => opener !== null && isOthers(opener)) === true;
-  return [...mine].some(isEnclosed) || own!.length === now!.length &&
+  const isUnderAnother = ([line, opener]: [string, string | null]): boolean =>
+    opener !== null && !before.has(line) && places.has(opener) &&
+    places.get(line)?.every(([, one]) => one !== null && isOthers(one)) === true;
+  return withOpeners(own!).some(isUnderAnother) || [...mine].some(isEnclosed) ||
+    own!.length === now!.length &&
       own!.some((line, i) =>
         !before.has(line.trim()) && !there.has(line) && line.trim() === now![i]!.trim()
       );
@@ -76,12 +80,24 @@ function isRespaced(old: Uint8Array, own: Uint8Array): boolean {
   return spaced(old, "") === spaced(own, "") && spaced(old, " ") !== spaced(own, " ");
 }
 
+/** Whether `own` negated an operand that `now` has as it was: `!u || u.admin` doesn't contain `!u.admin`. */
+function lacksNegation(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Array]): boolean {
+  const [old, own, now] = texts.map((text) =>
+    new Set(latin1(text).replace(/\bnot +/g, "!").match(/!?(?:[\w.$]|->){1,200}/g))
+  );
+  return [...own!].some((operand) =>
+    operand[0] === "!" &&
+    [old!, now!].every((all) => !all.has(operand) && all.has(operand.slice(1)))
+  );
+}
+
 /** Whether `now` has what `own` made of `old`. */
 export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
   if (isRespaced(old, own)) {
     return isMergedByWords([old, now, own, now]) || latin1(now).includes(latin1(own).trim());
   }
   return !isInOtherBlock(old, own, now) && !lacksArgument(old, own, now) &&
+    !lacksNegation(old, own, now) &&
     hasEdit(old, own, now) &&
     hasEdit(withoutRemarks(old), withoutRemarks(own), withoutRemarks(now));
 }

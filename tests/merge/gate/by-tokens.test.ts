@@ -139,3 +139,34 @@ for (
     assert.equal(judge([base, hers, base, whole], [], path).ok, true);
   });
 }
+
+test("formatting doesn't hide that a function which nobody touched is cut out", async () => {
+  const kept = FILES["orders.js"];
+  const cut = "function refund (order) {\n  return bank.pay(order.owner)\n}\n";
+  const edit = (text: string) => text.replace("euro", "yen");
+  for (const rest of [cut, ""]) {
+    const result = (await format("a.js", edit(kept + rest)))!;
+    assert.equal(
+      judge([kept + cut, edit(kept + cut), kept + cut, result], [], "a.js").ok,
+      rest === cut,
+    );
+  }
+});
+
+for (
+  const [base, hers, his] of [
+    ["if (u.admin) deny();\n", "if (!u.admin) deny();\n", "if (!u || u.admin) deny();\n"],
+    ["a: 1\n", "a: 1\nauth:\n  on: true\n", "a: 1\nauth:\n  on: false\ncache:\n  on: true\n"],
+  ] as const
+) {
+  test(`the same tokens in another role don't stand for ${JSON.stringify(hers)}`, () => {
+    const file = (text: string, first: string) => `${first}\nb\nc\nd\ne\n${text}`;
+    for (const path of ["a.js", "a.yml"]) {
+      assert.equal(judge([base, hers, his, his], [], path).ok, false);
+      assert.equal(
+        judge([file(base, "x"), file(hers, "y"), file(his, "x"), file(his, "y")], [], path).ok,
+        false,
+      );
+    }
+  });
+}
