@@ -19,7 +19,7 @@ import {
   rmdirSync,
   statSync,
   unlinkSync,
-  writeSync,
+  writeFileSync,
 } from "node:fs";
 import { basename, dirname } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
@@ -199,8 +199,7 @@ function removeEmpty(path: string): boolean {
 function writeSynced(path: string, content: string, flags: string): void {
   const fd = openSync(path, flags, 0o666);
   try {
-    const data = Buffer.from(content, "latin1");
-    for (let done = 0; done < data.length;) done += writeSync(fd, data, done);
+    writeFileSync(fd, Buffer.from(content, "latin1"));
     fsyncSync(fd);
   } finally {
     closeSync(fd);
@@ -291,7 +290,7 @@ function appendReflog(home: RefHome, name: string, old: Oid | null, change: RefC
     }\n`;
   const fd = openSync(path, "a", 0o666);
   try {
-    writeSync(fd, Buffer.from(line, "latin1"));
+    writeFileSync(fd, Buffer.from(line, "latin1"));
   } finally {
     closeSync(fd);
   }

@@ -10,7 +10,7 @@ import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { initRepository } from "../git/init.ts";
 import { withLock } from "../git/ref-update.ts";
-import { ioError, replaceFileDurable } from "../platform/durable.ts";
+import { ioError, replaceFileDurable, writingTo } from "../platform/durable.ts";
 import { randomBytes } from "../platform/hash.ts";
 import { removeAbandoned, temporaryPath } from "../platform/temporary.ts";
 
@@ -31,7 +31,7 @@ export function ensurePrivateRepository(
   const old = temporaryPath(parent, ".old-");
   try {
     initRepository(made, { bare: true, branch: "main", config });
-    fs.writeFileSync(join(made, ID), randomBytes(16).toString("hex"));
+    writingTo(made, () => fs.writeFileSync(join(made, ID), randomBytes(16).toString("hex")));
     if (attributes) replaceFileDurable(join(made, "info", "attributes"), attributes);
     if (fs.existsSync(directory)) {
       // Locked, or the slower of two processes would discard what the faster has just made.

@@ -29,7 +29,7 @@ import {
   readlinkSync,
   symlinkSync,
   unlinkSync,
-  writeSync,
+  writeFileSync,
 } from "node:fs";
 import { dirname, relative } from "node:path";
 import { AgentqError } from "../../errors.ts";
@@ -135,7 +135,7 @@ function createPlainLock(path: string, text: string): "created" | "exists" {
     throw lockError(path, cause);
   }
   try {
-    writeSync(fd, text);
+    writeFileSync(fd, text);
   } catch (cause) {
     throw lockError(path, cause);
   } finally {

@@ -2,7 +2,7 @@
  * The files of `git credential-store`, one url with user and password a line; read and written here, so
  * that they hold without a git program too.
  */
-import { closeSync, openSync, readFileSync, renameSync, unlinkSync, writeSync } from "node:fs";
+import { closeSync, openSync, readFileSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expandHome } from "../config-sources.ts";
 import { type ProgramContext, shellWords } from "./credential-programs.ts";
@@ -141,7 +141,7 @@ function change(file: string, edit: (old: string[]) => string[]): void {
   }
   try {
     try {
-      writeSync(fd, edit(lines(file) ?? []).map((line) => `${line}\n`).join(""));
+      writeFileSync(fd, edit(lines(file) ?? []).map((line) => `${line}\n`).join(""));
     } finally {
       closeSync(fd);
     }

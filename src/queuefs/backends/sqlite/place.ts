@@ -13,7 +13,7 @@ import {
   statfsSync,
   statSync,
   unlinkSync,
-  writeSync,
+  writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
 import { AgentqError } from "../../../errors.ts";
@@ -132,7 +132,7 @@ function noRoomBeside(path: string): string | null {
   let fd: number | undefined;
   try {
     fd = openSync(probe, "wx", 0o600);
-    writeSync(fd, new Uint8Array(SHARED_MEMORY_BYTES));
+    writeFileSync(fd, new Uint8Array(SHARED_MEMORY_BYTES));
     return null;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
