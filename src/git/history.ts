@@ -55,8 +55,13 @@ function createQueue() {
     return order[i]! < order[j]!;
   };
   const swap = (i: number, j: number) => {
-    [heap[i], heap[j]] = [heap[j]!, heap[i]!];
-    [order[i], order[j]] = [order[j]!, order[i]!];
+    // Destructuring would allocate an array for each swap.
+    const node = heap[i]!;
+    const place = order[i]!;
+    heap[i] = heap[j]!;
+    order[i] = order[j]!;
+    heap[j] = node;
+    order[j] = place;
   };
   return {
     peek: (): Node | undefined => heap[0],

@@ -1,7 +1,7 @@
 /** The merge of a ticket with the branch's tip, and what keeps it from being published. */
 import { isAgentqError } from "../errors.ts";
 import { attributeLookup } from "../git/attributes.ts";
-import { isAncestor } from "../git/history.ts";
+import { mergeBases } from "../git/history.ts";
 import { quotePath } from "../git/path-quote.ts";
 import type { ObjectReader, Oid } from "../git/types.ts";
 import { findUnsafePath } from "../git/unsafe-tree.ts";
@@ -41,8 +41,9 @@ export function* landingMerge(
       null,
     );
   }
-  if (isAncestor(objects, candidate, tip)) return nothingToLand(candidate, tip);
-  if (isAncestor(objects, tip, candidate)) {
+  const [base] = mergeBases(objects, tip, candidate);
+  if (base === candidate) return nothingToLand(candidate, tip);
+  if (base === tip) {
     const { gate, superseded } = yield* gated(objects, {
       tip,
       candidate,

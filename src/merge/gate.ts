@@ -79,14 +79,15 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   const graph = options.graph ?? commitGraph(db, options.shallow);
   const declared = dropMatcher(request.drops ?? []);
 
-  const refused = yield* inspectCandidate(db, graph, request, declared);
+  const brought = commitsBetween(db, tip, candidate);
+  const refused = yield* inspectCandidate(db, graph, request, brought, declared);
   if (refused) return refused;
 
-  const contained = isAncestor(db, tip, candidate);
+  const contained = request.merge?.bases.includes(tip) ?? isAncestor(db, tip, candidate);
   const scratch = overlay(db);
   if (contained) {
     if (request.tree === undefined || request.tree === commitTree(db, candidate)) {
-      return yield* inspectMarkers(db, commitTree(db, tip), request, declared);
+      return yield* inspectMarkers(db, commitTree(db, tip), candidate, brought, declared);
     }
   }
   const merge = request.merge ?? (yield* mergeSteps(scratch, tip, candidate, {
@@ -109,7 +110,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   const losses = (yield* compareMerge(scratch, graph, merge, request.tree ?? merge.tree, options))
     .filter((loss) => counts(loss, declared));
   if (losses.length === 0) {
-    return yield* inspectMarkers(scratch, merge.baseTree, request, declared);
+    return yield* inspectMarkers(scratch, merge.baseTree, candidate, brought, declared);
   }
   return refuse("merge refused", [{
     merge: null,
@@ -122,12 +123,11 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
 function* inspectMarkers(
   db: CommitReader,
   base: Oid,
-  { tip, candidate }: GateRequest,
+  candidate: Oid,
+  brought: readonly Oid[],
   declared: (path: string) => boolean,
 ): Steps<GateVerdict> {
-  const between = commitsBetween(db, tip, candidate).filter((oid) => oid !== candidate).map((oid) =>
-    commitTree(db, oid)
-  );
+  const between = brought.filter((oid) => oid !== candidate).map((oid) => commitTree(db, oid));
   const marked = (yield* markedFiles(db, base, commitTree(db, candidate), between))
     .filter(({ path }) => !declared(path));
   return marked.length === 0 ? { ok: true } : {
@@ -148,9 +148,10 @@ function* inspectCandidate(
   db: CommitReader,
   graph: CommitGraph,
   { tip, candidate, options, onSuperseded }: GateRequest,
+  brought: readonly Oid[],
   declared: (path: string) => boolean,
 ): Steps<GateVerdict | null> {
-  const commits = commitsBetween(db, tip, candidate).map((oid) => graph.get(oid));
+  const commits = brought.map((oid) => graph.get(oid));
   const lossy: (LossyMerge & { parentOids: readonly Oid[]; found: JudgedLoss[] })[] = [];
   const bad: { merge: MergeCommit; losses: StandingLoss[] }[] = [];
   const tipTree = commitTree(db, candidate);
