@@ -3,7 +3,7 @@
  * mark by which we know our own.
  */
 import fs from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { ioError, writingTo } from "../platform/durable.ts";
 import { makeBelow } from "../platform/make-below.ts";
@@ -52,12 +52,17 @@ export function attachWorktree(
   commit: Oid,
 ): string | null {
   makeAccessible(path);
-  const admin = join(fs.realpathSync(repository.commonDir), "worktrees");
+  const home = fs.realpathSync(repository.commonDir);
+  const admin = join(home, "worktrees");
   const dotGit = join(path, ".git");
   const pointer = readText(dotGit)?.match(/^gitdir: (.*)\n?$/)?.[1];
   if (pointer !== undefined) {
     const gitDir = resolve(path, pointer);
-    if (!gitDir.startsWith(admin + "/")) return null;
+    if (!gitDir.startsWith(admin + "/")) {
+      if (!path.startsWith(home + "/")) return null;
+      return reattach(home, path, basename(gitDir)) ??
+        makeAdministration(admin, path, name, commit);
+    }
     if (readMark(gitDir) !== null && readText(join(gitDir, "gitdir"))?.trim() === dotGit) {
       return gitDir;
     }
@@ -65,6 +70,22 @@ export function attachWorktree(
     if (fs.existsSync(gitDir)) return null;
   } else if (!isAbsentOrEmpty(path)) return null;
   return makeAdministration(admin, path, name, commit);
+}
+
+/**
+ * A worktree inside the repository's own directory goes along when that is moved, copied or mounted elsewhere,
+ * and its two halves still name the old place. As `git worktree repair`.
+ * @returns its git directory; null when that was pruned meanwhile
+ */
+function reattach(home: string, path: string, id: string): string | null {
+  const gitDir = join(home, "worktrees", id);
+  const dotGit = join(path, ".git");
+  const before = readText(join(gitDir, "gitdir"))?.trim();
+  if (readMark(gitDir) === null || !before?.endsWith(dotGit.slice(home.length))) return null;
+  // In this order a kill in between leads here again.
+  writeFile(join(gitDir, "gitdir"), dotGit + "\n");
+  writeFile(dotGit, `gitdir: ${gitDir}\n`);
+  return gitDir;
 }
 
 /** What ran in it may have locked it up (`chmod 0 .`), for everybody who isn't root. */
