@@ -35,14 +35,32 @@ export async function backfill(
   // The origin doesn't know a merge that was refused, only its parents.
   const haves = last ? [last, ...commitInfo(objects, last).parents] : [];
   const pause = pacer(signal);
-  const missing: Oid[] = [];
-  for (const { oid, type } of enumerate(objects, [commit], haves, undefined, repository.shallow)) {
-    if (type === "blob" && !objects.has(oid)) missing.push(oid);
-    await pause();
+  /** The blobs behind `head` that aren't here; null as soon as one is `remote`. */
+  async function lacking(head: Oid, remote = (_: Oid) => false): Promise<Oid[] | null> {
+    const blobs: Oid[] = [];
+    for (const { oid, type } of enumerate(objects, [head], haves, undefined, repository.shallow)) {
+      await pause();
+      if (type !== "blob" || objects.has(oid)) continue;
+      if (remote(oid)) return null;
+      blobs.push(oid);
+    }
+    return blobs;
   }
-  if (missing.some((oid) => !nearby?.has(oid))) {
+  const isRemote = (oid: Oid) => !nearby?.has(oid);
+  const missing = (await lacking(commit))!;
+  if (missing.some(isRemote)) {
+    // A side that the clone has whole, such as its own candidate, is copied and not downloaded.
+    const whole: Oid[] = [];
+    for (const side of sides) {
+      const blobs = await lacking(side, isRemote);
+      if (blobs === null) continue;
+      await objects.ensure(blobs, signal);
+      whole.push(side);
+    }
     // By commit: blobs that are wanted by id have no paths, by which the server finds delta bases.
-    await origin.fetch(sides, repository.objects, { refetch: true, haves, signal });
+    const wanted = sides.filter((side) => !whole.includes(side));
+    const options = { refetch: true, haves: [...whole, ...haves], signal };
+    if (wanted.length > 0) await origin.fetch(wanted, repository.objects, options);
   }
   await objects.ensure(missing, signal);
   await objects.ensureOnDisk([commit], tree, signal);

@@ -172,3 +172,17 @@ for (
       }),
   );
 }
+
+scenario(
+  "a shallow clone that is behind doesn't download what it has just pushed",
+  () =>
+    served("http", async (origin, server) => {
+      const a = makeAgent(origin, SHALLOW);
+      const submit = () => runJson(a, ["submit", "--verify-cmd", "git log --stat"]);
+      agentCommit(a, { first: "first\n" });
+      await submit();
+      pushOutside(origin, { "shared.txt": edited(40, "theirs") });
+      agentCommit(a, { mine: big() });
+      await assertCheap(server, submit);
+    }),
+);
