@@ -11,6 +11,12 @@ import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 /** So often, in milliseconds, a holder looks at the lock between renewals: a takeover, a cancellation or a pause may have come. */
 const LOOK_MS = 5000;
 
+/** Readers may be served by a late replica: how long it is waited for at most, and how often asked, in milliseconds. */
+const REPLICA_MS = 10_000;
+const REPLICA_AGAIN_MS = 250;
+/** So many of the lock's earlier heads are known again. */
+const EARLIER_HEADS = 16;
+
 /** How often a lock is tried to be given back, after what pauses, in milliseconds, each longer than the last. */
 const RELEASES = 20;
 const RELEASE_AGAIN_MS = 100;
@@ -47,6 +53,8 @@ export interface HeldLock {
   onControl(listener: ((control: Control) => void) | null): void;
   /** Runs `work` while no renewal is under way: everything that moves or reads the head. */
   exclusive<T>(work: () => Promise<T>): Promise<T>;
+  /** The queue with our own pushes in it, unless readers lag for too long. Inside `exclusive` only. */
+  read(signal: AbortSignal): Promise<Snapshot>;
   /** Takes note of the lock as a snapshot shows it; false when it is lost. Inside `exclusive` only. */
   observe(snapshot: Snapshot): Promise<boolean>;
   /** The next entry, still naming us; to be pushed with a lease on `head()`. */
@@ -65,11 +73,17 @@ export function holderOf(lock: LockEntry | null): string | null {
   return lock?.message.holder ?? null;
 }
 
-/** Holds the lock whose head, an entry that names us, is `state.head`. */
+/** Holds the lock whose head, an entry that names us, is `state.head`; `state.before` is the head it replaced. */
 export function hold(
   queue: Queue,
   options: LockOptions,
-  state: { head: Oid; control: Control; started: number; interrupted: Oid | null },
+  state: {
+    head: Oid;
+    before: Oid | null;
+    control: Control;
+    started: number;
+    interrupted: Oid | null;
+  },
 ): HeldLock {
   const { clock, me, ttl } = options;
   const lost = new AbortController();
@@ -81,6 +95,11 @@ export function hold(
   let turn: Promise<unknown> = Promise.resolve();
   /** The origin's lock was seen not to name us, or made so. */
   let isOver = false;
+
+  /** The chain only grows: a reading that shows one of these is older than a push of ours. */
+  let earlier = [state.before];
+
+  const isLate = ({ lockHead }: Snapshot) => lockHead !== head && earlier.includes(lockHead);
 
   function lose(reason: AgentqError): void {
     if (!lost.signal.aborted) lost.abort(reason);
@@ -111,6 +130,15 @@ export function hold(
       turn = mine.catch(() => {});
       return mine;
     },
+    async read(signal) {
+      // No renewal gets through meanwhile.
+      const until = clock.monotonic() + Math.min(REPLICA_MS, ttl / 3);
+      for (;;) {
+        const snapshot = await readSnapshot(queue, signal);
+        if (!isLate(snapshot) || clock.monotonic() >= until) return snapshot;
+        await clock.sleep(REPLICA_AGAIN_MS, signal);
+      }
+    },
     async observe(snapshot) {
       if (lost.signal.aborted) return false;
       if (snapshot.lockHead === head) return true;
@@ -138,6 +166,7 @@ export function hold(
     },
     renewal: (next) => lockCommit(head, { holder: me, by: me, at: clock.wall(), control: next }),
     async renewed(entry, next) {
+      earlier = [head, ...earlier].slice(0, EARLIER_HEADS);
       head = entry.oid;
       control = next;
       renewedAt = clock.monotonic();
@@ -217,7 +246,8 @@ export function hold(
   /** Whether it is ours still, and what it asks for. A renewal tells what is wrong with the origin. */
   async function look(): Promise<void> {
     try {
-      await lock.observe(await readSnapshot(queue));
+      const snapshot = await readSnapshot(queue);
+      if (!isLate(snapshot)) await lock.observe(snapshot);
     } catch {
       // The next renewal finds the same.
     }

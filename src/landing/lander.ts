@@ -28,7 +28,7 @@ import type { PushedNot } from "./push.ts";
 import { createRetry } from "./push-retry.ts";
 import type { Verdict } from "./result.ts";
 import { branchRewound } from "./rewound.ts";
-import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
+import type { Queue, Snapshot } from "./snapshot.ts";
 
 /** The last verdict, and the tip it was found on. */
 interface OnTip extends Judged {
@@ -64,7 +64,7 @@ export async function landTickets(
   };
   for (;;) {
     throwIfAborted(signal);
-    const snapshot = await reread(queue, held, signal);
+    const snapshot = await reread(held, signal);
     if (snapshot === null) return lostLock(held);
     const control = held.control();
     if (control.paused) return { why: "paused", ...pausedBy(control) };
@@ -172,13 +172,12 @@ function pausedBy(control: Control): { by: string; reason: string | null } {
 
 /** Reads the refs while no renewal is under way; null when the lock is lost. */
 async function reread(
-  queue: Queue,
   held: HeldLock,
   signal: AbortSignal,
 ): Promise<Snapshot | null> {
   return await held.exclusive(async () => {
     if (held.signal.aborted) return null;
-    const snapshot = await readSnapshot(queue, signal);
+    const snapshot = await held.read(signal);
     return await held.observe(snapshot) ? snapshot : null;
   });
 }

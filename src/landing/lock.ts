@@ -79,6 +79,7 @@ export async function acquireLock(
   await queue.chains.remember("lock", made);
   const held = hold(queue, options, {
     head: made.oid,
+    before: snapshot.lockHead,
     control,
     started,
     interrupted: holderOf(snapshot.lock) === null ? null : found.tip,

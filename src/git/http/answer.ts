@@ -142,12 +142,15 @@ export async function* decoded(
   const feeding = (async () => {
     try {
       for await (const chunk of raw) {
-        if (!inflater.write(chunk)) {
-          await new Promise((resolve) => {
-            inflater.once("drain", resolve);
-            inflater.once("close", resolve);
-          });
-        }
+        if (inflater.destroyed) return;
+        if (inflater.write(chunk)) continue;
+        await new Promise<void>((resolve) => {
+          const settle = () => {
+            inflater.off("drain", settle).off("close", settle);
+            resolve();
+          };
+          inflater.on("drain", settle).on("close", settle);
+        });
       }
       inflater.end();
     } catch (error) {

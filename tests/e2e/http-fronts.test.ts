@@ -1,0 +1,60 @@
+/** What stands in front of a large origin: replicas for readers, and compression. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { dirname, join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { type GitServer, serveGit } from "../git/transport-http/server.ts";
+import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
+import { logLines, makeOrigin, pushOutside, type TestOrigin } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
+
+const env = { AGENTQ_LEASE_TTL: "60" };
+
+async function served(work: (origin: TestOrigin, server: GitServer) => Promise<void>) {
+  const origin = makeOrigin();
+  const server = await serveGit(dirname(origin.dir));
+  origin.url = `${server.url}/origin.git`;
+  await work(origin, server).finally(server.close);
+}
+
+scenario(
+  "a lander waits for a late replica, and checks once",
+  () =>
+    served(async (origin, server) => {
+      const a = makeAgent(origin, { env });
+      agentCommit(a, { f: "1\n" });
+      await runJson(a, ["submit"]);
+      const runs = join(a.state, "runs");
+      agentCommit(a, { f: "2\n" });
+      await runJson(a, ["submit", "--no-wait", "--verify-cmd", `echo run >> ${runs}`]);
+      // After each push, two lists of refs are still the one from before it.
+      let shown: Buffer;
+      let late = 0;
+      server.tamper = (request, body) => {
+        if (request.url.endsWith("/git-receive-pack")) late = 2;
+        if (!request.body.includes("command=ls-refs")) return { body };
+        if (late-- <= 0) shown = body;
+        return { body: shown };
+      };
+      const { status, stderr } = await run(a, ["land"]);
+      assert.equal(status, 0, stderr);
+      assert.doesNotMatch(stderr, /somebody else|another lander/);
+      assert.deepEqual(logLines(runs), ["run"]);
+    }),
+);
+
+scenario(
+  "a large compressed answer is read without a word",
+  () =>
+    served(async (origin, server) => {
+      const a = makeAgent(origin, { env });
+      pushOutside(origin, { large: randomBytes(12_000_000).toString("base64") });
+      server.tamper = (_, body) => ({
+        body: gzipSync(body),
+        headers: { "Content-Encoding": "gzip" },
+      });
+      agentCommit(a, { f: "1\n" });
+      const { status, stderr } = await run(a, ["submit", "--quiet"]);
+      assert.deepEqual([status, stderr], [0, ""]);
+    }),
+);
