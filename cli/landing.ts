@@ -222,6 +222,9 @@ async function openWorkshop(
   });
 }
 
+export const privateRepositoryPath = ({ stateDirectory }: Context, { url }: Origin): string =>
+  join(stateDirectory, "clones", `${hash("sha256", url).slice(0, 16)}.git`);
+
 /** The clone, or a repository of our own for this origin where the clone can't serve. */
 export async function workingRepository(
   context: Context,
@@ -232,10 +235,9 @@ export async function workingRepository(
   const { landingRepository } = await import("../src/landing/landing-repository.ts");
   const { remoteName } = await import("../src/landing/stand-in.ts");
   const filters = await origin.offersFilters?.(context.signal);
-  const name = hash("sha256", origin.url).slice(0, 16);
   return landingRepository(
     clone,
-    join(context.stateDirectory, "clones", `${name}.git`),
+    privateRepositoryPath(context, origin),
     shallow,
     filters ? remoteName({ clone, remote: context.remote }) : undefined,
   );

@@ -6,9 +6,10 @@ import type { Check } from "../../src/landing/doctor-check.ts";
 import { cloneOrConfig, type FoundClone } from "../broken-clone.ts";
 import type { Context } from "../context.ts";
 import { cloneChecks } from "../doctor/clone.ts";
+import { privateDiskChecks } from "../doctor/disk.ts";
 import { machineAndState } from "../doctor/machine.ts";
 import { settingsChecks } from "../doctor/settings.ts";
-import { reaches, remoteForHints, signsOf } from "../landing.ts";
+import { privateRepositoryPath, reaches, remoteForHints, signsOf } from "../landing.ts";
 import { withoutGivenLogins } from "../output/logins.ts";
 import { openTellingOrigin } from "../slow-origin.ts";
 import type { Flags } from "../spec.ts";
@@ -21,7 +22,7 @@ async function originChecks(
   context: Context,
   flags: Flags,
   found: FoundClone,
-  whole: boolean,
+  { whole, hasState }: { readonly whole: boolean; readonly hasState: boolean },
 ): Promise<Check[]> {
   const { remote, signal } = context;
   if (found.problem !== null && found.config === null && !/[/\\:]/.test(remote)) {
@@ -37,7 +38,7 @@ async function originChecks(
       ? await context.origin()
       : await openWithoutClone(context, found);
   try {
-    return await examineOrigin(open, {
+    const checks = await examineOrigin(open, {
       namespace: context.namespace,
       branch: context.branch,
       remote: remoteForHints(context, found.config),
@@ -48,6 +49,8 @@ async function originChecks(
       contains: (commit, ancestor) => reaches(context, origin!, commit, ancestor, clone),
       signal,
     });
+    if (!origin || !hasState || clone?.shallow.size === 0) return checks;
+    return [...privateDiskChecks(privateRepositoryPath(context, origin)), ...checks];
   } finally {
     origin?.close();
   }
@@ -80,11 +83,12 @@ export async function run(
   );
   const ofClone = cloneChecks(context, clone);
   const whole = ofClone[0]?.status === "ok";
+  const hasState = !machine.some(({ name, status }) => name === "state" && status === "fail");
   const checks = withoutGivenLogins([
     ...machine,
     ...ofClone,
     ...settingsChecks(clone),
-    ...await originChecks(context, flags, clone, whole),
+    ...await originChecks(context, flags, clone, { whole, hasState }),
   ]);
   if (context.signal.aborted) throw new AgentqError("interrupted", "stopped");
   const good = checks.every((one) => one.status !== "fail");

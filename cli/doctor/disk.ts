@@ -1,6 +1,6 @@
 /** Whether there is room where agentq writes, and programs run where it checks. */
-import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readdirSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import type { Repository } from "../../src/git/repository.ts";
 import { type Check, check } from "../../src/landing/doctor-check.ts";
 import { freeBytes, freeInodes, isNoexec, probeWriting } from "../../src/platform/probe.ts";
@@ -44,14 +44,12 @@ export function execCheck(name: string, directory: string, otherwise: string): C
 /** The places that a landing writes to. Those of a shallow clone are in the state directory. */
 export function cloneDiskChecks({ commonDir, shallow }: Repository): Check[] {
   if (shallow.size > 0) return [];
-  const checkouts = nearest(join(commonDir, "agentq", "worktrees"));
-  const others = ["worktrees", "objects", "objects/pack"].map((name) =>
-    nearest(join(commonDir, name))
-  );
-  for (const directory of new Set([checkouts, ...others])) {
-    const probe = probeWriting(directory);
-    if (!probe.able) return unwritable(directory, probe.why);
+  const trouble = unwritable(placesIn(commonDir));
+  if (trouble !== null) {
+    const hint = "Free some space or make it writable, or land from another clone.";
+    return [check("clone-disk", "fail", `no check can run in this clone: ${trouble}`, hint)];
   }
+  const checkouts = nearest(join(commonDir, "agentq", "worktrees"));
   return [
     ...spaceCheck("clone-space", checkouts, "Free some space: checks run in a checkout there."),
     ...execCheck("clone-exec", checkouts, "land from a clone on another file system"),
@@ -63,13 +61,28 @@ function nearest(directory: string): string {
   return existsSync(directory) ? directory : nearest(dirname(directory));
 }
 
-function unwritable(directory: string, why: string): Check[] {
-  return [
-    check(
-      "clone-disk",
-      "fail",
-      `no check can run in this clone: ${directory} can't be written: ${why}`,
-      "Free some space or make it writable, or land from another clone.",
-    ),
-  ];
+/** The same for a lander without a full clone. `path` is its repository's, which may have variants beside it. */
+export function privateDiskChecks(path: string): Check[] {
+  const parent = dirname(path);
+  const trouble = unwritable([parent]) ?? unwritable(
+    (existsSync(parent) ? readdirSync(parent) : [])
+      .filter((name) => name.startsWith(basename(path, ".git")) && name.endsWith(".git"))
+      .flatMap((name) => placesIn(join(parent, name))),
+  );
+  if (trouble === null) return [];
+  const hint =
+    `Make it writable, or remove ${parent}, which is only a cache, or name another directory with --state.`;
+  return [check("state-disk", "fail", `nothing can be landed from here: ${trouble}`, hint)];
+}
+
+const placesIn = (gitDir: string): string[] =>
+  ["agentq/worktrees", "worktrees", "objects", "objects/pack"].map((name) => join(gitDir, name));
+
+/** What is wrong with the first of them that can't be written, or made. */
+function unwritable(directories: readonly string[]): string | null {
+  for (const directory of new Set(directories.map(nearest))) {
+    const probe = probeWriting(directory);
+    if (!probe.able) return `${directory} can't be written: ${probe.why}`;
+  }
+  return null;
 }

@@ -4,22 +4,30 @@ import type { Oid } from "../git/types.ts";
 import { withCommits } from "./chain-commit.ts";
 import { type Check, check, failed } from "./doctor-check.ts";
 import { pushRefused } from "./push.ts";
-import type { Queue } from "./snapshot.ts";
+import type { Queue, Snapshot } from "./snapshot.ts";
 
 const NAME = "dry-run";
 
-/** Every ref is pushed from the tip to the tip, which no chain is at. The branch is first, so that it gets locked. */
-export async function dryRunCheck(queue: Queue, tip: Oid, signal?: AbortSignal): Promise<Check> {
+/**
+ * Git locks the refs in order and stops at the first wrong old value. So each is pushed to where it is, but the last,
+ * the queue's lock, from the tip to the tip, which no chain is at.
+ */
+export async function dryRunCheck(
+  queue: Queue,
+  { tip, queueHead, doneHead }: Pick<Snapshot, "queueHead" | "doneHead"> & { readonly tip: Oid },
+  signal?: AbortSignal,
+): Promise<Check> {
   const { names, origin } = queue;
-  const updates = [names.branch, names.queue, names.done, names.lock].map((ref) => ({
-    ref,
-    old: tip,
-    new: tip,
-  }));
+  const updates = ([
+    [names.branch, tip],
+    [names.queue, queueHead ?? tip],
+    [names.done, doneHead ?? tip],
+    [names.lock, tip],
+  ] as const).map(([ref, at]) => ({ ref, old: at, new: at }));
   try {
     const outcome = await origin.push(updates, withCommits([]), {
       dryRun: true,
-      remoteHas: [tip],
+      remoteHas: updates.map(({ old }) => old),
       signal,
     });
     if (outcome.status !== "refused") {

@@ -50,7 +50,11 @@ export async function examineOrigin(
   ];
   const push = await maybePush(queue, snapshot, locked, options);
   if (!options.push || push.status === "fail" || snapshot.tip === null) return [...checks, push];
-  return [...checks, push, await dryRunCheck(queue, snapshot.tip, options.signal)];
+  return [
+    ...checks,
+    push,
+    await dryRunCheck(queue, { ...snapshot, tip: snapshot.tip }, options.signal),
+  ];
 }
 
 function holderCheck(queue: Queue, { lock }: Snapshot, { signs }: OriginDoctorOptions): Check[] {

@@ -1,10 +1,11 @@
 /** A clone that can't be read, and a state that can't be used: failed checks beside all the others. */
 import assert from "node:assert/strict";
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { contained } from "../helpers/containers.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
-import { doctor } from "./harness/doctor.ts";
+import { doctor, named } from "./harness/doctor.ts";
 import { makeOrigin, pushOutside } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 import { overBoth } from "./harness/transports.ts";
@@ -136,4 +137,16 @@ scenario("submissions that can't be used: told in submit's words", async () => {
     message,
     hint,
   ]);
+});
+
+scenario("a private repository that can't be written", async () => {
+  const a = makeAgent(makeOrigin(), { clone: ["--depth=1"], env: { PATH: "/usr/bin:/bin" } });
+  agentCommit(a, { "a.txt": "a\n" });
+  await runJson(a, ["submit", "--verify-cmd", "true"]);
+  assert.equal((await doctor(a)).ok, true);
+  const clones = join(a.state, "clones");
+  const packs = join(clones, readdirSync(clones)[0]!, "objects/pack");
+  const wrapper = contained("sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$@"', packs);
+  const { checks } = await runJson(a, ["doctor"], 1, { wrapper });
+  assert.ok(named(checks, "state-disk").message.includes(packs));
 });

@@ -124,6 +124,18 @@ scenario("a branch that can't be locked, on disk and behind a server", async () 
   assert.match((await doctor(a)).of("dry-run").message, /main\.lock': File exists/);
 });
 
+scenario("a lock file on the queue or the results is seen behind a server", async () => {
+  const origin = makeHttpsOrigin(await webServer());
+  const a = makeAgent(origin);
+  agentCommit(a, { "a.txt": "a\n" });
+  await runJson(a, ["submit"]);
+  assert.equal((await doctor(a)).of("dry-run").status, "ok");
+  for (const chain of ["done", "queue"]) {
+    writeFileSync(`${origin.dir}/refs/weave/main/${chain}.lock`, "");
+    assert.ok((await doctor(a)).of("dry-run").message.includes(`${chain}.lock': File exists`));
+  }
+});
+
 scenario(
   "the first result is hidden from readers: the hint says that the landing stands",
   async () => {
