@@ -7,7 +7,7 @@
  */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { isAgentqError } from "../errors.ts";
 import { type ConfigEntry, quoteConfig, readConfig } from "../git/config-file.ts";
 import { isSubmoduleName, isSubmoduleUrl } from "../git/fsck/submodule-url.ts";
@@ -63,9 +63,14 @@ export function declareSubmodules(
 }
 
 /** Removes what {@link declareSubmodules} wrote, so that no copy of a password outlasts the checks. */
-export function forgetSubmodules(settings: readonly ConfigEntry[]): void {
+export function forgetSubmodules(settings: readonly ConfigEntry[], base: string): void {
   try {
-    for (const { value } of settings) fs.unlinkSync(value!);
+    for (const { value } of settings) {
+      fs.unlinkSync(value!);
+      // Git copies the url into each repository that a check clones.
+      if (!/^https?:\/\/[^/]*@/i.test(base)) continue;
+      fs.rmSync(join(dirname(value!), "modules"), { recursive: true, force: true });
+    }
   } catch {
     // The verdict stands, and the next check replaces the file.
   }

@@ -179,7 +179,7 @@ export function createCloneWorkshop(
         const base = configuredUrl(repository, place?.remote ?? "origin", origin.url);
         const declare = () => declareSubmodules(worktree.path, objects, ready.tree, base);
         const declared = await objects.supplied(declare, signal);
-        forget = () => forgetSubmodules(declared);
+        forget = () => forgetSubmodules(declared, base);
         settings.push(...declared);
       }
       await pipes;

@@ -105,7 +105,9 @@ export async function uploadLfs(
     if (exit === 0) continue;
     // git-lfs would say that it found no credentials.
     if (isRejected) throw failure("the LFS server does not accept the origin's login");
-    const said = withoutSecrets(Buffer.from(tail).toString(), process.env, [
+    // The query of an upload's url is often its signature.
+    const output = Buffer.from(tail).toString().replace(/(https?:\/\/[^\s?"]+)\?[^\s"]+/g, "$1");
+    const said = withoutSecrets(output, process.env, [
       ...clone.config.entries(),
       ...settings,
       ...(login ? [{ key: "lfs.password", value: login.password || login.username }] : []),

@@ -20,6 +20,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
+import { makeRoom } from "../platform/durable.ts";
 import { nodeFiles } from "../platform/files.ts";
 import type { Input } from "../platform/inputs.ts";
 import { syncElsewhere } from "../platform/sync-elsewhere.ts";
@@ -68,6 +69,14 @@ export async function openSubmissions(
 
 /** Adds to the error of a damaged store what holds for that of the submissions: one can go on without it. */
 export function withRemedy(root: string, error: unknown): unknown {
+  if (isAgentqError(error) && error.details?.left !== undefined) {
+    // The store's own hint asks for an inspection, but the next submit moves the remains aside.
+    const hint = `${
+      makeRoom(error) ?? "Put right what the message names"
+    }, then run the command again.`;
+    const { code, message, retryable, details } = error;
+    return new AgentqError(code, message, { cause: error, hint, retryable, details });
+  }
   if (!isAgentqError(error, "store-invalid", "store-id-mismatch")) return error;
   return new AgentqError(error.code, error.message, {
     cause: error,

@@ -1,7 +1,9 @@
 /** A check sees the submodules of its commit, whatever earlier checks did. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { serveGit } from "../git/transport-http/server.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { type Agent, agentCommit, makeAgent, runJson } from "./harness/agent.ts";
 import { WITH_GIT } from "./harness/lfs.ts";
@@ -69,4 +71,20 @@ scenario("a hostile .gitmodules configures nothing", async () => {
     await submit(a, settings, 0, `${UPDATE}; test "$(git config submodule.m.update)" = checkout`);
   }
   assert.ok(!existsSync(ran));
+});
+
+scenario("no copy of the url's password outlasts a check", async () => {
+  const origin = makeOrigin();
+  git(origin.dir, "clone", "-q", "--bare", ".", "../lib.git");
+  const server = await serveGit(join(origin.dir, ".."), { basic: "bob:s3cr3tpw" });
+  try {
+    origin.url = server.url.replace("//", "//bob:s3cr3tpw@") + "/origin.git";
+    const a = makeAgent(origin, { env: WITH_GIT });
+    add(a, join(origin.dir, "../lib.git"));
+    await submit(a, "url = ../lib.git", 0);
+    assert.equal(spawnSync("grep", ["-ra", "s3cr3tpw", join(a.dir, ".git/worktrees")]).status, 1);
+    await submit(a, "url = ../lib.git\nignore = all", 0);
+  } finally {
+    await server.close();
+  }
 });

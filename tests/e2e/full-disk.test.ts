@@ -39,3 +39,13 @@ scenario("wherever a landing runs out of space, the path is named", async () => 
     }
   });
 });
+
+scenario("a first submit on a full disk asks for space and nothing else", async () => {
+  const agent = makeAgent(lfsOrigin(), { env: WITH_GIT });
+  agentCommit(agent, { x: "x\n" });
+  const disk = join(agent.dir, "../disk");
+  mkdirSync(disk);
+  const args = ["submit", "--no-wait", "--state", join(disk, "state")];
+  const { error } = await runJson(agent, args, 2, { wrapper: withRoom(disk, 0) });
+  assert.equal(error.hint, "The disk is full: free some space, then run the command again.");
+});

@@ -8,6 +8,8 @@ const CERTIFICATE = /CERT|SIGNATURE|ISSUER|ALTNAME|SSL|TLS|VERIFY/;
 const BY_SETTING =
   "http.sslCert and http.sslKey (or GIT_SSL_CERT and GIT_SSL_KEY) name the client's certificate and its key";
 
+const BY_NAME = "The certificate is for another host: use a name that it lists in the url.";
+
 const BY_DEMAND =
   "http.sslVersion and http.sslCipherList, where set, limit what is offered to the server.";
 
@@ -40,6 +42,7 @@ export function socketError(cause: unknown, where: string, handshaking = false):
     return new AgentqError("tls-error", `No trusted connection to ${where}: ${words}.`, {
       cause,
       ...(code.includes("PROTOCOL_VERSION") && { hint: BY_DEMAND }),
+      ...(code.includes("ALTNAME") && { hint: BY_NAME }),
       details: { errno: code },
     });
   }
