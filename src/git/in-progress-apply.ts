@@ -33,23 +33,56 @@ export function unfinishedPath(directory: string, nonce: string): string {
   return directory === "" ? `.agentq-${nonce}` : `${directory}/.agentq-${nonce}`;
 }
 
-/** Makes every change. The stat of each written path is returned. */
+/** Somebody wrote to a path after it was found safe to replace. */
+export class ChangedMeanwhile extends Error {
+  constructor(readonly path: string) {
+    super(`${path} was changed meanwhile`);
+  }
+}
+
+/** Looks through the writer's own `files`, which knows of the directories made since. */
+type Guard = (files: WorkTree, path: string) => void;
+
+/**
+ * Notes how the paths stand now, to be called before they are found unchanged.
+ * @returns what throws {@link ChangedMeanwhile} for a path that holds another file by then
+ */
+export function watchPaths(now: WorkTree, changes: readonly FileChange[]): Guard {
+  const stampOf = (files: WorkTree, path: string): string | null => {
+    const stat = files.lstat(path);
+    return stat && !stat.isDirectory()
+      ? `${stat.ino} ${stat.mode} ${stat.size} ${stat.mtimeNs}`
+      : null;
+  };
+  const stamps = new Map(changes.map(({ path }) => [path, stampOf(now, path)]));
+  return (files, path) => {
+    const stamp = stampOf(files, path);
+    if (stamp !== null && stamp !== stamps.get(path)) throw new ChangedMeanwhile(path);
+  };
+}
+
+/**
+ * Makes every change. The stat of each written path is returned.
+ * @param assertUntouched asked right before a path is replaced: an agent or an editor may still be at work
+ */
 export async function applyChanges(
   writer: FileWriter,
   changes: readonly FileChange[],
   pause: () => Promise<void> | undefined,
+  assertUntouched: Guard,
 ): Promise<Map<string, StatData>> {
   const { files } = writer;
   const stats = new Map<string, StatData>();
   // Removals first: a directory may have to make room for a file, or a file for a directory.
   for (const { path, before, after } of changes) {
     if (after !== null || before === null) continue;
+    assertUntouched(files, path);
     removeTracked(files, path, before.mode);
     await pause();
   }
   for (const { path, after } of changes) {
     if (after === null) continue;
-    stats.set(path, writeReplacing(writer, after));
+    stats.set(path, writeReplacing(writer, after, assertUntouched));
     await pause();
   }
   return stats;
@@ -64,11 +97,16 @@ function removeTracked(files: WorkTree, path: string, mode: number): void {
   files.pruneEmpty(parentOf(path), currentDirectoryOrNull());
 }
 
-function writeReplacing(writer: FileWriter, leaf: TreeLeaf): StatData {
+function writeReplacing(
+  writer: FileWriter,
+  leaf: TreeLeaf,
+  assertUntouched: Guard = () => {},
+): StatData {
   const { files, objects, settings, attributes, nonce } = writer;
   const { path, mode } = leaf;
   if (isGitlinkMode(mode)) {
     // Nothing can be renamed over a file or link to become a directory.
+    assertUntouched(files, path);
     const stat = files.lstat(path);
     if (stat !== null && !stat.isDirectory()) files.remove(path);
     files.makeDirectory(path);
@@ -80,6 +118,7 @@ function writeReplacing(writer: FileWriter, leaf: TreeLeaf): StatData {
   else files.createFile(temp, content, mode === MODE.executable);
   try {
     if (files.lstat(path)?.isDirectory()) removeEmptyDirectories(files, path);
+    assertUntouched(files, path);
     return files.rename(temp, path);
   } catch (error) {
     files.remove(temp);

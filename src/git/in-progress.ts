@@ -20,7 +20,13 @@ import { AgentqError } from "../errors.ts";
 import { randomBytes } from "../platform/hash.ts";
 import { newEntry } from "./checkout-plan.ts";
 import { UNKNOWN_STAT } from "./file-stat.ts";
-import { applyChanges, type FileWriter, undoChanges } from "./in-progress-apply.ts";
+import {
+  applyChanges,
+  ChangedMeanwhile,
+  type FileWriter,
+  undoChanges,
+  watchPaths,
+} from "./in-progress-apply.ts";
 import { dropJournal, makeWriters, recoverMerge, writeJournal } from "./in-progress-journal.ts";
 import { findLosses, type MergePlan, planMerge, type UnmergedEntry } from "./in-progress-plan.ts";
 import { type IndexFile, lockIndex, readIndex } from "./index-file.ts";
@@ -158,6 +164,7 @@ async function leave(
     const merged = expandMerged(source, merge.tree, index);
     const plan = planMerge(index.entries, merged.leaves, merge.stages, sparseMatcher(repository));
     const context = fileComparison(repository, workTree, index);
+    const assertUntouched = watchPaths(context.files, plan.changes);
     const losses = findLosses(context, plan.changes);
     if (losses.length > 0) {
       const paths = losses.map(({ path }) => path);
@@ -204,14 +211,16 @@ async function leave(
       return refused("content filters", message, filtered);
     }
     try {
-      const stats = await applyChanges(writers.after, plan.changes, pacer());
+      const stats = await applyChanges(writers.after, plan.changes, pacer(), assertUntouched);
       const entries = mergedEntries(index, merged.leaves, merge.stages, plan, stats);
       const cacheTree = merge.stages.length === 0 ? merged.cacheTree : null;
       lock.commit({ entries, cacheTree }, { sync: true });
     } catch (error) {
       undoChanges(writers.before, writers.after, plan.changes);
       dropJournal(repository, journal);
-      throw error;
+      if (!(error instanceof ChangedMeanwhile)) throw error;
+      const message = `${quotePath(error.path)} was changed while the merge was being written.`;
+      return refused("uncommitted changes", message, [error.path]);
     }
     writeMergeState(gitDir, config, journal);
     dropJournal(repository, journal);
