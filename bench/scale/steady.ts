@@ -43,10 +43,14 @@ export async function measureSteady(bench: Bench, tickets: number): Promise<void
   lander.stderr.on("data", (chunk) => complaints += chunk);
   const ended = new Promise<number | null>((resolve) => lander.on("close", resolve));
   const looks: Look[] = [];
+  /** After every ticket: one reading is anywhere between two garbage collections. */
+  const memory: number[] = [];
   let landed = 0;
   for await (const line of createInterface({ input: lander.stdout })) {
     if (JSON.parse(line).outcome !== "landed") throw new Error(line);
     landed++;
+    const rss = residentBytes(lander.pid!);
+    if (rss > 0) memory.push(rss);
     // After each tenth; one ticket before the end, while it is sure to be there.
     if ((landed % Math.max(1, tickets / 10) === 0 && landed < tickets) || landed === tickets - 1) {
       const one = look(lander.pid!, dir, state, landed);
@@ -76,10 +80,11 @@ export async function measureSteady(bench: Bench, tickets: number): Promise<void
     ];
   };
   const most = (of: (one: Look) => number) => Math.max(...steady.map(of));
-  const [before, after] = halves((one) => one.rss);
-  say("memory, later half ÷ earlier", "", median(after) / median(before), 1.2);
-  say("memory, at the end ÷ after a fifth", "", steady.at(-1)!.rss / steady[0]!.rss, 1.2);
-  say("memory, most", "", most((one) => one.rss) / 2 ** 20, 200, " MiB");
+  const between = (from: number, to: number) =>
+    median(memory.slice(Math.floor(from * memory.length), Math.ceil(to * memory.length)));
+  say("memory, later half ÷ earlier", "", between(0.55, 1) / between(0.1, 0.55), 1.2);
+  say("memory, last fifth ÷ second fifth", "", between(0.8, 1) / between(0.2, 0.4), 1.2);
+  say("memory, most", "", Math.max(...memory) / 2 ** 20, 200, " MiB");
   say(
     "descriptors, most",
     "two a pack, of 32 in each repository",
@@ -116,9 +121,18 @@ function importTickets(bench: Bench, dir: string, tickets: number): void {
   if (run.status !== 0) throw new Error(String(run.stderr));
 }
 
+/** 0 once the process has ended. */
+function residentBytes(pid: number): number {
+  try {
+    return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) *
+      1024;
+  } catch {
+    return 0;
+  }
+}
+
 function look(pid: number, dir: string, state: string, landed: number): Look | null {
   try {
-    const status = readFileSync(`/proc/${pid}/status`, "utf8");
     const gitDir = join(dir, ".git");
     const objects = readdirSync(join(gitDir, "objects"));
     const loose = objects.filter((name) => name.length === 2)
@@ -126,7 +140,7 @@ function look(pid: number, dir: string, state: string, landed: number): Look | n
     const worktrees = join(gitDir, "agentq", "worktrees");
     return {
       landed,
-      rss: Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) * 1024,
+      rss: residentBytes(pid),
       descriptors: readdirSync(`/proc/${pid}/fd`).length,
       children: readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ")
         .filter((one) => one !== "").length,
