@@ -33,11 +33,13 @@ export async function offerResolution(
       signal: context.signal,
     });
     if (left.left) {
+      const settle = left.conflicts.length === 0
+        ? "move new files to where they belong"
+        : `resolve the marked files so that both sides' changes are in them, ${
+          addCommand(repository)
+        } them`;
       context.progress.line(
-        `the merge with ${label} is left in progress in ${repository.workTree}: resolve the marked ` +
-          `files so that both sides' changes are in them, ${
-            addCommand(repository)
-          } them, git commit, submit again`,
+        `the merge with ${label} is left in progress in ${repository.workTree}: ${settle}, git commit, submit again`,
       );
     } else if (left.reason === "clean" && tip === document.tip) {
       // The lander met the very same: a submodule that is checked out here, a merge driver of this clone alone.

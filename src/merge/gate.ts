@@ -172,7 +172,7 @@ function* inspectCandidate(
       if (undoesLoss(db, { oid, parentOids }, judged, lossy)) continue;
       const loss = yield* standing(judged);
       if (loss === null || !counts(loss, declared)) continue;
-      const isObsolete = loss.kind !== "markers" &&
+      const isObsolete = loss.kind !== "markers" && judged.subtree === undefined &&
         (isReverted(db, tip, { oid, parentOids }, judged) ||
           (yield* isCaughtUp(db, { tip, candidate }, parentOids, judged)));
       if (!isObsolete) losses.push({ judged, loss });
@@ -189,7 +189,7 @@ function* inspectCandidate(
     }
     const most = (["adapted", "plain"] as const).find((one) => laterMerges.includes(one));
     bad.push({
-      merge: { oid, candidate, laterMerges: most ?? "none", sides },
+      merge: { oid, candidate, laterMerges: most ?? "none", sides, subtree: found[0]!.subtree },
       losses,
     });
   }

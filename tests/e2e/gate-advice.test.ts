@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tryGit } from "../helpers/git.ts";
-import { type Agent, agentCommit, makeAgent, runJson } from "./harness/agent.ts";
+import { type Agent, agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { follow } from "../merge/gate/follow.ts";
 import { checkLaws } from "./harness/laws.ts";
 import { makeOrigin, type TestOrigin } from "./harness/origin.ts";
@@ -164,3 +164,17 @@ scenario("a file added in a directory that the candidate renamed comes back ther
       "shop/invoice.py": "def invoice(): return total\n",
     },
   }));
+
+scenario("a conflict without unmerged paths asks for no marked file", async () => {
+  const origin = makeOrigin({ files: { "d/a": "alpha\n", "d/b": "beta\n" } });
+  const [splitter, adder] = [makeAgent(origin), makeAgent(origin)];
+  git(splitter.dir, "rm", "-qr", "d");
+  agentCommit(splitter, { "x/a": "alpha\n", "y/b": "beta\n" });
+  await runJson(splitter, ["submit"]);
+  agentCommit(adder, { "d/n": "new\n" });
+  const { stdout, stderr } = await run(adder, ["submit"]);
+  assert.match(stdout + stderr, /No file is marked/);
+  assert.doesNotMatch(stdout + stderr, /the marked/);
+  git(adder.dir, "commit", "-q", "--no-edit");
+  await runJson(adder, ["submit"]);
+});

@@ -79,6 +79,15 @@ export function* adviceOn(
         before.oid !== oid && before.paths.has(path) &&
         isAncestor(db, before.oid, sides[side === 1 ? 0 : sides.length - 1]!.oid)
       )?.oid;
+    // Commands that take a path from a parent would look for it in the wrong directory.
+    if (losses.some(({ judged }) => judged.subtree !== undefined)) {
+      advice.push([
+        `What the other project changed, at its own paths: git diff ${oid.slice(0, 12)}^1...${
+          oid.slice(0, 12)
+        }^2`,
+      ]);
+      continue;
+    }
     const parents = sides.map((side) => side.oid);
     advice.push(
       yield* advise({ db, draft, guard, holders: holders(db, oid, parents) }, losses, cause),

@@ -200,6 +200,8 @@ export interface Scene
 /** A loss that can be judged again by what a later tree has at the path. */
 export interface JudgedLoss extends Loss {
   readonly scene: Scene;
+  /** Of a subtree merge: the directory that stands for the second parent's top. */
+  readonly subtree?: string;
   readonly again: (tree: Oid) => Steps<Loss | null>;
 }
 

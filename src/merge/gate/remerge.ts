@@ -8,6 +8,13 @@ import type { Steps } from "../steps.ts";
 import type { MergeOptions, MergeResult } from "../types.ts";
 import type { Loss } from "./loss.ts";
 import { compareMerge, type JudgedLoss } from "./merge.ts";
+import { asSubtreeMerge } from "./subtree.ts";
+
+const AGAIN = {
+  allowUnrelated: true,
+  gated: true,
+  labels: { ours: "parent1", theirs: "parent2" },
+} as const;
 
 /**
  * Compares `tree`, said to be the merge of `parents`, with the merge of its parents. Parents beyond the
@@ -33,10 +40,8 @@ export function* inspectMerge(
       mergeSteps(scratch, ours, theirs, {
         ...options,
         ...attributes ? { attributes } : {},
+        ...AGAIN,
         graph,
-        allowUnrelated: true,
-        gated: true,
-        labels: { ours: "parent1", theirs: "parent2" },
       });
     merged = yield* make();
     if (merged.clean || theirs === parents[parents.length - 1]) continue;
@@ -58,6 +63,15 @@ export function* inspectMerge(
     );
   }
   if (!merged) return [];
+  const isPlain = merged.clean && merged.tree === tree;
+  const subtree = isPlain || parents.length > 2
+    ? null
+    : asSubtreeMerge(scratch, graph, merged, tree);
+  if (subtree) {
+    const shifted = yield* mergeSteps(scratch, ...subtree.parents, { ...options, ...AGAIN, graph });
+    return (yield* compareMerge(scratch, graph, shifted, tree, options, tip))
+      .map((loss) => ({ ...loss, subtree: subtree.directory }));
+  }
   for (const loss of yield* compareMerge(scratch, graph, merged, tree, options, tip, settled)) {
     if (!losses.has(loss.path)) losses.set(loss.path, loss);
   }

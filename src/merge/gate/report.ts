@@ -1,6 +1,6 @@
 /** What the gate tells whoever has to mend a candidate. */
 import { Buffer } from "node:buffer";
-import { shownPath, shownSentence } from "../../git/path-quote.ts";
+import { shellPath, shownPath, shownSentence } from "../../git/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
 import type { Loss } from "./loss.ts";
 import type { MarkedFile } from "./rebased.ts";
@@ -16,6 +16,18 @@ const QUOTED = 40;
 const WIDTH = 120;
 /** Commands that stop where they would overwrite something. */
 const STOPS = /(?:git diff --quiet [0-9a-f]+ --|test ! -e) /;
+
+const NEXT = [
+  "Next: merge the branch into the candidate, settle each path so that both sides' changes are in it,",
+  "commit the merge and submit again. Where the merge was left in progress in the clone: edit the marked",
+  "files, `git add` them (`git rm` those that are to be gone; both with --sparse in a sparse checkout), `git commit`.",
+];
+/** A conflict of directory renames may leave no path unmerged. */
+const NEXT_WITHOUT_PATHS = [
+  "Next: merge the branch into the candidate, unless that merge was left in progress in the clone. No file is marked:",
+  "new files stay where they were added, in a directory that the other side renamed. `git mv` those that belong",
+  "elsewhere, `git commit`, submit again.",
+];
 
 /** The merge with the branch has conflicts. */
 export function mergeReport(merge: MergeResult): string {
@@ -33,9 +45,7 @@ export function mergeReport(merge: MergeResult): string {
     ),
     ...merge.messages.slice(0, SHOWN).map((message) => `  ${shownSentence(message, paths)}`),
     "",
-    "Next: merge the branch into the candidate, settle each path so that both sides' changes are in it,",
-    "commit the merge and submit again. Where the merge was left in progress in the clone: edit the marked",
-    "files, `git add` them (`git rm` those that are to be gone; both with --sparse in a sparse checkout), `git commit`.",
+    ...paths.length === 0 ? NEXT_WITHOUT_PATHS : NEXT,
   ];
   return lines.join("\n") + "\n";
 }
@@ -61,6 +71,8 @@ export interface MergeCommit {
   readonly candidate: Oid;
   /** The merges among the commits after it: all as merging makes them, or with something adapted in them. */
   readonly laterMerges: LaterMerges;
+  /** Of a subtree merge: its directory. */
+  readonly subtree?: string | undefined;
   /** Its parents. */
   readonly sides: readonly { readonly oid: Oid; readonly onBranch: boolean }[];
 }
@@ -140,9 +152,12 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
 }
 
 /** The commands that make a merge commit again, and bring it to the branch with whatever was committed since. */
-function remake({ oid, candidate, laterMerges, sides }: MergeCommit): string[] {
+function remake({ oid, candidate, laterMerges, sides, subtree }: MergeCommit): string[] {
   const at = short(oid);
-  const others = sides.slice(1).map((_, i) => `git merge --no-ff --no-edit ${at}^${i + 2}`);
+  const shift = subtree === undefined
+    ? ""
+    : `--allow-unrelated-histories -X subtree=${shellPath(subtree)} `;
+  const others = sides.slice(1).map((_, i) => `git merge --no-ff --no-edit ${shift}${at}^${i + 2}`);
   const isOctopus = others.length > 1;
   // What a merge commit adapted is in nothing but itself: made again, it would be without it.
   const onTop = `fix=$(git commit-tree -p ${at} -m 'What the merge ${at} lost' 'HEAD^{tree}') && ` +
