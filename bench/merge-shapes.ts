@@ -6,12 +6,14 @@
  * Each shape is merged at sizes that double, in a process of its own. Prints the time, the time for one unit
  * of size, and peak memory, inputs included. A cost for a unit that grows with the size is one that blows up.
  */
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { Buffer } from "node:buffer";
 import process from "node:process";
 import { serializeCommit } from "../src/git/commit.ts";
 import { serializeTree } from "../src/git/tree.ts";
 import type { ObjectDatabase, Oid } from "../src/git/types.ts";
+import { checkGate } from "../src/merge/gate.ts";
 import { mergeCommits } from "../src/merge/merge-commits.ts";
 import { mergeTrees } from "../src/merge/merge-trees.ts";
 import { overlay } from "../src/merge/overlay.ts";
@@ -211,13 +213,26 @@ const shapes: Record<string, Shape> = {
     sizes: [4, 8, 16, 32],
     prepare: (n) => braid(n, 3),
   },
+  "the gate on one resolved conflict in a long text": {
+    unit: "MB",
+    sizes: [6, 12, 25, 50],
+    prepare(megabytes) {
+      const db = memory();
+      const rest = lines(megabytes * 32_000, (i) => `entry_${i} = compute(value)\n`);
+      const commit = committer(db);
+      const base = commit(rest, []);
+      const sides = ["require_admin()\n", "rate_limit()\n"];
+      const parents = sides.map((line) => commit(line + rest, [base]));
+      const candidate = commit(sides.join("") + rest, parents);
+      return () => assert.ok(checkGate(db, { tip: parents[1]!, candidate }).ok);
+    },
+  },
 };
 
-/** `width` branches, each of which merges all the others `levels` times. */
-function braid(levels: number, width: number): () => unknown {
-  const db = memory();
+/** Makes commits of one file. */
+function committer(db: ObjectDatabase): (content: string, parents: readonly Oid[]) => Oid {
   let time = 1;
-  const commit = (content: string, parents: readonly Oid[]): Oid => {
+  return (content, parents) => {
     const who = `A <a@b> ${time++} +0000`;
     return db.write(
       "commit",
@@ -230,6 +245,12 @@ function braid(levels: number, width: number): () => unknown {
       }),
     );
   };
+}
+
+/** `width` branches, each of which merges all the others `levels` times. */
+function braid(levels: number, width: number): () => unknown {
+  const db = memory();
+  const commit = committer(db);
   const root = commit("root\n", []);
   let heads = Array.from({ length: width }, (_, i) => commit(`root\n${i}\n`, [root]));
   for (let level = 0; level < levels; level++) {

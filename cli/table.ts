@@ -7,7 +7,7 @@ import { STORE_COMMANDS } from "./table-store.ts";
 const OTHER_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["merge-tree"],
-    summary: "Show the merge a landing would make, without writing to any ref",
+    summary: "Merge two commits as git would in this clone, without writing to any ref",
     details:
       "Prints the verdict, the merged tree and the conflicts of two commits. With --stdin, reads one\n" +
       "`OURS THEIRS` a line and answers each with one JSON document, in order.\n" +

@@ -1,5 +1,7 @@
 /** Whether a path's content, there as a file of the right type, lacks what a side did to it. */
+import { Buffer } from "node:buffer";
 import { isRegular, isSubmodule } from "../entry.ts";
+import { abridge } from "./abridged.ts";
 import { withAdapted } from "./adapted.ts";
 import { compareTokens } from "./by-tokens.ts";
 import { isMergedByWords } from "./by-words.ts";
@@ -9,7 +11,7 @@ import { inUtf8 } from "./encoding.ts";
 import type { Loss, Lost, PathContext, PathVersions } from "./loss.ts";
 import { isNumberedOn } from "./numbers.ts";
 import { findOneSided } from "./one-side.ts";
-import { type PathTexts, prepare } from "./prepared.ts";
+import { type PathTexts, prepare, withoutBlanks } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
 import { isMergedAndFormatted, skeleton } from "./reformatted.ts";
 import { rejoined, respelled } from "./spelling.ts";
@@ -22,10 +24,38 @@ export function* findContentLoss(
   versions: PathVersions,
   lost: Lost,
 ): Steps<Loss | null> {
-  const { base, ours, theirs, result, isPartial } = versions;
-  const texts = readTexts(context.db, [base, ours, theirs, result]);
-  if (!texts) return findOpaqueLoss(versions, lost);
-  const found = (yield* findLossOfWords(context, versions, texts, lost)) ??
+  const { base, ours, theirs, expected, result } = versions;
+  const whole = readTexts(context.db, [base, ours, theirs, result]);
+  if (!whole) return findOpaqueLoss(versions, lost);
+  const merged = textOf(context.db, expected);
+  const abridged = yield* abridge([...whole, merged ?? whole[0]!]);
+  if (abridged === null) {
+    const isReindented = merged &&
+      Buffer.compare(withoutBlanks(merged), withoutBlanks(whole[3]!)) === 0;
+    return isReindented ? null : findOpaqueLoss(versions, lost) ??
+      lost("whole", 0, "differs from what merging gives in too many lines to be judged");
+  }
+  const { texts, renumber } = abridged;
+  const found = yield* findLossOfText(
+    context,
+    versions,
+    texts.slice(0, 4),
+    merged && texts[4]!,
+    lost,
+  );
+  return found && renumber(found);
+}
+
+/** @param texts base, ours, theirs and the result */
+function* findLossOfText(
+  context: PathContext,
+  versions: PathVersions,
+  texts: readonly Uint8Array[],
+  merged: Uint8Array | null,
+  lost: Lost,
+): Steps<Loss | null> {
+  const { isPartial } = versions;
+  const found = (yield* findLossOfWords(context, versions, texts, merged, lost)) ??
     (isPartial ? null : yield* findOneSided(context, texts, lost));
   const byTokens = isPartial ? null : yield* compareTokens(context, versions.path, texts, lost);
   if (byTokens === "whole") return null;
@@ -40,10 +70,10 @@ function* findLossOfWords(
   context: PathContext,
   versions: PathVersions,
   texts: readonly Uint8Array[],
+  merged: Uint8Array | null,
   lost: Lost,
 ): Steps<Loss | null> {
-  const { path, base, ours, theirs, expected, result } = versions;
-  const merged = textOf(context.db, expected);
+  const { path, base, ours, theirs, result } = versions;
   const found = yield* findLossIn(context, versions, texts, merged, lost);
   // Only a merge that wrote something itself can have joined both edits of a line, or run a formatter.
   if (!found || [base, ours, theirs].some(({ oid }) => oid === result.oid)) return found;

@@ -18,7 +18,7 @@ import { sameVersion, type Version } from "../entry.ts";
 import { textOf } from "./texts.ts";
 import { countOf, type Counts, countWords, shared } from "./words.ts";
 import { type Missing, missingLines, type MovedFrom } from "./missing.ts";
-import { keyOf, lineCounts, splitWords } from "./word-lines.ts";
+import { isTooLarge, keyOf, lineCounts, splitWords } from "./word-lines.ts";
 import type { Difference } from "../tree-paths.ts";
 
 /** So many lines that share a rare word with a missing one are looked at. */
@@ -46,6 +46,7 @@ export function linesElsewhere(
 ): (from: MovedFrom, changes: readonly Difference[]) => Counts {
   const known = new Map<readonly Difference[], AddedLines>();
   return (from, changes) => {
+    if (isTooLarge(db, from.base, from.result, ...from.sides)) return new Map();
     const missing = missingLines(db, from);
     if (missing.size === 0) return new Map();
     let added = known.get(changes);
@@ -75,7 +76,8 @@ function addedLines(
   const texts = new Map<string, Set<string>>();
   const gained = new Map<string, { words: Counts; isNew: boolean }>();
   for (const { path, left, right } of changes) {
-    if (textOf(db, right) === null) continue;
+    if (right.mode === 0 || isTooLarge(db, right) || textOf(db, right) === null) continue;
+    if (left.mode !== 0 && isTooLarge(db, left, baseOf(path))) continue;
     const isNew = left.mode === 0;
     const file = splitWords(db, right);
     if (isNew && isPatch(db, right)) continue;

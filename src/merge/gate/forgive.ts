@@ -14,6 +14,7 @@ import { Buffer } from "node:buffer";
 import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
+import { abridge, type Abridged } from "./abridged.ts";
 import { around } from "./around.ts";
 import { withoutRemarks } from "./contains.ts";
 import { isBroughtBack, movedMarkers } from "./later-files.ts";
@@ -28,7 +29,8 @@ import { isText, textOf } from "./texts.ts";
 import { shared, wordCounts, wordList } from "./words.ts";
 import { diffLines } from "../text/diff.ts";
 import { classifyLines, splitLines } from "../text/lines.ts";
-import type { Steps } from "../steps.ts";
+import { isTooLarge } from "./word-lines.ts";
+import { atOnce, type Steps } from "../steps.ts";
 import { type Difference, treePaths } from "../tree-paths.ts";
 
 /** Less of a text's words than this are left: it was written anew. */
@@ -62,10 +64,20 @@ export function forgiveness(
   const since = () =>
     differences ??= lookup.differences(commitTree(db, merge), commitTree(db, tip));
 
+  /** Where two versions of a large file differ; null if in too many lines to tell what was meant. */
+  const excerpts = (a: Version, b: Version): Abridged | null => {
+    const [old, now] = [text(a), text(b)];
+    return atOnce(abridge([old, now, old, now, old]));
+  };
+  const isLarge = (a: Version, b: Version) =>
+    isTooLarge(db, a, b) && isText(db, a) && isText(db, b);
+
   const sameWords = (path: string, a: Version, b: Version): boolean => {
     if (!isRegular(a.mode) || a.mode !== b.mode) return false;
-    const x = wordCounts(coarse(rejoined(path, text(a))));
-    const y = wordCounts(coarse(rejoined(path, text(b))));
+    const texts = isLarge(a, b) ? excerpts(a, b)?.texts : [text(a), text(b)];
+    if (!texts) return true;
+    const x = wordCounts(coarse(rejoined(path, texts[0]!)));
+    const y = wordCounts(coarse(rejoined(path, texts[1]!)));
     return x.size === y.size && [...x].every(([word, count]) => y.get(word) === count);
   };
   /** Whether a later commit changes the path itself: a merge, if it differs from all its parents. */
@@ -111,6 +123,7 @@ export function forgiveness(
     const merged = at(merge, loss.where ?? loss.path);
     if (loss.kind === "mode") return now.mode !== merged.mode;
     if (!isRegular(now.mode) || !isRegular(merged.mode)) return !sameVersion(now, merged);
+    if (isLarge(merged, now)) return reachesIn(excerpts(merged, now), loss.places);
     const [old, current] = [coarse(text(merged)), coarse(text(now))];
     const { found, total } = shared(wordCounts(old), wordCounts(current));
     if (found < total * REWRITTEN) return true;
@@ -184,6 +197,14 @@ function reaches(old: Uint8Array, now: Uint8Array, places: readonly Place[]): bo
     return (inside.length > 0 ? inside : [...beside(from - 1, -1), ...beside(to, 1)])
       .some(isChanged);
   });
+}
+
+function reachesIn(excerpts: Abridged | null, places: readonly Place[]): boolean {
+  if (excerpts === null || places.length === 0) return false;
+  const found = places.map(excerpts.find);
+  if (!found.every((place) => place !== null)) return false;
+  const [old, now] = excerpts.texts.slice(0, 2).map((text) => withoutRemarks(coarse(text)));
+  return reaches(old!, now!, found);
 }
 
 interface WordLines {

@@ -21,6 +21,7 @@ import type { Difference } from "../tree-paths.ts";
 import { lineOf, SHOWN_LINES, slice } from "./layout.ts";
 import { type Loss, lossAt, type PathVersions } from "./loss.ts";
 import { readTexts, textOf } from "./texts.ts";
+import { isTooLarge } from "./word-lines.ts";
 
 /** So many of a side's changed files are searched. */
 const FILES = 400;
@@ -67,6 +68,7 @@ function removalsIn(
   { base, ours, theirs }: PairedVersions,
   side: Side,
 ): Removal[] {
+  if (isTooLarge(db, base, ours, theirs)) return [];
   const texts = readTexts(db, side === 1 ? [base, ours, theirs] : [base, theirs, ours])?.map(
     splitLines,
   );
@@ -106,6 +108,7 @@ export function* movedRemovals(
     if (removals.length === 0) continue;
     for (const { path, left, right } of changesOf(side === 1 ? 2 : 1).slice(0, FILES)) {
       yield;
+      if (isTooLarge(db, left, right)) continue;
       const there = [
         ...locate(textOf(db, right), removals.filter((one) => one.path !== path)).keys(),
       ];

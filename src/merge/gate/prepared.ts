@@ -57,5 +57,12 @@ export function prepare(texts: readonly Uint8Array[]): Prepared {
 
 /** A text whose lines have no blanks; as many lines. */
 export function withoutBlanks(data: Uint8Array): Uint8Array {
-  return data.filter((byte) => byte !== 32 && byte !== 9 && byte !== 13);
+  // `filter` would collect the bytes in a list first.
+  const kept = new Uint8Array(data.length);
+  let length = 0;
+  for (let i = 0; i < data.length; i++) {
+    const byte = data[i]!;
+    if (byte !== 32 && byte !== 9 && byte !== 13) kept[length++] = byte;
+  }
+  return kept.subarray(0, length);
 }

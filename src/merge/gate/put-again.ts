@@ -14,7 +14,7 @@ import type { Merged } from "./cuts.ts";
 import { hasWord, slice } from "./layout.ts";
 import { type PathTexts, withoutBlanks } from "./prepared.ts";
 import { countKeys, numberOf } from "./tally.ts";
-import { lineCounts, splitWords } from "./word-lines.ts";
+import { isTooLarge, lineCounts, splitWords } from "./word-lines.ts";
 import { diffLines } from "../text/diff.ts";
 import { classifyLines, type Lines, splitLines } from "../text/lines.ts";
 import type { Difference, TreePaths } from "../tree-paths.ts";
@@ -107,6 +107,7 @@ export function repeatedLines(
 function putIn(db: ObjectReader, changes: readonly Difference[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { left, right } of changes.slice(0, FILES)) {
+    if (isTooLarge(db, left, right)) continue;
     for (const [version, step] of [[right, 1], [left, -1]] as const) {
       for (const [key, n] of lineCounts(splitWords(db, version))) {
         counts.set(key, (counts.get(key) ?? 0) + n * step);

@@ -1,6 +1,6 @@
 /** Whether a side's change of a text is lost, as a whole or in single hunks. */
 import { Buffer } from "node:buffer";
-import type { ObjectReader } from "../../git/types.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
 import { isRegular, type Version } from "../entry.ts";
 import { agreedLosses } from "./agreed.ts";
 import { withAnswers } from "./answers.ts";
@@ -117,10 +117,24 @@ export function linesOfText(regions: readonly string[]): string {
 
 export const isText = (db: ObjectReader, version: Version): boolean => textOf(db, version) !== null;
 
+/** Many rules ask for a path's versions: so many of those larger than this are inflated only once. */
+const LARGE = { bytes: 1 << 20, kept: 6 };
+const large = new WeakMap<ObjectReader, Map<Oid, Uint8Array>>();
+
+function contentOf(db: ObjectReader, oid: Oid): Uint8Array {
+  const kept = large.get(db) ?? new Map<Oid, Uint8Array>();
+  const data = kept.get(oid) ?? db.read(oid).data;
+  if (data.length < LARGE.bytes) return data;
+  kept.delete(oid);
+  large.set(db, kept.set(oid, data));
+  if (kept.size > LARGE.kept) kept.delete(kept.keys().next().value!);
+  return data;
+}
+
 /** A file's text, as UTF-8 where it is UTF-16 with a byte order mark; null when it is none. */
 export function textOf(db: ObjectReader, version: Version): Uint8Array | null {
   if (!isRegular(version.mode)) return null;
-  const { data } = db.read(version.oid);
+  const data = contentOf(db, version.oid);
   if (!hasNul(data)) return data;
   const isBig = data[0] === 0xfe && data[1] === 0xff;
   const isLittle = data[0] === 0xff && data[1] === 0xfe;

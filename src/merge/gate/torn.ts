@@ -19,9 +19,9 @@ export function findTorn(
   if (text === null) {
     return conflicted ? torn("has NUL bytes, though it is text on both sides") : null;
   }
-  const end = linesOf(text).at(-1)!;
+  const end = lastLine(text);
+  if (end === "" || sides.some((side) => lastLine(side) === end)) return null;
   const all = sides.map(linesOf);
-  if (end === "" || all.some((lines) => lines.at(-1) === end)) return null;
   const lines = all.flat();
   if (lines.includes(end)) {
     const isOpen = depth(text) > 0 && sides.every((side) => depth(side) === 0);
@@ -40,6 +40,11 @@ const LF = 10;
 
 const linesOf = (data: Uint8Array): string[] =>
   asBuffer(data).toString("latin1").trimEnd().split("\n").map((line) => line.trimEnd());
+
+function lastLine(data: Uint8Array): string {
+  const text = asBuffer(data).toString("latin1").trimEnd();
+  return text.slice(text.lastIndexOf("\n") + 1);
+}
 
 /** How many more brackets a text opens than it closes. */
 function depth(data: Uint8Array): number {

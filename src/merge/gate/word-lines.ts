@@ -1,10 +1,16 @@
 /** Texts as the words of their lines, to compare lines of different files. */
 import type { ObjectReader } from "../../git/types.ts";
-import type { Version } from "../entry.ts";
+import { isRegular, type Version } from "../entry.ts";
 import { slice } from "./layout.ts";
 import { textOf } from "./texts.ts";
 import { wordList } from "./words.ts";
 import { splitLines } from "../text/lines.ts";
+
+/** Lines aren't followed into or out of a larger file: that takes some hundred times its size. */
+const FOLLOWED_BYTES = 2_000_000;
+
+export const isTooLarge = (db: ObjectReader, ...versions: readonly Version[]): boolean =>
+  versions.some(({ mode, oid }) => isRegular(mode) && db.stat(oid).size > FOLLOWED_BYTES);
 
 /** The words of each line that has any; of what is no text, none. */
 export function splitWords(db: ObjectReader, version: Version): readonly (readonly string[])[] {
