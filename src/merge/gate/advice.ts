@@ -16,7 +16,16 @@
 import { type CommitReader, isAncestor } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, NOTHING, sameVersion } from "../entry.ts";
-import { dropFlag, inTop, moveFile, unlessChanged, unlessFilled, unlessThere } from "./commands.ts";
+import {
+  dropFlag,
+  inTop,
+  moveFile,
+  unlessChanged,
+  unlessChangedFrom,
+  unlessFile,
+  unlessFilled,
+  unlessThere,
+} from "./commands.ts";
 import { draftOf } from "./draft.ts";
 import { holders } from "./holders.ts";
 import type { Loss } from "./loss.ts";
@@ -65,11 +74,19 @@ export function* adviceOn(
   const draft = draftOf(db, tip);
   const lookup = treePaths(db);
   const guard = (path: string): string => {
-    const version = lookup.at(tip, path);
-    if (isDirectory(version.mode) && draft.at(path).mode === 0) return unlessFilled(path);
-    // What earlier advice made of a path is no change of anybody's.
-    if (!sameVersion(draft.at(path), version)) return "";
-    return version.mode === 0 ? unlessThere(path) : unlessChanged(candidate, path);
+    const [version, now] = [lookup.at(tip, path), draft.at(path)];
+    if (now.mode === 0) {
+      if (isDirectory(version.mode)) return unlessFilled(path);
+      // Git would replace a file that stands where a directory is needed.
+      const parts = path.split("/");
+      const above = parts.slice(1).map((_, i) => parts.slice(0, i + 1).join("/"))
+        .find((one) => !isDirectory(lookup.at(tip, one).mode));
+      return (above === undefined ? "" : unlessFile(above)) + unlessThere(path);
+    }
+    // Earlier advice may have carried somebody's work here, or have stopped.
+    return sameVersion(now, version) || isDirectory(now.mode)
+      ? unlessChanged(candidate, path)
+      : unlessChangedFrom(now.oid, path);
   };
   const advice: string[][] = [];
   for (const { oid, sides, losses } of merges) {

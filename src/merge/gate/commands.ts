@@ -18,6 +18,11 @@ export const inTop = (command: string): string =>
 /** Stops a command that would overwrite what was made of a path since `commit`, be it not committed yet. */
 export const unlessChanged = (commit: Oid, path: string): string =>
   `git diff --quiet ${commit.slice(0, 12)} -- ${pathspec(path)} && `;
+/** The same for a path that earlier advice has staged as `oid`. */
+export const unlessChangedFrom = (oid: Oid, path: string): string =>
+  `test "$(git rev-parse ${inCommit(":0", path)})" = ${oid} && git diff --quiet -- ${
+    pathspec(path)
+  } && `;
 export const unlessThere = (path: string): string => `test ! -e ${shellPath(path)} && `;
 /** Removes a directory that has no files left, and stops at one that has: git would delete those unasked. */
 export const unlessFilled = (path: string): string => {

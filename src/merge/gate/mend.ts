@@ -230,8 +230,9 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
           : [why, `${inTop(commands.join(" && "))}; then ${what}`];
       while (commands.length < STEPS) {
         const start = draft.tree;
-        const step = yield* next(judged, loss);
-        if ("said" in step) return said(step.said);
+        const found = yield* next(judged, loss);
+        if ("said" in found) return said(found.said);
+        const step = loss.kind === "mode" ? found : keepingMode(found, draft.at(found.path));
         draft.put(step.path, step.version);
         if (step.isEither && commands.length === 0) return [step.why, step.command];
         const left = yield* judge(judged);
@@ -252,6 +253,19 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
       }
       return [why, inTop(commands.join(" && "))];
     },
+  };
+}
+
+/** Taking a parent's file takes its mode too, which may have been changed since on purpose. */
+function keepingMode(step: Step, { mode }: Version): Step {
+  const { command, path, version } = step;
+  if (step.isEither || !isRegular(mode) || !isRegular(version.mode) || mode === version.mode) {
+    return step;
+  }
+  return {
+    ...step,
+    command: `${command} && ${changeMode(path, mode)}`,
+    version: { ...version, mode },
   };
 }
 

@@ -3,7 +3,7 @@ import { parseCommitLinks } from "../../git/commit.ts";
 import type { CommitReader } from "../../git/history.ts";
 import { shownPath } from "../../git/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
-import { NOTHING, type Version } from "../entry.ts";
+import { isRegular, NOTHING, type Version } from "../entry.ts";
 import { asideOf } from "./aside.ts";
 import { contentNames } from "./copied.ts";
 import type { Loss, PathVersions } from "./loss.ts";
@@ -121,6 +121,10 @@ function* compare(
           where = found.path;
           break;
         }
+      }
+      // A mode that the merge had right, and a later commit changed, is no loss of the merge's.
+      if (judged !== tree && isRegular(result.mode) && isRegular(expected.mode)) {
+        if (at(tree, path).mode === expected.mode) result = { ...result, mode: expected.mode };
       }
       let moved: Counts | undefined;
       const movedWords = (): Counts => {

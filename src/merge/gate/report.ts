@@ -15,7 +15,7 @@ const QUOTED_OF_PATH = 5;
 const QUOTED = 40;
 const WIDTH = 120;
 /** Commands that stop where they would overwrite something. */
-const STOPS = /(?:git diff --quiet [0-9a-f]+ --|test ! -e) /;
+const STOPS = /(?:git diff --quiet (?:[0-9a-f]+ )?--|test ! -e) /;
 
 const NEXT = [
   "Next: merge the branch into the candidate, settle each path so that both sides' changes are in it,",
@@ -136,7 +136,7 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
         : [],
       ...bad.some(({ advice }) => advice.some((line) => STOPS.test(line)))
         ? [
-          "A command that stops at `git diff --quiet` or `test ! -e` would overwrite what was made of the path since the",
+          "A command that stops at `git diff --quiet` or `test` would overwrite what was made of the path since the",
           "candidate: commit that (`git add -f` where it is ignored), and submit again.",
         ]
         : [],

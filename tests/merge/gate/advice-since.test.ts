@@ -1,7 +1,7 @@
 /** Advice is followed later, and from anywhere: it gives way to what was made since, and loses nothing of it. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { isAsGiven } from "../../../src/merge/gate/fitting.ts";
@@ -9,7 +9,7 @@ import type { Scene } from "../../../src/merge/gate/merge.ts";
 import { overlay } from "../../../src/merge/overlay.ts";
 import { git, gitEnv, write } from "../../helpers/git.ts";
 import { adviceOf, follow, runShell } from "./follow.ts";
-import { merge, merged, passes, refused, step } from "./repo.ts";
+import { apart, merge, merged, passes, refused, type Step, step } from "./repo.ts";
 
 const plan = (change: Record<number, string> = {}): string =>
   Array.from({ length: 30 }, (_, i) => `${change[i] ?? `step ${i} of the plan`}\n`).join("");
@@ -66,7 +66,7 @@ describe("what was made since the candidate", () => {
       const advised = commands(dir);
       assert.match(
         refused(dir).report,
-        /stops at `git diff --quiet` or `test ! -e` would overwrite what was made of the path/,
+        /stops at `git diff --quiet` or `test` would overwrite what was made of the path/,
       );
       const made = { f: plan(HIS), n: "other\n" };
       if (isCommitted) step(dir, made);
@@ -191,4 +191,44 @@ test("a change put in twice, or not at all, isn't what merging gives", () => {
   assert.equal(isGiven("a\nc\nlater\n"), false);
   assert.equal(isGiven("a\nc\nlater\n", true), true);
   assert.equal(isGiven("a\nb\nb\nc\n", true), false);
+});
+
+describe("advice of several steps", () => {
+  const lost = (hers: Step): string => {
+    const dir = apart({ f: plan() }, hers, { k: "k\n" });
+    merge(dir, ["-s", "ours"]);
+    return dir;
+  };
+  const moved = (to: string, content: string) => (dir: string) => {
+    git(dir, "rm", "-q", "f");
+    write(dir, to, content);
+  };
+  const cases: Record<string, Step> = {
+    "a rename and an edit": moved("g", plan(HERS)),
+    "a mode and an edit": (dir) => {
+      write(dir, "f", plan(HERS));
+      chmodSync(join(dir, "f"), 0o755);
+    },
+    "a directory for a file": moved("f/x", "other\n"),
+  };
+  for (const [name, hers] of Object.entries(cases)) {
+    test(`for ${name} overwrites nothing, committed or not`, () => {
+      for (const isCommitted of [false, true]) {
+        const dir = lost(hers);
+        const advised = commands(dir);
+        write(dir, "f", plan(HIS));
+        if (isCommitted) step(dir, {});
+        for (const command of advised) runs(dir, command);
+        git(dir, "grep", "-q", HIS[25]);
+      }
+    });
+  }
+
+  test("keeps a mode that a later commit gave", () => {
+    const dir = lost({ f: plan(HERS) });
+    step(dir, () => chmodSync(join(dir, "f"), 0o755));
+    follow(dir, refused(dir).report);
+    passes(dir);
+    assert.match(git(dir, "ls-tree", "HEAD", "f"), /^100755/);
+  });
 });
