@@ -9,6 +9,7 @@ import { cutsOf, type Merged, mergedText } from "./cuts.ts";
 import { withoutCommented } from "./commented.ts";
 import { inUtf8 } from "./encoding.ts";
 import type { Loss, Lost, PathContext, PathVersions } from "./loss.ts";
+import { withoutNewRemarks } from "./new-remarks.ts";
 import { isNumberedOn } from "./numbers.ts";
 import { findOneSided } from "./one-side.ts";
 import { type PathTexts, prepare, withoutBlanks } from "./prepared.ts";
@@ -97,7 +98,7 @@ function* findLossIn(
   const [one, two, three, four] = texts as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
   const raw = { base: one, ours: two, theirs: three, result: four };
   const decoded = inUtf8(raw);
-  const code = yield* withoutCommented(decoded ?? raw);
+  const code = yield* withoutCommented(withoutNewRemarks(decoded ?? raw));
   const merged = versions.conflicted || decoded
     ? mergedText(code.base, code.ours, code.theirs)
     : expected;

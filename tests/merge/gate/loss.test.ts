@@ -269,7 +269,7 @@ describe("a hunk that is back as it was", () => {
       const kept of [
         { 3: "# three\nline 3 tells thing3 or is banned" },
         { 3: "line 3 says thing3 or\n   is banned" },
-        { 3: "# three\nline 3 says thing3", 9: "line 9 says thing9\nis banned" },
+        { 3: "three\nline 3 says thing3", 9: "line 9 says thing9\nis banned" },
       ] as Record<number, string>[]
     ) {
       const dir = clean(hers);
