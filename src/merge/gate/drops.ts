@@ -9,9 +9,9 @@ import { byteString } from "../state.ts";
  */
 export function dropMatcher(drops: readonly string[]): (path: string) => boolean {
   const tests = drops.flatMap((drop) => {
-    const pattern = byteString(drop.replace(/\/+$/, ""));
+    const pattern = byteString(drop.replace(/(?<!\/)\/+$/, ""));
     const matches = compileWildmatch(pattern, { pathname: false });
-    const quoted = unquotePath(drop)?.replace(/\/+$/, "");
+    const quoted = unquotePath(drop)?.replace(/(?<!\/)\/+$/, "");
     return [
       matches,
       ...[pattern, quoted].filter((path) => path !== undefined).map((named) => (path: string) =>

@@ -140,7 +140,10 @@ export function isLaidOutAnew(base: Uint8Array, text: Uint8Array): boolean {
 /** Whether texts differ in nothing but blank lines, blanks at lines' ends, and the end of the last line. */
 export function isSpacing(one: Uint8Array, other: Uint8Array): boolean {
   const bare = (data: Uint8Array): string =>
-    Buffer.from(data).toString("latin1").replace(/[ \t\r]+(?=\n|$)/g, "").replace(/\n+/g, "\n")
+    Buffer.from(data).toString("latin1").replace(/(?<![ \t\r])[ \t\r]+(?=\n|$)/g, "").replace(
+      /\n+/g,
+      "\n",
+    )
       .replace(/^\n|\n$/g, "");
   return bare(one) === bare(other);
 }

@@ -12,12 +12,15 @@ const PRERELEASE =
   "alpha|beta|rc|cr|pre|preview|dev|post|snapshot|next|canary|nightly|final|ga|build";
 const UNIT =
   "[nuμµm]?s|secs?|m|mins?|h|hrs?|d|w|y|[kmgt]?i?b|[kmgt]|px|r?em|pt|v[hw]|[kmg]?hz|fps|x";
-/** A number of its own with what belongs to it: `1.2.0-rc.1`, `1.0a2`, `30s`, `1h30m`, `0.0.0-20240102030405-0123456789ab`. */
+/**
+ * A number of its own with what belongs to it: `1.2.0-rc.1`, `1.0a2`, `30s`, `1h30m`, `0.0.0-20240102030405-0123456789ab`.
+ * Repetitions are bounded, or a long run of numbers would be read again from each of them.
+ */
 const NUMBER = new RegExp(
-  "(?<![a-z0-9_])(v?)\\d+(?:\\.\\d+)*(?:" +
+  "(?<![a-z0-9_])(v?)\\d+(?:\\.\\d+){0,8}(?:" +
     "-\\d{14}-[0-9a-f]{12}|" +
-    `(?:(?:[-._+]?(?:${PRERELEASE})|[abcmpr](?=\\d))(?:[-._]?\\d+)*)+|` +
-    `(?:${UNIT})(?:\\d+(?:${UNIT}))*` +
+    `(?:(?:[-._+]?(?:${PRERELEASE})|[abcmpr](?=\\d))(?:[-._]?\\d+(?!\\d)){0,8}){1,8}|` +
+    `(?:${UNIT})(?:\\d+(?:${UNIT})){0,8}` +
     ")(?![a-z0-9_])",
   "gi",
 );
@@ -37,6 +40,7 @@ const DAY = new RegExp(
 /** A line that gives a name a number: the name, and what comes before the number. */
 const KEYED =
   /^\s*(["']?[\w.@/-]*[a-z_][\w.@/-]*["']?\s*(?:[:=~^<>!]=?|=>|===)\s*["']?[v^~<>= ]*)\d/i;
+const KEY_BYTES = 300;
 
 /** Longer texts aren't compared number by number. */
 const BYTES = 1_000_000;
@@ -45,7 +49,7 @@ const BYTES = 1_000_000;
 const PLAIN = /\d+(?:[._]\d+)*(?:(?:[-/]|\xe2\x80[\x93\x94])\d+(?:[._]\d+)*)*/g;
 /** The years of a copyright notice: `2021, 2023 - present`. */
 const YEARS = new RegExp(
-  "(?<=(?:copyright|\\(c\\)|\\xc2\\xa9)[^\\n\\d]*)(?:19|20)\\d\\d" +
+  "(?=(?:19|20)\\d\\d)(?<=(?:copyright|\\(c\\)|\\xc2\\xa9)[^\\n\\d]{0,200})(?:19|20)\\d\\d" +
     "(?:\\s*(?:,|-|\\xe2\\x80[\\x93\\x94])\\s*(?:(?:19|20)\\d\\d|present|now)(?![\\w]))*",
   "gi",
 );
@@ -193,8 +197,8 @@ function keysOf(text: Lines, from: number, to: number): Map<string, number[]> {
 }
 
 const keyOf = (text: Lines, line: number): string | undefined =>
-  KEYED.exec(latin1(slice(text, line, 1)))?.[1]?.replace(/\s+/g, "");
+  KEYED.exec(latin1(slice(text, line, 1).subarray(0, KEY_BYTES)))?.[1]?.replace(/\s+/g, "");
 
 /** A line without what ends it. */
 const bareLine = (text: Lines, line: number): Uint8Array =>
-  Buffer.from(latin1(slice(text, line, 1)).replace(/[,;]?\s*$/, ""), "latin1");
+  Buffer.from(latin1(slice(text, line, 1)).trimEnd().replace(/[,;]$/, ""), "latin1");

@@ -113,7 +113,7 @@ const STYLE: readonly [RegExp, string][] = [
   [/[,;\\]\s*$/, ""],
   // A last comma, but not the one that makes a tuple of one.
   [/,\s*(?=[\]}])/g, ""],
-  [/(\w\([^()]*|,[^()]*),\s*\)/g, "$1)"],
+  [/(\w\([^()]*|,[^(),]*),\s*\)/g, "$1)"],
   [/\((\w+)\)(?=\s*=>)/g, " $1"],
   [/"(\w+)"(?=\s*:\s*\S)/g, "$1"],
   [/(\b(?:new|class) [\w.\\]+)\(\)/g, "$1"],

@@ -73,7 +73,7 @@ function shadowedStatements(layout: Layout, hunk: Hunk): LostHunk[] {
     others.every((line, i) => keys.other[line] === keys.result[place.from + i]);
   if (hunk.baseCount > 0 || !isTaken || others.length * hunk.theirsCount > COMPARISONS) return [];
   const namesIn = (line: string): string[] =>
-    (line.match(/^\s*(?:#\s|\/\/)|[\w./@-]*\w(?:\/:\w+)*/g) ?? []).map((name) =>
+    (line.match(/^\s*(?:#\s|\/\/)|[\w./@-]{0,200}\w(?:\/:\w+)*/g) ?? []).map((name) =>
       plain(name.trim())
     );
   const lost: LostHunk[] = [];
