@@ -2,8 +2,11 @@
 import { Buffer } from "node:buffer";
 import type { ObjectReader, Oid } from "./types.ts";
 
-const POINTER =
-  /^version https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n(?:.*\r?\n)*?oid sha256:([0-9a-f]{64})\r?\nsize (\d+)\r?\n/;
+/** All that git-lfs reads as one: also its earlier names, and any blank lines. */
+const POINTER = new RegExp(
+  "^version (?:https://(?:git-lfs|hawser)\\.github\\.com/spec/v1|http://git-media\\.io/v/2)\\r?\\n" +
+    "(?:.*\\r?\\n)*?oid sha256:([0-9a-f]{64})\\r?\\n(?:\\r?\\n|ext-.*\\r?\\n)*size \\+?(\\d+)(?:\\r?\\n|$)",
+);
 
 /** What a blob points to; null when it is no pointer, or isn't here. */
 export function lfsPointer(
@@ -11,6 +14,6 @@ export function lfsPointer(
   blob: Oid,
 ): { sha256: string; size: number } | null {
   if (!objects.has(blob) || objects.stat(blob).size > 1024) return null;
-  const found = POINTER.exec(Buffer.from(objects.read(blob).data).toString("latin1"));
+  const found = POINTER.exec(Buffer.from(objects.read(blob).data).toString("latin1").trim());
   return found && { sha256: found[1]!, size: Number(found[2]) };
 }

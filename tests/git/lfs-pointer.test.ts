@@ -1,0 +1,33 @@
+/** What is a pointer is for git-lfs to say: content behind one that isn't seen would never be uploaded. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+import { lfsPointer } from "../../src/git/lfs-pointer.ts";
+import { overlay } from "../../src/merge/overlay.ts";
+
+const sha256 = "ab".repeat(32);
+const USUAL = `version https://git-lfs.github.com/spec/v1\noid sha256:${sha256}\nsize 12\n`;
+
+test("pointers are read as git-lfs reads them", () => {
+  const db = overlay({ has: () => false, read: () => assert.fail(), stat: () => assert.fail() });
+  for (
+    const text of [
+      USUAL,
+      USUAL.trimEnd(),
+      `\n ${USUAL}\n`,
+      USUAL.replaceAll("\n", "\r\n"),
+      USUAL.replaceAll("\n", "\n\n"),
+      USUAL.replace("git-lfs.", "hawser."),
+      USUAL.replace(/https.*/, "http://git-media.io/v/2"),
+      USUAL.replace("oid", `ext-0-foo sha256:${sha256}\noid`),
+      USUAL.replace("size ", "size +"),
+      USUAL.replace("v1", "v2"),
+      USUAL.replace("12", "12x"),
+      USUAL.replace("sha256:", "sha256:a"),
+    ]
+  ) {
+    const { status } = spawnSync("git-lfs", ["pointer", "--check", "--stdin"], { input: text });
+    const found = lfsPointer(db, db.write("blob", new TextEncoder().encode(text)));
+    assert.deepEqual(found, status === 0 ? { sha256, size: 12 } : null, text);
+  }
+});
