@@ -1,5 +1,6 @@
 /** What crosses the wire follows the work, not the files, refs and tickets that the origin holds. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -110,7 +111,8 @@ scenario("after a direct push, a shallow clone looks without fetching the histor
 for (const wire of ["http", "git://"] as const) {
   scenario(`a push reads neither old history nor unchanged files [${wire}]`, async () => {
     const origin = makeOrigin({ files: { "same/file": "same\n", "d/file": "old\n" } });
-    for (let n = 0; n < 12; n++) pushOutside(origin, { "d/file": `${n}\n` });
+    // More than the 16 that a walk goes on for where commits are of one second.
+    for (let n = 0; n < 20; n++) pushOutside(origin, { "d/file": `${n}\n` });
     const server = await serveCounted(origin, wire);
     try {
       origin.url = server.url;
@@ -132,3 +134,24 @@ for (const wire of ["http", "git://"] as const) {
     }
   });
 }
+
+scenario("a branch that was pushed isn't sent again, however many others there are", async () => {
+  const origin = makeOrigin();
+  const branches = Array.from(
+    { length: 1100 },
+    (_, n) =>
+      `commit refs/heads/a${n}\ncommitter A <a@b> ${n} +0000\ndata 0\nfrom ${origin.initial}\n\n`,
+  );
+  execFileSync("git", ["-C", origin.dir, "fast-import", "--quiet"], { input: branches.join("") });
+  const server = await serveCounted(origin, "http");
+  try {
+    origin.url = server.url;
+    const author = makeAgent(origin, { env });
+    agentCommit(author, { big: randomBytes(300_000) });
+    git(author.dir, "push", "-q", origin.dir, "HEAD:refs/heads/feat/x");
+    const { sent } = await server.during(() => runJson(author, ["submit", "--no-wait"]));
+    assert.ok(sent < 40_000, `${sent} bytes`);
+  } finally {
+    await server.stop();
+  }
+});

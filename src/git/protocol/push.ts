@@ -97,7 +97,13 @@ export async function pushOver(
   const told = [...(options.remoteHas ?? []), ...olds, ...session.tips.slice(0, MAX_TIPS)];
   const haves = [...new Set(told)].filter((oid) => objects.has(oid));
   const wants = updates.map((update) => update.new).filter((oid) => oid !== ZERO_OID);
-  if (haves.length < new Set(told).size) {
+  const hasMovedOn = haves.length < new Set(told).size;
+  if (session.tips.length > MAX_TIPS) {
+    // Of the other tips those matter that are pushed once more, as a feature branch that is submitted.
+    const near = new Set(recentAncestors(objects, wants, haves));
+    haves.push(...new Set(session.tips.filter((oid) => near.has(oid))));
+  }
+  if (hasMovedOn) {
     // The server has moved on, and without knowing what of ours it has we would send all of history.
     const near = recentAncestors(objects, wants, haves);
     if (near.length > 0) haves.push(...await wire.common(near, signal));
