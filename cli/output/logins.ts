@@ -1,7 +1,14 @@
 /** A url that is given in the wrong place comes back in an error as a path, an option or a name, with its password. */
+import { hasSentSecrets, masked } from "../../src/git/masking.ts";
 import { unclearLogin } from "../../src/git/unclear-login.ts";
 
-/** `value`, a text or a document, without the logins of urls in the arguments and in `AGENTQ_*`. */
+/** Fields that scripts compare, and that a password such as "origin" must not change. */
+const OUR_WORDS = ["schema", "code", "name", "status"];
+
+/**
+ * `value`, a text or a document, without the logins of urls in the arguments and in `AGENTQ_*`, and without
+ * the secrets that were sent to a server, which may repeat them anywhere in its answer.
+ */
 export function withoutGivenLogins<T>(value: T): T {
   const settings = Object.entries(process.env).filter(([name]) => name.startsWith("AGENTQ_"));
   const logins = [...process.argv.slice(2), ...settings.map(([, given = ""]) => given)]
@@ -10,10 +17,13 @@ export function withoutGivenLogins<T>(value: T): T {
     .flatMap((login) => [login, login.replace(/\/+/g, "/")])
     .flatMap((login) => [login, JSON.stringify(login).slice(1, -1)])
     .sort((a, b) => b.length - a.length);
-  if (logins.length === 0) return value;
+  if (logins.length === 0 && !hasSentSecrets()) return value;
   const hide = (text: string) =>
-    logins.reduce((left, login) => left.replaceAll(`${login}@`, "…@"), text);
-  return JSON.parse(JSON.stringify(value), (_, one) => typeof one === "string" ? hide(one) : one);
+    logins.reduce((left, login) => left.replaceAll(`${login}@`, "…@"), masked(text));
+  return JSON.parse(
+    JSON.stringify(value),
+    (key, one) => typeof one === "string" && !OUR_WORDS.includes(key) ? hide(one) : one,
+  );
 }
 
 function loginOf(given: string): string | null {

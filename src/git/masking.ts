@@ -11,6 +11,8 @@ export function noteSent(secret: string): void {
   if (secret.length >= TELLING) sent.add(secret);
 }
 
+export const hasSentSecrets = (): boolean => sent.size > 0;
+
 /** Services name their credentials as they like, so it is the harmless headers that are listed. */
 const HARMLESS =
   /^\s*(?:accept(?:-\w+)?|content-\w+|user-agent|host|git-protocol|cache-control|pragma|connection|expect|transfer-encoding)\s*:/i;
@@ -49,5 +51,12 @@ export function masked(text: string, secrets: Iterable<string> = []): string {
 
 function spellings(secret: string): string[] {
   const json = JSON.stringify(secret).slice(1, -1);
-  return [secret, encodeURIComponent(secret.toWellFormed()), json, json.replaceAll("/", "\\/")];
+  // Values of some headers are compared, and shown, in lower case.
+  return [
+    secret,
+    secret.toLowerCase(),
+    encodeURIComponent(secret.toWellFormed()),
+    json,
+    json.replaceAll("/", "\\/"),
+  ];
 }

@@ -81,3 +81,27 @@ scenario("the urls of submodules are on disk only while checks run", async () =>
   await runJson(agent, ["submit", "--candidate", "HEAD", "--verify-cmd", `test -s ${file}`]);
   assert.ok(!existsSync(file));
 });
+
+scenario("a login that a header repeats is hidden", async () => {
+  const origin = makeOrigin();
+  const server = await serveGit(dirname(origin.dir));
+  try {
+    const env = { AGENTQ_REMOTE: `${server.url}/origin.git`, AGENTQ_TOKEN: "Sekret123456" };
+    const agent = makeAgent(origin, { env });
+    const answers = [[302, "Location"], [200, "Content-Type"], [200, "Content-Encoding"]] as const;
+    for (const [status, header] of answers) {
+      const headers = {
+        "Content-Type": "application/x-git-upload-pack-advertisement",
+        [header]: "/Sekret123456",
+      };
+      server.intercept = (_, response) => !!response.writeHead(status, headers).end("x");
+      for (const command of ["status", "doctor"]) {
+        const { stdout, stderr } = await run(agent, [command]);
+        assert.match(stdout + stderr, /…/);
+        assert.doesNotMatch(stdout + stderr, /sekret/i);
+      }
+    }
+  } finally {
+    await server.close();
+  }
+});

@@ -35,7 +35,9 @@ export function redirected(
   const downgrade = requested.protocol === "https:" && target.protocol !== "https:";
   if (!/^https?:$/.test(target.protocol) || downgrade) {
     throw new AgentqError("forbidden", `${name} redirects to ${redactUrl(target.href)}.`, {
-      hint: "A redirect away from https is not followed: change the remote's url if it is right.",
+      hint: `A redirect away from ${
+        requested.protocol.slice(0, -1)
+      } is not followed: change the remote's url if it is right.`,
     });
   }
   const path = target.pathname + target.search;
