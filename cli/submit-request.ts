@@ -76,7 +76,9 @@ function assertFinished(repository: Repository): void {
   const changes = checkedOutChanges(repository, 20);
   if (changes.length === 0) return;
   const doubt = filterDoubt(changes);
-  const paths = changes.filter(({ kind }) => doubt || kind !== "filtered").map(({ path }) => path);
+  const paths = [
+    ...new Set(changes.filter(({ kind }) => doubt || kind !== "filtered").map(({ path }) => path)),
+  ];
   if (doubt) {
     throw new AgentqError("work-tree-dirty", doubt.message, {
       hint: doubt.hint,

@@ -97,8 +97,10 @@ export async function run(
     () =>
       checks.map((one) =>
         `${SIGN[one.status]}  ${one.name}: ${one.message}${
-          one.hint && one.status !== "ok" ? `\n      ${one.hint}` : ""
+          one.hint && one.status !== "ok" ? `\n${one.hint}` : ""
         }`
+          // Indented, no line of a path or of a server's words can pass for a check.
+          .replaceAll("\n", "\n      ")
       ).join("\n"),
   );
   return good ? 0 : 1;

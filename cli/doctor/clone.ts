@@ -1,5 +1,5 @@
 /** What there is to say of the clone: whether it can be read and submitted from, and what it lacks. */
-import { existsSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_KINDS, isAgentqError } from "../../src/errors.ts";
 import { parseCommit } from "../../src/git/commit.ts";
@@ -41,7 +41,8 @@ function noClone(context: Context): Check {
   try {
     context.repository();
   } catch (error) {
-    const found = isAgentqError(error) && error.details?.gitDir !== undefined;
+    const found = isAgentqError(error) &&
+      (error.details?.gitDir !== undefined || error.code === "path-not-representable");
     if (found) return failed("clone", error);
   }
   return check("clone", "skip", "not in a repository");
@@ -71,7 +72,7 @@ function workTreeCheck(repository: Repository): Check[] {
       ];
     }
     const lock = join(repository.gitDir, "index.lock");
-    if (existsSync(lock)) {
+    if (lstatSync(lock, { throwIfNoEntry: false })) {
       return [
         check(
           name,

@@ -1,8 +1,9 @@
 /** Whether there is room where agentq writes, and programs run where it checks. */
-import { existsSync, readdirSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { accessSync, constants, existsSync, lstatSync, readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
 import type { Repository } from "../../src/git/repository.ts";
 import { type Check, check } from "../../src/landing/doctor-check.ts";
+import { errnoOf } from "../../src/platform/durable.ts";
 import { freeBytes, freeInodes, isNoexec, probeWriting } from "../../src/platform/probe.ts";
 
 const MIB = 1024 * 1024;
@@ -51,6 +52,7 @@ export function cloneDiskChecks({ commonDir, shallow }: Repository): Check[] {
   }
   const checkouts = nearest(join(commonDir, "agentq", "worktrees"));
   return [
+    ...checkoutChecks("clone-disk", commonDir),
     ...spaceCheck("clone-space", checkouts, "Free some space: checks run in a checkout there."),
     ...execCheck("clone-exec", checkouts, "land from a clone on another file system"),
   ];
@@ -64,15 +66,63 @@ function nearest(directory: string): string {
 /** The same for a lander without a full clone. `path` is its repository's, which may have variants beside it. */
 export function privateDiskChecks(path: string): Check[] {
   const parent = dirname(path);
-  const trouble = unwritable([parent]) ?? unwritable(
-    (existsSync(parent) ? readdirSync(parent) : [])
-      .filter((name) => name.startsWith(basename(path, ".git")) && name.endsWith(".git"))
-      .flatMap((name) => placesIn(join(parent, name))),
+  const variants = directoriesIn(parent).filter((one) =>
+    one.startsWith(path.replace(/\.git$/, ""))
   );
-  if (trouble === null) return [];
+  const trouble = unwritable([parent, ...variants.flatMap(placesIn)]);
+  if (trouble === null) {
+    return variants.flatMap((one) => checkoutChecks("state-disk", one)).slice(0, 1);
+  }
   const hint =
     `Make it writable, or remove ${parent}, which is only a cache, or name another directory with --state.`;
   return [check("state-disk", "fail", `nothing can be landed from here: ${trouble}`, hint)];
+}
+
+/** So many directories of the checkouts are looked at, from the top down. */
+const DIRECTORIES = 20_000;
+
+/** A check that ran as another user (`docker run -v`) may have left what no lander can change. */
+function checkoutChecks(name: string, gitDir: string): Check[] {
+  const tops = directoriesIn(join(gitDir, "agentq", "worktrees"));
+  const open = [...tops];
+  for (let i = 0; i < Math.min(open.length, DIRECTORIES); i++) {
+    const directory = open[i]!;
+    if (!isOutOfReach(directory)) {
+      for (const below of directoriesIn(directory)) open.push(below);
+      continue;
+    }
+    const top = tops.find((one) => `${directory}/`.startsWith(`${one}/`))!;
+    return [
+      check(
+        name,
+        // An ignored directory is never touched.
+        directory === top ? "fail" : "warn",
+        `${directory} belongs to another user and can't be written: a landing that has to change it stops`,
+        `Remove ${top} as that user or as root; the next check makes it anew.`,
+      ),
+    ];
+  }
+  return [];
+}
+
+/** The lander gives itself the permissions that it lacks in its own directories. */
+function isOutOfReach(directory: string): boolean {
+  try {
+    if (lstatSync(directory).uid !== process.getuid?.()) accessSync(directory, constants.W_OK);
+    return false;
+  } catch (error) {
+    return errnoOf(error) === "EACCES";
+  }
+}
+
+/** None where it is gone or can't be listed. */
+function directoriesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isDirectory())
+      .map(({ name }) => join(directory, name));
+  } catch {
+    return [];
+  }
 }
 
 const placesIn = (gitDir: string): string[] =>

@@ -134,7 +134,7 @@ export function hasHalfWrittenMerge(repository: Repository): boolean {
 /**
  * What became of a merge that a killed process was leaving here: `undone` (the files are HEAD's again)
  * or `finished`. `mixed` when somebody has changed files since: those are left, and named in `paths`.
- * To be called before anything judges whether the work tree is clean. Costs one failed open usually.
+ * To be called before anything judges whether the work tree is clean. Costs two failed look-ups usually.
  * @throws `index-locked`, `io-error`, `object-missing`
  */
 export function recoverMerge(
@@ -142,7 +142,10 @@ export function recoverMerge(
 ): { outcome: "nothing" | "undone" | "finished" | "mixed"; paths: readonly string[] } {
   const { gitDir, workTree, objects } = repository;
   const journal = readJournal(gitDir);
-  if (journal === null) return { outcome: "nothing", paths: [] };
+  if (journal === null) {
+    breakDeadLock(repository);
+    return { outcome: "nothing", paths: [] };
+  }
   const result = (outcome: "nothing" | "undone" | "finished" | "mixed", paths: string[] = []) => {
     dropJournal(repository, journal);
     return { outcome, paths };
@@ -177,6 +180,18 @@ export function recoverMerge(
     return result(paths.length === 0 ? "undone" : "mixed", paths);
   } finally {
     lock.release();
+  }
+}
+
+/** A writer that was killed before its journal has left the index's lock alone, at which git stops. */
+function breakDeadLock(repository: Repository): void {
+  const index = join(repository.gitDir, "index");
+  // Ours is a link that leads nowhere.
+  if (!fs.lstatSync(`${index}.lock`, { throwIfNoEntry: false })) return;
+  try {
+    lockIndex(index, repository).release();
+  } catch (error) {
+    if (!isAgentqError(error, "index-locked", "io-error")) throw error;
   }
 }
 

@@ -1,6 +1,15 @@
 /** A clone that can't be read, and a state that can't be used: failed checks beside all the others. */
 import assert from "node:assert/strict";
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  appendFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { contained } from "../helpers/containers.ts";
 import { git, tempDir } from "../helpers/git.ts";
@@ -149,4 +158,47 @@ scenario("a private repository that can't be written", async () => {
   const wrapper = contained("sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$@"', packs);
   const { checks } = await runJson(a, ["doctor"], 1, { wrapper });
   assert.ok(named(checks, "state-disk").message.includes(packs));
+});
+
+scenario("the index's lock of a killed agentq is told, and broken by the next submit", async () => {
+  const a = makeAgent(makeOrigin());
+  const child = spawn(process.execPath, [
+    join(import.meta.dirname!, "../git/index-lock-child.ts"),
+    a.dir,
+  ]);
+  await once(child.stdout, "data");
+  child.kill("SIGKILL");
+  await once(child, "close");
+  assert.match((await doctor(a)).of("work-tree").message, /index\.lock exists/);
+  writeFileSync(join(a.dir, "README"), "changed\n");
+  assert.match((await submitError(a)).hint, /Commit/);
+  git(a.dir, "commit", "-qam", "as the hint says");
+});
+
+scenario("a line of a path can't pass for a check", async () => {
+  const a = makeAgent(makeOrigin());
+  const cwd = `${a.dir}\nFAIL  forged`;
+  renameSync(a.dir, cwd);
+  assert.doesNotMatch((await run(a, ["doctor"], { cwd })).stdout, /^FAIL/m);
+});
+
+scenario("what a check left as another user", async () => {
+  const a = makeAgent(makeOrigin(), { env: { PATH: "/usr/bin:/bin" } });
+  agentCommit(a, { "a.txt": "a\n" });
+  await runJson(a, ["submit", "--verify-cmd", "true"]);
+  const checkout = join(a.dir, ".git/agentq/worktrees/verify");
+  mkdirSync(join(checkout, "out"));
+  const statusWith = async (directory: string) => {
+    // Root gives the directory away and gives up its privileges; others mount one of root's over it.
+    const script = process.geteuid!() === 0
+      ? 'chown 54321 "$0" && exec setpriv --bounding-set=-all --inh-caps=-all "$@"'
+      : 'mount --rbind /usr/bin "$0" && exec "$@"';
+    const wrapper = contained("sh", "-c", script, directory);
+    const { json } = await run(a, ["doctor", "--json", "--read-only"], { wrapper });
+    return named(json.checks, "clone-disk").status;
+  };
+  assert.deepEqual([await statusWith(join(checkout, "out")), await statusWith(checkout)], [
+    "warn",
+    "fail",
+  ]);
 });
