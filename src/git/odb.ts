@@ -55,6 +55,8 @@ export interface ObjectStore extends FetchTarget {
    * without parents. @throws `object-missing`
    */
   commitInfo(oid: Oid): CommitInfo;
+  /** From now on `commitInfo` ends history at these commits, whatever the repository's `shallow` comes to say. */
+  pinHistory(boundary: ReadonlySet<Oid>): void;
   /** Ids that begin with `prefix` (4 to 40 hex digits), at most `limit` of them. */
   prefixed(prefix: string, limit?: number): Oid[];
   /**
@@ -81,6 +83,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
   const commits = createBoundedCache(COMMITS).part<CommitInfo, Oid>();
   const sources = openObjectSources(objectsDir, pool, bases, options.alternates);
   let shallow: ReadonlySet<Oid> | null = null;
+  let pinned: ReadonlySet<Oid> | null = null;
   let graph: CommitGraph | null | undefined;
   let pending: Map<Oid, LooseObject> | null = null;
   let pendingBytes = 0;
@@ -228,6 +231,10 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
     stat,
     has,
     commitInfo,
+    pinHistory(boundary) {
+      shallow = pinned = boundary;
+      commits.clear();
+    },
     prefixed,
     write(type: ObjectType, data: Uint8Array): Oid {
       const oid = hashObject(type, data);
@@ -252,7 +259,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
       }
     },
     refresh() {
-      shallow = null;
+      shallow = pinned;
       graph = undefined;
       commits.clear();
       sources.rescan(false);

@@ -16,6 +16,7 @@ import { preparePipes } from "../platform/pipes.ts";
 import { runCommand } from "../platform/process.ts";
 import type { TicketEntry } from "./chain.ts";
 import { landingMerge } from "./landing-merge.ts";
+import { endHistoryAt } from "./landing-repository.ts";
 import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
 import { damageGuard } from "./own-damage.ts";
 import { type Pins, pinsAt } from "./pins.ts";
@@ -49,6 +50,7 @@ export function createCloneWorkshop(
   const nearby = isPrivate ? place.clone?.objects : undefined;
   const objects = createWorkingObjects(origin, repository.objects, nearby);
   const { guard, assertStands } = damageGuard(repository, isPrivate);
+  const boundary = [...repository.shallow];
   /** The newest answer of `contains`: asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
   let warned = false;
@@ -134,6 +136,8 @@ export function createCloneWorkshop(
     const checks = checksOf(ticket, pins);
     if (checks.length === 0) return { verdict: "verified", report: "", verify: null };
     begin?.();
+    // An earlier check may have cut the history off.
+    if (isPrivate) endHistoryAt(repository, boundary);
     const pipes = preparePipes();
     const sides = [ticket.message.candidate, ...(tip === null ? [] : [tip])];
     if (isPrivate && repository.objects.filter) {

@@ -27,6 +27,8 @@ export function landingRepository(
   filtering?: string,
 ): Repository {
   if (clone && clone.shallow.size === 0 && (shallow ?? []).every((oid) => clone.objects.has(oid))) {
+    // A `git fetch --depth` there, by a check or by anybody, would move merge bases and bring reverted changes back.
+    clone.objects.pinHistory(new Set());
     return clone;
   }
   // Git has one info/attributes for all worktrees, so only clones that agree on it can share a repository.
@@ -47,13 +49,15 @@ export function landingRepository(
   // Before any write: they may have filled the disk.
   removeAbandonedPacks(repository.objects.packDirectory);
   if (shallow) endHistoryAt(repository, shallow);
+  // Where the origin wasn't asked, a commit that is missing says that it has to be.
+  repository.objects.pinHistory(new Set(shallow));
   repository.objects.fetched = fetchedRefs(repository);
   if (isOurChoice) repository.objects.filter = FILTER;
   return repository;
 }
 
 /** In git's own file, which merges and the git of a check both obey. */
-function endHistoryAt(repository: Repository, shallow: readonly Oid[]): void {
+export function endHistoryAt(repository: Repository, shallow: readonly Oid[]): void {
   if ([...repository.shallow].join() === shallow.join()) return;
   forgetFetched(repository);
   const path = join(repository.commonDir, "shallow");
