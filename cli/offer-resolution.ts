@@ -56,7 +56,10 @@ export async function offerResolution(
           "which repairs it. Don't commit before that.",
       );
     } else {
-      context.progress.warn(`the merge was not left in progress here: ${left.message}`);
+      const first = left.reason === "untracked files"
+        ? " Move them away first: git merge overwrites those that are ignored."
+        : "";
+      context.progress.warn(`the merge was not left in progress here: ${left.message}${first}`);
       goOnBy(context, queue.names.branchName, document);
     }
   } catch (error) {

@@ -42,18 +42,8 @@ export function* abridge(texts: readonly Uint8Array[]): Steps<Abridged | null> {
   const lines = texts.map(splitLines);
   const isShort = ({ data, count }: Lines) => data.length <= MAX_BYTES && count <= MAX_LINES;
   if (lines.every(isShort)) return { texts, renumber: (loss) => loss, find: (place) => place };
-  const { ids, tables } = classifyLines(lines);
-  const diffs: Change[][] = [[]];
-  for (const other of ids.slice(1)) {
-    yield;
-    diffs.push(diffLines(ids[0]!, other, tables, "bounded"));
-  }
-  const part = (stretch: readonly Span[], text: number) =>
-    slice(lines[text]!, stretch[text]![0], stretch[text]![1] - stretch[text]![0]);
-  const changed = joined(diffs.flat().map(({ at, removed }) => [at, at + removed]));
-  const edited = inEveryText(changed, diffs)
-    .filter((one) => Buffer.compare(part(one, RESULT), part(one, MERGED)) !== 0)
-    .map((one) => one[0]!);
+  const { diffs, part, changed, edited: blocks } = yield* compareAll(lines);
+  const edited = blocks.map((one) => one[0]!);
   for (const wanted of [changed, edited]) {
     const padded = wanted.map(([from, to]): Span => [
       Math.max(0, from - CONTEXT),
@@ -78,6 +68,27 @@ export function* abridge(texts: readonly Uint8Array[]): Steps<Abridged | null> {
     };
   }
   return null;
+}
+
+/** Of base, ours, theirs, the result and what merging gives: each stretch in which the last two differ. */
+export function* editedParts(texts: readonly Uint8Array[]): Steps<Uint8Array[][]> {
+  const { edited, part } = yield* compareAll(texts.map(splitLines));
+  return edited.map((stretch) => texts.map((_, text) => part(stretch, text)));
+}
+
+function* compareAll(lines: readonly Lines[]) {
+  const { ids, tables } = classifyLines(lines);
+  const diffs: Change[][] = [[]];
+  for (const other of ids.slice(1)) {
+    yield;
+    diffs.push(diffLines(ids[0]!, other, tables, "bounded"));
+  }
+  const part = (stretch: readonly Span[], text: number) =>
+    slice(lines[text]!, stretch[text]![0], stretch[text]![1] - stretch[text]![0]);
+  const changed = joined(diffs.flat().map(({ at, removed }) => [at, at + removed]));
+  const edited = inEveryText(changed, diffs)
+    .filter((one) => Buffer.compare(part(one, RESULT), part(one, MERGED)) !== 0);
+  return { diffs, part, changed, edited };
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);

@@ -104,7 +104,9 @@ export function changeMode(path: string, mode: number): string {
 
 /** Does again at a path what was done to it between two commits. */
 export const applyChange = (from: string, to: string, path: string): string =>
-  `git diff-tree -p -a --full-index ${from} ${to} -- ${pathspec(path)} | git apply --3way`;
+  `git diff-tree -p -a --full-index ${from} ${to} -- ${
+    pathspec(path)
+  } | git apply --3way --whitespace=nowarn`;
 
 /** Puts what merging gives at a path there. */
 export const takeMerged = (merge: string, path: string): string =>

@@ -137,6 +137,21 @@ export function isBetween(
   return first + second < Infinity && first + second === distance(from, to);
 }
 
+/** Longer stretches aren't compared letter by letter. */
+const LETTERS = 2000;
+
+/** Whether the result has every letter that either side put in or took out, and no other change: `-eux` of `-eu` and `-ex`. */
+export function isMergedByLetters(texts: readonly Uint8Array[]): boolean {
+  if (texts.some(({ length }) => length > LETTERS)) return false;
+  // Within words only: signs and blanks that a formatter adds could pass for a side's.
+  if (new Set(texts.map((text) => latin1(text).replace(/\w+/g, "w"))).size > 1) return false;
+  const [base, ours, theirs, result] = texts.map((text) => [...latin1(text)]) as Four<string[]>;
+  return distance(base, result) === distance(base, ours) + distance(base, theirs) &&
+    isBetween(base, ours, result) && isBetween(base, theirs, result);
+}
+
+type Four<T> = [T, T, T, T];
+
 /**
  * The fewest insertions and deletions from `a` to `b` (Myers 1986, without the shortcuts that git's diff takes), or
  * Infinity.

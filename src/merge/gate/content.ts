@@ -1,10 +1,11 @@
 /** Whether a path's content, there as a file of the right type, lacks what a side did to it. */
 import { Buffer } from "node:buffer";
 import { isRegular, isSubmodule } from "../entry.ts";
-import { abridge } from "./abridged.ts";
+import { abridge, editedParts } from "./abridged.ts";
 import { withAdapted } from "./adapted.ts";
 import { compareTokens } from "./by-tokens.ts";
 import { isMergedByWords } from "./by-words.ts";
+import { isMergedByLetters } from "./contains.ts";
 import { cutsOf, type Merged, mergedText } from "./cuts.ts";
 import { withoutCommented } from "./commented.ts";
 import { inUtf8 } from "./encoding.ts";
@@ -60,6 +61,10 @@ function* findLossOfText(
     (isPartial ? null : yield* findOneSided(context, texts, lost));
   const byTokens = isPartial ? null : yield* compareTokens(context, versions.path, texts, lost);
   if (byTokens === "whole") return null;
+  if ((found ?? byTokens) && merged && versions.conflicted && !isPartial) {
+    const parts = yield* editedParts([...texts, merged]);
+    if (parts.length > 0 && parts.every((part) => isMergedByLetters(part.slice(0, 4)))) return null;
+  }
   if (byTokens !== null) return found ?? byTokens;
   if (found === null) return null;
   const plain = texts.map((text) => rejoined(versions.path, text));

@@ -9,7 +9,7 @@ import { byteString } from "../state.ts";
  */
 export function dropMatcher(drops: readonly string[]): (path: string) => boolean {
   const tests = drops.flatMap((drop) => {
-    const pattern = byteString(drop.replace(/(?<!\/)\/+$/, ""));
+    const pattern = byteString(drop.replace(/^(?:\.\/)+(?=.)|(?<!\/)\/+$/g, ""));
     const matches = compileWildmatch(pattern, { pathname: false });
     const quoted = unquotePath(drop)?.replace(/(?<!\/)\/+$/, "");
     return [

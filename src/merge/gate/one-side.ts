@@ -83,7 +83,10 @@ export function* findOneSided(
       // An edit that both made can look like one side's, where the diff pairs equal lines otherwise.
       const isShared = (key: number) =>
         hunk.take !== "conflict" && inTaken.has(key) && !inBase.has(key);
-      const missing = added.filter((line) =>
+      // What both put in stands there once, and the side's own lines go with it or they don't.
+      const there = new Set(ids[taken]!.subarray(hunk.ours, hunk.ours + hunk.oursCount));
+      const alone = added.filter((line) => !there.has(ids[side]![line]!));
+      const missing = (hunk.baseCount === 0 && alone.length > 0 ? alone : added).filter((line) =>
         !isShared(ids[side]![line]!) && !isCarried!(side, line, known)
       );
       if ((added.length > 0 || hunk.take !== "conflict") && missing.length === 0) continue;

@@ -310,7 +310,7 @@ describe("a file that both sides changed", () => {
       const dir = apart({ f: plan() }, { f: plan(HERS) }, { f: plan(HIS) });
       merge(dir, args, args.length === 0 ? { f: plan(HERS) } : {});
       const { commands } = mended(dir, { f: BOTH });
-      assert.match(commands.join(), /\| git apply --3way$/);
+      assert.match(commands.join(), /\| git apply --3way --whitespace=nowarn$/);
     }
   });
 

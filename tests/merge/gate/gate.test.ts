@@ -81,7 +81,10 @@ describe("the gate refuses", () => {
       assert.match(verdict.report, new RegExp(line, "m"));
     }
     assert.match(verdict.report, /git rm -r -- old\.ts$/m);
-    assert.match(verdict.report, /git diff-tree -p .* -- both\.ts \| git apply --3way$/m);
+    assert.match(
+      verdict.report,
+      /git diff-tree -p .* -- both\.ts \| git apply --3way --whitespace=nowarn$/m,
+    );
   });
 
   test("a merge whose tree drops files that only the branch added", () => {
