@@ -1,6 +1,7 @@
 /** Settings in the environment and in git config that `submit` or `land` would reject. */
 import { openConfig } from "../../src/git/config.ts";
 import { resolveCommit } from "../../src/git/revision.ts";
+import { sharedRepositoryMode } from "../../src/git/shared-repository.ts";
 import { workTreeSettings } from "../../src/git/work-tree-settings.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import type { FoundClone } from "../broken-clone.ts";
@@ -32,6 +33,7 @@ export function settingsChecks({ repository, config, problem }: FoundClone): Che
   try {
     if (repository && !problem) {
       workTreeSettings(repository.config);
+      sharedRepositoryMode(repository.config);
       repository.config.getBoolean("submodule.recurse");
     }
   } catch (error) {

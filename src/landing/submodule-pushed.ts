@@ -9,6 +9,7 @@ import { unsafePath } from "../git/path-safety.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import type { TreeEntry } from "../git/tree.ts";
 import type { Oid } from "../git/types.ts";
+import { readMark } from "../git/worktree-admin.ts";
 
 /**
  * Judges by remote-tracking branches, as git does. A submodule that isn't checked out, lacks the commit or has no
@@ -31,6 +32,8 @@ export function assertSubmodulePushed(clone: Repository, { path, mode, oid }: Tr
 function workTrees({ workTree, commonDir }: Repository): string[] {
   const admin = join(commonDir, "worktrees");
   const linked = (fs.existsSync(admin) ? fs.readdirSync(admin) : [])
+    // Nobody commits in those of checks, whose submodules may be without their repositories.
+    .filter((id) => readMark(join(admin, id)) === null)
     .map((id) => join(admin, id, "gitdir")).filter((file) => fs.existsSync(file))
     .map((file) => resolve(dirname(file), fs.readFileSync(file, "utf8").trim(), ".."));
   const main = commonDir.endsWith("/.git") ? dirname(commonDir) : null;

@@ -7,7 +7,7 @@ import { serveGit } from "../git/transport-http/server.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { type Agent, agentCommit, makeAgent, runJson } from "./harness/agent.ts";
 import { WITH_GIT } from "./harness/lfs.ts";
-import { makeOrigin } from "./harness/origin.ts";
+import { makeOrigin, pushOutside } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 
 const env = { ...WITH_GIT, GIT_ALLOW_PROTOCOL: "file" };
@@ -87,4 +87,20 @@ scenario("no copy of the url's password outlasts a check", async () => {
   } finally {
     await server.close();
   }
+});
+
+scenario("what a check left of a submodule isn't asked whether a commit was pushed", async () => {
+  const a = makeAgent(makeOrigin(), { env });
+  const lib = makeOrigin();
+  add(a, lib.dir);
+  await runJson(a, [
+    "submit",
+    "--verify-cmd",
+    `${UPDATE} && rm -r "$(git rev-parse --git-dir)/modules"`,
+  ]);
+  pushOutside(lib, { newer: "x\n" });
+  git(join(a.dir, "m"), "pull", "-q");
+  agentCommit(a, {});
+  git(a.dir, "config", "push.recurseSubmodules", "check");
+  await runJson(a, ["submit"]);
 });

@@ -1,9 +1,11 @@
 /** What stands in front of a large origin: replicas for readers, and compression. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { existsSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { type GitServer, serveGit } from "../git/transport-http/server.ts";
+import { git } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { logLines, makeOrigin, pushOutside, type TestOrigin } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
@@ -58,3 +60,25 @@ scenario(
       assert.deepEqual([status, stderr], [0, ""]);
     }),
 );
+
+scenario("what a credential helper leaves running isn't waited for", async () => {
+  const origin = makeOrigin();
+  const server = await serveGit(dirname(origin.dir), { basic: "bob:secret" });
+  origin.url = `${server.url}/origin.git`;
+  const a = makeAgent(origin);
+  const [end, ended] = [join(a.dir, "end"), join(a.dir, "ended")];
+  const child = `(for i in ${"x ".repeat(60)}; do test -e ${end} || sleep 1; done; touch ${ended})`;
+  git(
+    a.dir,
+    "config",
+    "credential.helper",
+    `!f() { ${child} & printf 'username=bob\\npassword=secret\\n\\n'; }; f`,
+  );
+  try {
+    await runJson(a, ["status"]);
+    assert.ok(!existsSync(ended));
+  } finally {
+    writeFileSync(end, "");
+    await server.close();
+  }
+});

@@ -14,6 +14,8 @@ export interface ProgramContext {
   /** Where relative paths count from, and programs run. */
   readonly base: string;
   readonly signal?: AbortSignal;
+  /** Whether this is all that is wanted of a program's output. Default: it is read to its end. */
+  readonly isWhole?: (output: string) => boolean;
 }
 
 /** The shell command of a helper; null for a name that no program has. */
@@ -72,7 +74,7 @@ export function run(
   program: string,
   args: readonly string[],
   input: string,
-  { env, base, signal }: ProgramContext,
+  { env, base, signal, isWhole }: ProgramContext,
   limitMs = LIMIT_MS,
 ): Promise<string | null> {
   const answer = new Promise<string | null>((resolve) => {
@@ -105,10 +107,19 @@ export function run(
       resolve(value);
     };
     child.on("error", () => settle(null));
-    child.on("exit", (code) => status = code);
+    // As git does: what a helper has left running may keep the pipe open for good.
+    const leaveIfAnswered = () => {
+      if (status === null || !isWhole?.(Buffer.concat(chunks).toString("utf8"))) return;
+      stdout!.destroy();
+    };
+    child.on("exit", (code) => {
+      status = code;
+      leaveIfAnswered();
+    });
     stdout!.on("data", (chunk: Buffer) => {
       size += chunk.length;
       if (size < 65536) chunks.push(chunk);
+      leaveIfAnswered();
     });
     closed.then(() => {
       const output = Buffer.concat(chunks).toString("utf8");

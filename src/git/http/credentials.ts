@@ -147,7 +147,12 @@ export async function tellHelpers(
         ? { ...fields, username, password }
         : { "capability[]": "authtype", ...fields },
     );
-    if (input !== null) await runHelper(`${command} ${action}`, input, context);
+    if (input !== null) {
+      await runHelper(`${command} ${action}`, input, {
+        ...context,
+        isWhole: () => true,
+      });
+    }
   }
 }
 
@@ -177,7 +182,8 @@ async function askHelper(
   const command = helperCommand(helper, context.env);
   if (command === null) return "is not installed";
   const input = `${AUTHTYPE}\n${question({ ...place })}`;
-  const output = await runHelper(`${command} get`, input, context);
+  const isWhole = (output: string) => /(?:^|\n)\r?\n/.test(output);
+  const output = await runHelper(`${command} get`, input, { ...context, isWhole });
   return output === null ? "failed" : answerOf(output);
 }
 

@@ -124,7 +124,8 @@ export function sshOptions(variant: Variant, target: SshTarget, wishes: OptionWi
   if (variant === "simple") {
     if (port === null) return [];
     throw new AgentqError("config-invalid", "This ssh program can't be told a port.", {
-      hint: "Set ssh.variant (or GIT_SSH_VARIANT) to the kind of program it is.",
+      hint:
+        "Check that the command runs (OpenSSH is known by its answer to -G), or set ssh.variant (or GIT_SSH_VARIANT) to the kind of program it is.",
     });
   }
   if (variant === "ssh") {
