@@ -1,6 +1,6 @@
 /** A credential as it is sent. A server may repeat it, so it is noted for masking. */
-import { Buffer } from "node:buffer";
 import { headerSecret, noteSent } from "../masking.ts";
+import { bytesOfText } from "./credential-bytes.ts";
 import type { Credential } from "./credentials.ts";
 
 /** The value of the Authorization header. */
@@ -11,7 +11,7 @@ export function authorization(credential: Credential): string {
 }
 
 export function basic({ username, password }: Credential): string {
-  const encoded = Buffer.from(`${username}:${password}`, "utf8").toString("base64");
+  const encoded = bytesOfText(`${username}:${password}`).toString("base64");
   noteSent(password || username);
   noteSent(encoded);
   return `Basic ${encoded}`;

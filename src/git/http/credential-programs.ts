@@ -8,6 +8,7 @@ import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { whileWaiting } from "../../platform/waiting.ts";
 import type { Env } from "../config-sources.ts";
 import { programFrom, runFrom } from "../run-from.ts";
+import { bytesOfText, textOfBytes } from "./credential-bytes.ts";
 
 export interface ProgramContext {
   readonly env: Env;
@@ -83,7 +84,7 @@ export function run(
       piped = spawnPiped(programFrom(base, program), args, {
         ...runFrom(base),
         env,
-        input,
+        input: bytesOfText(input),
         stderr: false,
       });
     } catch {
@@ -122,7 +123,7 @@ export function run(
       leaveIfAnswered();
     });
     closed.then(() => {
-      const output = Buffer.concat(chunks).toString("utf8");
+      const output = textOfBytes(Buffer.concat(chunks));
       // Git takes a helper's answer whatever its exit status.
       const hasAnswered = input !== "" && /^(?:password|credential)=.*\r?\n/m.test(output);
       settle(status === 0 || hasAnswered ? output : null);

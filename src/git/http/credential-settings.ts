@@ -1,11 +1,9 @@
 /** Which credential helpers are asked about a url, and what they are asked. */
 import { parseBoolean } from "../config-file.ts";
 import type { GitConfig } from "../config.ts";
-import { urlDecoded } from "../url-decode.ts";
+import { decode } from "./credential-bytes.ts";
 import type { CredentialPlace } from "./credential-store.ts";
 import { credentialMatches } from "./url-match.ts";
-
-export const decode = (text: string): string => urlDecoded(text) ?? text;
 
 /** `credential.<key>` and `credential.<url>.<key>` that fit, in the order they are read. */
 function settings(url: URL, config: GitConfig, key: string): string[] {

@@ -2,12 +2,21 @@
  * The files of `git credential-store`, one url with user and password a line; read and written here, so
  * that they hold without a git program too.
  */
-import { closeSync, openSync, readFileSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  lstatSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join, resolve } from "node:path";
 import { expandHome } from "../config-sources.ts";
 import { type ProgramContext, shellWords } from "./credential-programs.ts";
 import type { Credential } from "./credentials.ts";
-import { urlDecoded } from "../url-decode.ts";
+import { bytesOfText, decode, textOfBytes } from "./credential-bytes.ts";
 
 /** What is asked for: a server, a path there where paths count, a user where one is named. */
 export interface CredentialPlace {
@@ -85,8 +94,7 @@ function parse(line: string): Stored | null {
     line.trim(),
   );
   if (!match) return null;
-  const decode = (text = "") => urlDecoded(text) ?? text;
-  const [, protocol, username, password, host, path] = match;
+  const [, protocol, username = "", password = "", host = "", path = ""] = match;
   if (password === "") return null;
   return {
     protocol: protocol!,
@@ -101,14 +109,12 @@ const small = (text: string) => text.replace(/%[0-9A-F]{2}/g, (code) => code.toL
 
 /** Everything but letters, digits and `-._~`, in git's spelling, so that its erase finds it too. */
 function encoded(text: string): string {
-  return small(encodeURIComponent(text)).replace(
-    /[!'()*]/g,
-    (char) => `%${char.charCodeAt(0).toString(16)}`,
-  );
+  return bytesOfText(text).toString("latin1")
+    .replace(/[^\w.~-]/g, (char) => `%${char.charCodeAt(0).toString(16).padStart(2, "0")}`);
 }
 
 function encodedPath(text: string): string {
-  return small(encodeURI(text)).replaceAll("%5b", "[").replaceAll("%5d", "]");
+  return small(encodeURI(text.toWellFormed())).replaceAll("%5b", "[").replaceAll("%5d", "]");
 }
 
 function fits(stored: Stored, place: CredentialPlace): boolean {
@@ -124,7 +130,7 @@ function same(line: string, place: CredentialPlace): boolean {
 
 function lines(file: string): string[] | null {
   try {
-    return readFileSync(file, "utf8").split("\n").filter((line) => line !== "");
+    return textOfBytes(readFileSync(file)).split("\n").filter((line) => line !== "");
   } catch {
     return null;
   }
@@ -132,16 +138,18 @@ function lines(file: string): string[] | null {
 
 /** Under git's own lock; a file that somebody else is writing is left alone. */
 function change(file: string, edit: (old: string[]) => string[]): void {
-  const lock = `${file}.lock`;
   let fd: number;
   try {
-    fd = openSync(lock, "wx", 0o600);
+    // A link, as to a mounted secret, stays one.
+    if (lstatSync(file, { throwIfNoEntry: false })) file = realpathSync(file);
+    fd = openSync(`${file}.lock`, "wx", 0o600);
   } catch {
     return;
   }
+  const lock = `${file}.lock`;
   try {
     try {
-      writeFileSync(fd, edit(lines(file) ?? []).map((line) => `${line}\n`).join(""));
+      writeFileSync(fd, bytesOfText(edit(lines(file) ?? []).map((line) => `${line}\n`).join("")));
     } finally {
       closeSync(fd);
     }

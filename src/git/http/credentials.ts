@@ -9,7 +9,8 @@
  */
 import type { GitConfig } from "../config.ts";
 import { helperCommand, type ProgramContext, run, runHelper } from "./credential-programs.ts";
-import { decode, helperName, helpersFor, placeOf, question } from "./credential-settings.ts";
+import { decode } from "./credential-bytes.ts";
+import { helperName, helpersFor, placeOf, question } from "./credential-settings.ts";
 import { type CredentialPlace, forget, keep, lookUp, storeFiles } from "./credential-store.ts";
 import { netrcCredential } from "./netrc.ts";
 import { hasControl } from "./send.ts";

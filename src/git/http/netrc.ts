@@ -1,6 +1,7 @@
 /** ~/.netrc, or the file that NETRC names, as curl reads it for git. */
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { textOfBytes } from "./credential-bytes.ts";
 import type { Credential } from "./credentials.ts";
 
 /** The entry for a host; `user` narrows it when not empty. */
@@ -13,7 +14,7 @@ export function netrcCredential(
   const path = env.NETRC ?? (env.HOME ? join(env.HOME, ".netrc") : null);
   if (path === null) return null;
   try {
-    return parseNetrc(readFileSync(resolve(base, path), "utf8"), host, user);
+    return parseNetrc(textOfBytes(readFileSync(resolve(base, path))), host, user);
   } catch {
     return null;
   }

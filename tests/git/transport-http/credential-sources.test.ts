@@ -1,6 +1,6 @@
 /** Helpers know a proxy's password too, and errors say where a credential was sought. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { lstatSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import net, { type AddressInfo } from "node:net";
 import { after, test } from "node:test";
 import { commit, makeRepo, tempDir } from "../../helpers/git.ts";
@@ -87,6 +87,36 @@ test("a tunnel's password comes from the helper", async () => {
     await asksHelper(server.url, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
   } finally {
     proxy.close();
+    await server.close();
+  }
+});
+
+test("a store that is a link stays one, and keeps others' lines byte for byte", async () => {
+  const [link, file] = [`${tempDir()}/link`, `${tempDir()}/secret`];
+  const other = "https://x:p\xe4w@other.example\n";
+  writeFileSync(file, `${other}${guarded.url.replace("//", "//me:me@")}\n`, "latin1");
+  symlinkSync(file, link);
+  await read(`store --file ${link}`);
+  assert.ok(lstatSync(link).isSymbolicLink());
+  assert.ok(readFileSync(file, "latin1").endsWith(`\n${other}`));
+});
+
+test("a password that is no UTF-8 is sent as it is", async () => {
+  const server = await serveGit(dir);
+  server.intercept = ({ headers }, response) =>
+    headers.authorization !== `Basic ${btoa("me:p\xe4w")}` && !!response.writeHead(401).end();
+  try {
+    const [url, home] = [`${server.url}/.git`, tempDir()];
+    const inUrl = server.url.replace("//", "//me:p%e4w@");
+    await readFrom(dir, `${inUrl}/.git`, {}, env);
+    const helper = "!printf 'username=me\\npassword=p\\344w\\n'; :";
+    await readFrom(dir, url, { "credential.helper": helper }, env);
+    writeFileSync(`${home}/store`, `${inUrl}\n`);
+    await readFrom(dir, url, { "credential.helper": `store --file ${home}/store` }, env);
+    assert.match(readFileSync(`${home}/store`, "latin1"), /me:p%e4w@/);
+    writeFileSync(`${home}/.netrc`, "default login me password p\xe4w\n", "latin1");
+    await readFrom(dir, url, {}, { ...env, HOME: home });
+  } finally {
     await server.close();
   }
 });
