@@ -27,7 +27,7 @@ export async function warnOfUnfinished(
     const now = await submissions.list({ undelivered: true });
     if (!now.some((one) => one.submission === submission && !isBeingSent(one))) continue;
     context.progress.warn(
-      `a submit of ${candidate.slice(0, 12)} ended before its ticket was known: ` +
+      `a submit of ${candidate.slice(0, 12)} was refused or ended before its ticket was known: ` +
         `agentq flush${stateOption(context)} finds or makes that ticket; ` +
         `to take it back: ${dropCommand(context, { submission })}`,
     );

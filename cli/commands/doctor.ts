@@ -77,12 +77,9 @@ export async function run(
 ): Promise<number> {
   const repo = typeof flags.repo === "string" ? flags.repo : undefined;
   const clone = cloneOrConfig(context.repositoryOrNull, repo);
-  const machine = await machineAndState(
-    context,
-    clone.repository !== null && clone.problem === null,
-  );
   const ofClone = cloneChecks(context, clone);
   const whole = ofClone[0]?.status === "ok";
+  const machine = await machineAndState(context, whole);
   const hasState = !machine.some(({ name, status }) => name === "state" && status === "fail");
   const checks = withoutGivenLogins([
     ...machine,

@@ -52,6 +52,9 @@ function cloneCheck(repository: Repository): Check {
   const { oid } = repository.head();
   // What is submitted is this commit: it has to be here.
   if (oid !== null) parseCommit(repository.objects.read(oid).data, oid);
+  // Damage that a fetch would meet is the clone's, and says nothing of the branch.
+  repository.refs.list("refs/remotes/", "refs/heads/");
+  repository.objects.has("f".repeat(40));
   const { workTree, gitDir } = repository;
   return check("clone", "ok", `${workTree ?? gitDir}, HEAD at ${oid ?? "no commit"}`);
 }

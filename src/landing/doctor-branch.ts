@@ -1,4 +1,5 @@
 /** Whether anything can land on the branch as it is, in the words of the commands that would stop. */
+import { tmpdir } from "node:os";
 import { isAgentqError } from "../errors.ts";
 import type { Repository } from "../git/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../git/types.ts";
@@ -99,7 +100,8 @@ async function pinsChecks(
     return [check(
       "pins",
       "skip",
-      `${PINS_FILE} isn't read: the branch's commit is not on this machine`,
+      `${PINS_FILE} isn't read: the branch's commit is not on this machine` +
+        (options.clone ? `, and couldn't be fetched into ${tmpdir()} (TMPDIR)` : ""),
       `Run it in a clone, after: git fetch ${shellWord(remote ?? origin.url)} ${
         shellWord(names.branchName)
       }`,

@@ -202,3 +202,18 @@ scenario("what a check left as another user", async () => {
     "fail",
   ]);
 });
+
+overBoth("damage in the clone fails the clone's check and none of the branch's", async (make) => {
+  const origin = make();
+  const first = makeAgent(origin);
+  agentCommit(first, { "a.txt": "a\n" });
+  await runJson(first, ["submit"]);
+  for (const [file, content] of [["shallow", "abc"], ["refs/remotes/origin/main", ""]] as const) {
+    const a = makeAgent(origin);
+    pushOutside(origin, { "b.txt": file });
+    writeFileSync(join(a.dir, ".git", file), content);
+    const found = await doctor(a);
+    assert.deepEqual(["clone", "rewound"].map((name) => found.of(name).status), ["fail", "ok"]);
+    assert.notEqual(found.of("pins").status, "fail");
+  }
+});
