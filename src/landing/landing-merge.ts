@@ -1,8 +1,9 @@
 /** The merge of a ticket with the branch's tip, and what keeps it from being published. */
 import { isAgentqError } from "../errors.ts";
 import { attributeLookup } from "../git/attributes.ts";
-import { mergeBases } from "../git/history.ts";
+import { commitInfo, commitsBetween, mergeBases } from "../git/history.ts";
 import { quotePath } from "../git/path-quote.ts";
+import { isTreeBomb, MAX_REPEATED_PATHS, type TreeChange } from "../git/tree-bomb.ts";
 import type { ObjectReader, Oid } from "../git/types.ts";
 import { findUnsafePath } from "../git/unsafe-tree.ts";
 import { treeFiles } from "../git/work-tree-settings.ts";
@@ -21,6 +22,16 @@ import type { Superseded } from "./superseded.ts";
 import { inFront, type WorkingObjects } from "./working-objects.ts";
 import type { ReadyMerge, Refusal } from "./workshop.ts";
 
+const TREE_BOMB: Refusal = {
+  verdict: "refused",
+  reason: REASONS.failed,
+  files: [],
+  regions: [],
+  report:
+    `The candidate's commits repeat directories so often that they add more than ${MAX_REPEATED_PATHS} paths that way: ` +
+    "no lander could check it out. Take the copies out of its history and submit again.",
+};
+
 /**
  * Merges and gates a ticket on `tip` (null: the branch doesn't exist), in turns. What it makes is kept in `objects`.
  * Nothing of the clone's configuration counts, only the trees: two landers must make the same commit.
@@ -35,6 +46,7 @@ export function* landingMerge(
   const drops = ticket.message.agentq?.drops ?? [];
   const tree = treeOf(objects, candidate);
   if (tip === null) {
+    if (isTreeBomb(objects, [[null, tree]])) return TREE_BOMB;
     return guarded(
       objects,
       { verdict: "ready", commit: candidate, tree, base: null, objects },
@@ -43,10 +55,17 @@ export function* landingMerge(
   }
   const [base] = mergeBases(objects, tip, candidate);
   if (base === candidate) return nothingToLand(candidate, tip);
+  const brought = commitsBetween(objects, tip, candidate);
+  const changes = brought.map((oid): TreeChange => {
+    const [parent] = commitInfo(objects, oid).parents;
+    return [parent === undefined ? null : treeOf(objects, parent), treeOf(objects, oid)];
+  });
+  if (isTreeBomb(objects, changes)) return TREE_BOMB;
   if (base === tip) {
     const { gate, superseded } = yield* gated(objects, {
       tip,
       candidate,
+      brought,
       drops,
       options: mergeOptions(objects, tip),
     });
@@ -60,21 +79,21 @@ export function* landingMerge(
       superseded,
     }, tip);
   }
-  return yield* mergeBoth(objects, ticket, tip, drops);
+  return yield* mergeBoth(objects, ticket, tip, { brought, drops });
 }
 
 function* mergeBoth(
   objects: WorkingObjects,
   ticket: TicketEntry,
   tip: Oid,
-  drops: readonly string[],
+  terms: Pick<GateRequest, "brought" | "drops">,
 ): Steps<ReadyMerge | Refusal> {
   const { candidate } = ticket.message;
   const scratch = overlay(objects);
   const settings = mergeOptions(objects, tip);
   try {
     const merged = yield* mergeSteps(scratch, tip, candidate, settings);
-    const asked = { tip, candidate, merge: merged, drops, options: settings };
+    const asked = { tip, candidate, merge: merged, ...terms, options: settings };
     const { gate, superseded } = yield* gated(scratch, asked);
     if (!gate.ok) return { verdict: "refused", ...gate };
     const commit = landingCommit(objects, ticket, tip, merged.tree);

@@ -38,6 +38,8 @@ import type { MergeOptions, MergeResult } from "./types.ts";
 export interface GateRequest {
   readonly tip: Oid;
   readonly candidate: Oid;
+  /** The candidate's commits that the tip lacks, when the caller has listed them. */
+  readonly brought?: readonly Oid[];
   /** The merge of tip and candidate, when the caller has made it: else it is made here. */
   readonly merge?: MergeResult;
   /** The tree that would be published, when it isn't the merge's own (or, contained tip, the candidate's). */
@@ -79,7 +81,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   const graph = options.graph ?? commitGraph(db, options.shallow);
   const declared = dropMatcher(request.drops ?? []);
 
-  const brought = commitsBetween(db, tip, candidate);
+  const brought = request.brought ?? commitsBetween(db, tip, candidate);
   const refused = yield* inspectCandidate(db, graph, request, brought, declared);
   if (refused) return refused;
 

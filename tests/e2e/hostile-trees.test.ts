@@ -219,3 +219,25 @@ scenario("case and Unicode variants of one name are kept apart where the disk ca
   assert.equal(result.outcome, "landed", result.report);
   checkLaws(origin);
 });
+
+scenario("a tree of a billion paths is refused, and a few copies of a directory land", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin);
+  const mktree = (input: string) => tryGit(agent.dir, ["mktree"], { input }).stdout.trim();
+  const repeating = (levels: number, parent: string): string => {
+    let entry = `100644 blob ${git(agent.dir, "rev-parse", "HEAD:README")}`;
+    for (let level = 0; level < levels; level++) {
+      entry = `040000 tree ${
+        mktree([..."0123456789"].map((name) => `${entry}\t${name}\n`).join(""))
+      }`;
+    }
+    const tree = mktree(`${git(agent.dir, "ls-tree", "HEAD")}\n${entry}\tcopies\n`);
+    return git(agent.dir, "commit-tree", "-p", parent, "-m", "copies", tree);
+  };
+  const bomb = repeating(9, origin.initial);
+  for (const candidate of [bomb, repeating(1, bomb)]) {
+    const { report } = await runJson(agent, ["submit", "--candidate", candidate], 1);
+    assert.match(report, /repeat directories/);
+  }
+  await runJson(agent, ["submit", "--candidate", repeating(3, origin.initial)]);
+});

@@ -140,6 +140,11 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
           "candidate: commit that (`git add -f` where it is ignored), and submit again.",
         ]
         : [],
+      ...bad.some(({ advice }) =>
+          advice.some((line) => / (?:git mv|git rm|git add|git apply|chmod) /.test(line))
+        )
+        ? ["In a sparse checkout, `git sparse-checkout add` the directories of these paths first."]
+        : [],
       "If the loss is meant, say so: submit with --drop PATH for each path (globs allowed).",
       ...adaptable.some(({ isConflict }) => isConflict)
         ? ["That is also the way where only one side can win, as with two values for one setting."]
