@@ -22,7 +22,7 @@ import {
   moveFile,
   unlessChanged,
   unlessChangedFrom,
-  unlessFile,
+  unlessFileOrLink,
   unlessFilled,
   unlessThere,
 } from "./commands.ts";
@@ -32,7 +32,7 @@ import type { Loss } from "./loss.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { menders, type Said, type Scope } from "./mend.ts";
 import { renameEdits } from "./rename-edits.ts";
-import { renamesBack } from "./renames-back.ts";
+import { obstaclesOf, renamesBack } from "./renames-back.ts";
 import { removal } from "./removal.ts";
 import type { Steps } from "../steps.ts";
 import { treePaths } from "../tree-paths.ts";
@@ -81,7 +81,7 @@ export function* adviceOn(
       const parts = path.split("/");
       const above = parts.slice(1).map((_, i) => parts.slice(0, i + 1).join("/"))
         .find((one) => !isDirectory(lookup.at(tip, one).mode));
-      return (above === undefined ? "" : unlessFile(above)) + unlessThere(path);
+      return (above === undefined ? "" : unlessFileOrLink(above)) + unlessThere(path);
     }
     // Earlier advice may have carried somebody's work here, or have stopped.
     return sameVersion(now, version) || isDirectory(now.mode)
@@ -156,9 +156,25 @@ function* advise(
     { judged },
   ) => judged);
   const { moves, files, twins } = renamesBack(draft, back);
-  for (const { from, to, parent } of moves) {
+  const told = new Set<string>();
+  // `git mv` would move into a directory that stands at the new name, and through a link on the way there.
+  const obstacles = moves.map((move) => obstaclesOf(draft, move));
+  const moving = new Set(files.map(({ from }) => from));
+  for (const path of new Set(obstacles.flat())) {
+    const one = others.find(({ loss }) => loss.kind === "back" && loss.path === path);
+    if (!one || moving.has(path)) continue;
+    add(advice, removal(scope, one.judged, one.loss, twins.get(path)));
+    told.add(path);
+  }
+  for (const [i, { from, to, parent }] of moves.entries()) {
+    const [first] = obstacles[i]!;
+    const stop = first === undefined
+      ? ""
+      : to.startsWith(`${first}/`)
+      ? unlessFileOrLink(first)
+      : unlessFilled(to);
     const why = `${label(parent)} renamed it, and what is in it stands under the old name`;
-    add(advice, [why, inTop(moveFile(from, to, draft.hasDirectory))]);
+    add(advice, [why, inTop(stop + moveFile(from, to, draft.hasDirectory))]);
     for (const path of isDirectory(draft.at(from).mode) ? draft.below(from) : [from]) {
       const version = draft.at(path);
       draft.put(path, NOTHING);
@@ -169,7 +185,6 @@ function* advise(
   const paired = new Set(
     others.filter(({ judged }) => judged.scene.base.mode !== 0).map(({ judged }) => judged.path),
   );
-  const told = new Set<string>();
   for (const file of files) {
     const said = paired.has(file.to) ? null : renameEdits(scope, file);
     if (!said) continue;

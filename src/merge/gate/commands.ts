@@ -30,6 +30,8 @@ export const unlessFilled = (path: string): string => {
   return `{ test ! -e ${name} || find ${name} -depth -exec rmdir {} +; } && `;
 };
 export const unlessFile = (path: string): string => `test ! -f ${shellPath(path)} && `;
+export const unlessFileOrLink = (path: string): string =>
+  `${unlessFile(path)}test ! -h ${shellPath(path)} && `;
 
 /** A path as `--drop` takes it for that path alone: no glob is meant by what stands between double quotes. */
 export function dropFlag(path: string): string {

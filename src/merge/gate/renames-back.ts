@@ -64,6 +64,15 @@ export function renamesBack(
   return { moves: byDirectory(draft, files), files, twins };
 }
 
+/** The other files that stand below the new name, or in place of one of its directories. */
+export function obstaclesOf(draft: Draft, { from, to }: Move): string[] {
+  const found = draft.below(to);
+  for (let above = directoryOf(to); above !== ""; above = directoryOf(above)) {
+    if (draft.at(above).mode !== 0 && !draft.hasDirectory(above)) found.push(above);
+  }
+  return found.filter((path) => path !== from);
+}
+
 interface Places {
   readonly all: readonly Difference[];
   readonly byOid: ReadonlyMap<Oid, string[]>;

@@ -46,6 +46,7 @@ export function respelled(path: string, data: Uint8Array): Uint8Array {
 export function unspelled(data: Uint8Array): Uint8Array {
   const text = inUsualOrder(asBuffer(data).toString("latin1"))
     .replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
+    .replace(/&apos;|&quot;/g, "'")
     .replace(/(?<=\d)\.0{1,20}(?![\d.])|<\/(?:li|p|t[dhr]|d[dt]|option)>/g, "")
     .replace(
       /_|\b0(?=\.\d)|(?<=\.\d{0,20})0{1,20}(?![\d.])|(?<=\de)\+|\bu(?=["'])|^[ \t]*\d+[.)] /gm,

@@ -1,7 +1,7 @@
 /** Advice is followed later, and from anywhere: it gives way to what was made since, and loses nothing of it. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync, readFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { isAsGiven } from "../../../src/merge/gate/fitting.ts";
@@ -231,4 +231,30 @@ describe("advice of several steps", () => {
     passes(dir);
     assert.match(git(dir, "ls-tree", "HEAD", "f"), /^100755/);
   });
+});
+
+describe("a file that was renamed to where something deleted stands", () => {
+  const link = (dir: string) => symlinkSync("e", join(dir, "d"));
+  const cases: Record<string, [obstacle: Step, to: string]> = {
+    "a directory": [{ "d/a": "old\n" }, "d"],
+    "a file": [{ d: "old\n" }, "d/z"],
+    "a link": [link, "d/z"],
+  };
+  for (const [name, [obstacle, to]] of Object.entries(cases)) {
+    test(`is moved once ${name} is out of its way`, () => {
+      const base = (dir: string) => {
+        step(dir, { z: plan(), "e/a": "stays\n" });
+        step(dir, obstacle);
+      };
+      const dir = apart(base, (at) => {
+        git(at, "rm", "-rq", "d", "z");
+        write(at, to, plan());
+      }, { k: "k\n" });
+      const wanted = git(dir, "merge-tree", "--write-tree", "HEAD", "main");
+      merge(dir, ["-s", "ours"]);
+      assert.notEqual(runs(dir, commands(dir).find((one) => one.includes("git mv"))!), 0);
+      follow(dir, refused(dir).report);
+      assert.equal(git(dir, "rev-parse", "HEAD^{tree}"), wanted);
+    });
+  }
 });
