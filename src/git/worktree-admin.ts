@@ -68,7 +68,11 @@ export function attachWorktree(
     }
     // git worktree prune, or a clone made anew in the same place: it was ours. Anything else isn't.
     if (fs.existsSync(gitDir)) return null;
-  } else if (!isAbsentOrEmpty(path)) return null;
+  } else if (!isAbsentOrEmpty(path)) {
+    if (!path.startsWith(home + "/") || !isRegistered(admin, dotGit)) return null;
+    // A check removed `.git`, or made a repository of its own there.
+    writingTo(dotGit, () => fs.rmSync(dotGit, { recursive: true, force: true }));
+  }
   return makeAdministration(admin, path, name, commit);
 }
 
@@ -97,6 +101,14 @@ function makeAccessible(path: string): void {
   } catch {
     // Somebody else's: what is done in it says so.
   }
+}
+
+/** Whether a worktree of ours names this `.git` as its own. */
+function isRegistered(admin: string, dotGit: string): boolean {
+  return fs.existsSync(admin) &&
+    fs.readdirSync(admin).map((id) => join(admin, id)).some((gitDir) =>
+      readMark(gitDir) !== null && readText(join(gitDir, "gitdir"))?.trim() === dotGit
+    );
 }
 
 function isAbsentOrEmpty(path: string): boolean {

@@ -15,9 +15,9 @@
  */
 import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { AgentqError } from "../errors.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import { type Clock, systemClock } from "../platform/clock.ts";
-import { ioError } from "../platform/durable.ts";
+import { errnoOf, ioError } from "../platform/durable.ts";
 import { processIdentity } from "../platform/host.ts";
 import { makeBelow } from "../platform/make-below.ts";
 import { type CheckoutOptions, type CheckoutResult, checkoutTree } from "./checkout.ts";
@@ -26,6 +26,7 @@ import { openRepository, type Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
 import { attachWorktree, readMark, resetAdministration, writeMark } from "./worktree-admin.ts";
 import { conversionDigest } from "./work-tree-settings.ts";
+import { emptyWorktree } from "./worktree-empty.ts";
 import { keepIndex, restoreIndex } from "./worktree-index.ts";
 import { SILENCE_MS, takeWorktreeLock, watchSilence, type WorktreeLock } from "./worktree-lock.ts";
 
@@ -93,6 +94,10 @@ export async function prepareWorktree(
     const checkout = await checkoutTree(linked, tree, {
       ...options,
       distrust: options.distrust || !trusted,
+    }).catch((error) => {
+      const errno = isAgentqError(error, "io-error") ? error.details?.errno : errnoOf(error);
+      if (errno !== "EACCES" && errno !== "ENAMETOOLONG" || !emptyWorktree(path)) throw error;
+      return checkoutTree(linked, tree, { ...options, distrust: true });
     });
     writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
     detachHead(gitDir, commit);

@@ -3,7 +3,7 @@
  * be run: that says something about the machine, and nothing about a ticket.
  */
 import { Buffer } from "node:buffer";
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import type { RunOptions, Site } from "./verify.ts";
@@ -19,7 +19,7 @@ export function isInstalled(program: string): boolean {
 function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
-    return true;
+    return statSync(path).isFile();
   } catch {
     return false;
   }

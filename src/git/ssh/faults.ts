@@ -54,6 +54,11 @@ export function sshFault(end: SshEnd): AgentqError {
     });
   }
   return new AgentqError("origin-not-found", `${name} gives out no repository${said}.`, {
+    ...(end.command.includes("receive-pack") &&
+      {
+        hint:
+          "Check the remote's url, and that this key may push: a deploy key is often read-only.",
+      }),
     details,
   });
 }
