@@ -1,34 +1,52 @@
 /** The last resort for a worktree of ours that a check left unreadable, or nested deeper than a path can name. */
+import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
 import { errnoOf } from "../platform/durable.ts";
 import { randomBytes } from "../platform/hash.ts";
 
+/** A directory this far below the top is moved up, so that paths stay short enough on macOS too. */
+const DEEP_BYTES = 400;
+
 /**
- * Removes all but `.git`. Each directory is moved to the top first: that keeps paths short, and fails for a mount,
- * which is nobody's debris.
+ * Removes all but `.git`. What can't be removed keeps its name where possible: it may be ignored, and in nobody's way.
  * @returns false where something stays
  */
 export function emptyWorktree(top: string): boolean {
+  const directories = [top];
   try {
-    for (const open = [top]; open.length > 0;) {
-      const directory = open.pop()!;
+    for (const directory of directories) {
       for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
         const path = join(directory, entry.name);
         if (directory === top && entry.name === ".git") continue;
-        if (!entry.isDirectory()) {
-          fs.unlinkSync(path);
-          continue;
-        }
-        if ((fs.lstatSync(path).mode & 0o700) !== 0o700) fs.chmodSync(path, 0o700);
-        open.push(join(top, `.agentq-${randomBytes(8).toString("hex")}`));
-        fs.renameSync(path, open.at(-1)!);
+        if (!entry.isDirectory()) fs.unlinkSync(path);
+        else if (!removeIfEmpty(path)) directories.push(opened(top, path));
       }
-      if (directory !== top) fs.rmdirSync(directory);
     }
+    for (const directory of directories.slice(1).reverse()) fs.rmdirSync(directory);
     return true;
   } catch (error) {
     if (errnoOf(error) === null) throw error;
     return false;
   }
+}
+
+/** Asked before anything in it is removed: a mount answers EBUSY, and is nobody's debris. */
+function removeIfEmpty(path: string): boolean {
+  try {
+    fs.rmdirSync(path);
+    return true;
+  } catch (error) {
+    if (errnoOf(error) === "ENOTEMPTY" || errnoOf(error) === "EEXIST") return false;
+    throw error;
+  }
+}
+
+/** Makes a directory readable and near; gives where it is then. */
+function opened(top: string, path: string): string {
+  if ((fs.lstatSync(path).mode & 0o700) !== 0o700) fs.chmodSync(path, 0o700);
+  if (Buffer.byteLength(path.slice(top.length)) < DEEP_BYTES) return path;
+  const near = join(top, `.agentq-${randomBytes(8).toString("hex")}`);
+  fs.renameSync(path, near);
+  return near;
 }

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
+import { contained } from "../helpers/containers.ts";
+import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { WITH_GIT } from "./harness/lfs.ts";
 import { makeOrigin, verifyCommand } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
@@ -32,3 +33,17 @@ for (const [left, command] of Object.entries(DEBRIS)) {
     assert.deepEqual(readdirSync(join(agent.dir, ".git/worktrees")), ["verify"]);
   });
 }
+
+scenario("an ignored mount keeps its place and content when the rest is cleared", async () => {
+  const origin = makeOrigin({ files: { "a/f": "tracked\n", ".gitignore": "/a/cache\n" } });
+  const agent = makeAgent(origin, { env: WITH_GIT });
+  const deep = DEBRIS["directories deeper than a path can be"];
+  agentCommit(agent, { note: "1" });
+  await runJson(agent, ["submit", "--verify-cmd", `mkdir a/cache && ${deep}`]);
+  const cache = join(agent.dir, ".git/agentq/worktrees/verify/a/cache");
+  const script = 'mount -t tmpfs none "$0" && touch "$0/kept" && "$@"; test -e "$0/kept"';
+  agentCommit(agent, { note: "2" });
+  const mounted = contained("sh", "-c", script, cache);
+  const { status } = await run(agent, ["submit", "--verify-cmd", "true"], { wrapper: mounted });
+  assert.equal(status, 0);
+});
