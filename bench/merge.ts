@@ -27,13 +27,10 @@ const pairs = all.filter((_, i) => i % every === 0).slice(0, Number(limit))
 
 const started = performance.now();
 const merge = pairMerger(openRepository(repo));
-const trees = pairs.map(([ours, theirs]) => {
-  try {
-    return merge(ours, theirs).tree;
-  } catch {
-    return null;
-  }
-});
+const trees: (string | null)[] = [];
+for (const [ours, theirs] of pairs) {
+  trees.push(await merge(ours, theirs).then(({ tree }) => tree, () => null));
+}
 const own = performance.now() - started;
 const rss = process.resourceUsage().maxRSS;
 

@@ -34,12 +34,12 @@ export async function run(
   return result.clean ? 0 : 1;
 }
 
-type Merger = (ours: string, theirs: string) => MergeResult | Promise<MergeResult>;
+type Merger = (ours: string, theirs: string) => Promise<MergeResult>;
 
 /** In a partial clone what a merge misses is fetched from the remote that promised it. */
 function supplyingMerger(context: Context): Merger {
   const repository = context.repository();
-  const merge = pairMerger(repository);
+  const merge = pairMerger(repository, context.signal);
   const promisor = promisorOf(repository);
   if (promisor === null) return merge;
   return async (ours, theirs) => {
@@ -73,6 +73,7 @@ async function answerLines(
       }
       document = toMergeDocument(await merge(ours, theirs));
     } catch (thrown) {
+      context.signal.throwIfAborted();
       document = toFailedMerge(ours, theirs, toAgentqError(thrown));
     }
     writeOut(`${safeJson(document)}\n`);

@@ -5,12 +5,14 @@
 import { operationInProgress } from "../git/operation.ts";
 import { leaveMergeInProgress, type LeaveOutcome } from "../git/in-progress.ts";
 import { mergeTitle } from "../git/merge-state.ts";
+import { pacer } from "../git/pacer.ts";
 import { supplied } from "../git/supply.ts";
 import type { Repository } from "../git/repository.ts";
 import type { Oid, Origin } from "../git/types.ts";
-import { mergeCommits } from "../merge/merge-commits.ts";
+import { mergeSteps } from "../merge/merge-commits.ts";
 import { overlay } from "../merge/overlay.ts";
 import { repositoryMergeOptions } from "../merge/repository-options.ts";
+import { inTurns } from "../merge/steps.ts";
 
 export type LeftMerge =
   | LeaveOutcome
@@ -58,14 +60,15 @@ export async function leaveRefusedMerge(
 
 /** @throws `object-missing`, with nothing changed */
 async function leave(repository: Repository, refused: RefusedMerge): Promise<LeftMerge> {
-  const { candidate, tip, label } = refused;
+  const { candidate, tip, label, signal } = refused;
   const { objects } = repository;
   const scratch = overlay(objects);
-  const merged = mergeCommits(scratch, candidate, tip, {
-    ...repositoryMergeOptions(repository),
+  const steps = mergeSteps(scratch, candidate, tip, {
+    ...repositoryMergeOptions(repository, signal),
     labels: { ours: "HEAD", theirs: label },
     gated: true,
   });
+  const merged = await inTurns(steps, pacer(signal));
   if (merged.clean) {
     return { left: false, reason: "clean", message: `The merge with ${label} passes by now.` };
   }

@@ -78,22 +78,22 @@ function* applyAll(state: MergeState, renames: readonly Pair[]): Steps<boolean> 
     if (!old || old.clean) continue;
     const next = renames[i + 1];
     if (next && next.one.path === pair.one.path) {
-      clean = renamedTwice(state, pair.one.path, pair.two.path, next.two.path);
+      clean = yield* renamedTwice(state, pair.one.path, pair.two.path, next.two.path);
       i++;
     } else {
-      renamedOnce(state, pair, old);
+      yield* renamedOnce(state, pair, old);
     }
   }
   return clean;
 }
 
 /** Both sides renamed the file: to the same place, or to two. */
-function renamedTwice(
+function* renamedTwice(
   state: MergeState,
   from: string,
   oursPath: string,
   theirsPath: string,
-): boolean {
+): Steps<boolean> {
   const base = state.paths.get(from)!;
   const ours = state.paths.get(oursPath)!;
   const theirs = state.paths.get(theirsPath)!;
@@ -104,7 +104,7 @@ function renamedTwice(
     base.clean = true;
     return true;
   }
-  const merged = mergeContent(
+  const merged = yield* mergeContent(
     state,
     from,
     [base.stages[0], ours.stages[OURS], theirs.stages[THEIRS]],
@@ -136,7 +136,7 @@ function renamedTwice(
 }
 
 /** One side renamed the file; the other kept, changed or deleted it. */
-function renamedOnce(state: MergeState, pair: Pair, old: Entry): void {
+function* renamedOnce(state: MergeState, pair: Pair, old: Entry): Steps<void> {
   const from = pair.one.path;
   const to = pair.two.path;
   // A directory's rename brought it back to where all its versions are. Emptying the old name would delete the
@@ -173,7 +173,7 @@ function renamedOnce(state: MergeState, pair: Pair, old: Entry): void {
     // Nothing can be made of a link and a submodule: git fails an assertion here, we leave it unmerged.
     if (!sameKind) target.pathClash = true;
     const merged = sameKind
-      ? mergeContent(state, from, stages, origins, 1 + 2 * state.depth)
+      ? yield* mergeContent(state, from, stages, origins, 1 + 2 * state.depth)
       : { clean: false, result: stages[side] };
     const isGated = state.options.gated && state.depth === 0 && target.matches === 6;
     // Without the rename, the old name is a conflict of a change and a deletion, and both files are there.

@@ -4,6 +4,7 @@ import { commitGraph, isAncestor } from "./graph.ts";
 import { isLink, isRegular, isSubmodule, KIND, type Version } from "./entry.ts";
 import { hasNul } from "./similarity.ts";
 import { byteString, type MergeState, note, pathText } from "./state.ts";
+import { awaited, type Steps } from "./steps.ts";
 import { mergeTexts } from "./text/merge3.ts";
 import type { MergeDriver } from "./types.ts";
 
@@ -21,13 +22,13 @@ const MARKER_SIZE = 7;
  * attributes; `origins` are the names in the three trees, for the markers; `longerMarkers` keeps the
  * markers of a merge of merges apart from those already in the text.
  */
-export function mergeContent(
+export function* mergeContent(
   state: MergeState,
   path: string,
   [base, ours, theirs]: readonly [Version, Version, Version],
   origins: readonly [string, string, string],
   longerMarkers: number,
-): ContentMerge {
+): Steps<ContentMerge> {
   let clean = true;
   let mode: number;
   if (ours.mode === theirs.mode || ours.mode === base.mode) mode = theirs.mode;
@@ -43,7 +44,7 @@ export function mergeContent(
 
   const sameKind = (base.mode & KIND) === (ours.mode & KIND);
   if (isRegular(ours.mode)) {
-    const merged = mergeFile(
+    const merged = yield* mergeFile(
       state,
       path,
       [sameKind ? base.oid : "", ours.oid, theirs.oid],
@@ -81,13 +82,13 @@ function readBlob(state: MergeState, oid: string): Uint8Array {
   return data;
 }
 
-function mergeFile(
+function* mergeFile(
   state: MergeState,
   path: string,
   [baseOid, oursOid, theirsOid]: readonly [string, string, string],
   origins: readonly [string, string, string],
   longerMarkers: number,
-): { clean: boolean; oid: string } {
+): Steps<{ clean: boolean; oid: string }> {
   const { options, db } = state;
   let base = readBlob(state, baseOid);
   let ours = readBlob(state, oursOid);
@@ -116,7 +117,7 @@ function mergeFile(
     if (!options.runDriver) {
       throw new AgentqError("internal", `Nothing runs the merge driver ${driver.name}.`);
     }
-    const run = options.runDriver({
+    const running = options.runDriver({
       command: driver.custom.command,
       base,
       ours,
@@ -124,6 +125,7 @@ function mergeFile(
       path,
       markerSize,
     });
+    const run = running instanceof Promise ? yield* awaited(running) : running;
     return { clean: run.status === 0, oid: db.write("blob", run.data) };
   }
 

@@ -1,24 +1,69 @@
 /** Merge drivers that the clone's configuration defines: `merge.<name>.driver`. */
-import { runOnFiles } from "../platform/command-sync.ts";
+import { Buffer } from "node:buffer";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { AgentqError } from "../errors.ts";
+import { quotePath } from "../git/path-quote.ts";
+import { errnoOf, ioError, writingTo } from "../platform/durable.ts";
+import { randomBytes } from "../platform/hash.ts";
 import { byteString } from "../platform/path-bytes.ts";
+import { runCommand } from "../platform/process.ts";
 import type { DriverCall, DriverResult } from "./types.ts";
 
-/** A runner for {@link MergeOptions.runDriver}: with `sh -c`, in `cwd`. */
-export function driverRunner(cwd: string): (call: DriverCall) => DriverResult {
-  return ({ command, base, ours, theirs, path, markerSize }) =>
-    runOnFiles(
-      { base, ours, theirs },
-      "ours",
-      (files) =>
-        expandPlaceholders(byteString(command), {
-          O: byteString(quote(files.base!)),
-          A: byteString(quote(files.ours!)),
-          B: byteString(quote(files.theirs!)),
-          L: String(markerSize),
-          P: quotePathname(path),
-        }),
+/**
+ * Runs a driver with `sh` in `cwd`, its output on stderr. As with git its three files are plain names there.
+ * @throws `config-invalid` where it leaves no result; `command-not-started`, `io-error`; the signal's reason
+ */
+export async function runDriver(
+  { command, base, ours, theirs, path, markerSize }: DriverCall,
+  cwd: string,
+  signal?: AbortSignal,
+): Promise<DriverResult> {
+  const made = [mkdtempSync(join(tmpdir(), "agentq-merge-"))];
+  const write = (file: string, data: Uint8Array) => {
+    made.push(file);
+    writingTo(file, () => writeFileSync(file, data, { mode: 0o600, flag: "wx" }));
+  };
+  try {
+    const [O, A, B] = [base, ours, theirs].map((data) => {
+      const name = `.merge_file_${randomBytes(6).toString("hex")}`;
+      write(join(cwd, name), data);
+      return name;
+    }) as [string, string, string];
+    // The shell reads it from a file: an argument can only be text, and shows in `ps` with any password in it.
+    const script = join(made[0]!, "command");
+    const values = { O, A, B, L: String(markerSize), P: quoted(path) };
+    write(script, Buffer.from(expandPlaceholders(byteString(command), values), "latin1"));
+    const { exit } = await runCommand(`. ${quoted(script)}`, {
       cwd,
-    );
+      timeoutMs: Infinity,
+      onOutput: passOn,
+      ...(signal && { signal }),
+    });
+    return { status: exit ?? 128, data: resultIn(join(cwd, A), path) };
+  } finally {
+    for (const one of made) rmSync(one, { recursive: true, force: true });
+  }
+}
+
+function passOn(chunk: Uint8Array): void {
+  try {
+    writeFileSync(2, chunk);
+  } catch {
+    // Nobody reads it: no reason to fail the merge.
+  }
+}
+
+function resultIn(file: string, path: string): Uint8Array {
+  try {
+    return readFileSync(file);
+  } catch (cause) {
+    if (errnoOf(cause) !== "ENOENT") throw ioError("read", file, cause);
+    throw new AgentqError("config-invalid", `The merge driver of ${quotePath(path)} removed %A.`, {
+      hint: "A driver (merge.NAME.driver) has to leave its result in that file.",
+    });
+  }
 }
 
 /** `%%` is a percent sign; a placeholder that isn't known stays. */
@@ -29,12 +74,7 @@ export function expandPlaceholders(
   return command.replace(/%(.)/gs, (all, key: string) => key === "%" ? "%" : values[key] ?? all);
 }
 
-/** One word of a shell command, whatever is in it. */
-function quote(word: string): string {
-  return /^[A-Za-z0-9_/.+:=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-}
-
-/** The same for a path, always between quotes, as git does it: a driver may have been written for that. */
-function quotePathname(path: string): string {
+/** One word of a shell command, always between quotes, as git does it: a driver may have been written for that. */
+function quoted(path: string): string {
   return `'${path.replace(/['!]/g, "'\\$&'")}'`;
 }

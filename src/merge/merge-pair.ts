@@ -1,13 +1,15 @@
 /** `merge-tree`: the merge of two revisions as a document. */
 import * as z from "zod/mini";
 import type { AgentqError } from "../errors.ts";
+import { pacer } from "../git/pacer.ts";
 import type { Repository } from "../git/repository.ts";
 import { resolveCommit } from "../git/revision.ts";
 import { commitGraph } from "./graph.ts";
-import { mergeCommits } from "./merge-commits.ts";
+import { mergeSteps } from "./merge-commits.ts";
 import { overlay } from "./overlay.ts";
 import { repositoryMergeOptions } from "./repository-options.ts";
 import { pathText } from "./state.ts";
+import { inTurns } from "./steps.ts";
 import type { MergeResult } from "./types.ts";
 
 /** `agentq.merge/1`. */
@@ -37,19 +39,21 @@ export const mergeDocument = z.union([
 export type MergeDocument = z.infer<typeof mergeDocument>;
 
 /** Makes a merger for many pairs of one repository: commits are parsed once, settings read once. */
-export function pairMerger(repository: Repository): (ours: string, theirs: string) => MergeResult {
+export function pairMerger(
+  repository: Repository,
+  signal?: AbortSignal,
+): (ours: string, theirs: string) => Promise<MergeResult> {
   const { objects } = repository;
   const graph = commitGraph(objects);
-  const options = repositoryMergeOptions(repository);
-  return (ours, theirs) => {
+  const options = repositoryMergeOptions(repository, signal);
+  return async (ours, theirs) => {
     const left = resolveCommit(repository, ours);
     const right = resolveCommit(repository, theirs);
     const scratch = overlay(objects);
-    const result = mergeCommits(scratch, left, right, {
-      ...options,
-      graph,
-      labels: { ours, theirs },
-    });
+    const result = await inTurns(
+      mergeSteps(scratch, left, right, { ...options, graph, labels: { ours, theirs } }),
+      pacer(signal),
+    );
     // Like git: the tree can be looked at, though no ref leads to it.
     const made = scratch.newObjects();
     if (made.length > 0) {

@@ -14,16 +14,16 @@ import {
   workTreeFiles,
   workTreeSettings,
 } from "../git/work-tree-settings.ts";
-import { driverRunner } from "./driver.ts";
 import type { ConflictStyle } from "./text/merge3.ts";
 import type { MergeDriver, MergeOptions } from "./types.ts";
 
 /**
  * The options under which git itself would merge in this clone: `merge.*` settings, attributes of the
  * work tree (a bare repository has its info/attributes only), drivers, submodules that are there.
+ * @param signal ends a running driver
  * @throws `config-invalid`
  */
-export function repositoryMergeOptions(repository: Repository): MergeOptions {
+export function repositoryMergeOptions(repository: Repository, signal?: AbortSignal): MergeOptions {
   const { config, workTree, gitDir } = repository;
   const lookup = repositoryAttributes(
     repository,
@@ -59,7 +59,8 @@ export function repositoryMergeOptions(repository: Repository): MergeOptions {
     style: conflictStyle(config.get("merge.conflictStyle")),
     drivers,
     ...(defaultDriver === null ? {} : { defaultDriver }),
-    runDriver: driverRunner(workTree ?? gitDir),
+    runDriver: async (call) =>
+      (await import("./driver.ts")).runDriver(call, workTree ?? gitDir, signal),
     ...(config.getBoolean("merge.renormalize") ? { renormalize } : {}),
     ...(renameLimit === null ? {} : { renameLimit }),
     directoryRenames: directoryRenames(config),

@@ -39,7 +39,7 @@ export function* resolvePaths(state: MergeState): Steps<Oid> {
     enter(state, open, entry.directory);
     const { entries } = open[open.length - 1]!;
     if (entry.clean) put(entries, path, entry);
-    else decide(state, path, entry, entries);
+    else yield* decide(state, path, entry, entries);
   }
   while (open.length > 1) close(state, open);
   return state.db.write("tree", serializeTree(open[0]?.entries ?? []));
@@ -74,7 +74,7 @@ function put(entries: TreeEntry[], path: string, entry: Entry): void {
   entries.push({ mode: entry.result.mode, path: baseName(path), oid: entry.result.oid });
 }
 
-function decide(state: MergeState, path: string, entry: Entry, entries: TreeEntry[]): void {
+function* decide(state: MergeState, path: string, entry: Entry, entries: TreeEntry[]): Steps<void> {
   let fileSide: Side = OURS;
   if (entry.dirs !== 0) {
     put(entries, path, entry);
@@ -114,7 +114,7 @@ function decide(state: MergeState, path: string, entry: Entry, entries: TreeEntr
   } else if (entry.files >= 6 && (ours.mode & KIND) !== (theirs.mode & KIND)) {
     path = decideTypes(state, path, entry, entries);
   } else if (entry.files >= 6) {
-    decideContent(state, path, entry, fileSide);
+    yield* decideContent(state, path, entry, fileSide);
   } else if (entry.files === 3 || entry.files === 5) {
     decideDeleted(state, path, entry);
   } else if (entry.files === 2 || entry.files === 4) {
@@ -196,8 +196,13 @@ function decideTypes(state: MergeState, path: string, entry: Entry, entries: Tre
   return oursPath;
 }
 
-function decideContent(state: MergeState, path: string, entry: Entry, fileSide: Side): void {
-  const merged = mergeContent(state, path, entry.stages, entry.origins, state.depth * 2);
+function* decideContent(
+  state: MergeState,
+  path: string,
+  entry: Entry,
+  fileSide: Side,
+): Steps<void> {
+  const merged = yield* mergeContent(state, path, entry.stages, entry.origins, state.depth * 2);
   entry.clean = merged.clean && !entry.typeClash && !entry.pathClash;
   entry.result = merged.result;
   entry.gone = merged.result.mode === 0;

@@ -3,14 +3,24 @@
  * of a lock. Who has nothing else to do takes them all at once.
  */
 
-/** Work that is left off now and then, and comes to a `T`. */
-export type Steps<T> = Generator<void, T, void>;
+import { AgentqError } from "../errors.ts";
+
+/** Work that is left off now and then, and comes to a `T`. Where it yields a promise, it can't go on before that. */
+export type Steps<T> = Generator<void | Promise<unknown>, T, void>;
+
+/** A step that waits. Only {@link inTurns} can take it. */
+export function* awaited<T>(promise: Promise<T>): Steps<T> {
+  let result: T;
+  yield promise.then((value) => result = value);
+  return result!;
+}
 
 /** Does all of it. */
 export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {
     const { done, value } = steps.next();
     if (done) return value;
+    if (value) throw new AgentqError("internal", "Work that waits can't be done at once.");
   }
 }
 
@@ -25,7 +35,7 @@ export async function inTurns<T>(
   for (;;) {
     const { done, value } = steps.next();
     if (done) return value;
-    const turn = pause();
+    const turn = value || pause();
     if (turn) await turn;
   }
 }

@@ -99,8 +99,8 @@ export interface MergeOptions {
   readonly drivers?: ReadonlyMap<string, MergeDriver>;
   /** `merge.default`: the driver of paths without a `merge` attribute. */
   readonly defaultDriver?: string;
-  /** Runs a driver's command. Without it a path with a custom driver is an error. */
-  readonly runDriver?: (call: DriverCall) => DriverResult;
+  /** Runs a driver's command. Without it a path with a custom driver is an error. `mergeCommits` can't wait for a promise. */
+  readonly runDriver?: (call: DriverCall) => DriverResult | Promise<DriverResult>;
   /** `merge.renormalize`: brings a blob to the form it would be committed in. */
   readonly renormalize?: (path: string, data: Uint8Array) => Uint8Array;
   /** `merge.renameLimit` (else `diff.renameLimit`); 7000 unless positive. */

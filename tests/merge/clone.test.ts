@@ -29,15 +29,15 @@ function branches(base: Files, one: Files, two: Files): string {
 }
 
 /** Both answers must be the same, down to the marked text. */
-function compare(
+async function compare(
   dir: string,
   one = "one",
   two = "two",
-): { clean: boolean; show(path: string): string } {
+): Promise<{ clean: boolean; show(path: string): string }> {
   const expected = tryGit(dir, ["merge-tree", "--write-tree", "--no-messages", one, two]);
   const repository = openRepository(dir);
   try {
-    const own = pairMerger(repository)(one, two);
+    const own = await pairMerger(repository)(one, two);
     const [tree, ...stages] = expected.stdout.trimEnd().split("\n");
     assert.equal(own.tree, tree, git(dir, "diff", tree!, own.tree));
     assert.equal(own.clean, expected.status === 0);
@@ -60,7 +60,7 @@ const BOTH: [Files, Files, Files] = [
 ];
 
 describe("a merge in a clone gives what git merge-tree gives there", () => {
-  test("merge=union, -merge, binary and conflict-marker-size", () => {
+  test("merge=union, -merge, binary and conflict-marker-size", async () => {
     for (
       const attribute of [
         "merge=union",
@@ -76,20 +76,20 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
         BOTH[1],
         BOTH[2],
       );
-      compare(dir);
+      await compare(dir);
     }
   });
 
-  test("merge.conflictStyle", () => {
+  test("merge.conflictStyle", async () => {
     for (const style of ["merge", "diff3", "zdiff3"]) {
       const dir = branches(...BOTH);
       git(dir, "config", "merge.conflictStyle", style);
-      const { show } = compare(dir);
+      const { show } = await compare(dir);
       assert.equal(show("f").includes("|||||||"), style !== "merge");
     }
   });
 
-  test("a driver that the configuration defines: placeholders, conflict, quoting of odd names", () => {
+  test("a driver that the configuration defines: placeholders, conflict, quoting of odd names", async () => {
     const name = "it's a $(touch x) name";
     const dir = branches(
       { [name]: "base\n", "g": "base\n", ".gitattributes": "* merge=mine\n" },
@@ -102,12 +102,12 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
       "merge.mine.driver",
       "cat %O %B >> %A; echo %L %P 100%% >> %A; test %P != g",
     );
-    const { show, clean } = compare(dir);
+    const { show, clean } = await compare(dir);
     assert.equal(clean, false);
     assert.equal(show(name), `one\nbase\ntwo\n7 ${name} 100%`);
   });
 
-  test("%P is quoted as git quotes it, whatever the name needs", () => {
+  test("%P is quoted as git quotes it, whatever the name needs", async () => {
     const names = [
       "plain",
       "d",
@@ -140,29 +140,34 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
         'echo "%P" > %A',
         "printf '%%s' '%P' > %A",
         "echo %P > %A; exit 3",
+        'cat "$PWD/%B" "./%O" >> "%A"',
       ]
     ) {
       git(dir, "config", "merge.mine.driver", driver);
       const expected = gitAnswers(dir, [["one", "two"]])[0];
-      assert.deepEqual(ownAnswer(pairMerger(openRepository(dir))("one", "two")), expected, driver);
+      assert.deepEqual(
+        ownAnswer(await pairMerger(openRepository(dir))("one", "two")),
+        expected,
+        driver,
+      );
     }
   });
 
-  test("an attribute alone runs nothing", () => {
+  test("an attribute alone runs nothing", async () => {
     const dir = branches({ ...BOTH[0], ".gitattributes": "* merge=mine\n" }, BOTH[1], BOTH[2]);
-    assert.match(compare(dir).show("f"), /^<<<<<<< one$/m);
+    assert.match((await compare(dir)).show("f"), /^<<<<<<< one$/m);
   });
 
-  test("a driver without a command is an error", () => {
+  test("a driver without a command is an error", async () => {
     const dir = branches({ ...BOTH[0], ".gitattributes": "* merge=mine\n" }, BOTH[1], BOTH[2]);
     git(dir, "config", "merge.mine.name", "no command");
-    assert.throws(
+    await assert.rejects(
       () => pairMerger(openRepository(dir))("one", "two"),
       (error) => isAgentqError(error, "config-invalid"),
     );
   });
 
-  test("merge.text.driver is for merge=text alone", () => {
+  test("merge.text.driver is for merge=text alone", async () => {
     const settings: [string, boolean][] = [
       ["", false],
       ["f merge\n", false],
@@ -177,14 +182,14 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
       for (const name of ["text", "binary"]) {
         git(dir, "config", `merge.${name}.driver`, "echo driver > %A");
       }
-      const { clean, show } = compare(dir);
+      const { clean, show } = await compare(dir);
       assert.deepEqual([clean, show("f") === "driver"], [runs, runs], attributes);
       git(dir, "config", "merge.default", "binary");
-      compare(dir);
+      await compare(dir);
     }
   });
 
-  test("values of merge.*, diff.* and core.abbrev that mean nothing: ignored or refused as git does", () => {
+  test("values of merge.*, diff.* and core.abbrev that mean nothing: ignored or refused as git does", async () => {
     const lines = [
       ...["conflictStyle", "directoryRenames", "renameLimit", "renormalize", "default"].flatMap((
         key,
@@ -241,7 +246,7 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
       const expected = gitAnswers(dir, [["one", "two"]])[0];
       let own;
       try {
-        own = ownAnswer(pairMerger(openRepository(dir))("one", "two"));
+        own = ownAnswer(await pairMerger(openRepository(dir))("one", "two"));
       } catch (error) {
         if (!isAgentqError(error, "config-invalid")) throw error;
         own = null;
@@ -252,7 +257,7 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
     assert.ok(refused > 20 && refused < lines.length - 20, `${refused} of ${lines.length}`);
   });
 
-  test("merge.renormalize with text and eol", () => {
+  test("merge.renormalize with text and eol", async () => {
     const dir = branches(
       { f: "1\n2\n3\n", g: "1\n2\n3\n" },
       { f: "1\r\n2\r\n3\r\nours\r\n" },
@@ -261,20 +266,20 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
     writeFileSync(join(dir, ".git/info/attributes"), "* text=auto\n");
     git(dir, "config", "merge.renormalize", "true");
     git(dir, "config", "core.autocrlf", "false");
-    assert.equal(compare(dir).clean, true);
+    assert.equal((await compare(dir)).clean, true);
   });
 
-  test("merge.renormalize with a side that took up working-tree-encoding", () => {
+  test("merge.renormalize with a side that took up working-tree-encoding", async () => {
     const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, "utf16le");
     const dir = branches({ f: utf16("1\n2\n3\n") }, { f: "1\n2\n3\n4\n" }, {
       f: utf16("0\n1\n2\n3\n"),
     });
     writeFileSync(join(dir, ".git/info/attributes"), "f text working-tree-encoding=UTF-16\n");
     git(dir, "config", "merge.renormalize", "true");
-    assert.equal(compare(dir).clean, true);
+    assert.equal((await compare(dir)).clean, true);
   });
 
-  test("merge.renormalize with every kind deleted by one side and changed by the other", () => {
+  test("merge.renormalize with every kind deleted by one side and changed by the other", async () => {
     const dir = makeRepo(tempDir());
     const modes = ["100644", "100755", "120000", "160000"];
     const contents = ["1\n2\n", "1\r\n2\r\n", "1\n3\n", "\r\n", "target\r\n", "target\n"];
@@ -301,16 +306,18 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
     writeFileSync(join(dir, ".git/info/attributes"), "* text=auto\n");
     git(dir, "config", "merge.renormalize", "true");
     const merge = pairMerger(openRepository(dir));
-    const own = pairs.map(([ours, theirs]) => ownAnswer(merge(ours, theirs)));
+    const own = (await Promise.all(pairs.map(([ours, theirs]) => merge(ours, theirs)))).map((one) =>
+      ownAnswer(one)
+    );
     assert.deepEqual(own, gitAnswers(dir, pairs));
     const clean = own.filter((answer) => answer.clean).length;
     assert.ok(clean > 60 && clean < own.length - 60, `${clean} of ${own.length}`);
   });
 
-  test("merge.default, merge.renameLimit and merge.directoryRenames", () => {
+  test("merge.default, merge.renameLimit and merge.directoryRenames", async () => {
     const dir = branches(...BOTH);
     git(dir, "config", "merge.default", "union");
-    assert.equal(compare(dir).clean, true);
+    assert.equal((await compare(dir)).clean, true);
     const text = Array.from({ length: 20 }, (_, i) => `line ${i}\n`).join("");
     for (const value of ["true", "false", "conflict"]) {
       const moved = branches(
@@ -323,11 +330,11 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
       git(moved, "commit", "-q", "--amend", "--no-edit");
       git(moved, "checkout", "-q", "main");
       git(moved, "config", "merge.directoryRenames", value);
-      assert.equal(compare(moved).clean, value !== "conflict");
+      assert.equal((await compare(moved)).clean, value !== "conflict");
     }
   });
 
-  test("submodules: fast-forwarded where they are checked out, else a conflict", () => {
+  test("submodules: fast-forwarded where they are checked out, else a conflict", async () => {
     const inner = makeRepo(tempDir());
     const ids = ["a", "b", "c"].map((name) => commit(inner, name, { f: name }));
     git(inner, "checkout", "-q", "-b", "aside", ids[1]!);
@@ -344,20 +351,20 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
       at(id);
     }
     git(dir, "checkout", "-q", "main");
-    assert.equal(compare(dir).clean, false);
+    assert.equal((await compare(dir)).clean, false);
     git(dir, "clone", "-q", inner, "sub");
-    assert.equal(compare(dir).clean, true);
-    assert.equal(compare(dir, "two", "one").clean, true);
-    assert.equal(compare(dir, "two", "three").clean, false);
+    assert.equal((await compare(dir)).clean, true);
+    assert.equal((await compare(dir, "two", "one")).clean, true);
+    assert.equal((await compare(dir, "two", "three")).clean, false);
   });
 
-  test("names that differ in case only, spaces, newlines and bytes that are no UTF-8", () => {
+  test("names that differ in case only, spaces, newlines and bytes that are no UTF-8", async () => {
     const dir = branches(
       { "Name": "1\n", "name": "2\n", "new\nline": "x\n", "Ünï": "u\n" },
       { "NAME": "3\n", "new\nline": "one\n", "Ünï": "one\n" },
       { "name": "22\n", "new\nline": "two\n", "Ünï": "two\n" },
     );
-    const own = pairMerger(openRepository(dir))("one", "two");
+    const own = await pairMerger(openRepository(dir))("one", "two");
     assert.deepEqual(
       own.conflicts.map(({ path }) => Buffer.from(path, "latin1").toString("utf8")),
       ["new\nline", "Ünï"],
@@ -369,7 +376,7 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
   });
 });
 
-test("a document shows every name in one form that leads back to its bytes", () => {
+test("a document shows every name in one form that leads back to its bytes", async () => {
   // Byte strings, and what is shown of each.
   const shown: Record<string, string> = {
     "\xff\xfe": '"\\377\\376"',
@@ -390,7 +397,7 @@ test("a document shows every name in one form that leads back to its bytes", () 
     return git(dir, "commit-tree", "-m", content, ...parents.flatMap((p) => ["-p", p]), tree);
   };
   const base = at("base\n");
-  const result = pairMerger(openRepository(dir))(at("one\n", base), at("two\n", base));
+  const result = await pairMerger(openRepository(dir))(at("one\n", base), at("two\n", base));
   const document = toMergeDocument(result);
   assert.ok("conflicts" in document);
   const paths = document.conflicts.map(({ path }) => path);
