@@ -94,6 +94,11 @@ export function toWorkTree(blob: Uint8Array, conversion: Conversion, oid: Oid): 
   return data;
 }
 
+/** Whether {@link toWorkTree} leaves a blob in UTF-8 against its working-tree-encoding, which git may well know. */
+export function isUnencodable(blob: Uint8Array, { encoding }: Conversion): boolean {
+  return encoding !== null && blob.length > 0 && encodeFromUtf8(blob, encoding) === null;
+}
+
 /**
  * The blob that `git add` would make of a file's bytes; null when its working-tree-encoding can't be
  * decoded, which git refuses to add.

@@ -46,7 +46,7 @@ import { isGitlinkMode, isSymlinkMode } from "./tree.ts";
 import { storeTree } from "./tree-store.ts";
 import { type ExpandedTree, expandTree, type TreeLeaf } from "./tree-leaves.ts";
 import type { ObjectReader, Oid } from "./types.ts";
-import { conversionFor } from "./eol.ts";
+import { conversionFor, isUnencodable } from "./eol.ts";
 import { openWorkTree } from "./work-tree.ts";
 
 /** The part of a merge's result that is needed here; paths are byte strings. */
@@ -74,6 +74,7 @@ export type NotLeft =
   | "uncommitted changes"
   | "untracked files"
   | "content filters"
+  | "encodings"
   | AgentqError["code"];
 
 export type LeaveOutcome =
@@ -197,18 +198,10 @@ async function leave(
     };
     writeJournal(repository, journal);
     const writers = makeWriters(repository, workTree, journal.nonce, index.entries, merged.leaves);
-    const filtered = unfiltered(writers.after, plan).filter((path) =>
-      isSmudged(
-        config,
-        conversionFor(writers.after.attributes.of(path), writers.after.settings.eol),
-      )
-    );
-    if (filtered.length > 0) {
+    const unwritable = unwritableFiles(config, writers.after, plan);
+    if (unwritable !== null) {
       dropJournal(repository, journal);
-      const message = `${
-        naming(filtered)
-      } would need a content filter of this clone, and none is run.`;
-      return refused("content filters", message, filtered);
+      return unwritable;
     }
     try {
       const stats = await applyChanges(writers.after, plan.changes, pacer(), assertUntouched);
@@ -271,15 +264,40 @@ function mergedEntries(
   return entries;
 }
 
-/** What git would pass through a program, and `git add` through its counterpart: as it is, it would be damaged there. */
-function isSmudged(config: GitConfig, { filter }: { readonly filter: string | null }): boolean {
-  return filter !== null &&
-    ["smudge", "process"].some((word) => !!config.get(`filter.${filter}.${word}`));
+/** Files that git would write otherwise than can be done here: `git add` would convert them back, and damage them. */
+function unwritableFiles(
+  config: GitConfig,
+  writer: FileWriter,
+  plan: MergePlan,
+): LeaveOutcome | null {
+  const files = writtenFiles(writer, plan);
+  const filtered = files.filter(({ conversion: { filter } }) =>
+    filter !== null &&
+    ["smudge", "process"].some((word) => !!config.get(`filter.${filter}.${word}`))
+  ).map(({ path }) => path);
+  if (filtered.length > 0) {
+    const message = `${
+      naming(filtered)
+    } would need a content filter of this clone, and none is run.`;
+    return refused("content filters", message, filtered);
+  }
+  const foreign = files.filter(({ oid, conversion }) =>
+    conversion.encoding !== null && isUnencodable(writer.objects.read(oid).data, conversion)
+  ).map(({ path }) => path);
+  if (foreign.length === 0) return null;
+  const message = `agentq can't write ${naming(foreign)} in the working-tree-encoding that is set.`;
+  return refused("encodings", message, foreign);
 }
 
-function unfiltered(writer: FileWriter, plan: MergePlan): string[] {
-  return plan.changes.filter(({ path, after }) =>
-    after !== null && !isGitlinkMode(after.mode) && !isSymlinkMode(after.mode) &&
-    conversionFor(writer.attributes.of(path), writer.settings.eol).filter !== null
-  ).map(({ path }) => path);
+const unfiltered = (writer: FileWriter, plan: MergePlan): string[] =>
+  writtenFiles(writer, plan).filter(({ conversion }) => conversion.filter !== null).map((
+    { path },
+  ) => path);
+
+function writtenFiles({ attributes, settings }: FileWriter, plan: MergePlan) {
+  return plan.changes.flatMap(({ path, after }) =>
+    after === null || isGitlinkMode(after.mode) || isSymlinkMode(after.mode)
+      ? []
+      : [{ path, oid: after.oid, conversion: conversionFor(attributes.of(path), settings.eol) }]
+  );
 }

@@ -3,9 +3,11 @@
  *
  * Decoding is the platform's TextDecoder. The platform encodes nothing but UTF-8, so the way back is
  * UTF-16 and UTF-32 by hand and, for the one- to three-byte encodings, the decoder's own table turned
- * round. Both give null for what can't be converted without loss: the caller keeps the bytes.
+ * round. Other encodings are left to the system's `iconv`, whose tables are git's. Both give null
+ * for what can't be converted without loss: the caller keeps the bytes.
  */
 import { Buffer } from "node:buffer";
+import { nodeChildProcess } from "../platform/builtins.ts";
 import { asBuffer } from "./oid.ts";
 
 /** UTF-16/32 in all their spellings: unit size, byte order, and what is said about the mark. */
@@ -47,7 +49,7 @@ export function encodeFromUtf8(data: Uint8Array, encoding: string): Uint8Array |
     return utf.unit === 2 ? encodeUtf16(marked, utf.bigEndian) : encodeUtf32(marked, utf.bigEndian);
   }
   const table = tableOf(encoding);
-  if (table === null) return null;
+  if (table === null) return iconv(data, "UTF-8", encoding);
   const out: number[] = [];
   for (const char of text) {
     const code = table.get(char);
@@ -83,9 +85,21 @@ function decode(data: Buffer, encoding: string): string | null {
   if (limit !== null) return data.every((byte) => byte < limit) ? data.toString("latin1") : null;
   try {
     return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(data);
-  } catch {
-    return null;
+  } catch (error) {
+    // A RangeError is about the name, a TypeError about the bytes.
+    return error instanceof RangeError ? iconv(data, encoding, "UTF-8")?.toString() ?? null : null;
   }
+}
+
+/** Null also where there is no such program. The names come from a branch: none may be an option or a path. */
+function iconv(input: Uint8Array, from: string, to: string): Buffer | null {
+  if (![from, to].every((name) => /^\w[\w.:+-]{0,63}$/.test(name))) return null;
+  const { status, stdout } = nodeChildProcess().spawnSync("iconv", ["-f", from, "-t", to], {
+    input,
+    maxBuffer: 8 * input.length + 1024,
+    stdio: ["pipe", "pipe", "ignore"],
+  });
+  return status === 0 ? stdout : null;
 }
 
 /** The byte order that the mark at the beginning tells, null without a mark. */
