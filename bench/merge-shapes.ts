@@ -227,17 +227,36 @@ const shapes: Record<string, Shape> = {
       return () => assert.ok(checkGate(db, { tip: parents[1]!, candidate }).ok);
     },
   },
+  "the gate on a merge commit that moves every new file": {
+    unit: "1,000 files",
+    sizes: [2_500, 5_000, 10_000, 20_000],
+    prepare(n) {
+      const db = memory();
+      const commit = treeCommitter(db);
+      const files = Array.from({ length: n }, (_, i) => blob(db, lines(20, (k) => `v${i}_${k}\n`)));
+      const named = (prefix: string) => tree(db, files.map((oid, i) => [prefix + i, FILE, oid]));
+      const base = commit(tree(db, []), []);
+      const parents = [commit(tree(db, []), [base]), commit(named("old"), [base])];
+      const candidate = commit(named("new"), parents);
+      return () => assert.ok(checkGate(db, { tip: parents[1]!, candidate }).ok);
+    },
+  },
 };
 
 /** Makes commits of one file. */
 function committer(db: ObjectDatabase): (content: string, parents: readonly Oid[]) => Oid {
+  const commit = treeCommitter(db);
+  return (content, parents) => commit(tree(db, [["f", FILE, blob(db, content)]]), parents);
+}
+
+function treeCommitter(db: ObjectDatabase): (tree: Oid, parents: readonly Oid[]) => Oid {
   let time = 1;
-  return (content, parents) => {
+  return (tree, parents) => {
     const who = `A <a@b> ${time++} +0000`;
     return db.write(
       "commit",
       serializeCommit({
-        tree: tree(db, [["f", FILE, blob(db, content)]]),
+        tree,
         parents: [...parents],
         author: who,
         committer: who,

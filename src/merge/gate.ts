@@ -21,6 +21,7 @@ import { isCaughtUp, isReverted, undoesLoss } from "./gate/reverted.ts";
 import type { Loss } from "./gate/loss.ts";
 import { adviceOn, type LossyMerge, oldestFirst, type StandingLoss } from "./gate/advice.ts";
 import {
+  idleDropsReport,
   type LaterMerges,
   markersReport,
   type MergeCommit,
@@ -77,9 +78,24 @@ export const checkGate = (db: CommitReader, request: GateRequest): GateVerdict =
 
 /** The same, left off now and then. Who goes on with it gets what `checkGate` throws. */
 export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVerdict> {
+  const { drops = [] } = request;
+  const matches = dropMatcher(drops);
+  const excused: string[] = [];
+  const verdict = yield* inspect(db, request, (path) => matches(path) && excused.push(path) > 0);
+  if (verdict.ok || verdict.reason === "merge refused") return verdict;
+  const idle = drops.filter((drop) =>
+    !excused.some(dropMatcher([drop])) && !verdict.files.includes(drop)
+  );
+  return { ...verdict, report: verdict.report + idleDropsReport(idle) };
+}
+
+function* inspect(
+  db: CommitReader,
+  request: GateRequest,
+  declared: (path: string) => boolean,
+): Steps<GateVerdict> {
   const { tip, candidate, options = {} } = request;
   const graph = options.graph ?? commitGraph(db, options.shallow);
-  const declared = dropMatcher(request.drops ?? []);
 
   const brought = request.brought ?? commitsBetween(db, tip, candidate);
   const refused = yield* inspectCandidate(db, graph, request, brought, declared);
@@ -171,6 +187,7 @@ function* inspectCandidate(
     const standing = forgiveness(db, oid, candidate, later, tell);
     const losses: StandingLoss[] = [];
     for (const judged of found) {
+      yield;
       if (undoesLoss(db, { oid, parentOids }, judged, lossy)) continue;
       const loss = yield* standing(judged);
       if (loss === null || !counts(loss, declared)) continue;

@@ -186,6 +186,7 @@ function* advise(
     others.filter(({ judged }) => judged.scene.base.mode !== 0).map(({ judged }) => judged.path),
   );
   for (const file of files) {
+    yield;
     const said = paired.has(file.to) ? null : renameEdits(scope, file);
     if (!said) continue;
     add(advice, said);

@@ -17,13 +17,13 @@ import { isDirectory, isRegular, NOTHING, sameVersion, type Version } from "../e
 import { abridge, type Abridged } from "./abridged.ts";
 import { around } from "./around.ts";
 import { withoutRemarks } from "./contains.ts";
-import { isBroughtBack, movedMarkers } from "./later-files.ts";
+import { isBroughtBack, movedMarkers, withArrows } from "./later-files.ts";
 import type { Place } from "./layout.ts";
 import { markersStand } from "./markers.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { moves } from "./moved.ts";
 import type { Loss } from "./loss.ts";
-import { withoutFormatting } from "./later-formatting.ts";
+import { beforeFormatting } from "./later-formatting.ts";
 import { coarse, rejoined } from "./spelling.ts";
 import { isText, textOf } from "./texts.ts";
 import { shared, wordCounts, wordList } from "./words.ts";
@@ -60,6 +60,8 @@ export function forgiveness(
     return isDirectory(version.mode) ? NOTHING : version;
   };
   const text = (version: Version): Uint8Array => textOf(db, version) ?? db.read(version.oid).data;
+  const { find } = moves(db);
+  let marked: Difference[] | undefined;
   let differences: Difference[] | undefined;
   const since = () =>
     differences ??= lookup.differences(commitTree(db, merge), commitTree(db, tip));
@@ -95,9 +97,10 @@ export function forgiveness(
   const unmarked = function* (loss: JudgedLoss): Steps<Loss | null> {
     const merged = at(merge, loss.where ?? loss.path);
     let now = at(tip, loss.where ?? loss.path);
-    if (now.mode === 0) now = moves(db)(merged, since())?.right ?? NOTHING;
+    if (now.mode === 0) now = find(merged, since())?.right ?? NOTHING;
     if (isRegular(now.mode) && markersStand(text(merged), loss.regions, text(now))) return loss;
-    const moved = !loss.isTorn && movedMarkers(db, loss, text(merged), since());
+    const moved = !loss.isTorn &&
+      movedMarkers(db, loss, text(merged), marked ??= withArrows(db, since()));
     if (moved) return moved;
     const left = yield* loss.again(commitTree(db, tip));
     if (left === null || left.kind === "markers") return left;
@@ -144,7 +147,10 @@ export function forgiveness(
   return function* (loss) {
     yield;
     if (loss.kind === "markers" || loss.isTorn) return yield* unmarked(loss);
-    const left = yield* loss.again(withoutFormatting(db, loss, merge, tip));
+    const left = yield* loss.again(
+      commitTree(db, tip),
+      beforeFormatting(db, lookup, loss, merge, tip),
+    );
     if (left === null && isStillDropped(loss)) return loss;
     // Markers are what a repair that went wrong leaves, and no change on purpose.
     if (left === null || left.kind === "markers") return left;

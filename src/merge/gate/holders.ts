@@ -87,7 +87,7 @@ export function holders(db: CommitReader, merge: Oid, parents: readonly Oid[]): 
     oldName(scene) {
       const { path, base, merged: { baseTree } } = scene;
       if (base.mode === 0) return null;
-      if (sameVersion(treePaths(scene.db).at(baseTree, path), base)) return path;
+      if (sameVersion(scene.lookup.at(baseTree, path), base)) return path;
       const all = scene.trees.flatMap((tree) => changes(scene, tree));
       return nearest(path, all.filter(({ left }) => sameVersion(left, base))) ?? null;
     },

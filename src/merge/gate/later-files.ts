@@ -30,6 +30,13 @@ export function isBroughtBack(
   });
 }
 
+/** Those of some changes whose files may have conflict markers. */
+export const withArrows = (db: ObjectReader, changes: readonly Difference[]): Difference[] =>
+  changes.filter(({ right }) => {
+    const text = textOf(db, right);
+    return text !== null && asBuffer(text).includes("<<<<");
+  });
+
 /** The markers of `loss`, which stood in `marked`, in a file that they were moved or copied to. */
 export function movedMarkers(
   db: ObjectReader,

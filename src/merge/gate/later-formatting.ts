@@ -1,30 +1,33 @@
 /** A formatter run after a merge brings nothing back, though it may spell a word as a lost line had it. */
 import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
-import { treePaths } from "../tree-paths.ts";
-import { draftOf } from "./draft.ts";
-import { commitTree, type JudgedLoss } from "./merge.ts";
+import type { TreePaths } from "../tree-paths.ts";
+import { commitTree, type JudgedLoss, type Standing } from "./merge.ts";
 import { MAX_BYTES, skeleton } from "./reformatted.ts";
 import { coarse } from "./spelling.ts";
 import { textOf } from "./texts.ts";
 
-/** The tree of `tip`; with the file as `merge` had it, where it was only formatted since and lacks more than formatting. */
-export function withoutFormatting(db: CommitReader, loss: JudgedLoss, merge: Oid, tip: Oid): Oid {
-  const tree = commitTree(db, tip);
-  if (loss.text.length === 0) return tree;
+/** The file as `merge` had it, where it was only formatted up to `tip` and lacks more than formatting. */
+export function beforeFormatting(
+  db: CommitReader,
+  lookup: TreePaths,
+  loss: JudgedLoss,
+  merge: Oid,
+  tip: Oid,
+): Standing | undefined {
+  if (loss.text.length === 0) return undefined;
   const path = loss.where ?? loss.path;
-  const lookup = treePaths(db);
-  const [merged, now] = [lookup.at(commitTree(db, merge), path), lookup.at(tree, path)];
-  if (merged.oid === now.oid) return tree;
+  const [merged, now] = [
+    lookup.at(commitTree(db, merge), path),
+    lookup.at(commitTree(db, tip), path),
+  ];
+  if (merged.oid === now.oid) return undefined;
   const [before, after] = [textOf(db, merged), textOf(db, now)];
-  if (!before || !after || Math.max(before.length, after.length) > MAX_BYTES) return tree;
+  if (!before || !after || Math.max(before.length, after.length) > MAX_BYTES) return undefined;
   const tokens = (text: Uint8Array): string => skeleton(coarse(text));
   const there = tokens(before);
   if (there !== tokens(after) || loss.text.every((line) => there.includes(tokens(line)))) {
-    return tree;
+    return undefined;
   }
-  const draft = draftOf(db, tree);
-  draft.put(path, merged);
-  draft.copyTo(loss.scene.db);
-  return draft.tree;
+  return { path, version: merged };
 }

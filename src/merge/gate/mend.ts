@@ -21,7 +21,6 @@ import type { Holder, Holders } from "./holders.ts";
 import type { Loss } from "./loss.ts";
 import type { JudgedLoss, Scene } from "./merge.ts";
 import type { Steps } from "../steps.ts";
-import { treePaths } from "../tree-paths.ts";
 
 /** Why something is advised, and what. */
 export type Said = [why: string, advice: string];
@@ -194,15 +193,18 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
     const inGit = mergedInto(scene.db, scene.base, now, version);
     if (!inGit) {
       const { expected } = scene;
-      const isGiven = path === scene.path && !scene.conflicted && !holders.isOctopus &&
+      const isGiven = !scene.hasDriver && path === scene.path && !scene.conflicted &&
+        !holders.isOctopus &&
         isRegular(expected.mode) && has(expected);
       if (!isGiven) return edited(reason);
       const command = guard(path) + takeMerged(holders.merge, path);
       return { why: `${reason}, take what merging gives`, command, path, version: expected };
     }
-    const isPatch = path === scene.path && holder.name === path && !holders.isOctopus &&
+    // git apply would run the driver that lost the change; git merge-file runs none.
+    const isPatch = !scene.hasDriver && path === scene.path && holder.name === path &&
+      !holders.isOctopus &&
       scene.merged.bases.length === 1 &&
-      sameVersion(treePaths(scene.db).at(scene.merged.baseTree, path), scene.base);
+      sameVersion(scene.lookup.at(scene.merged.baseTree, path), scene.base);
     if (isPatch && (now.mode === scene.base.mode || now.mode === version.mode)) {
       const command = applyChange(short(scene), holder.commit, path);
       return {

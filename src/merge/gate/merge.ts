@@ -11,7 +11,8 @@ import { lossSteps } from "./path.ts";
 import { findRevived, movedRemovals, withoutRemoved } from "./ported.ts";
 import { linesElsewhere } from "./elsewhere.ts";
 import { writtenLines } from "./written.ts";
-import { findReworded, isBackupOf, moves, standApart } from "./moved.ts";
+import { isBackupOf, moves, standApart } from "./moved.ts";
+import { remembered } from "./remembered.ts";
 import { repeatedLines } from "./put-again.ts";
 import { countOf, type Counts } from "./words.ts";
 import type { CommitGraph } from "../graph.ts";
@@ -20,7 +21,7 @@ import type { Overlay } from "../overlay.ts";
 import type { PairedVersions } from "../rename-state.ts";
 import { pathText } from "../state.ts";
 import type { Steps } from "../steps.ts";
-import { type Difference, treePaths } from "../tree-paths.ts";
+import { type Difference, type TreePaths, treePaths } from "../tree-paths.ts";
 import type { MergeOptions, MergeResult } from "../types.ts";
 
 /**
@@ -70,7 +71,7 @@ function* compare(
   const trees = [graph.tree(merged.ours), graph.tree(merged.theirs)] as const;
   const written = writtenLines(db, lookup, merged.baseTree, trees);
   const nameOf = contentNames(lookup, merged.baseTree, trees);
-  const find = moves(db);
+  const { find, findReworded } = moves(db);
   const elsewhere = linesElsewhere(
     db,
     (path) => sources(path).base,
@@ -83,12 +84,7 @@ function* compare(
       theirs,
     ]);
 
-  const known = new Map<Oid, Difference[]>();
-  const changesTo = (later: Oid): Difference[] => {
-    let found = known.get(later);
-    if (!found) known.set(later, found = lookup.differences(merged.tree, later));
-    return found;
-  };
+  const changesTo = remembered((later: Oid) => lookup.differences(merged.tree, later));
 
   const removals = yield* movedRemovals(
     db,
@@ -104,17 +100,21 @@ function* compare(
       10,
     );
     yield;
-    const judge = function* (judged: Oid, all: readonly Difference[]): Steps<Loss | null> {
-      let result = at(judged, path);
-      let where = path;
+    const judge = function* (
+      judged: Oid,
+      all: readonly Difference[],
+      instead?: Standing,
+    ): Steps<Loss | null> {
+      let result = instead?.version ?? at(judged, path);
+      let where = instead?.path ?? path;
       if (result.mode === 0) {
         // Of a file with two new names, one is enough.
         if (twin !== undefined && at(judged, twin).mode !== 0) return null;
-        const places = all.filter((one) => one.left.mode === 0 && !isBackupOf(one.path, path));
+        const isPlace = (name: string) => !isBackupOf(name, path);
         for (const version of [expected, three.theirs, three.ours]) {
-          const found = find(version, places) ??
+          const found = find(version, all, isPlace) ??
             (conflicted.has(path) && version !== expected
-              ? findReworded(db, version, places)
+              ? findReworded(version, all, isPlace)
               : undefined);
           if (!found) continue;
           result = found.right;
@@ -178,15 +178,20 @@ function* compare(
         expected,
         conflicted: conflicted.has(path) || partly.has(path),
         side: loss.parent,
+        hasDriver: isDriver(options.attributes?.(path).get("merge")),
         db,
+        lookup,
         merged,
         trees,
       },
-      again: (later) => judge(later, changesTo(later)),
+      again: (later, instead) => judge(later, changesTo(later), instead),
     });
   }
   return losses;
 }
+
+const isDriver = (merge: unknown): boolean =>
+  typeof merge === "string" && !["text", "binary", "union"].includes(merge);
 
 /** What was merged at a path where something is lost. */
 export interface Scene
@@ -194,8 +199,12 @@ export interface Scene
   readonly conflicted: boolean;
   /** Whose work is lost: also of a side that is no commit, as what an octopus merges before its last parent. */
   readonly side: 0 | 1 | 2;
+  /** Its attributes name a merge driver, which the submitter's git may run and the lander doesn't. */
+  readonly hasDriver: boolean;
   /** Has the merge's objects too, and takes more. */
   readonly db: Overlay;
+  /** Reads trees of `db`, each once. */
+  readonly lookup: TreePaths;
   readonly merged: MergeResult;
   /** The trees of both sides. */
   readonly trees: readonly [ours: Oid, theirs: Oid];
@@ -206,7 +215,14 @@ export interface JudgedLoss extends Loss {
   readonly scene: Scene;
   /** Of a subtree merge: the directory that stands for the second parent's top. */
   readonly subtree?: string;
-  readonly again: (tree: Oid) => Steps<Loss | null>;
+  /** `instead`: what is taken for the file, whatever the tree has. */
+  readonly again: (tree: Oid, instead?: Standing) => Steps<Loss | null>;
+}
+
+/** A file, and where it stands. */
+export interface Standing {
+  readonly path: string;
+  readonly version: Version;
 }
 
 /** Tree of a commit. */

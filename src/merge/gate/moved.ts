@@ -4,22 +4,35 @@ import { hash } from "../../platform/hash.ts";
 import { isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { findLoss, isSame } from "./path.ts";
 import type { FileSpec } from "../rename-state.ts";
+import { remembered } from "./remembered.ts";
 import { coarse } from "./spelling.ts";
 import { textOf } from "./texts.ts";
 import { wordList } from "./words.ts";
 import { bareLines } from "./written.ts";
-import { FULL_SCORE, RENAME_SCORE, similarity } from "../similarity.ts";
-import type { Difference } from "../tree-paths.ts";
+import { RENAME_SCORE, similarity } from "../similarity.ts";
+import { type Difference, treePaths } from "../tree-paths.ts";
 
-/** The new file that has most of a version's content, half at least, among some differences. */
+/** Looks for a version among the files that only the right tree of some differences has, and that `isPlace` admits. */
 export type FindMoved = (
   version: Version,
   differences: readonly Difference[],
   isPlace?: (path: string) => boolean,
 ) => Difference | undefined;
 
-/** Finds a file's content under a name that only the right tree of some differences has. */
-export function moves(db: ObjectReader): FindMoved {
+export interface Moves {
+  /** The new file that has most of the version's content, half at least. */
+  readonly find: FindMoved;
+  /** One that has most of its words, and few others: settling a conflict leaves no line of a short file as it was. */
+  readonly findReworded: FindMoved;
+}
+
+/** As many pairs as git compares by default (`merge.renameLimit`). */
+const PAIRS = 7000 * 7000;
+/** Comparing the words of a pair takes about as long as scoring so many. */
+const REWORDED_COST = 100;
+
+/** Once `pairs` have been compared, only files with the same content or the same words are found. */
+export function moves(db: ObjectReader, pairs = PAIRS): Moves {
   const compare = similarity(db, () => undefined);
   // One object for each content: what it is made of is remembered by it.
   const specs = new Map<Oid, FileSpec>();
@@ -41,33 +54,51 @@ export function moves(db: ObjectReader): FindMoved {
     }
     return digest;
   };
-  return (version, differences, isPlace = () => true) => {
-    if (version.mode === 0) return undefined;
-    let best: Difference | undefined;
-    let score = RENAME_SCORE - 1;
-    for (const difference of differences) {
-      const { left, right, path } = difference;
-      if (left.mode !== 0 || right.mode === 0 || !isPlace(path)) continue;
-      if (right.oid === version.oid) return difference;
-      if (!isRegular(right.mode) || !isRegular(version.mode)) continue;
-      const found = wordsOf(version) === wordsOf(right)
-        ? FULL_SCORE
-        : compare.score(specOf(version), specOf(right), RENAME_SCORE);
-      if (found > score) [best, score] = [difference, found];
-    }
-    return best;
+  const perList = <T>(make: (all: readonly Difference[]) => T) => remembered(make);
+  const added = perList((all) =>
+    all.filter(({ left, right }) => left.mode === 0 && right.mode !== 0)
+  );
+  const files = perList((all) => added(all).filter(({ right }) => isRegular(right.mode)));
+  const byContent = perList((all) => Map.groupBy(added(all), ({ right }) => right.oid));
+  const byWords = perList((all) => Map.groupBy(files(all), ({ right }) => wordsOf(right)));
+  return {
+    find(version, all, isPlace = () => true) {
+      if (version.mode === 0) return undefined;
+      const first = (found: Difference[] = []) => found.find(({ path }) => isPlace(path));
+      const same = first(byContent(all).get(version.oid));
+      if (same || !isRegular(version.mode) || files(all).length === 0) return same;
+      let best = first(byWords(all).get(wordsOf(version)));
+      if (best || (pairs -= files(all).length) < 0) return best;
+      const spec = specOf(version);
+      let score = RENAME_SCORE - 1;
+      for (const file of files(all)) {
+        const found = compare.score(spec, specOf(file.right), RENAME_SCORE);
+        if (found > score && isPlace(file.path)) [best, score] = [file, found];
+      }
+      return best;
+    },
+    findReworded(version, all, isPlace = () => true) {
+      if ((pairs -= added(all).length * REWORDED_COST) < 0) return undefined;
+      return added(all).find(({ path, right }) => isPlace(path) && isSame({ db }, right, version));
+    },
   };
 }
 
-/** The new file that has most of a version's words, and few others: settling a conflict leaves no line of a short file as it was. */
-export const findReworded = (
+const searches = new WeakMap<ObjectReader, { find: FindMoved; lists: Map<string, Difference[]> }>();
+
+/** Where a version went between two trees. Asked once for each lost file, so what it reads is remembered with `db`. */
+export function movedBetween(
   db: ObjectReader,
   version: Version,
-  differences: readonly Difference[],
-): Difference | undefined =>
-  differences.find(({ left, right }) =>
-    left.mode === 0 && right.mode !== 0 && isSame({ db }, right, version)
-  );
+  before: Oid,
+  after: Oid,
+): Difference | undefined {
+  if (!searches.has(db)) searches.set(db, { find: moves(db).find, lists: new Map() });
+  const { find, lists } = searches.get(db)!;
+  const key = before + after;
+  if (!lists.has(key)) lists.set(key, treePaths(db).differences(before, after));
+  return find(version, lists.get(key)!);
+}
 
 /** Words in the names of what is left over from settling a merge, or is kept aside. */
 const ASIDE = aside(

@@ -16,7 +16,8 @@ import { wordList } from "./words.ts";
 /** Larger files aren't read for this: every landing pays for it. */
 const MAX_BYTES = 4 << 20;
 const CLOSING = /^(?:>{7,}|(?:> ){6}>)(?: |$)/;
-const GITS = /^(?:(?:parent of )?[0-9a-f]{7,40}(?: \(|\.\.\. |$)|Stashed changes)/;
+const GITS =
+  /^(?:(?:parent of )?[0-9a-f]{7,40}(?: \(|\.\.\. |$)|Stashed changes|Stash base|constructed merge base|merged common ancestors)/;
 
 export interface MarkedFile {
   /** A byte string. */
@@ -121,7 +122,8 @@ const linesOf = (data: Uint8Array): string[] =>
 function conflictsIn(data: Uint8Array): Conflict[] {
   const bytes = asBuffer(data);
   if (
-    !["<<<<<<< ", "<<<<<<<\n", ">>>>>>> "].some((marker) => bytes.includes(marker)) || hasNul(data)
+    !["<<<<<<< ", "<<<<<<<\n", ">>>>>>> ", "||||||| "].some((marker) => bytes.includes(marker)) ||
+    hasNul(data)
   ) return [];
   const conflicts: Conflict[] = [];
   // In a table it stands within a cell.
@@ -150,6 +152,7 @@ function conflictsIn(data: Uint8Array): Conflict[] {
       const isMangled = line.startsWith("> ") && (opened > 0 || hasOpening);
       close(i + 1, isRemnant || isMangled || GITS.test(line.replace(CLOSING, "")));
     } else if (opened > 0 && /^(?:={7}|\|{7})/.test(line)) sides.push([]);
+    else if (line.startsWith("||||||| ") && GITS.test(line.slice(8))) close(i + 1, true);
     else sides.at(-1)?.push(line);
   });
   closeOpened();

@@ -9,7 +9,6 @@ import { bringFile, changeMode, inCommit, inTop, mergeFile } from "./commands.ts
 import { mergedInto } from "./fitting.ts";
 import type { Said, Scope } from "./mend.ts";
 import type { FileMove } from "./renames-back.ts";
-import { treePaths } from "../tree-paths.ts";
 
 /** Advice for a file that the draft has moved already; null where nothing is missing in it. */
 export function renameEdits(
@@ -19,8 +18,7 @@ export function renameEdits(
   const { base } = scene;
   const now = draft.at(to);
   if (parent === 0) return null;
-  draft.copyTo(scene.db);
-  const side = treePaths(scene.db).at(scene.trees[parent - 1]!, to);
+  const side = scene.lookup.at(scene.trees[parent - 1]!, to);
   const holder = side.mode === 0 ? null : holders.of({ ...scene, path: to }, parent, side);
   if (!holder || sameVersion(side, now) || sameVersion(side, base)) return null;
   const why = `Parent ${holder.n} changed it too`;
@@ -41,6 +39,7 @@ export function renameEdits(
   }
   const shown = inCommit(holder.commit, holder.name);
   if (side.oid !== base.oid && side.oid !== oid) {
+    draft.copyTo(scene.db);
     const merged = mergedInto(scene.db, base, now, side);
     if (!merged || !db.has(base.oid)) {
       const diff = `git diff ${base.oid.slice(0, 12)} ${shown}`;

@@ -37,7 +37,7 @@ export function renamesBack(
     lookup.differences(from, to).filter(({ left, right }) => left.mode === 0 && right.mode !== 0);
   const missing = placesOf(newIn(draft.tree, merged.tree));
   const added = trees.map((tree) => placesOf(newIn(merged.baseTree, tree)));
-  const find = findMoves(db);
+  const { find } = findMoves(db);
   const taken = new Set<string>();
   const files: FileMove[] = [];
   for (const [i, { path: from, parent, scene }] of losses.entries()) {

@@ -156,6 +156,15 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
   return lines.join("\n") + "\n";
 }
 
+/** A last line on `--drop`s that excused nothing; "" for none. */
+export function idleDropsReport(drops: readonly string[]): string {
+  if (drops.length === 0) return "";
+  const named = drops.slice(0, 3).map((drop) => quoted(Buffer.from(drop))).join(", ");
+  return `Nothing was excused by --drop ${named}${
+    drops.length > 3 ? ", …" : ""
+  }: its paths count from the top of the work tree.\n`;
+}
+
 /** The commands that make a merge commit again, and bring it to the branch with whatever was committed since. */
 function remake({ oid, candidate, laterMerges, sides, subtree }: MergeCommit): string[] {
   const at = short(oid);

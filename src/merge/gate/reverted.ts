@@ -3,11 +3,10 @@ import { Buffer } from "node:buffer";
 import { type CommitReader, isAncestor, mergeBases } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import type { Steps } from "../steps.ts";
-import { treePaths } from "../tree-paths.ts";
 import { sameVersion, type Version } from "../entry.ts";
 import { isPlain, mergedInto } from "./fitting.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
-import { moves } from "./moved.ts";
+import { movedBetween } from "./moved.ts";
 import { lossSteps } from "./path.ts";
 
 /** Whether landing on `tip` gives the path as it would be had the merge commit never been made. */
@@ -19,16 +18,15 @@ export function isReverted(
 ): boolean {
   const from = merge.parentOids.length === 2 ? merge.parentOids[parent - 1] : undefined;
   if (from === undefined || from === tip) return false;
-  const { db, base, ours, theirs } = scene;
-  const lookup = treePaths(db);
+  const { db, lookup, base, ours, theirs } = scene;
   const at = (commit: Oid): Version => lookup.at(commitTree(commits, commit), path);
   const [result, now] = [at(merge.oid), at(tip)];
   const [side, other] = parent === 1 ? [ours, theirs] : [theirs, ours];
   // With advice of its own it is a change of another path.
   if (advice !== undefined || sameVersion(side, base) || sameVersion(side, now)) return false;
   if (!isAncestor(commits, from, tip)) return false;
-  const since = () => lookup.differences(commitTree(commits, from), commitTree(commits, tip));
-  if (now.mode === 0 && moves(db)(side, since())) return false;
+  const [before, after] = [commitTree(commits, from), commitTree(commits, tip)];
+  if (now.mode === 0 && movedBetween(db, side, before, after)) return false;
   if (sameVersion(now, base) && sameVersion(result, other)) return true;
   const all = [base, side, other, result, now];
   if (!all.every((one) => one.mode === base.mode && isPlain(db, one))) return false;
@@ -48,14 +46,13 @@ export function* isCaughtUp(
   if (from === undefined || from === tip || advice !== undefined) return false;
   const [newest, ...more] = mergeBases(commits, tip, candidate);
   if (newest === undefined || more.length > 0 || !isAncestor(commits, from, newest)) return false;
-  const { db, base } = scene;
-  const lookup = treePaths(db);
+  const { db, lookup, base } = scene;
   const [before, after] = [commitTree(commits, from), commitTree(commits, newest)];
   const side = lookup.at(before, path);
   if (sameVersion(side, lookup.at(after, path))) return false;
   const name = lookup.at(after, path).mode !== 0
     ? path
-    : moves(db)(side, lookup.differences(before, after))?.path ?? path;
+    : movedBetween(db, side, before, after)?.path ?? path;
   const [theirs, result] = [after, commitTree(commits, candidate)]
     .map((tree) => lookup.at(tree, name)) as [Version, Version];
   const ours = parent === 1 ? scene.theirs : scene.ours;
@@ -77,7 +74,7 @@ export function undoesLoss(
   if (from === undefined || lossy.length < 2) return false;
   const [side, other] = parent === 1 ? [scene.ours, scene.theirs] : [scene.theirs, scene.ours];
   const has = (commit: Oid, version: Version): boolean =>
-    sameVersion(treePaths(commits).at(commitTree(commits, commit), path), version);
+    sameVersion(scene.lookup.at(commitTree(commits, commit), path), version);
   return has(merge.oid, other) &&
     lossy.some(({ oid, found }) =>
       has(oid, side) && isAncestor(commits, oid, from) &&

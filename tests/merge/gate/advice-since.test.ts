@@ -9,7 +9,7 @@ import type { Scene } from "../../../src/merge/gate/merge.ts";
 import { overlay } from "../../../src/merge/overlay.ts";
 import { git, gitEnv, write } from "../../helpers/git.ts";
 import { adviceOf, follow, runShell } from "./follow.ts";
-import { apart, merge, merged, passes, refused, type Step, step } from "./repo.ts";
+import { apart, judge, merge, merged, passes, refused, type Step, step } from "./repo.ts";
 
 const plan = (change: Record<number, string> = {}): string =>
   Array.from({ length: 30 }, (_, i) => `${change[i] ?? `step ${i} of the plan`}\n`).join("");
@@ -257,4 +257,23 @@ describe("a file that was renamed to where something deleted stands", () => {
       assert.equal(git(dir, "rev-parse", "HEAD^{tree}"), wanted);
     });
   }
+});
+
+test("advice doesn't run the merge driver that lost the change", () => {
+  const dir = apart({ f: plan(), ".gitattributes": "f merge=ours\n" }, { f: plan(HERS) }, {
+    f: plan(HIS),
+  });
+  git(dir, "config", "merge.ours.driver", "true");
+  merge(dir);
+  const verdict = judge(dir, [], { attributes: () => new Map([["merge", "ours"]]) });
+  follow(dir, verdict.ok ? assert.fail("it passes") : verdict.report);
+  assert.equal(text(dir, "f"), plan({ ...HERS, ...HIS }));
+  passes(dir);
+});
+
+test("a refusal names the --drop that excused nothing", () => {
+  const dir = apart({}, { f: "hers\n", g: "hers too\n" }, { h: "his\n" });
+  merge(dir, ["-s", "ours"]);
+  assert.match(refused(dir, ["../f", "g"]).report, /Nothing was excused by --drop \.\.\/f: /);
+  assert.doesNotMatch(refused(dir, ["g"]).report, /excused/);
 });

@@ -132,3 +132,13 @@ test("markers of a squash are refused as a formatter leaves them in a table", ()
   });
   assert.deepEqual(refused(dir).files, ["a.md"]);
 });
+
+for (const [name, conflict] of Object.entries(WAYS)) {
+  test(`the base's marker alone, left of a ${name}, is refused`, () => {
+    const dir = start();
+    git(dir, "config", "merge.conflictStyle", "zdiff3");
+    step(dir, conflict);
+    step(dir, { f: git(dir, "show", "HEAD:f").replace(/^[<=>]{7}.*\n/gm, "") });
+    assert.deepEqual(refused(dir).regions, ["f:3-3"]);
+  });
+}

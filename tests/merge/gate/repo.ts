@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { openObjectStore } from "../../../src/git/odb.ts";
 import { checkGate, type GateVerdict } from "../../../src/merge/gate.ts";
+import type { MergeOptions } from "../../../src/merge/types.ts";
 import { commit, git, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
 
 export type Files = Record<string, string>;
@@ -43,11 +44,15 @@ export function merged(base: Step, hers: Step, his: Step, settle: Step): string 
   return dir;
 }
 
-export function judge(dir: string, drops: readonly string[] = []): GateVerdict {
+export function judge(
+  dir: string,
+  drops: readonly string[] = [],
+  options: MergeOptions = {},
+): GateVerdict {
   const db = openObjectStore(join(dir, ".git/objects"));
   try {
     const [tip, candidate] = [git(dir, "rev-parse", "main"), git(dir, "rev-parse", "HEAD")];
-    return checkGate(db, { tip, candidate, drops });
+    return checkGate(db, { tip, candidate, drops, options });
   } finally {
     db.close();
   }
