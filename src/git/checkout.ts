@@ -17,6 +17,7 @@ import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { removeDebris } from "./clean.ts";
+import { refuseMounts, restoreDirectories } from "./checkout-ground.ts";
 import { noteAdded, readAdded } from "./checkout-journal.ts";
 import { type CheckoutPlan, newEntry, planCheckout } from "./checkout-plan.ts";
 import { ENOUGH_TO_SHARE, startHelper } from "./checkout-share.ts";
@@ -106,6 +107,8 @@ export async function checkoutTree(
 
     const attributes = repositoryAttributes(repository, leafFiles(objects, leaves));
     const files = openWorkTree(root);
+    refuseMounts(files, leaves, old.entries);
+    restoreDirectories(files, leaves);
     const context = {
       files,
       objects,

@@ -1,6 +1,7 @@
 /** Is a file of the work tree what the index says? By stat where that proves it, else by content. */
 import type { BigIntStats } from "node:fs";
 import { createHash } from "../platform/hash.ts";
+import { modeOfNew } from "../platform/umask.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import type { CleanFilter } from "./clean-filter.ts";
 import { conversionFor, convertsNothing, toRepository, toWorkTree } from "./eol.ts";
@@ -28,7 +29,7 @@ export interface FileComparison {
   /** The index's own mtime; null to read every file. */
   readonly timestamp: Timestamp | null;
   /**
-   * A file that is read must hold exactly the bytes that a checkout would write. Without it, what
+   * A file that is read must have exactly the bytes and permissions that a checkout would give it. Without it, what
    * `git add` would make of the file must be what is committed: other line ends are no change then.
    */
   readonly exact?: boolean;
@@ -70,6 +71,10 @@ export function compareFile(context: FileComparison, entry: IndexEntry): FileSta
     (entry.stat.size !== 0 || entry.oid === EMPTY_BLOB)
   ) {
     return SAME;
+  }
+  if (context.exact && settings.fileMode && stat.isFile()) {
+    const wanted = modeOfNew(entry.mode === MODE.executable ? 0o777 : 0o666);
+    if ((Number(stat.mode) & 0o7777) !== wanted) return { state: "modified" };
   }
   return compareContent(context, entry, stat);
 }

@@ -7,6 +7,8 @@ import { basename, dirname, join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { ioError, writingTo } from "../platform/durable.ts";
 import { makeBelow } from "../platform/make-below.ts";
+import { mountPoints } from "../platform/mount.ts";
+import { byteString } from "../platform/path-bytes.ts";
 import { systemError } from "../platform/system-error.ts";
 import type { Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
@@ -51,6 +53,8 @@ export function attachWorktree(
   name: string,
   commit: Oid,
 ): string | null {
+  // What a link leads to is somebody else's, whatever it holds.
+  if (fs.lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return null;
   makeAccessible(path);
   const home = fs.realpathSync(repository.commonDir);
   const admin = join(home, "worktrees");
@@ -70,6 +74,7 @@ export function attachWorktree(
     if (fs.existsSync(gitDir)) return null;
   } else if (!isAbsentOrEmpty(path)) {
     if (!path.startsWith(home + "/") || !isRegistered(admin, dotGit)) return null;
+    if (mountPoints().includes(byteString(path))) return null;
     // A check removed `.git`, or made a repository of its own there.
     writingTo(dotGit, () => fs.rmSync(dotGit, { recursive: true, force: true }));
   }
@@ -175,6 +180,7 @@ const LEFTOVERS = [
  * checkout over unless `whole`. The caller holds the worktree's lock, so a lock file here is a dead command's.
  */
 export function resetAdministration(repository: Repository, gitDir: string, whole = false): void {
+  makeAccessible(gitDir);
   try {
     for (const name of LEFTOVERS) fs.rmSync(join(gitDir, name), { recursive: true, force: true });
     carrySparseCheckout(repository, gitDir, whole);

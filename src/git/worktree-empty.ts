@@ -1,4 +1,4 @@
-/** The last resort for a worktree of ours that a check left unreadable, or nested deeper than a path can name. */
+/** The last resort for a worktree of ours that a check left unreadable, nested deeper than a path can name, or too large. */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
@@ -10,24 +10,37 @@ const DEEP_BYTES = 400;
 
 /**
  * Removes all but `.git`. What can't be removed keeps its name where possible: it may be ignored, and in nobody's way.
- * @returns false where something stays
+ * @returns false where there was nothing, or a link or a mount has taken the worktree's place
  */
 export function emptyWorktree(top: string): boolean {
+  const isOurs = attempt(() =>
+    fs.lstatSync(top).isDirectory() && fs.lstatSync(join(top, ".git")).isFile()
+  );
+  if (!isOurs) return false;
   const directories = [top];
-  try {
-    for (const directory of directories) {
-      for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
-        const path = join(directory, entry.name);
-        if (directory === top && entry.name === ".git") continue;
+  let found = false;
+  for (const directory of directories) {
+    for (const entry of attempt(() => fs.readdirSync(directory, { withFileTypes: true })) ?? []) {
+      const path = join(directory, entry.name);
+      if (directory === top && entry.name === ".git") continue;
+      found = true;
+      attempt(() => {
         if (!entry.isDirectory()) fs.unlinkSync(path);
         else if (!removeIfEmpty(path)) directories.push(opened(top, path));
-      }
+      });
     }
-    for (const directory of directories.slice(1).reverse()) fs.rmdirSync(directory);
-    return true;
+  }
+  for (const directory of directories.slice(1).reverse()) attempt(() => fs.rmdirSync(directory));
+  return found;
+}
+
+/** If what stays is in the way, the checkout that follows says so. */
+function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
   } catch (error) {
     if (errnoOf(error) === null) throw error;
-    return false;
+    return undefined;
   }
 }
 

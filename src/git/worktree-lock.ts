@@ -54,6 +54,11 @@ export function takeWorktreeLock(directory: string, name: string): WorktreeLock 
   };
 }
 
+/** On a full disk the block of the beat is all there is to take the lock with. A living owner writes it again. */
+export function freeRoomForLock(directory: string, name: string): void {
+  fs.rmSync(`${directory}/${name}.beat`, { force: true });
+}
+
 /** Watches locks whose owners can't be proven gone, and tells those that have been silent too long. */
 export function watchSilence(directory: string, clock: Clock, silenceMs = SILENCE_MS) {
   const seen = new Map<string, { mark: string; since: number }>();

@@ -96,7 +96,8 @@ export async function prepareWorktree(
       distrust: options.distrust || !trusted,
     }).catch((error) => {
       const errno = isAgentqError(error, "io-error") ? error.details?.errno : errnoOf(error);
-      if (errno !== "EACCES" && errno !== "ENAMETOOLONG" || !emptyWorktree(path)) throw error;
+      if (errno !== "EACCES" && errno !== "ENAMETOOLONG") throw error;
+      emptyWorktree(path);
       return checkoutTree(linked, tree, { ...options, distrust: true });
     });
     writeMark(gitDir, { ...now, index: keepIndex(gitDir) });

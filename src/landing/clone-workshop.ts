@@ -1,7 +1,6 @@
 /**
  * The workshop of a real machine: merges in a clone's objects, checks in a persistent worktree.
  */
-import { join } from "node:path";
 import { parseCommit } from "../git/commit.ts";
 import { enumerate } from "../git/enumerate.ts";
 import { isAncestor } from "../git/history.ts";
@@ -12,7 +11,7 @@ import type { Oid, Origin } from "../git/types.ts";
 import { prepareWorktree } from "../git/worktree.ts";
 import { missingBetween } from "../merge/missing.ts";
 import { inTurns } from "../merge/steps.ts";
-import { preparePipes } from "../platform/pipes.ts";
+import { pipesPrepared, preparePipes } from "../platform/pipes.ts";
 import { runCommand } from "../platform/process.ts";
 import type { TicketEntry } from "./chain.ts";
 import { landingMerge } from "./landing-merge.ts";
@@ -20,6 +19,7 @@ import { endHistoryAt } from "./landing-repository.ts";
 import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
 import { damageGuard } from "./own-damage.ts";
 import { type Pins, pinsAt } from "./pins.ts";
+import { emptyIfFull, withRoom, worktreesOf } from "./reclaim.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
 import { configureStandIn, type LanderPlace, standIn } from "./stand-in.ts";
 import { checksOf, runChecks } from "./verify.ts";
@@ -49,7 +49,10 @@ export function createCloneWorkshop(
   const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
   const nearby = isPrivate ? place.clone?.objects : undefined;
   const objects = createWorkingObjects(origin, repository.objects, nearby);
-  const { guard, assertStands } = damageGuard(repository, isPrivate);
+  const warn = options.onWarning ?? options.onNote;
+  const { guard: damage, assertStands } = damageGuard(repository, isPrivate);
+  const guard: typeof damage = (work) =>
+    damage((...args) => withRoom(repository, () => work(...args), warn));
   const boundary = [...repository.shallow];
   /** The newest answer of `contains`: asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
@@ -117,7 +120,8 @@ export function createCloneWorkshop(
       }
       return null;
     },
-    verify,
+    // A run that ends while pipes are being made would leave their names.
+    verify: (...args) => verify(...args).finally(pipesPrepared),
   };
   return {
     contains: guard(workshop.contains),
@@ -159,7 +163,7 @@ export function createCloneWorkshop(
     const worktree = await objects.supplied(() =>
       prepareWorktree(
         repository,
-        join(repository.commonDir, "agentq", "worktrees"),
+        worktreesOf(repository),
         "verify",
         ready.commit,
         { signal, configure, whole: !sparse },
@@ -170,7 +174,7 @@ export function createCloneWorkshop(
       const { outsideSparse } = worktree.checkout;
       if (outsideSparse > 0 && !warned) {
         warned = true;
-        (options.onWarning ?? options.onNote)?.(
+        warn?.(
           `${outsideSparse} files lie outside the sparse checkout of this clone: checks run without them, ` +
             "for tickets submitted from it",
         );
@@ -208,6 +212,7 @@ export function createCloneWorkshop(
       if (why === null) throw error;
       return { verdict: "left", why };
     } finally {
+      emptyIfFull(worktree.path, warn);
       forget();
       worktree.release();
     }

@@ -30,6 +30,16 @@ export function mountView(path: string): string | undefined {
   return found === null ? undefined : hash("sha1", found.view);
 }
 
+/** Where something is mounted, as byte strings; none where the system doesn't say. */
+export function mountPoints(): string[] {
+  try {
+    return readFileSync("/proc/self/mountinfo", "latin1").split("\n")
+      .map((line) => unescaped(line.split(" ")[4] ?? ""));
+  } catch {
+    return [];
+  }
+}
+
 /** Blanks and the like are written as octal numbers. */
 const unescaped = (text: string): string =>
   text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));

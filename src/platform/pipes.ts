@@ -71,6 +71,9 @@ export function preparePipes(): Promise<void> {
   return preparing ??= new Promise<void>(prepare).finally(() => preparing = null);
 }
 
+/** Waits for {@link preparePipes}, if it is under way. */
+export const pipesPrepared = (): Promise<void> | null => preparing;
+
 function prepare(resolve: () => void): void {
   let directory: string | null = null;
   const end = () => {

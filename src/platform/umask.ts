@@ -26,6 +26,11 @@ export function assertUsableUmask(path: string): void {
   known = true;
 }
 
+let withheld: number | undefined;
+
+/** The permissions of something that is made with `mode`; the owner's alone where that can't be told. */
+export const modeOfNew = (mode: number): number => mode & ~(withheld ??= currentUmask() ?? 0o077);
+
 /** Null where it can't be told. */
 function currentUmask(): number | null {
   if (process.platform === "win32") return null;

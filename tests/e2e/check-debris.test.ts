@@ -1,8 +1,10 @@
 /** Whatever a check does to its worktree, the next ticket is checked in it. */
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { contained } from "../helpers/containers.ts";
+import { git, tempDir, write } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { WITH_GIT } from "./harness/lfs.ts";
 import { makeOrigin, verifyCommand } from "./harness/origin.ts";
@@ -16,7 +18,11 @@ const DEBRIS = {
     `mkdir deep && for i in $(seq 25); do mv deep ${LONG} && mkdir deep && mv ${LONG} deep; done`,
   "a repository of its own": "rm .git && git init -q",
   "no .git": "rm .git",
+  "everything read-only": "chmod -R a-w .",
+  "a file that only its owner may read": "chmod 600 a/f",
+  "its git directory read-only": "chmod 555 $(git rev-parse --git-dir)",
 };
+const AS_NEW = 'touch a/g && mkdir a/d && test "$(stat -c %a a/f a)" = "$(stat -c %a a/g a/d)"';
 /** Root reads every directory unless it gives that up. */
 const wrapper = process.geteuid!() === 0
   ? ["setpriv", "--bounding-set=-all", "--inh-caps=-all"]
@@ -26,7 +32,7 @@ for (const [left, command] of Object.entries(DEBRIS)) {
   scenario(`after a check that leaves ${left}`, async () => {
     const origin = makeOrigin({ files: { "a/f": "tracked\n" } });
     const agent = makeAgent(origin, { env: WITH_GIT });
-    for (const check of [command, verifyCommand(origin, "cat a/f")]) {
+    for (const check of [command, verifyCommand(origin, AS_NEW)]) {
       agentCommit(agent, { note: check });
       await runJson(agent, ["submit", "--verify-cmd", check], 0, { wrapper });
     }
@@ -41,9 +47,80 @@ scenario("an ignored mount keeps its place and content when the rest is cleared"
   agentCommit(agent, { note: "1" });
   await runJson(agent, ["submit", "--verify-cmd", `mkdir a/cache && ${deep}`]);
   const cache = join(agent.dir, ".git/agentq/worktrees/verify/a/cache");
-  const script = 'mount -t tmpfs none "$0" && touch "$0/kept" && "$@"; test -e "$0/kept"';
+  const script = 'mount -t tmpfs none "$0" && touch "$0/kept" && "$@" && test -e "$0/kept"';
   agentCommit(agent, { note: "2" });
   const mounted = contained("sh", "-c", script, cache);
   const { status } = await run(agent, ["submit", "--verify-cmd", "true"], { wrapper: mounted });
   assert.equal(status, 0);
+});
+
+/** An agent whose worktree is there, and a directory of somebody else's. */
+async function besideData() {
+  const agent = makeAgent(makeOrigin({ files: { "a/f": "tracked\n" } }), { env: WITH_GIT });
+  agentCommit(agent, { note: "1" });
+  await runJson(agent, ["submit", "--verify-cmd", "true"]);
+  const data = tempDir();
+  for (const name of ["f", "other"]) write(data, name, "precious");
+  const assertKept = () =>
+    assert.deepEqual(
+      readdirSync(data).map((name) => readFileSync(join(data, name), "utf8")),
+      ["precious", "precious"],
+    );
+  agentCommit(agent, { note: "2" });
+  return { agent, data, assertKept, top: join(agent.dir, ".git/agentq/worktrees/verify") };
+}
+
+for (const [point, status] of [["a", 2], [".", 0]] as const) {
+  scenario(`what is mounted on the tracked directory ${point} is left alone`, async () => {
+    const { agent, data, assertKept, top } = await besideData();
+    const script = 'mount --bind "$0" "$1" && shift && exec "$@"';
+    const wrapper = contained("sh", "-c", script, data, join(top, point));
+    const { error } = await runJson(agent, ["submit", "--verify-cmd", "true"], status, { wrapper });
+    if (status !== 0) assert.match(error.message, /verify\/a: something is mounted there/);
+    assertKept();
+  });
+}
+
+scenario("a link in the worktree's place is not followed", async () => {
+  const { agent, data, assertKept, top } = await besideData();
+  await runJson(agent, ["submit", "--verify-cmd", `cd .. && rm -r ${top} && ln -s ${data} ${top}`]);
+  agentCommit(agent, { note: "3" });
+  await runJson(agent, ["submit", "--verify-cmd", "test -e a/f"]);
+  assertKept();
+});
+
+for (
+  const [how, check] of [
+    ["to the brim", "cat /dev/zero >log"],
+    ["too far for the next ticket", "cat /dev/zero >log; truncate -s -1500K log; false"],
+    [
+      "and kills its lander",
+      "test -e $ONCE || { touch $ONCE; cat /dev/zero >log; kill -9 $PPID; }; false",
+    ],
+  ]
+) {
+  scenario(`a check that fills the disk ${how} holds up no other ticket`, async () => {
+    const origin = makeOrigin();
+    const agent = makeAgent(origin, { env: { ...WITH_GIT, ONCE: join(tempDir(), "once") } });
+    agentCommit(agent, { note: "1" });
+    await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check!]);
+    agentCommit(agent, { big: randomBytes(2 << 20) });
+    await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "test -e big"]);
+    const script = 'mount -t tmpfs -o size=12m none "$0" && cd "$0" && ' +
+      'git clone -q --no-local "$1" . && shift && { "$@" || "$@"; }';
+    const wrapper = contained("sh", "-c", script, tempDir(), origin.url);
+    const { status, stderr } = await run(agent, ["land"], { wrapper });
+    assert.equal(status, 0, stderr);
+    assert.match(stderr, /the disk is full: removed the files in /);
+    assert.equal(git(origin.dir, "cat-file", "-s", "main:big"), String(2 << 20));
+  });
+}
+
+scenario("a checkout that fails leaves no temporary files", async () => {
+  const TMPDIR = tempDir();
+  const agent = makeAgent(makeOrigin(), { env: { TMPDIR } });
+  agentCommit(agent, { note: "1" });
+  write(agent.dir, ".git/agentq/worktrees", "a file");
+  await runJson(agent, ["submit", "--verify-cmd", "true"], 2);
+  assert.deepEqual(readdirSync(TMPDIR), []);
 });
