@@ -27,7 +27,9 @@ for (const scheme of ["http", "https"] as const) {
       const agent = makeAgent({ ...origin, url: web.serve(origin)[scheme] }, { env });
       const candidate = agentCommit(agent, { a: "a\n" });
       agent.env[`${scheme}_proxy`] = `http://me:mistyped@127.0.0.1:${proxy.port}`;
-      assert.doesNotMatch(JSON.stringify(await runJson(agent, ["status"], 2)), /mistyped/);
+      const { error } = await runJson(agent, ["status"], 2);
+      assert.match(error.message, /^the proxy/i);
+      assert.doesNotMatch(JSON.stringify(error), /mistyped/);
       git(agent.dir, "config", "http.proxy", `http://me:right@127.0.0.1:${proxy.port}`);
       await runJson(agent, ["submit"]);
       assert.equal(tipOf(origin), candidate);

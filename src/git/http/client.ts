@@ -147,10 +147,14 @@ export function createHttpClient(options: ClientOptions): HttpClient {
       // Half of what the server says it will wait: it counts from earlier on than we do.
       const waits = /\btimeout=(\d{1,6})/i.exec(head.headers.get("keep-alive") ?? "")?.[1];
       if (waits !== undefined) keepMs = Math.min(REUSE_MS, Number(waits) * 500);
-      await held.onStatus?.(head.status, request.signal);
+      // tinyproxy says 401 where 407 is meant. Taken for the origin's, it would have a good credential erased.
+      const isProxys = proxied && head.status === 401 &&
+        /^tinyproxy\b/.test(head.headers.get("server") ?? "");
+      const status = isProxys ? 407 : head.status;
+      await held.onStatus?.(status, request.signal);
       const raw = bodyOf(connection, head, where, (reusable) => finish(reusable && keep));
       return {
-        status: head.status,
+        status,
         headers: head.headers,
         proxyLogin: proxied?.["Proxy-Authorization"] !== undefined,
         body: decoded(raw, head, where),

@@ -1,13 +1,13 @@
 /** Finding and running the programs that know credentials. */
 import { Buffer } from "node:buffer";
-import { accessSync, constants } from "node:fs";
-import { delimiter, isAbsolute, join } from "node:path";
+import { accessSync, constants, existsSync } from "node:fs";
+import { delimiter, isAbsolute, join, resolve } from "node:path";
 import { hiddenCommand } from "../../platform/hidden-command.ts";
 import { shell } from "../../platform/shell.ts";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { whileWaiting } from "../../platform/waiting.ts";
 import type { Env } from "../config-sources.ts";
-import { programFrom, runFrom } from "../run-from.ts";
+import { programFrom, runFrom, startable } from "../run-from.ts";
 import { bytesOfText, textOfBytes } from "./credential-bytes.ts";
 
 export interface ProgramContext {
@@ -34,15 +34,18 @@ const EXEC_PATHS = ["/usr/lib/git-core", "/usr/libexec/git-core", "/usr/local/li
 function findProgram(name: string, env: Env): string | null {
   const places = [...(env.PATH ?? "").split(delimiter), env.GIT_EXEC_PATH ?? "", ...EXEC_PATHS];
   for (const place of places) {
-    if (place === "") continue;
-    try {
-      accessSync(join(place, name), constants.X_OK);
-      return join(place, name);
-    } catch {
-      // Not here.
-    }
+    if (place !== "" && isExecutable(join(place, name))) return join(place, name);
   }
   return null;
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 const shellQuote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
@@ -67,6 +70,15 @@ export function runHelper(
   return run(shell(), args, input, { ...context, env });
 }
 
+/** What can be told of a program that gave no answer. It isn't named: a setting may hold a secret in its place. */
+export function whyFailed(program: string, { base, env }: ProgramContext): string {
+  const path = program.includes("/") ? resolve(base, program) : findProgram(program, env);
+  if (path === null || !existsSync(path)) {
+    return "is not there (the setting names one program, without arguments)";
+  }
+  return isExecutable(path) ? "failed" : "is not executable";
+}
+
 /** Time enough for a login in a browser. A locked keyring on a machine without people never answers. */
 const LIMIT_MS = 120_000;
 
@@ -81,7 +93,8 @@ export function run(
   const answer = new Promise<string | null>((resolve) => {
     let piped;
     try {
-      piped = spawnPiped(programFrom(base, program), args, {
+      const line = startable(programFrom(base, program), args);
+      piped = spawnPiped(line.file, line.args, {
         ...runFrom(base),
         env,
         input: bytesOfText(input),

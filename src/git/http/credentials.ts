@@ -8,7 +8,13 @@
  *                                       └──▶ 401: every helper is told to erase it, the search goes on
  */
 import type { GitConfig } from "../config.ts";
-import { helperCommand, type ProgramContext, run, runHelper } from "./credential-programs.ts";
+import {
+  helperCommand,
+  type ProgramContext,
+  run,
+  runHelper,
+  whyFailed,
+} from "./credential-programs.ts";
 import { decode } from "./credential-bytes.ts";
 import { helperName, helpersFor, placeOf, question } from "./credential-settings.ts";
 import { type CredentialPlace, forget, keep, lookUp, storeFiles } from "./credential-store.ts";
@@ -220,7 +226,9 @@ async function fromAskpass(
   const path = place?.path === undefined ? "" : `/${place.path}`;
   const ask = async (prompt: string) => {
     const output = await run(program, [prompt], "", context);
-    if (output === null) context.problems.push("the askpass program failed");
+    if (output === null) {
+      context.problems.push(`the askpass program ${whyFailed(program, context)}`);
+    }
     return output?.replace(/\r?\n[\s\S]*$/, "") ?? null;
   };
   const username = place?.username || decode(url.username) ||
@@ -228,5 +236,5 @@ async function fromAskpass(
   if (!username) return null;
   const user = encodeURIComponent(username);
   const password = await ask(`Password for '${url.protocol}//${user}@${url.host}${path}': `);
-  return password === null || password === "" ? null : { username, password };
+  return password === null ? null : { username, password };
 }

@@ -9,7 +9,7 @@ import { nodeChildProcess } from "../../platform/builtins.ts";
 import { hiddenCommand } from "../../platform/hidden-command.ts";
 import { shell as systemShell } from "../../platform/shell.ts";
 import type { GitConfig } from "../config.ts";
-import { programFrom, runFrom } from "../run-from.ts";
+import { programFrom, runFrom, startable } from "../run-from.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -159,7 +159,7 @@ export function commandLine(
   args: readonly string[],
   env: Env,
 ): CommandLine {
-  if (!shell) return { file: text, args, env };
+  if (!shell) return { ...startable(text, args), env };
   const hidden = hiddenCommand(`${text} "$@"`, env);
   return { file: systemShell(), args: [...hidden.args, "sh", ...args], env: hidden.env };
 }

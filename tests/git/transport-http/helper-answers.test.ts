@@ -63,3 +63,22 @@ test("authtype and credential are sent, and given back to the helper", async () 
     assert.match(told("erase"), /credential=old/);
   }
 });
+
+test("an askpass program needs no #! line, and what keeps it from running is said", async () => {
+  write(dir, "bare", "echo me");
+  await assert.rejects(read({ "core.askPass": "./bare" }), /askpass program is not executable/);
+  await assert.rejects(read({ "core.askPass": "./bare -v" }), /askpass program is not there/);
+  chmodSync(`${dir}/bare`, 0o755);
+  await read({ "core.askPass": "./bare" });
+});
+
+test("askpass may give a token as the user, and no password", async () => {
+  const byToken = await serveGit(dir, { basic: "token:" });
+  try {
+    write(dir, "token", "#!/bin/sh\ncase $1 in User*) echo token;; *) echo;; esac");
+    chmodSync(`${dir}/token`, 0o755);
+    await readFrom(dir, `${byToken.url}/.git`, { "core.askPass": "./token" }, env);
+  } finally {
+    await byToken.close();
+  }
+});
