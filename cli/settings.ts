@@ -33,7 +33,7 @@ export function saysYes(given: string | undefined): boolean {
 const problem = {
   text: (given: string) => given.includes("\0") ? "holds a NUL" : null,
   seconds: (given: string) =>
-    /^\d{1,15}(\.\d{1,9})?$/.test(given) ? null : "is not a number of seconds",
+    /^(?=.)\d{0,15}(\.\d{1,9})?$/.test(given) ? null : "is not a number of seconds",
   integer: (given: string) => /^\d{1,15}$/.test(given) ? null : "is not a whole number",
 };
 

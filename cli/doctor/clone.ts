@@ -90,6 +90,12 @@ function workTreeCheck(repository: Repository): Check[] {
       const hint = ERROR_KINDS["operation-in-progress"].hint;
       return [check(name, "warn", `a ${running.operation} is in progress`, hint)];
     }
+    const head = repository.head();
+    if (head.oid === null) {
+      const hint =
+        "Commit, check out a branch, or name a commit with agentq submit --candidate REV.";
+      return [check(name, "warn", "HEAD has no commit yet: there is nothing to submit", hint)];
+    }
     const [first] = checkedOutChanges(repository, 1);
     const doubt = first && filterDoubt([first]);
     if (doubt) return [check(name, "warn", doubt.message, doubt.hint)];

@@ -164,14 +164,10 @@ export function listRefs(dirs: RefDirectories, prefixes: readonly string[]): Ref
     const start = directory.startsWith("refs/") ? directory : "refs/";
     if (!start.startsWith(prefix) && !prefix.startsWith(start)) continue;
     for (const name of looseNames(dirs, start, prefix)) {
-      try {
-        const value = readLooseRef(dirs, name);
-        if (value?.oid !== undefined) found.set(name, value.oid);
-        else if (value) symbolic.push(name);
-      } catch (error) {
-        if (!(error instanceof AgentqError) || error.code === "io-error") throw error;
-        broken.add(name);
-      }
+      const value = unlessBroken(() => readLooseRef(dirs, name));
+      if (value === undefined) broken.add(name);
+      else if (value?.oid !== undefined) found.set(name, value.oid);
+      else if (value) symbolic.push(name);
     }
   }
   withPackedRefs(dirs.commonDir, (packed: PackedRefs) => {
@@ -182,12 +178,21 @@ export function listRefs(dirs: RefDirectories, prefixes: readonly string[]): Ref
     }
   });
   for (const name of symbolic) {
-    const oid = resolveRef(dirs, name)?.oid;
+    const oid = unlessBroken(() => resolveRef(dirs, name))?.oid;
     if (oid) found.set(name, oid);
     else found.delete(name);
   }
   return [...found].map(([name, oid]) => ({ name, oid }))
     .sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+}
+
+function unlessBroken<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof AgentqError) || error.code === "io-error") throw error;
+    return undefined;
+  }
 }
 
 export interface RefStore {

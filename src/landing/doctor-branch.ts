@@ -1,6 +1,7 @@
 /** Whether anything can land on the branch as it is, in the words of the commands that would stop. */
 import { tmpdir } from "node:os";
-import { isAgentqError } from "../errors.ts";
+import { ERROR_KINDS, isAgentqError } from "../errors.ts";
+import { mergeBases } from "../git/history.ts";
 import type { Repository } from "../git/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../git/types.ts";
 import { shellWord } from "../store/shell-word.ts";
@@ -32,7 +33,34 @@ export async function branchChecks(
     await branchCheck(queue, snapshot, options.signal),
     await rewoundCheck(queue, snapshot, options),
     ...await pinsChecks(queue, snapshot, options),
+    ...await historyCheck(queue, snapshot, options),
   ];
+}
+
+/** Said only where HEAD is known to share no commit with the branch: mostly the wrong remote or branch. */
+async function historyCheck(
+  { origin, names }: Queue,
+  { tip }: Snapshot,
+  { clone, signal }: BranchCheckOptions,
+): Promise<Check[]> {
+  const head = clone?.shallow.size === 0 ? clone.head().oid : null;
+  if (head === null || tip === null) return [];
+  try {
+    const objects = createWorkingObjects(origin, clone!.objects);
+    await objects.ensure([tip], signal);
+    if (mergeBases(objects, head, tip).length > 0) return [];
+  } catch (error) {
+    signal?.throwIfAborted();
+    // Damage and faults of the origin have their own checks.
+    if (!isAgentqError(error)) throw error;
+    return [];
+  }
+  return [check(
+    "history",
+    "warn",
+    `HEAD and the origin's ${names.branchName} have no commit in common: it would be refused`,
+    `Check --remote and --branch. ${ERROR_KINDS["unrelated-histories"].hint}`,
+  )];
 }
 
 async function branchCheck(

@@ -76,7 +76,7 @@ export function whileRecorded(error: unknown, { submission }: SubmissionRecord):
     cause: error.cause ?? error,
     hint:
       `${error.hint} The submission ${submission} is recorded on this machine: agentq submit of the same ` +
-      "commit, or agentq flush, delivers it, once.",
+      `commit, or agentq flush, delivers it, once; agentq flush --drop ${submission} takes it back.`,
     retryable: error.retryable,
     details: { ...error.details, submission },
   });

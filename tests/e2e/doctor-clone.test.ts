@@ -208,7 +208,7 @@ overBoth("damage in the clone fails the clone's check and none of the branch's",
   const first = makeAgent(origin);
   agentCommit(first, { "a.txt": "a\n" });
   await runJson(first, ["submit"]);
-  for (const [file, content] of [["shallow", "abc"], ["refs/remotes/origin/main", ""]] as const) {
+  for (const [file, content] of [["shallow", "abc"], ["refs/heads/main", ""]] as const) {
     const a = makeAgent(origin);
     pushOutside(origin, { "b.txt": file });
     writeFileSync(join(a.dir, ".git", file), content);
@@ -217,3 +217,32 @@ overBoth("damage in the clone fails the clone's check and none of the branch's",
     assert.notEqual(found.of("pins").status, "fail");
   }
 });
+
+overBoth("a broken remote-tracking ref stops nothing", async (make) => {
+  const origin = make();
+  for (const content of ["", "ref: refs/remotes/origin/HEAD\n"]) {
+    const a = makeAgent(origin);
+    pushOutside(origin, { "b.txt": content });
+    agentCommit(a, { "a.txt": content });
+    writeFileSync(join(a.dir, ".git/refs/remotes/origin/main"), content);
+    assert.equal((await doctor(a)).ok, true);
+    assert.equal((await runJson(a, ["submit"])).outcome, "landed");
+  }
+});
+
+overBoth(
+  "a HEAD that can't land is a warning: no commit, or none of the branch's",
+  async (make) => {
+    const origin = make();
+    const a = makeAgent(origin);
+    pushOutside(origin, { "b.txt": "b\n" });
+    const { checks } = await runJson(a, ["doctor"]);
+    assert.ok(!checks.some(({ name }: { name: string }) => name === "history"));
+    git(a.dir, "switch", "-q", "--orphan", "other");
+    assert.match((await doctor(a)).of("work-tree").message, /no commit yet/);
+    agentCommit(a, { "a.txt": "a\n" });
+    pushOutside(origin, { "b.txt": "c\n" });
+    assert.match((await doctor(a)).of("history").message, /no commit in common/);
+    assert.match((await runJson(a, ["submit"], 1)).report, /no commit in common/);
+  },
+);
