@@ -68,6 +68,11 @@ export function describeStatus(status: StatusDocument, at = "", now = Date.now()
       `  agentq cancel ${ticket}${at} takes it out, should the origin never take it`,
     );
   }
+  if (status.unpublished !== undefined) {
+    lines.push(
+      `ticket ${status.unpublished} is recorded as landed, but the branch has not moved yet: agentq land${at} finishes that`,
+    );
+  }
   if (status.rewound) {
     lines.push(
       status.snapshot.tip === null

@@ -6,7 +6,7 @@ import type { Repository } from "../git/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../git/types.ts";
 import { shellWord } from "../store/shell-word.ts";
 import { readControl } from "./control.ts";
-import { anchorOf, isRewound, lastLanded } from "./decide.ts";
+import { anchorOf, isRewound, lastLanded, unfinishedPublication } from "./decide.ts";
 import { type Check, check, failed } from "./doctor-check.ts";
 import { assertBranchExists } from "./new-branch.ts";
 import { type Pins, PINS_FILE, pinsAt } from "./pins.ts";
@@ -100,6 +100,15 @@ async function rewoundCheck(
       const control = await readControl(queue, snapshot.lock, signal);
       const anchor = anchorOf(snapshot, control, landed);
       if (anchor === null) return check("rewound", "ok", "the queue has landed nothing yet");
+      if (unfinishedPublication(snapshot, control) !== null) {
+        const message = `the last landing is recorded, but ${branchName} has not moved yet`;
+        return check(
+          "rewound",
+          "warn",
+          message,
+          `Run agentq land${queue.options ?? ""}: it finishes that.`,
+        );
+      }
       if (!await isRewound(snapshot, control, landed, contains)) {
         return check("rewound", "ok", `${branchName} has what the queue landed`);
       }

@@ -52,6 +52,8 @@ export const statusDocument = z.object({
   /** The next ticket, where the origin has refused to have it published: how often, and its words. */
   refused: z.nullable(z.object({ ticket: count, count, why: z.string() })),
   rewound: z.boolean(),
+  /** The ticket that is recorded as landed, where the origin has not moved the branch with that. */
+  unpublished: z.optional(count),
   tickets: z.array(z.object({
     ticket: count,
     state: ticketState,

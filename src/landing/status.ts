@@ -2,7 +2,7 @@
 import type { Oid } from "../git/types.ts";
 import { numberOf, type TicketEntry } from "./chain.ts";
 import { type Control, readControl } from "./control.ts";
-import { isRewound, lastLanded } from "./decide.ts";
+import { isRewound, lastLanded, unfinishedPublication } from "./decide.ts";
 import { stateOfTicket } from "./documents.ts";
 import { findSubmission } from "./enqueue.ts";
 import { holderOf } from "./held-lock.ts";
@@ -70,6 +70,8 @@ export async function statusOf(
     paused: control.paused && { by: control.paused.by, reason: control.paused.reason },
     refused: refusedOf(control, snapshot),
     rewound,
+    ...(unfinishedPublication(snapshot, control) !== null &&
+      { unpublished: numberOf(snapshot.done) }),
     tickets: tickets.map(({ message }) => ({
       ticket: message.ticket,
       state: stateOfTicket(message.ticket, snapshot, control),

@@ -19,6 +19,7 @@ import {
 } from "../pkt-line.ts";
 import type { RefUpdate } from "../types.ts";
 import { broken, saidError } from "./advertisement.ts";
+import { contentionOf } from "./contention.ts";
 
 type Capabilities = ReadonlyMap<string, string>;
 
@@ -49,12 +50,28 @@ export function checkPushCapabilities(capabilities: Capabilities, from: string):
 }
 
 /**
- * Git leaves a hidden ref out of an atomic push and moves the others. That looks like a lost race, and would each time.
+ * Git leaves a hidden ref out of an atomic push and moves the others; some servers do so with any ref that they refuse.
+ * That looks like a lost race, and would each time.
  * @throws `atomic-unsupported`
  */
-export function assertNoneSkipped({ ok, refused }: PushReport, from: string): void {
+export function assertNoneSkipped(report: PushReport, from: string): void {
+  const { ok, refused } = report;
+  if (ok.length === 0 || refused.length === 0) return;
   const hidden = refused.find(({ reason }) => reason.includes("hidden ref"));
-  if (!hidden || ok.length === 0) return;
+  if (!hidden) {
+    const remoteOutput = report.remoteOutput();
+    if (contentionOf({ refused, remoteOutput }) !== null) return;
+    const { ref, reason } = refused[0]!;
+    throw new AgentqError(
+      "atomic-unsupported",
+      `${from} refused ${ref} (${reason}), and moved ${ok.join(", ")} without it.`,
+      {
+        hint:
+          `Allow this user to push to ${ref}, or land as one who may: agentq land then completes the landing.`,
+        details: { ref, remoteOutput },
+      },
+    );
+  }
   throw new AgentqError(
     "atomic-unsupported",
     `${from} hides ${hidden.ref} from pushes, and moved ${ok.join(", ")} without it.`,
