@@ -8,6 +8,7 @@
  */
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { parseCommitLinks } from "./commit.ts";
+import { commitQueue } from "./commit-queue.ts";
 import { asBuffer } from "./oid.ts";
 import { isGitlinkMode, isTreeMode, parseTree, type TreeEntry } from "./tree.ts";
 import {
@@ -31,6 +32,7 @@ interface Node {
   readonly parents: readonly Oid[];
   readonly time: number;
   boundary: boolean;
+  isWaiting: boolean;
 }
 
 /** Commits painted this long after the last interesting one, against clocks that ran backwards. */
@@ -66,7 +68,7 @@ export function newCommits(
   shallow?: ReadonlySet<Oid>,
 ): NewCommits {
   const nodes = new Map<Oid, Node>();
-  const heap = new NewestFirst();
+  const queue = commitQueue<Node>((oid) => parseCommitLinks(objects.read(oid).data, oid));
   const tags: Oid[] = [];
   const others: Oid[] = [];
   let interesting = 0;
@@ -93,9 +95,9 @@ export function newCommits(
       if (!boundary) others.push(oid);
       return;
     }
-    const node: Node = { oid, ...parseCommitLinks(content.data, oid), boundary };
+    const node: Node = { oid, ...parseCommitLinks(content.data, oid), boundary, isWaiting: true };
     nodes.set(oid, node);
-    heap.push(node);
+    queue.put(node);
     if (!boundary) interesting++;
   }
 
@@ -105,7 +107,7 @@ export function newCommits(
     for (let node = stack.pop(); node; node = stack.pop()) {
       if (node.boundary) continue;
       node.boundary = true;
-      if (heap.has(node)) interesting--;
+      if (node.isWaiting) interesting--;
       for (const parent of node.parents) {
         const known = nodes.get(parent);
         if (known && !known.boundary) stack.push(known);
@@ -122,8 +124,9 @@ export function newCommits(
   /** Commits that lack a parent here: no matter if they still turn out to be the receiver's. */
   const cut: Node[] = [];
   const undecided = () => interesting > 0 || cut.some((node) => !node.boundary);
-  while (heap.size > 0 && (undecided() || (slop-- > 0 && heap.newest()! >= oldest))) {
-    const node = heap.pop();
+  while (queue.peek() && (undecided() || (slop-- > 0 && queue.peek()!.time >= oldest))) {
+    const node = queue.take()!;
+    node.isWaiting = false;
     if (node.boundary) {
       // A commit of a queue's chain: its history is as long as the queue, what it names is near.
       const chain = node.tree === EMPTY_TREE && given.has(node.oid);
@@ -264,55 +267,4 @@ function parentsFirst(newestFirst: readonly Node[]): Node[] {
     }
   }
   return sorted;
-}
-
-/** A binary heap of commits by committer time. */
-class NewestFirst {
-  readonly #heap: Node[] = [];
-  readonly #inside = new Set<Node>();
-
-  get size(): number {
-    return this.#heap.length;
-  }
-
-  has(node: Node): boolean {
-    return this.#inside.has(node);
-  }
-
-  newest(): number | undefined {
-    return this.#heap[0]?.time;
-  }
-
-  push(node: Node): void {
-    this.#inside.add(node);
-    const heap = this.#heap;
-    let at = heap.push(node) - 1;
-    while (at > 0) {
-      const up = (at - 1) >> 1;
-      if (heap[up]!.time >= node.time) break;
-      heap[at] = heap[up]!;
-      at = up;
-    }
-    heap[at] = node;
-  }
-
-  pop(): Node {
-    const heap = this.#heap;
-    const top = heap[0]!;
-    const last = heap.pop()!;
-    this.#inside.delete(top);
-    if (heap.length > 0) {
-      let at = 0;
-      for (;;) {
-        let child = at * 2 + 1;
-        if (child >= heap.length) break;
-        if (child + 1 < heap.length && heap[child + 1]!.time > heap[child]!.time) child++;
-        if (heap[child]!.time <= last.time) break;
-        heap[at] = heap[child]!;
-        at = child;
-      }
-      heap[at] = last;
-    }
-    return top;
-  }
 }

@@ -9,6 +9,7 @@
  * what is merged and published must not depend on one clone's private view of history.
  */
 import type { CommitInfo } from "./commit-graph.ts";
+import { BACKDATED, commitQueue } from "./commit-queue.ts";
 import { parseCommitLinks } from "./commit.ts";
 import type { ObjectReader, Oid } from "./types.ts";
 
@@ -41,60 +42,6 @@ export function commitInfo(reader: CommitReader, oid: Oid): CommitInfo {
   return { parents, time, generation: Infinity };
 }
 
-/** A binary heap, newest first; equals leave in the order they came, as in git. */
-function createQueue() {
-  const heap: Node[] = [];
-  const order: number[] = [];
-  let counter = 0;
-  const before = (i: number, j: number): boolean => {
-    const a = heap[i]!;
-    const b = heap[j]!;
-    // Infinity, for commits that no graph knows, sorts them first: they are newer than those it knows.
-    if (a.generation !== b.generation) return a.generation > b.generation;
-    if (a.time !== b.time) return a.time > b.time;
-    return order[i]! < order[j]!;
-  };
-  const swap = (i: number, j: number) => {
-    // Destructuring would allocate an array for each swap.
-    const node = heap[i]!;
-    const place = order[i]!;
-    heap[i] = heap[j]!;
-    order[i] = order[j]!;
-    heap[j] = node;
-    order[j] = place;
-  };
-  return {
-    peek: (): Node | undefined => heap[0],
-    put(node: Node): void {
-      let at = heap.push(node) - 1;
-      order.push(counter++);
-      while (at > 0) {
-        const parent = (at - 1) >> 1;
-        if (!before(at, parent)) break;
-        swap(at, parent);
-        at = parent;
-      }
-    },
-    take(): Node | undefined {
-      const top = heap[0];
-      const last = heap.length - 1;
-      if (last < 0) return undefined;
-      swap(0, last);
-      heap.pop();
-      order.pop();
-      for (let at = 0;;) {
-        const left = 2 * at + 1;
-        if (left >= last) break;
-        const child = left + 1 < last && before(left + 1, left) ? left + 1 : left;
-        if (!before(child, at)) break;
-        swap(at, child);
-        at = child;
-      }
-      return top;
-    },
-  };
-}
-
 /**
  * Paints what `one` and `twos` reach until only commits below common ancestors are waiting. `each` sees
  * every commit taken and may end the walk by returning true.
@@ -108,7 +55,7 @@ function paint(
   goOn: (next: Node) => boolean = () => false,
 ): Map<Oid, Node> {
   const nodes = new Map<Oid, Node>();
-  const queue = createQueue();
+  const queue = commitQueue<Node>((oid) => commitInfo(reader, oid));
   let active = 0; // waiting entries that are not stale
 
   const mark = (oid: Oid, flags: number) => {
@@ -205,6 +152,8 @@ export function countBetween(reader: CommitReader, exclude: Oid | null, include:
 
 /** How many commits older than all found are still looked at, as many as git does. */
 const SLOP = 5;
+/** How many at all, once the date of what was found has turned out a lie: all of history may be newer. */
+const PAST_A_LIE = 256;
 
 /**
  * The commits that `include` reaches and `exclude` does not, in no particular order. Where clocks lied
@@ -214,16 +163,20 @@ export function commitsBetween(reader: CommitReader, exclude: Oid | null, includ
   if (exclude === include) return [];
   let oldest = Infinity;
   let slop = SLOP;
+  let left = Infinity;
   const nodes = paint(
     reader,
     include,
     exclude === null ? [] : [exclude],
     (node) => {
       if (!(node.flags & TWO)) oldest = Math.min(oldest, node.time);
+      if (left < Infinity || node.time > oldest || oldest === Infinity) return;
+      const isLie = (parent: Oid) => commitInfo(reader, parent).time > oldest + BACKDATED;
+      if (node.parents.some(isLie)) left = PAST_A_LIE;
     },
     // A stale commit not older than a found one may lead to it by a way that was not walked yet.
     (next) => {
-      if (oldest === Infinity) return false;
+      if (oldest === Infinity || left-- <= 0) return false;
       if (next.time >= oldest) slop = SLOP;
       else slop--;
       return slop > 0;

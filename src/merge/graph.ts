@@ -4,6 +4,7 @@
  * Virtual commits (merges of merge bases) live in the graph only. Their ids cannot clash with real ones.
  */
 import { parseCommitLinks } from "../git/commit.ts";
+import { commitQueue } from "../git/commit-queue.ts";
 import { commitInfo, type CommitReader } from "../git/history.ts";
 import type { Oid } from "../git/types.ts";
 
@@ -78,7 +79,10 @@ function paintDown(
   others: readonly GraphCommit[],
 ): { walk: number; found: GraphCommit[] } {
   const walk = graph.nextWalk();
-  const queue = newestFirst();
+  const queue = commitQueue<GraphCommit>((oid) => {
+    const { parentOids, time } = graph.get(oid);
+    return { parents: parentOids, time };
+  });
   // Entries of the queue that aren't stale: without any, nothing new can be found.
   let lively = 0;
   const mark = (commit: GraphCommit, marks: number): void => {
@@ -91,13 +95,13 @@ function paintDown(
     commit.marks |= marks;
     commit.waiting++;
     if (!(commit.marks & STALE)) lively++;
-    queue.push(commit);
+    queue.put(commit);
   };
   mark(one, ONE);
   for (const other of others) mark(other, OTHER);
   const found: GraphCommit[] = [];
   while (lively > 0) {
-    const commit = queue.pop()!;
+    const commit = queue.take()!;
     commit.waiting--;
     if (!(commit.marks & STALE)) lively--;
     let paint = commit.marks & (ONE | OTHER | STALE);
@@ -124,58 +128,6 @@ function insertByTime(list: GraphCommit[], commit: GraphCommit): void {
   let at = 0;
   while (at < list.length && list[at]!.time >= commit.time) at++;
   list.splice(at, 0, commit);
-}
-
-/** A heap: newest commit first, first come first served among equals. */
-function newestFirst(): { push(commit: GraphCommit): void; pop(): GraphCommit | undefined } {
-  const heap: GraphCommit[] = [];
-  const orders: number[] = [];
-  let counter = 0;
-  return {
-    push(commit) {
-      const order = counter++;
-      let i = heap.length;
-      heap.push(commit);
-      orders.push(order);
-      while (i > 0) {
-        const above = (i - 1) >> 1;
-        // Among equals the one that is there already came first.
-        if (heap[above]!.time >= commit.time) break;
-        heap[i] = heap[above]!;
-        orders[i] = orders[above]!;
-        i = above;
-      }
-      heap[i] = commit;
-      orders[i] = order;
-    },
-    pop() {
-      const top = heap[0];
-      const last = heap.pop();
-      const order = orders.pop();
-      if (last === undefined || heap.length === 0) return last;
-      let i = 0;
-      for (;;) {
-        let child = i * 2 + 1;
-        if (child >= heap.length) break;
-        const right = child + 1;
-        if (
-          right < heap.length &&
-          (heap[right]!.time > heap[child]!.time ||
-            (heap[right]!.time === heap[child]!.time && orders[right]! < orders[child]!))
-        ) child = right;
-        if (
-          heap[child]!.time < last.time ||
-          (heap[child]!.time === last.time && orders[child]! > order!)
-        ) break;
-        heap[i] = heap[child]!;
-        orders[i] = orders[child]!;
-        i = child;
-      }
-      heap[i] = last;
-      orders[i] = order!;
-      return top;
-    },
-  };
 }
 
 /** The best common ancestors of two commits: none of them an ancestor of another; newest first. */
