@@ -15,6 +15,8 @@ import type { ObjectReader, Oid } from "./types.ts";
 
 /** What Linux takes for a path, its final NUL left out. */
 const LONGEST = 4095;
+/** What its file systems take for one name. */
+const LONGEST_NAME = 255;
 
 export interface UnsafePath {
   /** A byte string; empty for the root tree itself. */
@@ -26,11 +28,13 @@ export interface UnsafePath {
 /**
  * Looks at what `after` has that `before` (null: nothing) has not at the same path; directories that
  * are the same in both are not read.
+ * @param isPast the tree is only history: what merely can't be checked out does no harm there
  */
 export function findUnsafePath(
   objects: ObjectReader,
   before: Oid | null,
   after: Oid,
+  isPast = false,
   directory = "",
 ): UnsafePath | null {
   if (before === after) return null;
@@ -54,13 +58,16 @@ export function findUnsafePath(
     if (prefix.length + path.length > LONGEST) {
       return { path: prefix + path, reason: `more than ${LONGEST} bytes` };
     }
-    if (isSymlinkMode(mode)) {
+    if (!isPast && path.length > LONGEST_NAME) {
+      return { path: prefix + path, reason: `a name of more than ${LONGEST_NAME} bytes` };
+    }
+    if (!isPast && isSymlinkMode(mode)) {
       const unusable = unusableTarget(objects, oid);
       if (unusable !== null) return { path: prefix + path, reason: unusable };
     }
     if (!isTreeMode(mode)) continue;
     const base = was && isTreeMode(was.mode) ? was.oid : null;
-    const below = findUnsafePath(objects, base, oid, prefix + path);
+    const below = findUnsafePath(objects, base, oid, isPast, prefix + path);
     if (below !== null) return below;
   }
   return null;

@@ -5,7 +5,7 @@ import { commitInfo, commitsBetween, mergeBases } from "../git/history.ts";
 import { quotePath } from "../git/path-quote.ts";
 import { isTreeBomb, MAX_REPEATED_PATHS, type TreeChange } from "../git/tree-bomb.ts";
 import type { ObjectReader, Oid } from "../git/types.ts";
-import { findUnsafePath } from "../git/unsafe-tree.ts";
+import { findUnsafePath, type UnsafePath } from "../git/unsafe-tree.ts";
 import { treeFiles } from "../git/work-tree-settings.ts";
 import { type GateRequest, gateSteps, type GateVerdict, LANDING_LABELS } from "../merge/gate.ts";
 import { mergeSteps } from "../merge/merge-commits.ts";
@@ -61,6 +61,18 @@ export function* landingMerge(
     return [parent === undefined ? null : treeOf(objects, parent), treeOf(objects, oid)];
   });
   if (isTreeBomb(objects, changes)) return TREE_BOMB;
+  for (const commit of brought) {
+    yield;
+    const unsafe = unsafeInCommit(objects, commit);
+    if (unsafe !== null) {
+      return unwritable(
+        unsafe,
+        `Take it out of the commit ${
+          commit.slice(0, 12)
+        } itself (amend or rebase): clones that check what they fetch refuse it in the history too.`,
+      );
+    }
+  }
   if (base === tip) {
     const { gate, superseded } = yield* gated(objects, {
       tip,
@@ -145,15 +157,7 @@ function guarded(objects: ObjectReader, ready: ReadyMerge, tip: Oid | null): Rea
   const onBranch = tip === null ? null : treeOf(objects, tip);
   const unsafe = findUnsafePath(ready.objects, onBranch, ready.tree);
   if (unsafe !== null) {
-    const { path, reason } = unsafe;
-    return {
-      verdict: "refused",
-      reason: REASONS.failed,
-      files: [pathText(path)],
-      regions: [],
-      report: `The path ${quotePath(path)} has ${reason}: no checkout may write it. ` +
-        "Take it out of the candidate's tree and submit again.",
-    };
+    return unwritable(unsafe, "Take it out of the candidate's tree and submit again.");
   }
   const after = pinsEntry(ready.objects, ready.tree);
   const before = onBranch === null ? null : pinsEntry(objects, onBranch);
@@ -171,6 +175,27 @@ function guarded(objects: ObjectReader, ready: ReadyMerge, tip: Oid | null): Rea
       report: `After this landing ${error.message}; nothing could land any more.`,
     };
   }
+}
+
+/** What a commit has, and none of its parents, that must not even get into the branch's history. */
+function unsafeInCommit(objects: ObjectReader, commit: Oid): UnsafePath | null {
+  const [tree, { parents }] = [treeOf(objects, commit), commitInfo(objects, commit)];
+  let found: UnsafePath | null = null;
+  for (const parent of parents.length === 0 ? [null] : parents) {
+    found = findUnsafePath(objects, parent && treeOf(objects, parent), tree, true);
+    if (found === null) break;
+  }
+  return found;
+}
+
+function unwritable({ path, reason }: UnsafePath, advice: string): Refusal {
+  return {
+    verdict: "refused",
+    reason: REASONS.failed,
+    files: [pathText(path)],
+    regions: [],
+    report: `The path ${quotePath(path)} has ${reason}: no checkout may write it. ${advice}`,
+  };
 }
 
 function treeOf(objects: ObjectReader, commit: Oid): Oid {

@@ -241,3 +241,39 @@ scenario("a tree of a billion paths is refused, and a few copies of a directory 
   }
   await runJson(agent, ["submit", "--candidate", repeating(3, origin.initial)]);
 });
+
+scenario(
+  "what git's fsck refuses gets into no history, though a later commit takes it out",
+  async () => {
+    const origin = lenientOrigin();
+    const agent = makeAgent(origin);
+    const mended = (entries: TreeEntry[]) => {
+      const tree = writeTree(agent.dir, [file("shared.txt", SHARED_FILE), file("new")]);
+      return git(
+        agent.dir,
+        "commit-tree",
+        "-p",
+        hostileCommit(origin, agent.dir, entries),
+        "-m",
+        "mended",
+        tree,
+      );
+    };
+    for (
+      const entries of [[dir(".git", file("config"))], [
+        dir("d", file("twice"), file("twice", "again")),
+      ]]
+    ) {
+      const { report } = await runJson(agent, ["submit", "--candidate", mended(entries)], 1);
+      assert.match(report, /Take it out of the commit \w{12} itself/);
+    }
+    const long = [file("n".repeat(256))];
+    const refused = await runJson(agent, [
+      "submit",
+      "--candidate",
+      hostileCommit(origin, agent.dir, long),
+    ], 1);
+    assert.match(refused.report, /a name of more than 255 bytes/);
+    await runJson(agent, ["submit", "--candidate", mended(long)]);
+  },
+);
