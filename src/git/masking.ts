@@ -23,11 +23,23 @@ export function headerSecret(line: string): string {
 }
 
 /**
- * `text` without `secrets` and those that were sent: plain, percent-encoded, escaped for JSON, or inside base64.
+ * `text` without `secrets` and those that were sent: plain, percent-encoded, escaped for JSON, coloured, or inside base64.
  * A Basic login is hidden even if it is unknown here, as one that git-lfs has from a helper is.
  */
 export function masked(text: string, secrets: Iterable<string> = []): string {
   const all = [...sent, ...secrets];
+  const hidden = hide(text, all);
+  // grep colours its match, in the middle of a secret too. Text that had none loses no colour.
+  const plain = text.replace(COLOUR, "");
+  if (plain === text) return hidden;
+  const more = hide(plain, all);
+  return more === hidden.replace(COLOUR, "") ? hidden : more;
+}
+
+// deno-lint-ignore no-control-regex
+const COLOUR = /\x1b\[[0-9;:]{0,64}[mK]/g;
+
+function hide(text: string, all: readonly string[]): string {
   const unpacked = text.replace(
     /(Basic )?((?:[\w+/-]|\\\/){4,4096}={0,2})/gi,
     (whole, basic = "", run: string) => {

@@ -103,3 +103,10 @@ test("a password in the ssh command is neither published nor taken for its progr
     assert.equal(firstWord({ text: value, shell: true }), "sshpass");
   }
 });
+
+test("a secret is hidden where grep has coloured a part of it, and other colours stay", () => {
+  const red = (text: string) => `\x1b[01;31m\x1b[K${text}\x1b[m\x1b[K`;
+  const env = { AGENTQ_TOKEN: "ghp_s3cr3tPW1" };
+  assert.equal(withoutSecrets(`token ${red("ghp_")}s3cr3tPW1`, env), "token …");
+  assert.equal(withoutSecrets(`${red("failed")} ghp_s3cr3tPW1`, env), `${red("failed")} …`);
+});

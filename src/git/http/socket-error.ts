@@ -10,6 +10,9 @@ const BY_SETTING =
 
 const BY_NAME = "The certificate is for another host: use a name that it lists in the url.";
 
+const NO_TLS =
+  "What answers there speaks no TLS: check the port, and whether the url should be http.";
+
 const BY_DEMAND =
   "http.sslVersion and http.sslCipherList, where set, limit what is offered to the server.";
 
@@ -42,6 +45,7 @@ export function socketError(cause: unknown, where: string, handshaking = false):
     return new AgentqError("tls-error", `No trusted connection to ${where}: ${words}.`, {
       cause,
       ...(code.includes("PROTOCOL_VERSION") && { hint: BY_DEMAND }),
+      ...(/WRONG_VERSION_NUMBER|corrupt message/.test(code + words) && { hint: NO_TLS }),
       ...(code.includes("ALTNAME") && { hint: BY_NAME }),
       details: { errno: code },
     });

@@ -27,8 +27,17 @@ export function shallowBy(advertisement: Advertisement): readonly Oid[] {
   return advertisement.version === 2 ? [] : advertisement.shallow;
 }
 
-/** Refs of one advertisement that are kept in memory. */
-const MAX_REFS = 5_000_000;
+const MAX_CAPABILITY_BYTES = 1 << 20;
+/** Some five million refs. */
+const MAX_LIST_BYTES = 400 << 20;
+
+/** Counts the lines of a list of refs, which is kept in memory. @throws `protocol-error` for one without end */
+export function listLimit(from: string): (line: string) => void {
+  let bytes = 0;
+  return (line) => {
+    if ((bytes += line.length + 1) > MAX_LIST_BYTES) throw broken(from, "lists too many refs");
+  };
+}
 
 /**
  * Reads an advertisement. Over HTTP it begins with the name of the service.
@@ -54,11 +63,15 @@ export async function readAdvertisement(
   if (text.startsWith("ERR ")) throw saidError(from, text);
   if (text === "version 2") {
     const capabilities = new Map<string, string>();
-    for (;;) {
+    for (let bytes = 0;;) {
       packet = await reader.packet();
       if (packet === null) throw cutOff(from, "stopped in the middle of its advertisement");
       if (packet.kind === "flush") break;
-      addCapability(capabilities, pktText(packet));
+      text = pktText(packet);
+      if ((bytes += text.length + 1) > MAX_CAPABILITY_BYTES) {
+        throw broken(from, "lists too many capabilities");
+      }
+      addCapability(capabilities, text);
     }
     checkFormat(capabilities, from);
     return { version: 2, capabilities };
@@ -72,6 +85,7 @@ export async function readAdvertisement(
   const symrefs = new Map<string, string>();
   const refs = new Map<string, Oid>();
   const shallow: Oid[] = [];
+  const count = listLimit(from);
   for (let first = true; packet?.kind === "data"; first = false) {
     text = packet.payload.toString("utf8").replace(/\n$/, "");
     if (text.startsWith("ERR ")) throw saidError(from, text);
@@ -91,7 +105,7 @@ export async function readAdvertisement(
       if (isOid(text.slice(8))) shallow.push(text.slice(8));
     } else if (!isOid(oid) || text[40] !== " ") throw broken(from, "lists a malformed ref");
     else if (oid !== ZERO_OID && name !== ".have" && !name.endsWith("^{}")) refs.set(name, oid);
-    if (refs.size + shallow.length > MAX_REFS) throw broken(from, "lists too many refs");
+    count(text);
     packet = await reader.packet();
   }
   if (packet === null) throw cutOff(from, "stopped in the middle of its advertisement");

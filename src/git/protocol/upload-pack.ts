@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { isOid } from "../oid.ts";
 import { cutOff, DELIM, FLUSH, pktLine, type PktReader, pktText, sideband } from "../pkt-line.ts";
 import type { Oid, RefSnapshot } from "../types.ts";
-import { broken, saidError } from "./advertisement.ts";
+import { broken, listLimit, saidError } from "./advertisement.ts";
 
 type Capabilities = ReadonlyMap<string, string>;
 
@@ -55,12 +55,14 @@ export function lsRefsRequest(
 export async function readLsRefs(reader: PktReader, from: string): Promise<RefSnapshot> {
   const refs = new Map<string, Oid>();
   let head: string | null = null;
+  const count = listLimit(from);
   for (;;) {
     const packet = await reader.packet();
     if (packet === null) throw cutOff(from, "stopped in the middle of its list of refs");
     if (packet.kind === "flush") return { refs, head };
     const text = pktText(packet);
     if (text.startsWith("ERR ")) throw saidError(from, text);
+    count(text);
     const [oid = "", name = "", ...attributes] = text.split(" ");
     const target = attributes.find((word) => word.startsWith("symref-target:"))?.slice(14) ?? null;
     if (name === "HEAD") head = target;

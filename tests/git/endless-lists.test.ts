@@ -1,0 +1,33 @@
+/** A server that never ends a list is given up on before memory does. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { pktLine, pktReader } from "../../src/git/pkt-line.ts";
+import { readAdvertisement } from "../../src/git/protocol/advertisement.ts";
+import { readLsRefs } from "../../src/git/protocol/upload-pack.ts";
+
+function endless(first: string, again: string) {
+  const line = pktLine(again);
+  return pktReader(async function* () {
+    yield pktLine(first);
+    for (;;) yield line;
+  }());
+}
+
+const REF = `${"1".repeat(40)} refs/heads/${"x".repeat(60_000)}\n`;
+const advertised = (first: string, again: string) =>
+  readAdvertisement(endless(first, again), "git-upload-pack", "it", false);
+
+test("of capabilities", () =>
+  assert.rejects(advertised("version 2\n", "x".repeat(1000)), /too many capabilities/));
+
+test(
+  "of refs in protocol 0",
+  { timeout: 120_000 },
+  () => assert.rejects(advertised(REF, REF), /too many refs/),
+);
+
+test(
+  "of refs in protocol 2",
+  { timeout: 120_000 },
+  () => assert.rejects(readLsRefs(endless(REF, REF), "it"), /too many refs/),
+);
