@@ -60,7 +60,17 @@ export function cloneDiskChecks({ commonDir, shallow }: Repository): Check[] {
 
 /** A missing directory is not created here: it would belong to whoever runs doctor. */
 function nearest(directory: string): string {
-  return existsSync(directory) ? directory : nearest(dirname(directory));
+  return isThere(directory) ? directory : nearest(dirname(directory));
+}
+
+/** A link that leads nowhere is there too: nothing can be made in its place. */
+function isThere(path: string): boolean {
+  try {
+    lstatSync(path);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** The same for a lander without a full clone. `path` is its repository's, which may have variants beside it. */
@@ -131,6 +141,7 @@ const placesIn = (gitDir: string): string[] =>
 /** What is wrong with the first of them that can't be written, or made. */
 function unwritable(directories: readonly string[]): string | null {
   for (const directory of new Set(directories.map(nearest))) {
+    if (!existsSync(directory)) return `${directory} is a link that leads nowhere`;
     const probe = probeWriting(directory);
     if (!probe.able) return `${directory} can't be written: ${probe.why}`;
   }

@@ -3,6 +3,7 @@ import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { submissionsTrouble } from "../../src/landing/doctor-state.ts";
 import { probeDirectory, runtimeName } from "../../src/platform/probe.ts";
 import { findShell } from "../../src/platform/shell.ts";
+import { assertUsableUmask } from "../../src/platform/umask.ts";
 import type { Context } from "../context.ts";
 import { describeKept, waitsHere } from "../kept-elsewhere.ts";
 import { cloneHere } from "../landing.ts";
@@ -79,6 +80,7 @@ export async function machineAndState(context: Context, hasClone: boolean): Prom
   let directory: string;
   try {
     directory = context.stateDirectory;
+    assertUsableUmask(directory);
   } catch (error) {
     return [failed("state", error)];
   }

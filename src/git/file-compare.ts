@@ -61,6 +61,9 @@ export function compareFile(context: FileComparison, entry: IndexEntry): FileSta
   if (!hasEntryType(stat, entry.mode, settings.symlinks)) {
     return { state: stat.isDirectory() ? "deleted" : "type changed" };
   }
+  if (context.exact && !settings.symlinks && stat.isSymbolicLink()) {
+    return { state: "type changed" };
+  }
   if (settings.fileMode && stat.isFile() && !isSymlinkMode(entry.mode)) {
     const executable = (Number(stat.mode) & 0o100) !== 0;
     if (executable !== (entry.mode === MODE.executable)) return { state: "modified" };

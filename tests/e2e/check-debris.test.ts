@@ -1,7 +1,7 @@
 /** Whatever a check does to its worktree, the next ticket is checked in it. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { contained } from "../helpers/containers.ts";
 import { git, tempDir, write } from "../helpers/git.ts";
@@ -123,4 +123,15 @@ scenario("a checkout that fails leaves no temporary files", async () => {
   write(agent.dir, ".git/agentq/worktrees", "a file");
   await runJson(agent, ["submit", "--verify-cmd", "true"], 2);
   assert.deepEqual(readdirSync(TMPDIR), []);
+});
+
+scenario("a kept worktree follows core.symlinks", async () => {
+  const agent = makeAgent(makeOrigin());
+  symlinkSync("elsewhere", join(agent.dir, "link"));
+  git(agent.dir, "add", "link");
+  agentCommit(agent, { note: "1" });
+  await runJson(agent, ["submit", "--verify-cmd", "test -h link"]);
+  git(agent.dir, "config", "core.symlinks", "false");
+  agentCommit(agent, { note: "2" });
+  await runJson(agent, ["submit", "--verify-cmd", "test -f link"]);
 });

@@ -1,5 +1,7 @@
 /** `doctor` on a machine without git-lfs, or without space. */
 import assert from "node:assert/strict";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { contained } from "../helpers/containers.ts";
 import { tempDir } from "../helpers/git.ts";
 import { makeAgent, runJson } from "./harness/agent.ts";
@@ -30,4 +32,20 @@ scenario("doctor warns of few inodes for the state", async () => {
   const agent = makeAgent(makeOrigin(), { env: WITH_GIT });
   const { checks } = await runJson(agent, ["doctor", "--state", `${disk}/state`], 0, { wrapper });
   assert.match(named(checks, "state-space").message, /only \d+ inodes/);
+});
+
+scenario("doctor fails where the checks' directory is a link to nowhere", async () => {
+  const agent = makeAgent(makeOrigin());
+  symlinkSync(join(tempDir(), "gone"), join(agent.dir, ".git/agentq"));
+  const { status, message } = (await doctor(agent)).of("clone-disk");
+  assert.equal(status, "fail");
+  assert.match(message, /leads nowhere/);
+});
+
+scenario("doctor fails under a umask that submit refuses", async () => {
+  const wrapper = ["/bin/sh", "-c", 'umask 177 && exec "$@"', "sh"];
+  const { checks } = await runJson(makeAgent(makeOrigin()), ["doctor", "--read-only"], 1, {
+    wrapper,
+  });
+  assert.match(named(checks, "state").message, /umask 0177/);
 });
