@@ -41,6 +41,12 @@ export async function measureRefs(bench: Bench): Promise<void> {
   const files = await status();
   say("status, by files", files.times, files.ratio, 1.5);
   await submits(bench, manyClone, theirClone, "by files");
+  const landing = (dir: string) => async () => {
+    git(bench, dir, "commit", "-q", "--allow-empty", "-m", "to land");
+    return await take(bench, dir, agentq, ["submit"]);
+  };
+  const [more, less] = await inTurns(bench.rounds, [landing(manyClone), landing(fewClone)]);
+  say("submit that lands, by files", timesOf(more!, less!), slower(more!, less!), 1.5);
 
   const server = await serveGit(bench.work);
   const wire = await countingProxy(server.port);
@@ -85,7 +91,9 @@ async function submits(bench: Bench, ours: string, theirs: string, how: string):
 function addRefs(bench: Bench, dir: string): void {
   const tip = git(bench, dir, "rev-parse", "main");
   const lines = git(bench, dir, "for-each-ref", "--format=%(objectname) %(refname)").split("\n");
-  for (let i = 0; i < REFS; i++) lines.push(`${tip} refs/pull/${i}/head`);
+  for (let i = 0; i < REFS; i++) {
+    lines.push(`${tip} ${i % 2 ? `refs/pull/${i}/head` : `refs/heads/b${i}`}`);
+  }
   const byName = (line: string) => line.slice(41);
   lines.sort((a, b) => (byName(a) < byName(b) ? -1 : 1));
   writeFileSync(

@@ -10,9 +10,10 @@ const DEEP_BYTES = 400;
 
 /**
  * Removes all but `.git`. What can't be removed keeps its name where possible: it may be ignored, and in nobody's way.
+ * @param mayRemove asked before each path; the first no ends it
  * @returns false where there was nothing, or a link or a mount has taken the worktree's place
  */
-export function emptyWorktree(top: string): boolean {
+export function emptyWorktree(top: string, mayRemove = () => true): boolean {
   const isOurs = attempt(() =>
     fs.lstatSync(top).isDirectory() && fs.lstatSync(join(top, ".git")).isFile()
   );
@@ -23,6 +24,7 @@ export function emptyWorktree(top: string): boolean {
     for (const entry of attempt(() => fs.readdirSync(directory, { withFileTypes: true })) ?? []) {
       const path = join(directory, entry.name);
       if (directory === top && entry.name === ".git") continue;
+      if (!mayRemove()) return found;
       found = true;
       attempt(() => {
         if (!entry.isDirectory()) fs.unlinkSync(path);

@@ -54,9 +54,10 @@ export function takeWorktreeLock(directory: string, name: string): WorktreeLock 
   };
 }
 
-/** On a full disk the block of the beat is all there is to take the lock with. A living owner writes it again. */
-export function freeRoomForLock(directory: string, name: string): void {
-  fs.rmSync(`${directory}/${name}.beat`, { force: true });
+/** Whether nobody has the lock of a worktree, or its owner is proven gone. */
+export function isUnowned(directory: string, name: string): boolean {
+  const owner = readLock(`${directory}/${name}.lock`);
+  return owner === "absent" || owner !== "foreign" && isProcessAlive(owner) === "gone";
 }
 
 /** Watches locks whose owners can't be proven gone, and tells those that have been silent too long. */

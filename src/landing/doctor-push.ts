@@ -46,7 +46,6 @@ export async function pushCheck(
       const pushed = await pushOnce(queue, {
         updates: [{ ref: names.lock, old, new: entry.oid }],
         commits: [entry],
-        ...(old && { remoteHas: [old] }),
         ...(options.signal && { signal: options.signal }),
       });
       if (pushed.status === "won") {

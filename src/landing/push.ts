@@ -19,6 +19,7 @@ export interface PushRequest {
   readonly commits: readonly NewCommit[];
   /** Holds everything else the updates refer to that the origin may lack. */
   readonly objects?: ObjectReader;
+  /** What new commits build on, besides the old values of the refs. */
   readonly remoteHas?: readonly Oid[];
   readonly signal?: AbortSignal;
 }
@@ -45,7 +46,7 @@ export async function pushOnce(
       request.updates,
       withCommits(request.commits, request.objects, queue.chains.commits),
       {
-        ...(request.remoteHas && { remoteHas: request.remoteHas }),
+        remoteHas: request.remoteHas ?? [],
         ...(request.signal && { signal: request.signal }),
       },
     );

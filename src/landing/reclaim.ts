@@ -5,7 +5,7 @@ import { isAgentqError } from "../errors.ts";
 import type { Repository } from "../git/repository.ts";
 import { listWorktrees } from "../git/worktree.ts";
 import { emptyWorktree } from "../git/worktree-empty.ts";
-import { freeRoomForLock, takeWorktreeLock } from "../git/worktree-lock.ts";
+import { isUnowned, takeWorktreeLock, type WorktreeLock } from "../git/worktree-lock.ts";
 import { errnoOf } from "../platform/durable.ts";
 
 /** Too little to record a result in. */
@@ -30,36 +30,49 @@ export function emptyIfFull(path: string, warn?: (text: string) => void): void {
   warn?.(emptied(path));
 }
 
-/** Does `work` once more where it failed for lack of space, and a worktree that nobody uses had files. */
+/** Where `work` fails for lack of space, empties the worktrees that nobody uses; if they had files, tries once more. */
 export async function withRoom<T>(
   repository: Repository,
   work: () => Promise<T>,
   warn?: (text: string) => void,
 ): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    const errno = isAgentqError(error) ? error.details?.errno : errnoOf(error);
-    if (errno !== "ENOSPC" && errno !== "EDQUOT") throw error;
-    let freed: string[];
+  for (let tries = 1;; tries++) {
     try {
-      freed = listWorktrees(repository, worktreesOf(repository)).filter(emptyIfFree);
-    } catch {
-      throw error;
+      return await work();
+    } catch (error) {
+      if (!isFull(error)) throw error;
+      let freed: string[];
+      try {
+        // After the last try too: a checkout that doesn't fit must not keep the room that it took.
+        freed = listWorktrees(repository, worktreesOf(repository)).filter(emptyIfFree);
+      } catch {
+        throw error;
+      }
+      if (freed.length === 0 || tries > 1) throw error;
+      for (const path of freed) warn?.(emptied(path));
     }
-    if (freed.length === 0) throw error;
-    for (const path of freed) warn?.(emptied(path));
-    return await work();
   }
 }
 
+function isFull(error: unknown): boolean {
+  const errno = isAgentqError(error) ? error.details?.errno : errnoOf(error);
+  return errno === "ENOSPC" || errno === "EDQUOT";
+}
+
+/** The lock takes room too. While there is none, nobody else can take it either, and files go one by one until there is. */
 function emptyIfFree(path: string): boolean {
-  freeRoomForLock(dirname(path), basename(path));
-  const lock = takeWorktreeLock(dirname(path), basename(path));
-  if (lock === null) return false;
+  const place = [dirname(path), basename(path)] as const;
+  let lock = null as WorktreeLock | null;
   try {
-    return emptyWorktree(path);
+    return emptyWorktree(path, () => {
+      try {
+        return (lock ??= takeWorktreeLock(...place)) !== null;
+      } catch (error) {
+        if (!isFull(error)) throw error;
+        return isUnowned(...place);
+      }
+    });
   } finally {
-    lock.release();
+    lock?.release();
   }
 }

@@ -135,3 +135,16 @@ scenario("a kept worktree follows core.symlinks", async () => {
   agentCommit(agent, { note: "2" });
   await runJson(agent, ["submit", "--verify-cmd", "test -f link"]);
 });
+
+scenario("a checkout that doesn't fit gives its room back", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin, { env: WITH_GIT });
+  const script = 'mount -t tmpfs -o size=8m none "$0" && cd "$0" && ' +
+    'git clone -q --no-local "$1" . && shift && ! "$@" && head -c 6M /dev/zero >room';
+  const wrapper = contained("sh", "-c", script, tempDir(), origin.url);
+  agentCommit(agent, { big: new Uint8Array(12 << 20) });
+  await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "true"]);
+  const { status, stderr } = await run(agent, ["land"], { wrapper });
+  assert.equal(status, 0, stderr);
+  assert.match(stderr, /ENOSPC/);
+});
