@@ -12,24 +12,18 @@
  */
 import { type CommitReader, commitsBetween, isAncestor } from "../git/history.ts";
 import type { Oid } from "../git/types.ts";
-import { commitTree, compareMerge, type JudgedLoss } from "./gate/merge.ts";
-import { inspectMerge } from "./gate/remerge.ts";
-import { dropMatcher } from "./gate/drops.ts";
-import { forgiveness } from "./gate/forgive.ts";
+import { refusedMerges } from "./gate/candidate.ts";
+import { counts, dropMatcher } from "./gate/drops.ts";
+import { commitTree, compareMerge } from "./gate/merge.ts";
 import { markedFiles } from "./gate/rebased.ts";
-import { isCaughtUp, isReverted, undoesLoss } from "./gate/reverted.ts";
-import type { Loss } from "./gate/loss.ts";
-import { adviceOn, type LossyMerge, oldestFirst, type StandingLoss } from "./gate/advice.ts";
 import {
   idleDropsReport,
-  type LaterMerges,
   markersReport,
-  type MergeCommit,
   mergeReport,
   refusalReport,
   type RefusedMerge,
 } from "./gate/report.ts";
-import { type CommitGraph, commitGraph } from "./graph.ts";
+import { commitGraph } from "./graph.ts";
 import { mergeSteps } from "./merge-commits.ts";
 import { overlay } from "./overlay.ts";
 import { pathText } from "./state.ts";
@@ -98,8 +92,8 @@ function* inspect(
   const graph = options.graph ?? commitGraph(db, options.shallow);
 
   const brought = request.brought ?? commitsBetween(db, tip, candidate);
-  const refused = yield* inspectCandidate(db, graph, request, brought, declared);
-  if (refused) return refused;
+  const bad = yield* refusedMerges(db, graph, { ...request, brought, declared });
+  if (bad.length > 0) return refuse("a merge on the branch was refused", bad);
 
   const contained = request.merge?.bases.includes(tip) ?? isAncestor(db, tip, candidate);
   const scratch = overlay(db);
@@ -155,100 +149,6 @@ function* inspectMarkers(
     regions: marked.flatMap(({ path, regions }) => regions.map((r) => `${pathText(path)}:${r}`)),
     report: markersReport(marked),
   };
-}
-
-/** Conflict markers are nobody's wish: declared or not, they aren't published. */
-const counts = ({ kind, path }: Loss, declared: (path: string) => boolean): boolean =>
-  kind === "markers" || !declared(path);
-
-/** The candidate's own merges, or null when nothing is wrong with them. */
-function* inspectCandidate(
-  db: CommitReader,
-  graph: CommitGraph,
-  { tip, candidate, options, onSuperseded }: GateRequest,
-  brought: readonly Oid[],
-  declared: (path: string) => boolean,
-): Steps<GateVerdict | null> {
-  const commits = brought.map((oid) => graph.get(oid));
-  const lossy: (LossyMerge & { parentOids: readonly Oid[]; found: JudgedLoss[] })[] = [];
-  const bad: { merge: MergeCommit; losses: StandingLoss[] }[] = [];
-  const tipTree = commitTree(db, candidate);
-  for (const { oid, parentOids } of commits) {
-    if (parentOids.length < 2) continue;
-    const found =
-      (yield* inspectMerge(db, graph, parentOids, commitTree(db, oid), options, tipTree))
-        .filter((loss) => counts(loss, declared));
-    if (found.length === 0) continue;
-    lossy.push({ oid, parentOids, found, paths: new Set(found.map(({ path }) => path)) });
-  }
-  for (const { oid, parentOids, found } of lossy) {
-    const later = commits.filter((commit) => commit.oid !== oid && isAncestor(db, oid, commit.oid));
-    const tell = ({ path }: Loss) => onSuperseded?.(oid, pathText(path));
-    const standing = forgiveness(db, oid, candidate, later, tell);
-    const losses: StandingLoss[] = [];
-    for (const judged of found) {
-      yield;
-      if (undoesLoss(db, { oid, parentOids }, judged, lossy)) continue;
-      const loss = yield* standing(judged);
-      if (loss === null || !counts(loss, declared)) continue;
-      const isObsolete = loss.kind !== "markers" && judged.subtree === undefined &&
-        (isReverted(db, tip, { oid, parentOids }, judged) ||
-          (yield* isCaughtUp(db, { tip, candidate }, parentOids, judged)));
-      if (!isObsolete) losses.push({ judged, loss });
-    }
-    if (losses.length === 0) continue;
-    const sides = parentOids.map((parent) => ({
-      oid: parent,
-      onBranch: isAncestor(db, parent, tip),
-    }));
-    const laterMerges: LaterMerges[] = [];
-    for (const commit of later) {
-      if (commit.parentOids.length < 2) continue;
-      laterMerges.push((yield* isPlainMerge(db, graph, commit, options)) ? "plain" : "adapted");
-    }
-    const most = (["adapted", "plain"] as const).find((one) => laterMerges.includes(one));
-    bad.push({
-      merge: { oid, candidate, laterMerges: most ?? "none", sides, subtree: found[0]!.subtree },
-      losses,
-    });
-  }
-  if (bad.length === 0) return null;
-  const ordered = oldestFirst(db, bad);
-  const advice = yield* adviceOn(
-    db,
-    candidate,
-    ordered.map(({ merge, losses }) => ({ ...merge, losses })),
-    lossy,
-  );
-  return refuse(
-    "a merge on the branch was refused",
-    ordered.map(({ merge, losses }, i) => ({
-      merge,
-      losses: losses.map(({ loss, judged }) => ({
-        ...loss,
-        isConflict: judged.scene.conflicted,
-      })),
-      advice: advice[i]!,
-    })),
-  );
-}
-
-/** Whether a merge commit is what merging its parents gives, so that it can be made again. */
-function* isPlainMerge(
-  db: CommitReader,
-  graph: CommitGraph,
-  { oid, parentOids: [ours, theirs, ...more] }: { oid: Oid; parentOids: readonly Oid[] },
-  options: MergeOptions = {},
-): Steps<boolean> {
-  if (ours === undefined || theirs === undefined || more.length > 0) return false;
-  const labels = { ours: "parent1", theirs: "parent2" };
-  const merged = yield* mergeSteps(overlay(db), ours, theirs, {
-    ...options,
-    graph,
-    allowUnrelated: true,
-    labels,
-  });
-  return merged.clean && merged.tree === commitTree(db, oid);
 }
 
 function refuse(

@@ -13,7 +13,7 @@
  * Each is tried on a draft of the candidate's tree, one after the other: what later commits and other merges made of a
  * path isn't overwritten, and the gate has to be content with what comes of it.
  */
-import { type CommitReader, isAncestor } from "../../git/history.ts";
+import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, NOTHING, sameVersion } from "../entry.ts";
 import {
@@ -29,7 +29,7 @@ import {
 import { draftOf } from "./draft.ts";
 import { holders } from "./holders.ts";
 import type { Loss } from "./loss.ts";
-import { commitTree, type JudgedLoss } from "./merge.ts";
+import { commitTree, type JudgedLoss, type LossyMerge } from "./merge.ts";
 import { menders, type Said, type Scope } from "./mend.ts";
 import { renameEdits } from "./rename-edits.ts";
 import { obstaclesOf, renamesBack } from "./renames-back.ts";
@@ -52,12 +52,6 @@ interface Merge {
   readonly oid: Oid;
   readonly sides: readonly { readonly oid: Oid }[];
   readonly losses: readonly StandingLoss[];
-}
-
-/** A merge commit of the candidate that lost something, be it made good since. */
-export interface LossyMerge {
-  readonly oid: Oid;
-  readonly paths: ReadonlySet<string>;
 }
 
 /**
@@ -90,11 +84,9 @@ export function* adviceOn(
   };
   const advice: string[][] = [];
   for (const { oid, sides, losses } of merges) {
-    /** The merge that lost work at the path, and that a side comes from: the side's change may be that loss. */
-    const cause = (side: number, path: string): Oid | undefined =>
-      lossy.find((before) =>
-        before.oid !== oid && before.paths.has(path) &&
-        isAncestor(db, before.oid, sides[side === 1 ? 0 : sides.length - 1]!.oid)
+    const causeOf: Scope["causeOf"] = (side, path) =>
+      lossy.find(({ found, leadsTo }) =>
+        found.has(path) && leadsTo(sides.at(side === 1 ? 0 : -1)!.oid)
       )?.oid;
     // Commands that take a path from a parent would look for it in the wrong directory.
     if (losses.some(({ judged }) => judged.subtree !== undefined)) {
@@ -107,34 +99,15 @@ export function* adviceOn(
     }
     const parents = sides.map((side) => side.oid);
     advice.push(
-      yield* advise({ db, draft, guard, holders: holders(db, oid, parents) }, losses, cause),
+      yield* advise({ db, draft, guard, holders: holders(db, oid, parents), causeOf }, losses),
     );
   }
   return advice;
 }
 
-/** Merge commits, each after those that it comes from. */
-export function oldestFirst<T extends { readonly merge: { readonly oid: Oid } }>(
-  db: CommitReader,
-  all: readonly T[],
-): T[] {
-  const order = new Set<T>();
-  const visit = (one: T): void => {
-    if (order.has(one)) return;
-    for (const other of all) {
-      const isNew = other !== one && !order.has(other);
-      if (isNew && isAncestor(db, other.merge.oid, one.merge.oid)) visit(other);
-    }
-    order.add(one);
-  };
-  for (const one of [...all].reverse()) visit(one);
-  return [...order];
-}
-
 function* advise(
   scope: Scope,
   all: readonly StandingLoss[],
-  cause: (side: number, path: string) => Oid | undefined,
 ): Steps<string[]> {
   const { draft, holders: { tree, label } } = scope;
   const advice: Advice = new Map();
@@ -143,7 +116,7 @@ function* advise(
   for (const one of all) {
     const { path, parent, kind } = one.loss;
     if (kind === "markers") continue;
-    const before = parent === 0 ? undefined : cause(parent, path);
+    const before = parent === 0 ? undefined : scope.causeOf(parent, path);
     if (before === undefined) others.push(one);
     else {
       add(advice, [

@@ -35,7 +35,10 @@ export function* findContentLoss(
     const isReindented = merged &&
       Buffer.compare(withoutBlanks(merged), withoutBlanks(whole[3]!)) === 0;
     return isReindented ? null : findOpaqueLoss(versions, lost) ??
-      lost("whole", 0, "differs from what merging gives in too many lines to be judged");
+      {
+        ...lost("whole", 0, "differs from what merging gives in too many lines to be judged"),
+        isUnjudged: true,
+      };
   }
   const { texts, renumber } = abridged;
   const found = yield* findLossOfText(

@@ -2,6 +2,7 @@
 import { unquotePath } from "../../git/path-quote.ts";
 import { compileWildmatch } from "../../git/wildmatch.ts";
 import { byteString } from "../state.ts";
+import type { Loss } from "./loss.ts";
 
 /**
  * Whether a path's loss was declared. Globs as in git's pathspecs: `*` matches slashes. A path between double
@@ -21,3 +22,7 @@ export function dropMatcher(drops: readonly string[]): (path: string) => boolean
   });
   return (path) => tests.some((test) => test(path));
 }
+
+/** Conflict markers are nobody's wish: declared or not, they aren't published. */
+export const counts = ({ kind, path }: Loss, declared: (path: string) => boolean): boolean =>
+  kind === "markers" || !declared(path);

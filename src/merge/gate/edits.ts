@@ -19,6 +19,7 @@ import { type BesideLines, linesBeside } from "./beside.ts";
 import { keptBeside } from "./kept.ts";
 import { type FormattedLines, formattedLines } from "./formatted.ts";
 import { isNumberAnswered } from "./numbers.ts";
+import { standingAt } from "./standing.ts";
 import { isBackAgain, isEnough } from "./tally.ts";
 import { isContained, isWord, mergeTokens, type TokenMerge } from "./tokens.ts";
 import { countOf, type Counts, wordCounts } from "./words.ts";
@@ -32,8 +33,7 @@ export function undoneEditsOf(layout: Layout, hunk: Hunk): LostHunk[] {
   if (own.size === 0 && instead.size === 0) return [];
   const others = pairsIn(base, other, otherChanges, hunk);
   const place = placeOf(layout, hunk);
-  const there = new Map<number, number>();
-  for (let i = place.from; i < place.to; i++) there.set(keys.result[i]!, i);
+  const find = standingAt(layout, place);
   let beside: BesideLines | undefined;
   let formatted: FormattedLines | undefined;
 
@@ -44,8 +44,8 @@ export function undoneEditsOf(layout: Layout, hunk: Hunk): LostHunk[] {
       .some(({ at, removed }) => at <= old && old < at + removed);
     const theirs = others.get(old);
     if (isTouched && theirs === undefined) continue;
-    const taken = theirs === undefined ? undefined : there.get(keys.other[theirs]!);
-    const stands = taken ?? there.get(keys.base[old]!);
+    const taken = theirs === undefined ? undefined : find("other", theirs);
+    const stands = taken ?? find("base", old);
     const was = slice(base, old, 1);
     const mine = slice(side, line, 1);
     const now = stands === undefined

@@ -47,6 +47,8 @@ export interface Loss {
   readonly advice?: string;
   /** The file was half written: what later commits make of it is judged in its place. */
   readonly isTorn?: boolean;
+  /** Too much differs to tell whether anything is lost. */
+  readonly isUnjudged?: boolean;
   /** Where the file stands in the tree that was judged, if under another name. */
   readonly where?: string;
 }

@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { CommitReader } from "../../git/history.ts";
 import { shellPath } from "../../git/path-quote.ts";
+import type { Oid } from "../../git/types.ts";
 import { isDirectory, isRegular, isSubmodule, sameVersion, type Version } from "../entry.ts";
 import {
   applyChange,
@@ -31,6 +32,8 @@ export interface Scope {
   /** What a command that overwrites a path begins with: it stops where somebody changed it since. */
   guard(path: string): string;
   readonly holders: Holders;
+  /** The merge that lost work at a path, and that a side comes from: the side's change may be that loss. */
+  causeOf(side: 1 | 2, path: string): Oid | undefined;
 }
 
 /** A command for a path, and what comes of it. */
@@ -55,7 +58,7 @@ export interface Menders {
   restore(judged: JudgedLoss, loss: Loss): Steps<Said>;
 }
 
-export function menders({ db, draft, guard, holders }: Scope): Menders {
+export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders {
   const judge = function* (judged: JudgedLoss): Steps<Loss | null> {
     draft.copyTo(judged.scene.db);
     return yield* judged.again(draft.tree);
@@ -113,6 +116,14 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
   const next = function* (judged: JudgedLoss, loss: Loss): Steps<Step | { said: Said }> {
     if (loss.advice) return { said: ["Both sides changed its code", loss.advice] };
     const { scene } = judged;
+    if (loss.isUnjudged) {
+      return {
+        said: [
+          "Nothing need be missing",
+          `see that all is in it, then ${dropFlag(scene.path)} lets this merge pass.`,
+        ],
+      };
+    }
     const path = loss.where ?? scene.path;
     const now = draft.at(path);
     const side = loss.parent || scene.side;
@@ -251,6 +262,8 @@ export function menders({ db, draft, guard, holders }: Scope): Menders {
           ];
         }
         if (left === null || left.kind === "back" || left.kind === "markers") break;
+        // That side's "change" is an earlier loss, which was just made good.
+        if (left.parent !== 0 && causeOf(left.parent, judged.path)) break;
         loss = left;
       }
       return [why, inTop(commands.join(" && "))];

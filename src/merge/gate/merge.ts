@@ -219,6 +219,17 @@ export interface JudgedLoss extends Loss {
   readonly again: (tree: Oid, instead?: Standing) => Steps<Loss | null>;
 }
 
+/** A merge commit of the candidate that lost something, be it made good since. */
+export interface LossyMerge {
+  readonly oid: Oid;
+  readonly parentOids: readonly Oid[];
+  readonly losses: readonly JudgedLoss[];
+  /** One of them for each path: an octopus may have several. */
+  readonly found: ReadonlyMap<string, JudgedLoss>;
+  /** Whether a commit is this one or comes from it. */
+  leadsTo(commit: Oid): boolean;
+}
+
 /** A file, and where it stands. */
 export interface Standing {
   readonly path: string;

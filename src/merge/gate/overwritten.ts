@@ -14,6 +14,7 @@ import type { Lines } from "../text/lines.ts";
 import { isMisplaced } from "./by-words.ts";
 import { type Layout, lineOf, type LostHunk, lostLine, placeOf, slice } from "./layout.ts";
 import { pairsIn } from "./pairs.ts";
+import { standingAt } from "./standing.ts";
 import { isEnough } from "./tally.ts";
 
 /** Longer lines are generated, and their gaps would be compared each with each. */
@@ -25,13 +26,12 @@ export function overwrittenEdits(layout: Layout, hunk: Hunk): LostHunk[] {
   const others = pairsIn(base, other, layout.otherChanges, hunk);
   if (others.size === 0) return [];
   const place = placeOf(layout, hunk);
-  const there = new Map<number, number>();
-  for (let i = place.from; i < place.to; i++) there.set(keys.result[i]!, i);
+  const find = standingAt(layout, place);
   const lost: LostHunk[] = [];
   const changes = texts.prepared.diff("exact", texts.base, texts.side);
   for (const [old, own] of pairsIn(base, side, changes, hunk)) {
     const theirs = others.get(old);
-    const stands = theirs === undefined ? undefined : there.get(keys.other[theirs]!);
+    const stands = theirs === undefined ? undefined : find("other", theirs);
     if (stands === undefined || isEnough(layout, keys.side[own]!)) continue;
     const [was, mine, now] = [lineOf(base, old), lineOf(side, own), lineOf(result, stands)];
     if (Math.max(was.length, mine.length, now.length) > LONGEST) continue;

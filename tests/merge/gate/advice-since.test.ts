@@ -277,3 +277,42 @@ test("a refusal names the --drop that excused nothing", () => {
   assert.match(refused(dir, ["../f", "g"]).report, /Nothing was excused by --drop \.\.\/f: /);
   assert.doesNotMatch(refused(dir, ["g"]).report, /excused/);
 });
+
+describe("several merges that lose work in one file", () => {
+  const edits = [2, 8, 14].map((line) => ({ [line]: `guard number${line} is added` }));
+  const upTo = (n: number) => Object.assign({}, ...edits.slice(0, n));
+  /** Each edit in a commit of main's, merged with `-s ours`; the last merge is settled as `last`. */
+  function lossy(last: Step = {}): string {
+    const dir = apart({ f: plan() }, {}, { f: plan(HIS) });
+    for (const n of [1, 2, 3]) {
+      git(dir, "checkout", "-q", "main");
+      step(dir, { f: plan(upTo(n)) });
+      git(dir, "checkout", "-q", "feat");
+      merge(dir, ["-s", "ours"], n === 3 ? last : {});
+    }
+    return dir;
+  }
+
+  test("a repair doesn't excuse keeping what the branch has reverted", () => {
+    const dir = apart({ f: plan() }, { f: plan(upTo(2)) }, { f: plan(HIS) });
+    merge(dir, [], { f: plan({ ...edits[0], ...HIS }) });
+    git(dir, "checkout", "-q", "main");
+    step(dir, { f: plan(edits[1]) });
+    git(dir, "checkout", "-q", "feat");
+    merge(dir, [], { f: plan({ ...upTo(2), ...HIS }) });
+    refused(dir);
+  });
+
+  test("one round of advice brings all of it back", () => {
+    const dir = lossy();
+    follow(dir, refused(dir).report);
+    assert.equal(text(dir, "f"), plan({ ...upTo(3), ...HIS }));
+    passes(dir);
+  });
+
+  test("the last merge may repair the others, but not at the cost of the candidate's own work", () => {
+    passes(lossy({ f: plan({ ...upTo(3), ...HIS }) }));
+    refused(lossy({ f: plan(upTo(3)) }));
+    refused(lossy({ f: plan({ ...edits[0], ...edits[2], ...HIS }) }));
+  });
+});
