@@ -20,6 +20,11 @@ const FILES: Record<string, [(edits: string, isContinued: boolean) => string, st
     " --runInBand",
     " --coverage",
   ],
+  "a.sh": [
+    (edits, more) => `grep -r foo src${edits}${more ? " |\n  sort" : ""}\necho ok\n`,
+    " --include=ts",
+    " lib",
+  ],
   Dockerfile: [
     (edits, more) =>
       `FROM debian\nRUN apt-get install curl${edits}${
@@ -40,3 +45,11 @@ for (const [path, [file, continuer, editor]] of Object.entries(FILES)) {
     }
   });
 }
+
+test("a sign that one side put in front stays in front of the other's new words", () => {
+  const file = (line: string) => `Run:\n\n    ${line}\n\nThen go on.\n`;
+  const [base, hers, his, both] = ["", "$ ", "python2 -m ", "$ python2 -m "].map((start) =>
+    file(`${start}virtualenv venv`)
+  );
+  assert.ok(judge([base!, hers!, his!, both!], [], "a.rst").ok);
+});
