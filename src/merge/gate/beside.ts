@@ -4,7 +4,7 @@
  */
 import { isFresh, type Layout, placeOf, slice } from "./layout.ts";
 import { pairsIn } from "./pairs.ts";
-import { isJoining, type KnownCounts, shared, wordCounts } from "./words.ts";
+import { isJoining, isLiteral, type KnownCounts, shared, wordCounts } from "./words.ts";
 import type { Hunk } from "../text/hunks.ts";
 
 /** So many pairs of lines of a hunk are compared with each other. */
@@ -57,7 +57,13 @@ export function linesBeside(layout: Layout, hunk: Hunk): BesideLines {
       const words = put.filter((word) => !isJoining(word));
       if (words.length === 0) return false;
       const before = wordCounts(old);
-      if (words.every((word) => fresh.has(word)) && words.some((word) => !before.has(word))) {
+      // Any line may have `true`: it has to say of what.
+      const isTelling = !words.every(isLiteral) ||
+        [...before.keys()].some((word) => !isLiteral(word) && fresh.has(word));
+      if (
+        isTelling && words.every((word) => fresh.has(word)) &&
+        words.some((word) => !before.has(word))
+      ) {
         return true;
       }
       const all = [...wordCounts(own).keys()].filter((word) => !isJoining(word));

@@ -119,6 +119,9 @@ export function markersStand(
   return lines.some((line, i) => markers.has(line) && !isUnderline(lines, i + 1));
 }
 
+/** A marker with its label, at the end of the line before it. */
+const JOINED = /[^<>\s](?:<{7}|>{7}) [\w./@-]+\r?$/;
+
 /** Lines of `result` that look like conflict markers and stand in none of `sources`: 1-based. */
 export function newMarkers(
   result: Uint8Array,
@@ -136,10 +139,12 @@ export function newMarkers(
   };
   const markers = (data: Uint8Array): Map<number, string> => {
     const found = new Map<number, string>();
-    const text = latin1(data);
-    if (!/^[<>|=]{3}/m.test(text)) return found;
+    const text = latin1(data).replace(/^\xef\xbb\xbf/, "");
+    if (!/[<>|=]{3}/.test(text)) return found;
     text.split("\n").forEach((line, i) => {
-      if (/^[<>|=]/.test(line) && isMarker(line)) found.set(i + 1, line);
+      if (/^[<>|=]/.test(line) && isMarker(line) || separators && JOINED.test(line)) {
+        found.set(i + 1, line);
+      }
     });
     return found;
   };

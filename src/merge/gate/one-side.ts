@@ -22,7 +22,7 @@ import { isLaidOutAnew, type Place, SHOWN_LINES, slice } from "./layout.ts";
 import type { Loss, Lost, PathContext } from "./loss.ts";
 import { FORMATTED_LINES, skeleton } from "./reformatted.ts";
 import { renumbered, unspelled } from "./spelling.ts";
-import { wordCounts } from "./words.ts";
+import { isLiteral, wordCounts } from "./words.ts";
 import { bareText } from "./written.ts";
 
 /** @param texts base, ours, theirs and the result */
@@ -57,10 +57,21 @@ export function* findOneSided(
     const isFormatting = ({ at, removed, newAt, added }: Change): boolean =>
       unformatted(bare(slice(lines[taken]!, at, removed))) ===
         unformatted(bare(slice(lines[RESULT]!, newAt, added)));
+    const topic = topicOf(lines[BASE]!, lines[side]!, changes[side]);
+    /** Lines put in that have no name in common with the side's changes are no part of a resolution. */
+    const isApart = ({ removed, newAt, added }: Change): boolean =>
+      removed === 0 &&
+      [...wordCounts(slice(lines[RESULT]!, newAt, added)).keys()].every((word) => !topic.has(word));
     const verbatim = new Set(
       [...untouched(hunks, diff(taken, RESULT), () => false)].map(({ hunk }) => hunk),
     );
-    for (const { hunk, place } of untouched(hunks, edits, isFormatting)) {
+    for (
+      const { hunk, place } of untouched(
+        hunks,
+        edits,
+        (edit) => isFormatting(edit) || isApart(edit),
+      )
+    ) {
       yield;
       const old = slice(lines[BASE]!, hunk.base, hunk.baseCount);
       const own = slice(lines[side]!, hunk.theirs, hunk.theirsCount);
@@ -99,6 +110,16 @@ export function* findOneSided(
     return lost("text", side, what, { places, regions, text: shown });
   }
   return null;
+}
+
+/** The names in the lines that a side took out or put in. */
+function topicOf(base: Lines, side: Lines, changes: readonly Change[]): Set<string> {
+  return new Set(
+    changes.flatMap((
+      { at, removed, newAt, added },
+    ) => [slice(base, at, removed), slice(side, newAt, added)])
+      .flatMap((text) => [...wordCounts(text).keys()]).filter((word) => !isLiteral(word)),
+  );
 }
 
 /** Whether parentheses or commas that a side added or removed within its lines came or went in the result too. */

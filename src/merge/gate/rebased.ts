@@ -117,7 +117,9 @@ interface Conflict {
 }
 
 const linesOf = (data: Uint8Array): string[] =>
-  asBuffer(data).toString("latin1").split("\n").map((line) => line.trim());
+  asBuffer(data).toString("latin1").replace(/^\xef\xbb\xbf/, "").split("\n").map((line) =>
+    line.trim()
+  );
 
 function conflictsIn(data: Uint8Array): Conflict[] {
   const bytes = asBuffer(data);

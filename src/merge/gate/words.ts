@@ -70,3 +70,7 @@ export function shared(wanted: KnownCounts, counts: WordSource): { found: number
   }
   return { found, total };
 }
+
+/** A value that names nothing. */
+export const isLiteral = (word: string): boolean =>
+  /^(?:true|false|null|nil|none|undefined|yes|no|on|off|enabled|disabled|\d+)$/i.test(word);
