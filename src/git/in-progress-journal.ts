@@ -128,7 +128,9 @@ function applies(repository: Repository, { ours, tree }: Journal): boolean {
 /** Whether {@link recoverMerge} has anything to repair. Changes nothing. */
 export function hasHalfWrittenMerge(repository: Repository): boolean {
   const journal = readJournal(repository.gitDir);
-  return journal !== null && applies(repository, journal);
+  // With MERGE_HEAD it is whole, or somebody's own.
+  return journal !== null && applies(repository, journal) &&
+    operationInProgress(repository) === null;
 }
 
 /**

@@ -117,6 +117,13 @@ async function rewoundCheck(
     }
   } catch (error) {
     signal?.throwIfAborted();
+    if (isAgentqError(error, "state-unavailable")) {
+      return check(
+        "rewound",
+        "skip",
+        "not looked at: the history can't be kept without a state directory",
+      );
+    }
     return failed("rewound", error);
   }
 }

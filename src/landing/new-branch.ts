@@ -32,7 +32,8 @@ export function unknownBranch(
   const shown = branches.slice(0, NAMED).map((name) => JSON.stringify(name)).join(", ");
   const more = branches.length > NAMED ? `, and ${branches.length - NAMED} more` : "";
   return new AgentqError("branch-unknown", `${where} has no branch ${JSON.stringify(branch)}`, {
-    hint: `It has ${shown}${more}. To begin a new branch with this commit, add --create-branch.`,
+    hint:
+      `It has ${shown}${more}: name one with --branch. To begin a new branch with this commit, add --create-branch.`,
     details: { branch, branches: branches.slice(0, 100) },
   });
 }

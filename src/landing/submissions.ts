@@ -77,6 +77,16 @@ export function withRemedy(root: string, error: unknown): unknown {
     const { code, message, retryable, details } = error;
     return new AgentqError(code, message, { cause: error, hint, retryable, details });
   }
+  if (isAgentqError(error, "mode-unsupported") && error.hint.includes("--allow-open-modes")) {
+    // No command that submits has that flag, and one path is seldom the only one.
+    const hint = `Restore the modes: chmod -R u+rwX,go-rwx ${shellWord(root)}\n` +
+      "Where the file system can't keep modes, name another directory with --state.";
+    return new AgentqError(error.code, error.message, {
+      cause: error,
+      hint,
+      details: error.details,
+    });
+  }
   if (!isAgentqError(error, "store-invalid", "store-id-mismatch")) return error;
   return new AgentqError(error.code, error.message, {
     cause: error,

@@ -1,13 +1,14 @@
 /** `doctor` on a machine without git-lfs, or without space. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { contained } from "../helpers/containers.ts";
 import { tempDir } from "../helpers/git.ts";
-import { makeAgent, runJson } from "./harness/agent.ts";
+import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
 import { type Check, doctor, named } from "./harness/doctor.ts";
 import { lfsOrigin, WITH_GIT } from "./harness/lfs.ts";
-import { makeOrigin } from "./harness/origin.ts";
+import { makeOrigin, pushOutside } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 
 scenario("doctor misses git-lfs in a clone that uses it", async () => {
@@ -48,4 +49,30 @@ scenario("doctor fails under a umask that submit refuses", async () => {
     wrapper,
   });
   assert.match(named(checks, "state").message, /umask 0177/);
+});
+
+scenario("without a state directory, doctor doesn't call the branch rewound", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin);
+  agentCommit(agent, { a: "a\n" });
+  await runJson(agent, ["submit"]);
+  pushOutside(origin, { b: "b\n" });
+  const homeless = {
+    ...agent,
+    env: { ...agent.env, HOME: "nowhere", AGENTQ_STATE: "", XDG_STATE_HOME: "" },
+  };
+  const { of } = await doctor(homeless, ["--remote", origin.url], { cwd: tempDir() });
+  assert.deepEqual([of("state").status, of("rewound").status], ["fail", "skip"]);
+});
+
+scenario("one command restores the modes of a state directory that was opened up", async () => {
+  const agent = makeAgent(makeOrigin());
+  const state = ["--state", join(tempDir(), "state")];
+  agentCommit(agent, { a: "a\n" });
+  await runJson(agent, ["submit", "--no-wait", ...state]);
+  execFileSync("chmod", ["-R", "g+rwX", state[1]!]);
+  agentCommit(agent, { b: "b\n" });
+  const { error } = await runJson(agent, ["submit", ...state], 2);
+  execFileSync("sh", ["-c", /chmod .*/.exec(error.hint)![0]]);
+  await runJson(agent, ["submit", ...state]);
 });

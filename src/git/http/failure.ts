@@ -82,6 +82,9 @@ export function proxyRefusal(
   });
 }
 
+const BAD_REQUEST =
+  "Check the url (http to a port for https gets this answer) and http.extraHeader; else ask the server's operator.";
+
 /** The error of any other status. `what` was asked of it: "the push". */
 export async function failureOf(
   response: HttpResponse,
@@ -131,6 +134,7 @@ export async function failureOf(
   return new AgentqError("server-error", `${name} answered ${what} with HTTP ${status}.${said}`, {
     details,
     retryable,
+    ...(status === 400 && { hint: BAD_REQUEST }),
   });
 }
 
