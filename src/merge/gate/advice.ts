@@ -141,7 +141,8 @@ function* advise(
   }
   for (const [i, { from, to, parent }] of moves.entries()) {
     const [first] = obstacles[i]!;
-    const stop = first === undefined
+    // A file that takes its own directory's place is moved out of it first.
+    const stop = first === undefined || from.startsWith(`${to}/`)
       ? ""
       : to.startsWith(`${first}/`)
       ? unlessFileOrLink(first)

@@ -137,7 +137,7 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
       ...bad.some(({ advice }) => advice.some((line) => STOPS.test(line)))
         ? [
           "A command that stops at `git diff --quiet` or `test` would overwrite what was made of the path since the",
-          "candidate: commit that (`git add -f` where it is ignored), and submit again.",
+          "candidate: commit that (`git add -f` where it is ignored) or move it away, and submit again.",
         ]
         : [],
       ...bad.some(({ advice }) =>

@@ -316,3 +316,14 @@ describe("several merges that lose work in one file", () => {
     refused(lossy({ f: plan({ ...edits[0], ...edits[2], ...HIS }) }));
   });
 });
+
+test("a file that takes the place of its directory, beside one that was deleted", () => {
+  const dir = apart({ "d/x": plan(), "d/y": "another\n" }, (dir) => {
+    git(dir, "rm", "-rq", "d");
+    write(dir, "d", plan());
+  }, { h: "his\n" });
+  merge(dir, ["-s", "ours"]);
+  follow(dir, refused(dir).report);
+  assert.equal(text(dir, "d"), plan());
+  passes(dir);
+});
