@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../src/errors.ts";
-import { recoverMerge } from "../src/git/in-progress-journal.ts";
+import { recoverMerge, refuseCommittedHalf } from "../src/git/in-progress-journal.ts";
 import { operationInProgress } from "../src/git/operation.ts";
 import type { Repository } from "../src/git/repository.ts";
 import { resolveCommit } from "../src/git/revision.ts";
@@ -56,12 +56,13 @@ export function checkedOutChanges(repository: Repository, limit: number): Change
 /** HEAD stands for the work tree only when nothing in it is unfinished. */
 function assertFinished(repository: Repository): void {
   if (repository.workTree === null) return;
+  refuseCommittedHalf(repository);
   recoverMerge(repository);
   const running = operationInProgress(repository);
   if (running !== null && running.operation !== "bisect") {
     throw new AgentqError(
       "operation-in-progress",
-      `a ${running.operation} is in progress in ${repository.workTree}`,
+      `${running.named} is in progress in ${repository.workTree}`,
       {
         hint: running.operation === "merge"
           ? `Resolve the marked files, ${

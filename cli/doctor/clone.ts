@@ -3,7 +3,7 @@ import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_KINDS, isAgentqError } from "../../src/errors.ts";
 import { parseCommit } from "../../src/git/commit.ts";
-import { hasHalfWrittenMerge } from "../../src/git/in-progress-journal.ts";
+import { hasHalfWrittenMerge, refuseCommittedHalf } from "../../src/git/in-progress-journal.ts";
 import { promisorOf } from "../../src/git/missing-blobs.ts";
 import { operationInProgress } from "../../src/git/operation.ts";
 import { quotePath } from "../../src/git/path-quote.ts";
@@ -64,6 +64,7 @@ function workTreeCheck(repository: Repository): Check[] {
   if (repository.workTree === null) return [];
   const name = "work-tree";
   try {
+    refuseCommittedHalf(repository);
     if (hasHalfWrittenMerge(repository)) {
       return [
         check(
@@ -88,7 +89,7 @@ function workTreeCheck(repository: Repository): Check[] {
     const running = operationInProgress(repository);
     if (running !== null && running.operation !== "bisect") {
       const hint = ERROR_KINDS["operation-in-progress"].hint;
-      return [check(name, "warn", `a ${running.operation} is in progress`, hint)];
+      return [check(name, "warn", `${running.named} is in progress`, hint)];
     }
     const head = repository.head();
     if (head.oid === null) {

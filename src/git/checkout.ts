@@ -116,6 +116,7 @@ export async function checkoutTree(
       attributes,
       timestamp: old.timestamp,
       exact: true,
+      asNew: true,
     };
     const plan = await planCheckout(
       context,

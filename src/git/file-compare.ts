@@ -29,10 +29,12 @@ export interface FileComparison {
   /** The index's own mtime; null to read every file. */
   readonly timestamp: Timestamp | null;
   /**
-   * A file that is read must have exactly the bytes and permissions that a checkout would give it. Without it, what
+   * A file that is read must hold exactly the bytes that a checkout would write. Without it, what
    * `git add` would make of the file must be what is committed: other line ends are no change then.
    */
   readonly exact?: boolean;
+  /** It must also have the type and permissions of a new one. Only for a work tree that is ours. */
+  readonly asNew?: boolean;
   readonly clean?: CleanFilter;
 }
 
@@ -61,7 +63,7 @@ export function compareFile(context: FileComparison, entry: IndexEntry): FileSta
   if (!hasEntryType(stat, entry.mode, settings.symlinks)) {
     return { state: stat.isDirectory() ? "deleted" : "type changed" };
   }
-  if (context.exact && !settings.symlinks && stat.isSymbolicLink()) {
+  if (context.asNew && !settings.symlinks && stat.isSymbolicLink()) {
     return { state: "type changed" };
   }
   if (settings.fileMode && stat.isFile() && !isSymlinkMode(entry.mode)) {
@@ -75,7 +77,7 @@ export function compareFile(context: FileComparison, entry: IndexEntry): FileSta
   ) {
     return SAME;
   }
-  if (context.exact && settings.fileMode && stat.isFile()) {
+  if (context.asNew && settings.fileMode && stat.isFile()) {
     const wanted = modeOfNew(entry.mode === MODE.executable ? 0o777 : 0o666);
     if ((Number(stat.mode) & 0o7777) !== wanted) return { state: "modified" };
   }

@@ -1,13 +1,16 @@
 /** The note that a merge is being left in progress, and what to do when it is found: the writer was killed. */
 import fs from "node:fs";
 import { join } from "node:path";
-import { isAgentqError } from "../errors.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import { exactly, isOid, isText, listOf, optional, shape, textLike } from "../platform/shapes.ts";
+import { parseCommit } from "./commit.ts";
 import { type FileWriter, undoChanges, UNFINISHED } from "./in-progress-apply.ts";
 import { planMerge } from "./in-progress-plan.ts";
+import { headEntries, takenFromMerge, unstaged } from "./in-progress-staged.ts";
 import { lockIndex, readIndex } from "./index-file.ts";
 import { writeMergeState, writeSynced } from "./merge-state.ts";
 import { operationInProgress } from "./operation.ts";
+import { quotePath } from "./path-quote.ts";
 import type { Repository } from "./repository.ts";
 import { withPresent } from "./sparse-index.ts";
 import { sparseMatcher } from "./sparse.ts";
@@ -133,6 +136,33 @@ export function hasHalfWrittenMerge(repository: Repository): boolean {
     operationInProgress(repository) === null;
 }
 
+/** @throws `work-tree-dirty` where HEAD is an ordinary commit with files of a half-written merge */
+export function refuseCommittedHalf(repository: Repository): void {
+  const { gitDir, objects } = repository;
+  const journal = readJournal(gitDir);
+  const head = journal && repository.head().oid;
+  if (!journal || !head || !objects.has(journal.tree)) return;
+  const commit = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
+  const { tree, parents } = commit(head);
+  if (parents.join() !== journal.ours) return;
+  const leaves = (oid: Oid) => expandTree(objects, oid).leaves;
+  const [path] = takenFromMerge(
+    leaves(tree),
+    leaves(commit(journal.ours).tree),
+    leaves(journal.tree),
+  );
+  if (path === undefined) return;
+  throw new AgentqError(
+    "work-tree-dirty",
+    `HEAD has files of a merge that a killed submit left half written, such as ${quotePath(path)}`,
+    {
+      hint:
+        "Take that commit back with git reset --soft HEAD^, and submit again: that removes them and keeps your own changes. " +
+        "If they are meant: agentq submit --candidate HEAD.",
+    },
+  );
+}
+
 /**
  * What became of a merge that a killed process was leaving here: `undone` (the files are HEAD's again)
  * or `finished`. `mixed` when somebody has changed files since: those are left, and named in `paths`.
@@ -158,15 +188,20 @@ export function recoverMerge(
   try {
     if (!applies(repository, journal)) return result("nothing");
     if (operationInProgress(repository) !== null) return result("finished");
-    const index = readIndex(join(gitDir, "index"), objects);
+    const found = readIndex(join(gitDir, "index"), objects);
     const head = expandTree(objects, headTree(repository));
     const merged = expandTree(objects, journal.tree);
-    if (!sameLeaves(index.entries, head.leaves)) {
-      const unmerged = index.entries.some(({ stage }) => stage > 0);
-      if (!unmerged && !sameLeaves(index.entries, merged.leaves)) return result("mixed");
+    const isStaged = !sameLeaves(found.entries, head.leaves);
+    const unmerged = found.entries.some(({ stage }) => stage > 0);
+    if (isStaged && (unmerged || sameLeaves(found.entries, merged.leaves))) {
       writeMergeState(gitDir, repository.config, journal);
       return result("finished");
     }
+    // What `git add -A` took of the merge's files goes with them; other staged changes stay.
+    const taken = takenFromMerge(found.entries, head.leaves, merged.leaves);
+    const restored = unstaged(found.entries, head.leaves, taken);
+    if (restored === null) return result("mixed");
+    const index = { ...found, entries: headEntries(found.entries, head.leaves) };
     // Which files there were outside a sparse checkout isn't known any more: those that are there, but for
     // conflicts, which are written wherever they are.
     const conflicts = new Set(journal.conflicts);
@@ -179,7 +214,11 @@ export function recoverMerge(
     const plan = planMerge(entries, merged.leaves, stages, sparseMatcher(repository));
     const writers = makeWriters(repository, workTree, journal.nonce, head.leaves, merged.leaves);
     const paths = undoChanges(writers.before, writers.after, plan.changes);
-    return result(paths.length === 0 ? "undone" : "mixed", paths);
+    if (taken.size > 0) lock.commit({ entries: restored, cacheTree: null }, { sync: true });
+    return result(
+      paths.length === 0 && sameLeaves(restored, head.leaves) ? "undone" : "mixed",
+      paths,
+    );
   } finally {
     lock.release();
   }

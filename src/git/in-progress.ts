@@ -145,7 +145,7 @@ async function leave(
     }
     const running = operationInProgress(repository);
     if (running !== null) {
-      const message = `A ${running.operation} is in progress (${running.abort} ends it).`;
+      const message = `A${running.named.slice(1)} is in progress (${running.abort} ends it).`;
       return refused("operation in progress", message, []);
     }
     const changes = uncommittedChanges(repository, { limit: SHOWN });

@@ -7,6 +7,8 @@ export type Operation = "merge" | "rebase" | "am" | "cherry-pick" | "revert" | "
 
 export interface OperationInProgress {
   readonly operation: Operation;
+  /** For a sentence: "a merge". */
+  readonly named: string;
   /** The command that ends it without finishing. */
   readonly abort: string;
 }
@@ -25,7 +27,11 @@ export function operationInProgress(
   repository: { readonly gitDir: string },
 ): OperationInProgress | null {
   const has = (...names: string[]) => fs.existsSync(join(repository.gitDir, ...names));
-  const found = (operation: Operation) => ({ operation, abort: ABORT[operation] });
+  const found = (operation: Operation) => ({
+    operation,
+    named: operation === "am" ? "a git am" : `a ${operation}`,
+    abort: ABORT[operation],
+  });
   if (has("rebase-merge")) return found("rebase");
   if (has("rebase-apply")) return found(has("rebase-apply", "applying") ? "am" : "rebase");
   if (has("MERGE_HEAD")) return found("merge");

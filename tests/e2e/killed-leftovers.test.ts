@@ -1,6 +1,6 @@
 /** What a kill leaves in the clone and the state directory does no harm, and the next run removes it. */
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
+import { chmodSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { git, write } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
@@ -105,6 +105,38 @@ for (const isFirst of [true, false]) {
         "--verify-cmd",
         `test ! -e gen${isFirst ? "" : " -a -e cache"}`,
       ]);
+    },
+  );
+}
+
+for (const isCommitted of [false, true]) {
+  scenario(
+    `a half-written merge that was ${isCommitted ? "committed" : "staged"} doesn't land`,
+    async () => {
+      const origin = makeOrigin();
+      const agent = makeAgent(origin);
+      git(agent.dir, "rm", "-q", "README");
+      agentCommit(agent, { mine: "1\n" });
+      pushOutside(origin, { README: "theirs\n", early: "1\n", late: "1\n" });
+      await run(
+        agent,
+        ["submit"],
+        faultAt(join(agent.dir, ".git/ORIG_HEAD.agentq-new"), "fsync:signal=KILL"),
+      );
+      // As a kill among the files leaves it, under another umask.
+      rmSync(join(agent.dir, ".git/index.lock"), { force: true });
+      git(agent.dir, "reset", "-q");
+      rmSync(join(agent.dir, "late"));
+      chmodSync(join(agent.dir, "early"), 0o660);
+      write(agent.dir, "mine", "2\n");
+      git(agent.dir, "add", "-A");
+      if (isCommitted) {
+        git(agent.dir, "commit", "-qm", "all of it");
+        assert.match((await runJson(agent, ["submit"], 2)).error.hint, /git reset --soft HEAD\^/);
+        git(agent.dir, "reset", "-q", "--soft", "HEAD^");
+      }
+      assert.deepEqual((await runJson(agent, ["submit"], 2)).error.details.paths, ["mine"]);
+      assert.equal(git(agent.dir, "status", "--porcelain"), "M  mine");
     },
   );
 }
