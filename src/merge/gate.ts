@@ -16,6 +16,7 @@ import { refusedMerges } from "./gate/candidate.ts";
 import { counts, dropMatcher } from "./gate/drops.ts";
 import { commitTree, compareMerge } from "./gate/merge.ts";
 import { markedFiles } from "./gate/rebased.ts";
+import { remembered } from "./gate/remembered.ts";
 import {
   idleDropsReport,
   markersReport,
@@ -28,6 +29,7 @@ import { mergeSteps } from "./merge-commits.ts";
 import { overlay } from "./overlay.ts";
 import { pathText } from "./state.ts";
 import { atOnce, type Steps } from "./steps.ts";
+import { treePaths } from "./tree-paths.ts";
 import type { MergeOptions, MergeResult } from "./types.ts";
 
 export interface GateRequest {
@@ -72,13 +74,23 @@ export const checkGate = (db: CommitReader, request: GateRequest): GateVerdict =
 
 /** The same, left off now and then. Who goes on with it gets what `checkGate` throws. */
 export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVerdict> {
-  const { drops = [] } = request;
-  const matches = dropMatcher(drops);
+  const { tip, candidate, drops = [] } = request;
+  const brought = request.brought ?? commitsBetween(db, tip, candidate);
+  const lookup = treePaths(db);
+  const exists = remembered((path: string) =>
+    [tip, ...brought].some((commit) => lookup.at(commitTree(db, commit), path).mode !== 0)
+  );
+  const matches = dropMatcher(drops, exists);
   const excused: string[] = [];
-  const verdict = yield* inspect(db, request, (path) => matches(path) && excused.push(path) > 0);
+  const verdict = yield* inspect(
+    db,
+    request,
+    brought,
+    (path) => matches(path) && excused.push(path) > 0,
+  );
   if (verdict.ok || verdict.reason === "merge refused") return verdict;
   const idle = drops.filter((drop) =>
-    !excused.some(dropMatcher([drop])) && !verdict.files.includes(drop)
+    !excused.some(dropMatcher([drop], exists)) && !verdict.files.includes(drop)
   );
   return { ...verdict, report: verdict.report + idleDropsReport(idle) };
 }
@@ -86,12 +98,11 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
 function* inspect(
   db: CommitReader,
   request: GateRequest,
+  brought: readonly Oid[],
   declared: (path: string) => boolean,
 ): Steps<GateVerdict> {
   const { tip, candidate, options = {} } = request;
   const graph = options.graph ?? commitGraph(db, options.shallow);
-
-  const brought = request.brought ?? commitsBetween(db, tip, candidate);
   const bad = yield* refusedMerges(db, graph, { ...request, brought, declared });
   if (bad.length > 0) return refuse("a merge on the branch was refused", bad);
 

@@ -125,6 +125,7 @@ export function forgiveness(
     // Giving a file the name that the merge should have given it changes nothing in it.
     const merged = at(merge, loss.where ?? loss.path);
     if (loss.kind === "mode") return now.mode !== merged.mode;
+    if (now.oid === merged.oid) return false;
     if (!isRegular(now.mode) || !isRegular(merged.mode)) return !sameVersion(now, merged);
     if (isLarge(merged, now)) return reachesIn(excerpts(merged, now), loss.places);
     const [old, current] = [coarse(text(merged)), coarse(text(now))];
