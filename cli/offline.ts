@@ -94,7 +94,7 @@ export async function keepForLater(
     onWarning: warnInto(context, warnings),
   });
   warnOfDamaged(context, submissions);
-  context.progress.line(`${reason.message}`);
+  context.progress.line(reason.message.replaceAll("\n", " "));
   const { ticket } = record;
   const commit = request.candidate.slice(0, 12);
   const branch = record.branch ?? "the origin's HEAD";

@@ -50,11 +50,16 @@ export async function openOrigin(
   const origin = await openTransport(nameOrUrl, options);
   const { repository } = options;
   if (!repository) return origin;
+  const open = (remote: string) => openTransport(remote, { ...options, reading: true });
   return {
     ...origin,
     async fetch(wants, into, asked = {}) {
       const filter = into.isPartial ? filterFor(repository, origin.url, options) : undefined;
       await origin.fetch(wants, into, { filter, ...asked });
+    },
+    async fetchPromised(oids, signal) {
+      const { fetchPromised } = await import("./push-lacking.ts");
+      await fetchPromised(oids, { repository, open, signal });
     },
     async push(updates, objects, asked = {}) {
       const partial = promisorOf(repository) !== null;
@@ -64,7 +69,6 @@ export async function openOrigin(
       } catch (error) {
         if (!isAgentqError(error, "object-missing")) throw error;
         const { pushLacking } = await import("./push-lacking.ts");
-        const open = (remote: string) => openTransport(remote, { ...options, reading: true });
         return await pushLacking(error, push, { repository, open, signal: asked.signal });
       }
     },

@@ -27,22 +27,26 @@ export async function pushLacking(
   pusher: Pusher,
 ): Promise<PushOutcome> {
   refuseShallow(pusher.repository, missed);
-  const first = promisorOf(pusher.repository);
-  if (first === null) throw missed;
-  const { config } = pusher.repository;
-  const others = config.subsections("remote").filter((name) =>
-    name !== first && config.getBoolean(`remote.${name}.promisor`)
-  );
-  return await supplied(push, (oids) => fetchPromised(oids, [first, ...others], pusher));
+  if (promisorOf(pusher.repository) === null) throw missed;
+  return await supplied(push, (oids) => fetchPromised(oids, pusher));
 }
 
-async function fetchPromised(
+/** The remotes that have promised objects to a partial clone; none for another. */
+export function promisorsOf({ config }: Repository): string[] {
+  const first = promisorOf({ config });
+  const named = config.subsections("remote").filter((name) =>
+    config.getBoolean(`remote.${name}.promisor`)
+  );
+  return first === null ? [] : [...new Set([first, ...named])];
+}
+
+/** @throws `object-missing` where no promisor gives them */
+export async function fetchPromised(
   oids: readonly Oid[],
-  promisors: readonly string[],
   { repository, open, signal }: Pusher,
 ): Promise<void> {
   const failures: string[] = [];
-  for (const name of promisors) {
+  for (const name of promisorsOf(repository)) {
     let remote: Origin | undefined;
     try {
       remote = await open(name);

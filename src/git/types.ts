@@ -165,6 +165,8 @@ export interface Origin {
   objects(): ObjectReader | null;
   /** Brings `wants` and all they reach into `into`, asking only for what is missing there. */
   fetch(wants: readonly Oid[], into: FetchTarget, options?: FetchOptions): Promise<void>;
+  /** Brings what the partial clone that this was opened for has left out, from the remotes that promised it. */
+  fetchPromised?(oids: readonly Oid[], signal?: AbortSignal): Promise<void>;
   /** The compare-and-swap: all updates with their exact old values, or none. */
   push(
     updates: readonly RefUpdate[],

@@ -2,12 +2,16 @@
 import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
+import { enumerate } from "../git/enumerate.ts";
 import { lfsPointer } from "../git/lfs-pointer.ts";
+import { refuseUnsendable } from "../git/missing-blobs.ts";
 import { newLeaves, oldObjects } from "../git/new-leaves.ts";
 import { pacer } from "../git/pacer.ts";
 import { quotePath } from "../git/path-quote.ts";
+import { promisorsOf } from "../git/push-lacking.ts";
 import { listRefs } from "../git/refs.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
+import { supplied } from "../git/supply.ts";
 import { isGitlinkMode } from "../git/tree.ts";
 import type { ObjectReader, Oid, Origin } from "../git/types.ts";
 import type { PushTarget } from "./before-push.ts";
@@ -38,6 +42,17 @@ export async function provideReferred(
   const objects = await withTip(repository, origin, tip, target.signal);
   if (shallow.size > 0 && published.some((oid) => !objects.has(oid))) {
     published.push(...await fetchedFrom(origin, repository, named, target.signal));
+  }
+  // What a fork's clone has left out goes upstream too, and may be a pointer.
+  if (lfsStore !== null && origin.fetchPromised && !promisorsOf(repository).every(leadsThere)) {
+    await supplied(
+      () =>
+        refuseUnsendable(
+          [...enumerate(objects, [candidate], published, undefined, shallow)],
+          objects,
+        ),
+      (oids) => origin.fetchPromised!(oids, target.signal),
+    );
   }
   const content = new Set<string>();
   const absent = new Set<string>();

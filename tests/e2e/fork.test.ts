@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { git, tempDir } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run } from "./harness/agent.ts";
-import type { TestOrigin } from "./harness/origin.ts";
+import { lfsAgent, lfsOrigin, WITH_GIT } from "./harness/lfs.ts";
+import { type TestOrigin, tipOf } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
 import { overBoth } from "./harness/transports.ts";
 
 function cloneOfFork(upstream: TestOrigin, flag: string) {
@@ -40,3 +42,22 @@ overBoth("a shallow clone of a fork is told to deepen, which helps", async (make
   git(agent.dir, "fetch", "-q", "--unshallow");
   assert.equal((await run(agent, SUBMIT)).status, 0);
 });
+
+for (const filter of ["blob:none", "tree:0"]) {
+  scenario(`an LFS pointer that ${filter} left out doesn't land without its content`, async () => {
+    const upstream = lfsOrigin();
+    const author = lfsAgent(upstream);
+    agentCommit(author, { "old.bin": "content\n" });
+    git(author.dir, "rm", "-q", "old.bin");
+    git(author.dir, "commit", "-qm", "gone");
+    git(author.dir, "config", "uploadpack.allowFilter", "true");
+    const agent = lfsAgent({ ...upstream, dir: author.dir, url: `file://${author.dir}` }, [
+      `--filter=${filter}`,
+    ]);
+    git(agent.dir, "remote", "add", "upstream", `file://${upstream.dir}`);
+    agentCommit(agent, { "own.bin": "own\n" });
+    const { status, stderr } = await run(agent, SUBMIT, { env: WITH_GIT });
+    assert.deepEqual([status, tipOf(upstream)], [2, upstream.initial], stderr);
+    assert.match(stderr, /old\.bin/);
+  });
+}
