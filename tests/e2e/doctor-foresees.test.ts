@@ -111,3 +111,11 @@ scenario("a lock on the index is named", async () => {
   writeFileSync(join(a.dir, ".git/index.lock"), "");
   assert.match((await doctor(a)).of("work-tree").message, /index.lock exists/);
 });
+
+scenario("seconds may begin with the point", async () => {
+  for (const [AGENTQ_POLL, status] of [[".3", 0], [".", 64]] as const) {
+    const agent = makeAgent(makeOrigin(), { env: { AGENTQ_POLL } });
+    agentCommit(agent, { a: "a\n" });
+    await runJson(agent, ["submit"], status);
+  }
+});

@@ -752,6 +752,7 @@ for (const fault of ["lost-answer", "lost-request"] as const) {
       const [recorded] = await submissions.list();
       assert.equal(error.details?.submission, recorded!.submission);
       assert.match(error.hint, /is recorded on this machine: agentq submit .* agentq flush/);
+      assert.ok(error.hint.includes(`agentq flush --drop ${recorded!.submission}`));
       assert.deepEqual([recorded!.kept, recorded!.since], [undefined, before.queueHead]);
       const { record } = await keep(request, place, options);
       fake.interference = {};

@@ -20,6 +20,8 @@ test("the ssh program runs at the top of the clone", async () => {
   write(dir, "wrapper", `#!/bin/sh\nexec ${command} "$@"`);
   chmodSync(`${dir}/wrapper`, 0o755);
   await readFrom(dir, url, {}, { PATH, GIT_SSH: "./wrapper" });
+  write(dir, "wrapper", `exec ${command} "$@"`);
+  await readFrom(dir, url, {}, { PATH, GIT_SSH: "./wrapper" });
 });
 
 /** Older versions of ssh-keygen read no Ed25519 key in PKCS#8. */
