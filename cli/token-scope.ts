@@ -1,6 +1,6 @@
 /** Where `AGENTQ_TOKEN` may go: the state is shared by clones whose servers must not learn each other's secrets. */
 import { AgentqError, isAgentqError } from "../src/errors.ts";
-import { originUrl } from "../src/git/origin.ts";
+import { originUrl, serverOf } from "../src/git/origin.ts";
 import type { SubmissionRecord } from "../src/landing/submissions.ts";
 import { isOwn } from "../src/landing/submit-request.ts";
 import { shellWord } from "../src/store/shell-word.ts";
@@ -33,11 +33,6 @@ export async function tokenScope(
   const servers = new Set((named === null ? pending.map(({ url }) => url) : [named]).map(serverOf));
   servers.delete(null);
   return (url) => servers.size === 1 && servers.has(serverOf(url));
-}
-
-/** Scheme, host and port of an http(s) url. */
-function serverOf(url: string): string | null {
-  return /^https?:/i.test(url) && URL.canParse(url) ? new URL(url).origin : null;
 }
 
 /** Explains an error that the withheld token may have caused: servers also hide what is private behind a 404. */

@@ -1,6 +1,7 @@
 /** `agentq merge-tree`: the merge a landing would make. */
 import { AgentqError } from "../../src/errors.ts";
 import { promisorOf } from "../../src/git/missing-blobs.ts";
+import { serverOf } from "../../src/git/origin.ts";
 import { shownPath, shownSentence } from "../../src/git/path-quote.ts";
 import { supplied } from "../../src/git/supply.ts";
 import { pairMerger, toFailedMerge, toMergeDocument } from "../../src/merge/merge-pair.ts";
@@ -44,7 +45,14 @@ function supplyingMerger(context: Context): Merger {
   if (promisor === null) return merge;
   return async (ours, theirs) => {
     const { signal, progress } = context;
-    const origin = await openTellingOrigin(promisor, { repository, reading: true }, progress);
+    const { urlOfRun } = await import("../token-scope.ts");
+    const server = serverOf(await urlOfRun(context) ?? "");
+    const isTokenFor = (url: string) => serverOf(url) === server;
+    const origin = await openTellingOrigin(
+      promisor,
+      { repository, reading: true, isTokenFor },
+      progress,
+    );
     try {
       return await supplied(
         () => merge(ours, theirs),

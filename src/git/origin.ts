@@ -12,7 +12,7 @@ export interface OriginOptions {
   /** The config to use where there is no repository; that of this user alone unless given. */
   readonly config?: GitConfig;
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** Whether `AGENTQ_TOKEN` is for a url, as rewritten; asked for promisor remotes too. Default: yes. */
+  /** Whether `AGENTQ_TOKEN` is for a url, as rewritten. Default: yes, but a promisor remote has to be on the origin's server. */
   readonly isTokenFor?: (url: string) => boolean;
   /** Where relative paths count from: the work tree or git directory, else the current directory. */
   readonly base?: string;
@@ -50,7 +50,10 @@ export async function openOrigin(
   const origin = await openTransport(nameOrUrl, options);
   const { repository } = options;
   if (!repository) return origin;
-  const open = (remote: string) => openTransport(remote, { ...options, reading: true });
+  // The token opens the queue. Whoever runs a fork or a mirror that promised objects must not get it.
+  const isTokenFor = (url: string) =>
+    serverOf(url) === serverOf(origin.url) && options.isTokenFor?.(url) !== false;
+  const open = (remote: string) => openTransport(remote, { ...options, isTokenFor, reading: true });
   return {
     ...origin,
     async fetch(wants, into, asked = {}) {
@@ -189,6 +192,11 @@ export function originUrl(repository: Repository, nameOrUrl: string): string {
   const base = repository.workTree ?? repository.gitDir;
   const { pushUrl } = resolveRemote(repository.config, nameOrUrl, base);
   return nameOf(pushUrl, parseRemoteUrl(pushUrl, base, process.env));
+}
+
+/** Scheme, host and port of an http(s) url. */
+export function serverOf(url: string): string | null {
+  return /^https?:/i.test(url) && URL.canParse(url) ? new URL(url).origin : null;
 }
 
 function streamLimits(timeouts: OriginTimeouts = {}) {

@@ -1,9 +1,11 @@
 /** A fork's clone submits upstream, which has none of what the clone left out. */
 import assert from "node:assert/strict";
+import { basename, dirname } from "node:path";
+import { serveGit } from "../git/transport-http/server.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run } from "./harness/agent.ts";
 import { lfsAgent, lfsOrigin, WITH_GIT } from "./harness/lfs.ts";
-import { type TestOrigin, tipOf } from "./harness/origin.ts";
+import { makeOrigin, type TestOrigin, tipOf } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
 import { overBoth } from "./harness/transports.ts";
 
@@ -61,3 +63,21 @@ for (const filter of ["blob:none", "tree:0"]) {
     assert.match(stderr, /old\.bin/);
   });
 }
+
+scenario("the token for upstream isn't sent to the fork's server", async () => {
+  const upstream = makeOrigin({ config: { "http.receivepack": "true" } });
+  const agent = cloneOfFork(upstream, "--filter=blob:none");
+  const forkDir = git(agent.dir, "config", "remote.origin.url").replace("file://", "");
+  const [queue, fork] = await Promise.all(
+    [upstream.dir, forkDir].map((dir) => serveGit(dirname(dir), { basic: "x-access-token:t0ken" })),
+  );
+  try {
+    git(agent.dir, "config", "remote.upstream.url", `${queue!.url}/${basename(upstream.dir)}`);
+    git(agent.dir, "config", "remote.origin.url", `${fork!.url}/${basename(forkDir)}`);
+    // The fork's server would take it.
+    const { stderr } = await run(agent, SUBMIT, { env: { AGENTQ_TOKEN: "t0ken" } });
+    assert.match(stderr, /can't fetch from "origin": .* asks for a credential, and there is none/);
+  } finally {
+    await Promise.all([queue!.close(), fork!.close()]);
+  }
+});
