@@ -32,7 +32,7 @@ export const isGitlinkMode = (mode: number): boolean => (mode & KIND) === 0o1600
 
 function corrupt(oid: Oid | undefined, what: string): AgentqError {
   return new AgentqError("repository-corrupt", `Tree ${oid ?? "(unnamed)"} ${what}.`, {
-    details: oid === undefined ? {} : { oid },
+    details: { ...(oid !== undefined && { oid }), malformedTree: true },
   });
 }
 

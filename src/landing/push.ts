@@ -92,6 +92,8 @@ export function pushRefused(
 
 /** True where a push will never come through. What a status alone refused may be on its way still. */
 export function isRefusedForGood(error: unknown): boolean {
+  // That is met while the push is put together, each time.
+  if (isAgentqError(error, "repository-corrupt")) return error.details?.malformedTree === true;
   return isAgentqError(error, "push-refused", "repository-foreign") &&
     error.details?.status === undefined;
 }

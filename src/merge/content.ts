@@ -1,5 +1,6 @@
 /** Merging one path's content: text, binary, drivers, links, submodules. */
 import { AgentqError, isAgentqError } from "../errors.ts";
+import type { Attributes } from "../git/attributes.ts";
 import { commitGraph, isAncestor } from "./graph.ts";
 import { isLink, isRegular, isSubmodule, KIND, type Version } from "./entry.ts";
 import { hasNul } from "./similarity.ts";
@@ -16,6 +17,14 @@ export interface ContentMerge {
 /** Larger files than this are not merged as text. */
 const MAX_TEXT = 1024 * 1024 * 1023;
 const MARKER_SIZE = 7;
+/** Git has no limit: one line of `.gitattributes` would have every lander make gigabytes of markers. */
+const MAX_MARKER_SIZE = 255;
+
+/** How many signs the conflict markers of a path with these attributes have. */
+export function markerSizeOf(attributes: Attributes | undefined): number {
+  const size = Number.parseInt(String(attributes?.get("conflict-marker-size")), 10);
+  return size > 0 ? Math.min(size, MAX_MARKER_SIZE) : MARKER_SIZE;
+}
 
 /**
  * Merges three versions of the same kind (both sides files, links or submodules). `path` decides about
@@ -100,9 +109,7 @@ function* mergeFile(
   }
 
   const attributes = options.attributes?.(path);
-  const wanted = attributes?.get("conflict-marker-size");
-  const parsed = typeof wanted === "string" ? Number.parseInt(wanted, 10) : Number.NaN;
-  const markerSize = (parsed > 0 ? parsed : MARKER_SIZE) + longerMarkers;
+  const markerSize = markerSizeOf(attributes) + longerMarkers;
 
   const driver = findDriver(state, attributes?.get("merge"));
   if (driver.custom) {

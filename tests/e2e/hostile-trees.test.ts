@@ -277,3 +277,13 @@ scenario(
     await runJson(agent, ["submit", "--candidate", mended(long)]);
   },
 );
+
+scenario("a tree that can't be pushed leaves no submission behind", async () => {
+  const origin = lenientOrigin();
+  const agent = makeAgent(origin);
+  const candidate = hostileCommit(origin, agent.dir, [file("a/b")]);
+  const { error } = await runJson(agent, ["submit", "--candidate", candidate], 2);
+  assert.match(error.message, /impossible name/);
+  assert.doesNotMatch(error.hint, /flush/);
+  assert.equal((await run(agent, ["flush"])).status, 0);
+});

@@ -411,3 +411,13 @@ test("a document shows every name in one form that leads back to its bytes", asy
 test("expandPlaceholders() leaves alone what it doesn't know", () => {
   assert.equal(expandPlaceholders("%A %% %Z %%A 50%", { A: "a" }), "a % %Z %A 50%");
 });
+
+test("markers have at most 255 signs", async () => {
+  const dir = branches(
+    { ...BOTH[0], ".gitattributes": "f conflict-marker-size=1000000\n" },
+    BOTH[1],
+    BOTH[2],
+  );
+  const { tree } = await pairMerger(openRepository(dir))("one", "two");
+  assert.match(git(dir, "show", `${tree}:f`), /^<{255} one$/m);
+});

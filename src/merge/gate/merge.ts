@@ -3,6 +3,7 @@ import { parseCommitLinks } from "../../git/commit.ts";
 import type { CommitReader } from "../../git/history.ts";
 import { shownPath } from "../../git/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
+import { markerSizeOf } from "../content.ts";
 import { isRegular, NOTHING, type Version } from "../entry.ts";
 import { asideOf } from "./aside.ts";
 import { contentNames } from "./copied.ts";
@@ -95,10 +96,6 @@ function* compare(
   for (const path of [...new Set([...paths, ...removals.keys()])].sort()) {
     const { twin, ...three } = sources(path);
     const expected = at(merged.tree, path);
-    const size = Number.parseInt(
-      String(options.attributes?.(path).get("conflict-marker-size")),
-      10,
-    );
     yield;
     const judge = function* (
       judged: Oid,
@@ -144,7 +141,7 @@ function* compare(
         result,
         conflicted: conflicted.has(path) || partly.has(path),
         isPartial: partly.has(path),
-        markerSize: size > 0 ? size : 7,
+        markerSize: markerSizeOf(options.attributes?.(path)),
       };
       const removed = removals.get(path);
       let found = paths.has(path) ? yield* lossSteps(context, versions) : null;
