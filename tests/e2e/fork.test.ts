@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { basename, dirname } from "node:path";
 import { serveGit } from "../git/transport-http/server.ts";
-import { git, tempDir } from "../helpers/git.ts";
+import { git, tempDir, write } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run } from "./harness/agent.ts";
 import { lfsAgent, lfsOrigin, WITH_GIT } from "./harness/lfs.ts";
 import { makeOrigin, type TestOrigin, tipOf } from "./harness/origin.ts";
@@ -81,3 +81,34 @@ scenario("the token for upstream isn't sent to the fork's server", async () => {
     await Promise.all([queue!.close(), fork!.close()]);
   }
 });
+
+scenario("merge-tree sends the token to a promisor only on the queue's server", async () => {
+  const upstream = makeOrigin();
+  const agent = cloneOfFork(upstream, "--filter=blob:none");
+  // Both sides change a file whose old content the clone left out.
+  git(agent.dir, "branch", "ours");
+  git(agent.dir, "update-ref", "refs/heads/theirs", sideOf(agent.dir, "HEAD~3"));
+  const forkDir = git(agent.dir, "config", "remote.origin.url").replace("file://", "");
+  const fork = await serveGit(dirname(forkDir), { basic: "x-access-token:t0ken" });
+  try {
+    git(agent.dir, "config", "remote.origin.url", `${fork.url}/${basename(forkDir)}`);
+    git(agent.dir, "config", "--unset", "remote.origin.pushurl");
+    const merge = (remote: string) =>
+      run(agent, ["merge-tree", "ours", "theirs"], {
+        env: { AGENTQ_TOKEN: "t0ken", AGENTQ_REMOTE: remote },
+      });
+    assert.match((await merge("upstream")).stderr, /asks for a credential, and there is none/);
+    assert.ok(fork.log.every(({ headers }) => headers.authorization === undefined));
+    assert.match((await merge("origin")).stdout, /in\/fork/);
+  } finally {
+    await fork.close();
+  }
+});
+
+/** A child of `parent` that changes `in/fork`, made without reading the old content. */
+function sideOf(dir: string, parent: string): string {
+  write(dir, ".git/other", "other\n");
+  const blob = git(dir, "hash-object", "-w", ".git/other");
+  git(dir, "update-index", "--cacheinfo", `100644,${blob},in/fork`);
+  return git(dir, "commit-tree", "-p", parent, "-m", "side", git(dir, "write-tree"));
+}

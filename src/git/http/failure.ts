@@ -27,13 +27,20 @@ export function unauthorized(
       { hint: `Use the url itself that it redirects to.`, details: { status: 401 } },
     );
   }
-  const hint = had ? `Renew or correct the credential from ${sources}.` : problems.length > 0 &&
-    "Install or repair that program (`git credential fill` shows its errors), or set AGENTQ_TOKEN.";
+  const hint = had
+    ? `Renew or correct the credential from ${sources}.${
+      rejected.includes("AGENTQ_TOKEN") ? TOKEN_USER : ""
+    }`
+    : problems.length > 0 &&
+      "Install or repair that program (`git credential fill` shows its errors), or set AGENTQ_TOKEN.";
   return new AgentqError("auth-required", `${name} ${what}${listed(problems)}.`, {
     ...(hint && { hint }),
     details: { status: 401 },
   });
 }
+
+const TOKEN_USER =
+  " If the server minds the user name: it is the url's, else credential.username, else x-access-token.";
 
 const listed = (problems: readonly string[]) => problems.map((text) => `; ${text}`).join("");
 
@@ -159,8 +166,9 @@ export async function expectType(
     "protocol-error",
     `${name} does not speak git's smart protocol: it answered with ${JSON.stringify(type)}.`,
     {
-      hint:
-        "Check the url. agentq needs smart HTTP (git http-backend) or ssh: a repository served as plain files won't do.",
+      hint: type === "text/html"
+        ? "That is a web page: check the url. If it is a login page (single sign-on, a proxy), ask its operator what lets git through."
+        : "Check the url. agentq needs smart HTTP (git http-backend) or ssh: a repository served as plain files won't do.",
     },
   );
 }
