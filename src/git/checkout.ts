@@ -17,12 +17,12 @@ import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { removeDebris } from "./clean.ts";
+import { convertedAlike, unfilteredPaths } from "./checkout-attributes.ts";
 import { refuseMounts, restoreDirectories } from "./checkout-ground.ts";
 import { noteAdded, readAdded } from "./checkout-journal.ts";
 import { type CheckoutPlan, newEntry, planCheckout } from "./checkout-plan.ts";
 import { ENOUGH_TO_SHARE, startHelper } from "./checkout-share.ts";
 import { isPlain, makeRoom, writeLeaf, writePlain } from "./checkout-write.ts";
-import { conversionFor } from "./eol.ts";
 import { type IndexFile, lockIndex, readIndex } from "./index-file.ts";
 import type { IndexEntry } from "./index-format.ts";
 import { refuseMissing } from "./missing-blobs.ts";
@@ -31,7 +31,6 @@ import { findCollision, unsafeName, unsafePathError } from "./path-safety.ts";
 import { quotePath } from "./path-quote.ts";
 import type { Repository } from "./repository.ts";
 import { sparseMatcher } from "./sparse.ts";
-import { isGitlinkMode, isSymlinkMode } from "./tree.ts";
 import { expandTree, type TreeLeaf } from "./tree-leaves.ts";
 import type { ObjectReader, Oid } from "./types.ts";
 import { openWorkTree, parentOf, type WorkTree } from "./work-tree.ts";
@@ -229,29 +228,6 @@ function refuseCollisions(leaves: readonly TreeLeaf[]): void {
   throw unsafePathError(pair[1], `the same name as ${quotePath(pair[0])} on this file system`);
 }
 
-/**
- * Whether a path's bytes on disk are still those that its blob is written as: false where the
- * .gitattributes of the old tree and of the new one differ about it. git doesn't notice that, and
- * leaves a file as a fresh checkout would not write it.
- */
-function convertedAlike(
-  repository: Repository,
-  settings: WorkTreeSettings,
-  attributes: AttributeLookup,
-  old: readonly IndexEntry[],
-  leaves: readonly TreeLeaf[],
-): (path: string) => boolean {
-  const filesOf = (list: readonly TreeLeaf[]) =>
-    list.filter(({ path }) => path === ".gitattributes" || path.endsWith("/.gitattributes"))
-      .map(({ path, mode, oid }) => `${path}\0${mode}\0${oid}`).join("\0");
-  if (filesOf(old) === filesOf(leaves)) return () => true;
-  const before = repositoryAttributes(repository, leafFiles(repository.objects, old));
-  const { eol } = settings;
-  return (path) =>
-    JSON.stringify(conversionFor(before.of(path), eol)) ===
-      JSON.stringify(conversionFor(attributes.of(path), eol));
-}
-
 function cleanPlan(
   repository: Repository,
   files: WorkTree,
@@ -277,16 +253,4 @@ function cleanPlan(
     outside: plan.outside,
     isRepositoryLink: (name: string) => name === ".git" || (ignoreCase && /^\.git$/i.test(name)),
   };
-}
-
-function unfilteredPaths(
-  leaves: readonly TreeLeaf[],
-  plan: CheckoutPlan,
-  settings: WorkTreeSettings,
-  attributes: AttributeLookup,
-): string[] {
-  return leaves.filter(({ path, mode }) =>
-    !isGitlinkMode(mode) && !isSymlinkMode(mode) && !plan.outside.has(path) &&
-    conversionFor(attributes.of(path), settings.eol).filter !== null
-  ).map(({ path }) => path);
 }

@@ -18,8 +18,6 @@
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
 import { randomBytes } from "../platform/hash.ts";
-import { newEntry } from "./checkout-plan.ts";
-import { UNKNOWN_STAT } from "./file-stat.ts";
 import {
   applyChanges,
   ChangedMeanwhile,
@@ -27,10 +25,10 @@ import {
   undoChanges,
   watchPaths,
 } from "./in-progress-apply.ts";
+import { mergedEntries, unfiltered, writtenFiles } from "./in-progress-entries.ts";
 import { dropJournal, makeWriters, recoverMerge, writeJournal } from "./in-progress-journal.ts";
 import { findLosses, type MergePlan, planMerge, type UnmergedEntry } from "./in-progress-plan.ts";
 import { type IndexFile, lockIndex, readIndex } from "./index-file.ts";
-import type { IndexEntry } from "./index-format.ts";
 import { writeMergeState } from "./merge-state.ts";
 import { refuseMissing } from "./missing-blobs.ts";
 import { operationInProgress } from "./operation.ts";
@@ -42,11 +40,10 @@ import type { Repository } from "./repository.ts";
 import { withPresent } from "./sparse-index.ts";
 import { sparseMatcher } from "./sparse.ts";
 import { fileComparison, filterDoubt, uncommittedChanges } from "./status.ts";
-import { isGitlinkMode, isSymlinkMode } from "./tree.ts";
 import { storeTree } from "./tree-store.ts";
-import { type ExpandedTree, expandTree, type TreeLeaf } from "./tree-leaves.ts";
+import { type ExpandedTree, expandTree } from "./tree-leaves.ts";
 import type { ObjectReader, Oid } from "./types.ts";
-import { conversionFor, isUnencodable } from "./eol.ts";
+import { isUnencodable } from "./eol.ts";
 import { openWorkTree } from "./work-tree.ts";
 
 /** The part of a merge's result that is needed here; paths are byte strings. */
@@ -234,36 +231,6 @@ function expandMerged(objects: ObjectReader, tree: Oid, index: IndexFile): Expan
   });
 }
 
-/** The new index: stages for what is unmerged, the old entries for what didn't change. */
-function mergedEntries(
-  index: IndexFile,
-  merged: readonly TreeLeaf[],
-  stages: readonly UnmergedEntry[],
-  plan: MergePlan,
-  stats: ReadonlyMap<string, (IndexEntry)["stat"]>,
-): IndexEntry[] {
-  const unmerged = new Set(stages.map(({ path }) => path));
-  const old = new Map(index.entries.map((entry) => [entry.path, entry]));
-  const entries: IndexEntry[] = stages.map((stage) => ({
-    ...newEntry(stage, UNKNOWN_STAT),
-    stage: stage.stage,
-  }));
-  for (const leaf of merged) {
-    if (unmerged.has(leaf.path)) continue;
-    const stat = stats.get(leaf.path);
-    const before = old.get(leaf.path);
-    if (stat === undefined && before !== undefined && !plan.outside.has(leaf.path)) {
-      entries.push(before);
-    } else {
-      entries.push({
-        ...newEntry(leaf, stat ?? UNKNOWN_STAT),
-        skipWorktree: plan.outside.has(leaf.path) || before?.skipWorktree === true,
-      });
-    }
-  }
-  return entries;
-}
-
 /** Files that git would write otherwise than can be done here: `git add` would convert them back, and damage them. */
 function unwritableFiles(
   config: GitConfig,
@@ -287,17 +254,4 @@ function unwritableFiles(
   if (foreign.length === 0) return null;
   const message = `agentq can't write ${naming(foreign)} in the working-tree-encoding that is set.`;
   return refused("encodings", message, foreign);
-}
-
-const unfiltered = (writer: FileWriter, plan: MergePlan): string[] =>
-  writtenFiles(writer, plan).filter(({ conversion }) => conversion.filter !== null).map((
-    { path },
-  ) => path);
-
-function writtenFiles({ attributes, settings }: FileWriter, plan: MergePlan) {
-  return plan.changes.flatMap(({ path, after }) =>
-    after === null || isGitlinkMode(after.mode) || isSymlinkMode(after.mode)
-      ? []
-      : [{ path, oid: after.oid, conversion: conversionFor(attributes.of(path), settings.eol) }]
-  );
 }
