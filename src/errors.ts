@@ -103,6 +103,7 @@ export const ERROR_KINDS = {
     hint: "agentq reads SHA-1 repositories with files refs; see docs/git.md.",
   },
   "repository-corrupt": { hint: "Run git fsck in that repository." },
+  "object-too-large": { hint: "Keep that file in Git LFS or outside the repository." },
   "object-missing": {
     hint: "Fetch it, or run git fsck: the repository lacks an object it refers to.",
   },

@@ -3,10 +3,11 @@ import { AgentqError, isAgentqError } from "../errors.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { conversionFor, toWorkTree } from "./eol.ts";
 import type { StatData } from "./file-stat.ts";
+import { namingObject } from "./object-size.ts";
 import { quotePath } from "./path-quote.ts";
 import { isSymlinkMode, MODE } from "./tree.ts";
 import type { TreeLeaf } from "./tree-leaves.ts";
-import type { ObjectReader } from "./types.ts";
+import type { ObjectReader, RawObject } from "./types.ts";
 import type { WorkTree } from "./work-tree.ts";
 import type { WorkTreeSettings } from "./work-tree-settings.ts";
 
@@ -19,7 +20,7 @@ export function writeLeaf(
   leaf: TreeLeaf,
 ): StatData {
   const { path, mode, oid } = leaf;
-  const { type, data } = objects.read(oid);
+  const { type, data } = readLeaf(objects, leaf);
   if (type !== "blob") {
     throw new AgentqError("repository-corrupt", `${quotePath(path)} is a ${type}, not a blob.`, {
       details: { path: quotePath(path), oid },
@@ -34,6 +35,14 @@ export function writeLeaf(
   }
   const content = toWorkTree(data, conversionFor(attributes.of(path), settings.eol), oid);
   return makeRoom(files, path, () => files.createFile(path, content, mode === MODE.executable));
+}
+
+function readLeaf(objects: ObjectReader, { oid, path }: TreeLeaf): RawObject {
+  try {
+    return objects.read(oid);
+  } catch (error) {
+    throw namingObject(error, { oid, path: quotePath(path) });
+  }
 }
 
 /** Whether a leaf is a file that is written as it is stored. */

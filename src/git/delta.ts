@@ -1,5 +1,9 @@
 /** Applying pack deltas: instructions that copy from a base or insert new bytes. */
 import { Buffer } from "node:buffer";
+import { MAX_OBJECT, objectTooLarge } from "./object-size.ts";
+
+/** No instruction copies more, for each of its own bytes. */
+const MAX_GROWTH = 2 ** 23;
 
 /** Reads one of the two sizes a delta begins with: [value, position behind it], or null when cut off. */
 function readSize(delta: Uint8Array, at: number): [number, number] | null {
@@ -20,12 +24,13 @@ export function deltaResultSize(delta: Uint8Array): number | null {
   return base && (readSize(delta, base[1])?.[0] ?? null);
 }
 
-/** What `delta` makes of `base`; null when the delta is malformed or not for this base. */
+/** What `delta` makes of `base`; null when the delta is malformed or not for this base. @throws `object-too-large` */
 export function applyDelta(base: Uint8Array, delta: Uint8Array): Buffer | null {
   const source = readSize(delta, 0);
   if (!source || source[0] !== base.length) return null;
   const target = readSize(delta, source[1]);
-  if (!target) return null;
+  if (!target || target[0] > delta.length * MAX_GROWTH) return null;
+  if (target[0] > MAX_OBJECT) throw objectTooLarge(target[0]);
   const result = Buffer.allocUnsafe(target[0]);
   let at = target[1];
   let out = 0;

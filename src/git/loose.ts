@@ -24,6 +24,7 @@ import { AgentqError } from "../errors.ts";
 import { nodeZlib } from "../platform/builtins.ts";
 import { deflate, inflateWholeQuickly } from "../platform/compress.ts";
 import { makeBelow } from "../platform/make-below.ts";
+import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "./object-size.ts";
 import type { ObjectType, Oid, RawObject } from "./types.ts";
 import { removeAbandoned, temporaryPath } from "../platform/temporary.ts";
 
@@ -58,7 +59,7 @@ function parseHeader(data: Buffer, oid: Oid, path: string) {
   return { type: match[1] as ObjectType, size: Number(match[2]), start: nul + 1 };
 }
 
-/** The object, or null when there is no such file. @throws `repository-corrupt`, `io-error` */
+/** The object, or null when there is no such file. @throws `repository-corrupt`, `object-too-large`, `io-error` */
 export function readLoose(objectsDir: string, oid: Oid): RawObject | null {
   const path = looseObjectPath(objectsDir, oid);
   let file: Buffer;
@@ -66,8 +67,10 @@ export function readLoose(objectsDir: string, oid: Oid): RawObject | null {
     file = readFileSync(path);
   } catch (cause) {
     if (isMissing(cause)) return null;
+    refuseTooLarge(objectsDir, oid);
     throw ioError(path, cause);
   }
+  if (file.length * MAX_INFLATION > MAX_OBJECT) refuseTooLarge(objectsDir, oid);
   let data = inflateWholeQuickly(file);
   if (data === null) {
     let consumed: number;
@@ -87,6 +90,11 @@ export function readLoose(objectsDir: string, oid: Oid): RawObject | null {
   const { type, size, start } = parseHeader(data, oid, path);
   if (data.length - start !== size) throw corrupt(oid, path, "has the wrong size");
   return { type, data: data.subarray(start) };
+}
+
+function refuseTooLarge(objectsDir: string, oid: Oid): void {
+  const size = statLoose(objectsDir, oid)?.size ?? 0;
+  if (size > MAX_OBJECT) throw objectTooLarge(size, { oid });
 }
 
 /** Type and size from the first bytes, or null when there is no such file. */

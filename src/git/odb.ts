@@ -16,6 +16,7 @@ import {
 import { createBoundedCache } from "./bounded-cache.ts";
 import { type CommitGraph, type CommitInfo, openCommitGraph } from "./commit-graph.ts";
 import { parseCommitLinks } from "./commit.ts";
+import { namingObject } from "./object-size.ts";
 import { hashObject } from "./oid.ts";
 import { openObjectSources } from "./object-sources.ts";
 import { storePack } from "./pack-store.ts";
@@ -124,7 +125,13 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
     const waiting = pending?.get(oid);
     if (waiting) return { type: waiting.type, data: waiting.data };
     const object = sources.find(oid, {
-      packed: (pack, offset) => checked(oid, pack.read(offset), pack.path),
+      packed(pack, offset) {
+        try {
+          return checked(oid, pack.read(offset), pack.path);
+        } catch (error) {
+          throw namingObject(error, { oid });
+        }
+      },
       loose: (directory) => checked(oid, readLoose(directory, oid), directory),
     }, false);
     if (object) return object;

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { createHash, type Hash } from "node:crypto";
 import zlib, { inflateSync } from "node:zlib";
 import { AgentqError } from "../errors.ts";
+import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "./object-size.ts";
 import { corrupt, crcOf, type PackSource, WINDOW } from "./pack-source.ts";
 import type { ObjectType, Oid } from "./types.ts";
 
@@ -64,6 +65,10 @@ export function inflate(
   entry: Entry,
   from: string | undefined,
 ): { data: Buffer; consumed: number } {
+  if (entry.size > MAX_OBJECT) {
+    const isThere = entry.size <= (source.size - entry.stream) * MAX_INFLATION;
+    throw isThere ? objectTooLarge(entry.size) : corrupt(from, "has an entry of the wrong size");
+  }
   let room = entry.size + (entry.size >>> 9) + 64;
   for (;;) {
     const input = source.read(entry.stream, room);

@@ -10,6 +10,7 @@ import { Buffer } from "node:buffer";
 import {
   chmodSync,
   closeSync,
+  existsSync,
   fsyncSync,
   lstatSync,
   renameSync,
@@ -19,7 +20,7 @@ import {
 } from "node:fs";
 import { basename, dirname } from "node:path";
 import { AgentqError } from "../errors.ts";
-import { ioError } from "../platform/durable.ts";
+import { errnoOf, ioError } from "../platform/durable.ts";
 import { createHash } from "../platform/hash.ts";
 import type { Enumerated } from "./enumerate.ts";
 import { fsyncDirectory } from "./loose.ts";
@@ -76,6 +77,23 @@ export function temporaryFile(
   }
 }
 
+/** `git gc --prune=now` takes temporary files of any age for leftovers. */
+function notStored(packDirectory: string, cause: unknown): AgentqError {
+  const error = ioError("store a pack in", packDirectory, cause);
+  if (error === cause || errnoOf(cause) !== "ENOENT" || !existsSync(packDirectory)) return error;
+  return new AgentqError(
+    "io-error",
+    `a pack being written to ${packDirectory} was removed meanwhile`,
+    {
+      cause,
+      hint:
+        "git gc --prune=now does that, plain git gc doesn't. Nothing is lost: run the command again.",
+      retryable: true,
+      details: { ...error.details, pruned: true },
+    },
+  );
+}
+
 /** Removes a file that may be gone already. */
 export function discard(path: string): void {
   try {
@@ -107,7 +125,7 @@ export function installPack(
     }
   } catch (error) {
     discard(index.path);
-    throw ioError("store a pack in", packDirectory, error);
+    throw notStored(packDirectory, error);
   }
 }
 
@@ -155,7 +173,7 @@ export function stagePack(
   const close = () => {
     for (const { fd } of open.splice(0)) closeSync(fd);
   };
-  const failed = (error: unknown) => ioError("store a pack in", packDirectory, error);
+  const failed = (error: unknown) => notStored(packDirectory, error);
   const paths: string[] = [];
   const discardAll = () => {
     close();
@@ -209,7 +227,7 @@ export function storePack(
     return staged.install();
   } catch (error) {
     staged.discard();
-    throw ioError("store a pack in", packDirectory, error);
+    throw notStored(packDirectory, error);
   }
 }
 

@@ -12,6 +12,7 @@ import { nodeZlib } from "../platform/builtins.ts";
 import { inflateQuickly } from "../platform/compress.ts";
 import type { BoundedCache } from "./bounded-cache.ts";
 import { applyDelta, deltaResultSize } from "./delta.ts";
+import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "./object-size.ts";
 import { openPackIndex, type PackIndex } from "./pack-index.ts";
 import type { SliceFile, SlicePool } from "./slices.ts";
 import type { ObjectType, Oid, RawObject } from "./types.ts";
@@ -106,6 +107,10 @@ export function openPack(path: string, pool: SlicePool, cache: BoundedCache): Pa
 
   function inflate(entry: Entry): Buffer {
     const { offset, size, stream } = entry;
+    if (size > MAX_OBJECT) {
+      const isThere = file.window(stream + Math.floor(size / MAX_INFLATION), 1).length > 0;
+      throw isThere ? objectTooLarge(size) : corrupt(offset, "has an entry of the wrong size");
+    }
     // What zlib can need for this size, and room for streams that were flushed more often.
     let room = size + (size >>> 9) + 64;
     for (;;) {

@@ -4,7 +4,7 @@ import { shell } from "../platform/shell.ts";
 import type { Oid } from "../git/types.ts";
 
 /**
- * - `ticket`: what it brings can't be checked anywhere (unsafe paths): refused at once;
+ * - `ticket`: what it brings can't be checked anywhere (unsafe paths, files too large): refused at once;
  * - `machine`: this machine can't work (disk full, no permission): says nothing about the ticket;
  * - `origin`: the origin can't be reached or read, or its chains or pins are broken;
  * - `unclear`: could be either (a sandbox that doesn't work here, a fault of agentq): counted.
@@ -13,6 +13,7 @@ export type Fault = "ticket" | "machine" | "origin" | "unclear";
 
 const BY_CODE: Partial<Record<ErrorCode, Fault>> = {
   "unsafe-path": "ticket",
+  "object-too-large": "ticket",
   "io-error": "machine",
   "durability-unavailable": "machine",
   "index-locked": "machine",

@@ -2,7 +2,7 @@
 import { throwIfAborted } from "../platform/clock.ts";
 import { createWatcher, type DutyOptions, isProgress, isUnfinished, type Turn } from "./duty.ts";
 import { holderOf } from "./held-lock.ts";
-import { createPatience, createPoller, isOfConnection } from "./patience.ts";
+import { createPatience, createPoller, isPassing } from "./patience.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 import { createTeller } from "./teller.ts";
 
@@ -36,7 +36,7 @@ export async function landQueue(
   };
   const watcher = createWatcher(queue, counting);
   const next = createPoller(queue, counting);
-  const landing = createPatience(counting, isOfConnection);
+  const landing = createPatience(counting, isPassing);
   const say = createTeller(options);
   for (;;) {
     const left = options.max === undefined ? undefined : options.max - count;

@@ -32,7 +32,8 @@ export function createPatience(
       if (clock.monotonic() - failingSince > UNREACHABLE_MS) throw error;
       const said = error.message.replace(/\.$/, "");
       // Who answers with a status was reached.
-      const what = typeof error.details?.status === "number" ? "" : "the origin can't be reached: ";
+      const isReached = typeof error.details?.status === "number" || error.details?.pruned;
+      const what = isReached ? "" : "the origin can't be reached: ";
       onProgress?.(`${what}${said}; trying again`);
       return Math.min(wantedPause(error) ?? 0, MAX_WANTED_MS);
     },
@@ -47,6 +48,10 @@ export function isOfConnection(error: unknown): error is AgentqError {
   const codes = ["origin-unreachable", "origin-timeout", "server-error", "protocol-error"] as const;
   return isRetryable(error) && isAgentqError(error, ...codes);
 }
+
+/** What a landing is begun again after: that, or a `git gc` that took away a pack being written. */
+export const isPassing = (error: unknown): error is AgentqError =>
+  isOfConnection(error) || isAgentqError(error, "io-error") && error.details?.pruned === true;
 
 /** Reads the queue again after about `poll`; bears an origin that is out of reach for a while. */
 export function createPoller(queue: Queue, options: DutyOptions) {

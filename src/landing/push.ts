@@ -94,7 +94,7 @@ export function pushRefused(
 export function isRefusedForGood(error: unknown): boolean {
   // That is met while the push is put together, each time.
   if (isAgentqError(error, "repository-corrupt")) return error.details?.malformedTree === true;
-  return isAgentqError(error, "push-refused", "repository-foreign") &&
+  return isAgentqError(error, "push-refused", "repository-foreign", "object-too-large") &&
     error.details?.status === undefined;
 }
 

@@ -4,7 +4,7 @@ import type { Oid } from "../git/types.ts";
 import { numberOf, type ResultEntry } from "./chain.ts";
 import { readControl } from "./control.ts";
 import { createWatcher, type DutyOptions, isProgress, isUnfinished } from "./duty.ts";
-import { createPatience, createPoller, isOfConnection } from "./patience.ts";
+import { createPatience, createPoller, isPassing } from "./patience.ts";
 import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "./snapshot.ts";
 import { createTeller } from "./teller.ts";
 
@@ -51,7 +51,7 @@ export async function waitForTicket(
   };
   const watcher = createWatcher(queue, bounded);
   const next = createPoller(queue, bounded);
-  const landing = createPatience(bounded, isOfConnection);
+  const landing = createPatience(bounded, isPassing);
   const say = createTeller(bounded);
   void clock.sleep(options.timeout, ended.signal).then(() => timeUp.abort(new TimeUp()), () => {});
   try {
