@@ -79,7 +79,8 @@ export function withRemedy(root: string, error: unknown): unknown {
   }
   if (isAgentqError(error, "mode-unsupported") && error.hint.includes("--allow-open-modes")) {
     // No command that submits has that flag, and one path is seldom the only one.
-    const hint = `Restore the modes: chmod -R u+rwX,go-rwx ${shellWord(root)}\n` +
+    const hint = `Restore the modes: chmod -R u+rwX,go-rwx ${shellWord(root)} && ` +
+      `find ${shellWord(root)} -type f -exec chmod 600 {} +\n` +
       "Where the file system can't keep modes, name another directory with --state.";
     return new AgentqError(error.code, error.message, {
       cause: error,
