@@ -82,6 +82,7 @@ export function* adviceOn(
       ? unlessChanged(candidate, path)
       : unlessChangedFrom(now.oid, path);
   };
+  const isStaged = (path: string) => !sameVersion(draft.at(path), lookup.at(tip, path));
   const advice: string[][] = [];
   for (const { oid, sides, losses } of merges) {
     const causeOf: Scope["causeOf"] = (side, path) =>
@@ -99,7 +100,10 @@ export function* adviceOn(
     }
     const parents = sides.map((side) => side.oid);
     advice.push(
-      yield* advise({ db, draft, guard, holders: holders(db, oid, parents), causeOf }, losses),
+      yield* advise(
+        { db, draft, guard, isStaged, holders: holders(db, oid, parents), causeOf },
+        losses,
+      ),
     );
   }
   return advice;

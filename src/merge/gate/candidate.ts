@@ -11,7 +11,8 @@ import { adviceOn, type StandingLoss } from "./advice.ts";
 import { counts } from "./drops.ts";
 import { forgiveness } from "./forgive.ts";
 import type { Loss } from "./loss.ts";
-import { commitTree, type LossyMerge } from "./merge.ts";
+import { mendedHistory, type View } from "./mended.ts";
+import { commitTree, type JudgedLoss, type LossyMerge } from "./merge.ts";
 import { inspectMerge } from "./remerge.ts";
 import type { LaterMerges, RefusedMerge } from "./report.ts";
 import { isCaughtUp, isRepaired, isReverted, undoesLoss } from "./reverted.ts";
@@ -36,22 +37,38 @@ export function* refusedMerges(
 ): Steps<RefusedMerge[]> {
   const { tip, candidate, options } = request;
   const commits = request.brought.map((oid) => graph.get(oid));
-  const lossy = yield* lossyMerges(db, graph, commits, request);
-  const isPlain = new Map<Oid, boolean>();
+  const mended = mendedHistory(db, graph, candidate, options);
+  const merges = yield* suspectMerges(db, graph, commits, request);
+  const lossy: LossyMerge[] = [];
   const bad = [];
-  for (const merge of lossy) {
-    const { oid, parentOids, leadsTo } = merge;
-    const later = commits.filter((commit) => commit.oid !== oid && leadsTo(commit.oid));
-    const losses = yield* standingLosses(db, merge, later, lossy, request);
-    if (losses.length === 0) continue;
-    let laterMerges: LaterMerges = "none";
-    for (const commit of later) {
-      if (commit.parentOids.length < 2 || laterMerges === "adapted") continue;
-      if (!isPlain.has(commit.oid)) {
-        isPlain.set(commit.oid, yield* isPlainMerge(db, graph, commit, options));
-      }
-      laterMerges = isPlain.get(commit.oid) ? "plain" : "adapted";
+  const adapted = merges.filter(({ isPlain }) => !isPlain).map(({ commit }) => commit.oid);
+  for (const { commit, leadsTo, losses: asItIs, isPlain } of merges) {
+    const { oid, parentOids } = commit;
+    const isFollowed = adapted.some((one) => one !== oid && leadsTo(one));
+    if (isPlain && !isFollowed) continue;
+    const view = yield* mended.view(commit);
+    const found = view.isMended ? yield* lossesOf(view, commit, request) : asItIs;
+    if (found.length === 0) continue;
+    const byPath = new Map(found.map((loss) => [loss.path, loss]));
+    const merge = { oid, parentOids, leadsTo, losses: found, found: byPath };
+    // It is blamed for nothing, but what it brought may have overtaken a loss.
+    if (isPlain) {
+      yield* mended.note(merge, view, found, found);
+      continue;
     }
+    lossy.push(merge);
+    const later = commits.filter((commit) => commit.oid !== oid && leadsTo(commit.oid));
+    const { losses, meant } = yield* standingLosses(view.db, db, merge, later, lossy, request);
+    if (isFollowed) {
+      const lost = found.filter(({ path }) => !meant.has(path));
+      yield* mended.note(merge, view, lost, losses.map(({ judged }) => judged));
+    }
+    if (losses.length === 0) continue;
+    const laterMerges: LaterMerges = isFollowed
+      ? "adapted"
+      : later.some(isMerge)
+      ? "plain"
+      : "none";
     const sides = parentOids.map((parent) => ({
       oid: parent,
       onBranch: isAncestor(db, parent, tip),
@@ -68,63 +85,93 @@ export function* refusedMerges(
   }));
 }
 
-/** Each after those that it comes from. */
-function* lossyMerges(
+const isMerge = ({ parentOids }: GraphCommit): boolean => parentOids.length > 1;
+
+/** What a merge commit lost and didn't declare. */
+function* lossesOf(
+  { db, graph }: Pick<View, "db" | "graph">,
+  { oid, parentOids }: GraphCommit,
+  { candidate, options, declared }: Request,
+): Steps<JudgedLoss[]> {
+  const [tree, tipTree] = [graph.tree(oid), graph.tree(candidate)];
+  return (yield* inspectMerge(db, graph, parentOids, tree, options, tipTree))
+    .filter((loss) => counts(loss, declared));
+}
+
+interface Suspect extends Pick<LossyMerge, "losses" | "leadsTo"> {
+  readonly commit: GraphCommit;
+  /** It is what merging its parents gives. */
+  readonly isPlain: boolean;
+}
+
+/** The merges that lost something, and those after one: each after those that it comes from. */
+function* suspectMerges(
   db: CommitReader,
   graph: CommitGraph,
   commits: readonly GraphCommit[],
-  { candidate, options, declared }: Request,
-): Steps<LossyMerge[]> {
-  const tipTree = commitTree(db, candidate);
+  request: Request,
+): Steps<Suspect[]> {
   const children = Map.groupBy(
     commits.flatMap(({ oid, parentOids }) => parentOids.map((parent) => ({ parent, oid }))),
     ({ parent }) => parent,
   );
-  const lossy: (LossyMerge & { later: number })[] = [];
-  for (const { oid, parentOids } of commits) {
-    if (parentOids.length < 2) continue;
-    const found =
-      (yield* inspectMerge(db, graph, parentOids, commitTree(db, oid), options, tipTree))
-        .filter((loss) => counts(loss, declared));
-    if (found.length === 0) continue;
-    const after = new Set([oid]);
+  const suspects: (Suspect & { later: number })[] = [];
+  const add = (commit: GraphCommit, losses: readonly JudgedLoss[], isPlain: boolean): void => {
+    const after = new Set([commit.oid]);
     for (const one of after) for (const child of children.get(one) ?? []) after.add(child.oid);
-    lossy.push({
-      oid,
-      parentOids,
-      losses: found,
-      found: new Map(found.map((loss) => [loss.path, loss])),
-      leadsTo: (commit) => after.has(commit),
-      later: after.size,
-    });
+    suspects.push({ commit, losses, isPlain, leadsTo: (oid) => after.has(oid), later: after.size });
+  };
+  const others: GraphCommit[] = [];
+  for (const commit of commits.filter(isMerge)) {
+    const losses = yield* lossesOf({ db, graph }, commit, request);
+    if (losses.length > 0) add(commit, losses, false);
+    else others.push(commit);
+  }
+  for (const commit of others) {
+    const isAfter = suspects.some(({ leadsTo }) => leadsTo(commit.oid));
+    if (isAfter) add(commit, [], yield* isPlainMerge(db, graph, commit, request.options));
   }
   // A commit has more after it than any that comes from it.
-  return lossy.reverse().sort((a, b) => b.later - a.later);
+  return suspects.reverse().sort((a, b) => b.later - a.later);
 }
 
-/** What of a merge's losses neither later commits nor the branch have made good. */
+/** What of a merge's losses neither later commits nor the branch have made good; `meant`: paths that they changed on purpose since. */
 function* standingLosses(
   db: CommitReader,
+  history: CommitReader,
   merge: LossyMerge,
   later: readonly GraphCommit[],
   lossy: readonly LossyMerge[],
   { tip, candidate, declared, onSuperseded }: Request,
-): Steps<StandingLoss[]> {
-  const tell = ({ path }: Loss) => onSuperseded?.(merge.oid, pathText(path));
-  const standing = forgiveness(db, merge.oid, candidate, later, tell);
+): Steps<{ losses: StandingLoss[]; meant: Set<string> }> {
+  const superseded = new Set<Loss>();
+  const standing = forgiveness(
+    db,
+    history,
+    merge.oid,
+    candidate,
+    later,
+    (loss) => superseded.add(loss),
+  );
   const losses: StandingLoss[] = [];
+  const meant = new Set<string>();
   for (const judged of merge.losses) {
     yield;
     if (undoesLoss(db, merge, judged, lossy)) continue;
     if (yield* isRepaired(db, candidate, merge, judged, lossy)) continue;
     const loss = yield* standing(judged);
-    if (loss === null || !counts(loss, declared)) continue;
-    const isObsolete = loss.kind !== "markers" && judged.subtree === undefined &&
-      (isReverted(db, tip, merge, judged) ||
-        (yield* isCaughtUp(db, { tip, candidate }, merge.parentOids, judged)));
-    if (!isObsolete) losses.push({ judged, loss });
+    if (loss === null ? !superseded.has(judged) : !counts(loss, declared)) continue;
+    if (loss?.kind !== "markers" && judged.subtree === undefined) {
+      if (isReverted(db, tip, merge, judged)) continue;
+      if (yield* isCaughtUp(db, { tip, candidate }, merge.parentOids, judged)) continue;
+    }
+    if (loss !== null) losses.push({ judged, loss });
+    else {
+      meant.add(judged.path);
+      onSuperseded?.(merge.oid, pathText(judged.path));
+    }
   }
-  return losses;
+  return { losses, meant };
 }
 
 /** Whether a merge commit is what merging its parents gives, so that it can be made again. */

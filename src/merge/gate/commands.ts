@@ -96,7 +96,9 @@ export function moveFile(
   return `${makeDirectory(to, hasDirectory)}git mv -- ${a} ${b}`;
 }
 
-export const removeFile = (path: string): string => `git rm -r -- ${pathspec(path)}`;
+/** What earlier advice has staged git removes only by force. */
+export const removeFile = (path: string, isStaged: boolean): string =>
+  `git rm -r${isStaged ? "f" : ""} -- ${pathspec(path)}`;
 
 /** Gives a file another mode. */
 export function changeMode(path: string, mode: number): string {

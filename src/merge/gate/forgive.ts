@@ -39,9 +39,11 @@ const REWRITTEN = 0.5;
 /**
  * Judges losses of the merge commit `merge` by `tip`, to which `later` commits lead from it: what of a loss
  * stands there, or null. `onSuperseded` is told of work that the tip lacks and that is forgiven.
+ * @param db has these two commits as they are judged (mended.ts); @param history has what each commit did
  */
 export function forgiveness(
   db: CommitReader,
+  history: CommitReader,
   merge: Oid,
   tip: Oid,
   later: readonly { readonly oid: Oid; readonly parentOids: readonly Oid[] }[],
@@ -54,11 +56,12 @@ export function forgiveness(
     };
   }
   const lookup = treePaths(db);
-  const at = (commit: Oid, path: string): Version => {
-    const version = lookup.at(commitTree(db, commit), path);
+  const fileIn = (commits: CommitReader) => (commit: Oid, path: string): Version => {
+    const version = lookup.at(commitTree(commits, commit), path);
     // What is done to a directory of that name isn't done to the file.
     return isDirectory(version.mode) ? NOTHING : version;
   };
+  const [at, made] = [fileIn(db), fileIn(history)];
   const text = (version: Version): Uint8Array => textOf(db, version) ?? db.read(version.oid).data;
   const { find } = moves(db);
   let marked: Difference[] | undefined;
@@ -85,10 +88,14 @@ export function forgiveness(
   /** Whether a later commit changes the path itself: a merge, if it differs from all its parents. */
   const changes = (path: string): boolean =>
     later.some(({ oid, parentOids }) => {
-      const own = at(oid, path);
-      const before = parentOids.length === 0 ? [NOTHING] : parentOids.map((p) => at(p, path));
+      const own = made(oid, path);
+      const before = parentOids.length === 0 ? [NOTHING] : parentOids.map((p) => made(p, path));
       return before.every((old) => !sameVersion(old, own) && !sameWords(path, old, own));
     });
+  const removes = (path: string): boolean =>
+    later.some(({ oid, parentOids }) =>
+      made(oid, path).mode === 0 && parentOids.every((parent) => made(parent, path).mode !== 0)
+    );
 
   /**
    * A merge with markers in it was half-written. What came of it later is judged as if it were the merge; and
@@ -107,11 +114,13 @@ export function forgiveness(
     // Deleted on purpose; or all of it stood there, and was changed later.
     if (left.kind === "missing") return null;
     for (const { oid, parentOids } of later) {
-      const own = at(oid, loss.path);
-      if (own.mode === 0 || parentOids.some((parent) => sameVersion(at(parent, loss.path), own))) {
+      const own = made(oid, loss.path);
+      if (
+        own.mode === 0 || parentOids.some((parent) => sameVersion(made(parent, loss.path), own))
+      ) {
         continue;
       }
-      if ((yield* loss.again(commitTree(db, oid))) === null) return null;
+      if ((yield* loss.again(commitTree(history, oid))) === null) return null;
     }
     return loss.isTorn
       ? left
@@ -119,9 +128,14 @@ export function forgiveness(
   };
 
   const isForgiven = (loss: JudgedLoss): boolean => {
-    if (!changes(loss.path)) return false;
-    const now = at(tip, loss.path);
-    if (now.mode === 0) return at(merge, loss.path).mode !== 0;
+    const [was, is] = [at(merge, loss.path), at(tip, loss.path)];
+    // A rename that came with a merge is the other side's, and no decision on this loss.
+    const renamed = was.mode !== 0 && is.mode === 0 && !removes(loss.path)
+      ? find(was, since())
+      : undefined;
+    if (!changes(loss.path) && !(renamed && changes(renamed.path))) return false;
+    const now = renamed?.right ?? is;
+    if (now.mode === 0) return was.mode !== 0;
     // Giving a file the name that the merge should have given it changes nothing in it.
     const merged = at(merge, loss.where ?? loss.path);
     if (loss.kind === "mode") return now.mode !== merged.mode;
@@ -138,11 +152,14 @@ export function forgiveness(
 
   /** What was done to a file after it was put back whole was done on purpose. */
   const wasRestored = ({ path, scene: { conflicted, expected } }: JudgedLoss): boolean =>
-    !conflicted && later.some(({ oid }) => sameVersion(at(oid, path), expected));
+    !conflicted && !sameVersion(made(merge, path), expected) &&
+    later.some(({ oid }) => sameVersion(made(oid, path), expected));
 
   /** A file that no later commit has can't have been renamed by one. */
   const isStillDropped = ({ kind, path, scene }: JudgedLoss): boolean =>
-    kind === "missing" && !scene.conflicted && later.every(({ oid }) => at(oid, path).mode === 0) &&
+    kind === "missing" && !scene.conflicted && later.every(({ oid }) =>
+      made(oid, path).mode === 0
+    ) &&
     !isBroughtBack(scene.db, path, scene.expected, since());
 
   return function* (loss) {

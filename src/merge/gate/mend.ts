@@ -31,6 +31,8 @@ export interface Scope {
   readonly draft: Draft;
   /** What a command that overwrites a path begins with: it stops where somebody changed it since. */
   guard(path: string): string;
+  /** Whether earlier advice has changed a path. */
+  isStaged(path: string): boolean;
   readonly holders: Holders;
   /** The merge that lost work at a path, and that a side comes from: the side's change may be that loss. */
   causeOf(side: 1 | 2, path: string): Oid | undefined;

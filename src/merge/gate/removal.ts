@@ -10,14 +10,15 @@ import type { Said, Scope } from "./mend.ts";
 
 /** `twin` is the name that the side gave the file, if one was found. */
 export function removal(
-  { db, draft, guard, holders }: Scope,
+  { db, draft, guard, isStaged, holders }: Scope,
   { scene }: JudgedLoss,
   { parent: side, where: path = scene.path }: Loss,
   twin: string | undefined,
 ): Said {
   const now = draft.at(path);
   const stop = guard(path);
-  const command = inTop(stop + removeFile(path));
+  const remove = removeFile(path, isStaged(path));
+  const command = inTop(stop + remove);
   const label = holders.label(side);
   const isOld = now.oid === scene.base.oid;
   if (twin !== undefined && draft.at(twin).mode !== 0) {
@@ -34,7 +35,7 @@ export function removal(
     if (merged && db.has(scene.base.oid)) {
       draft.put(twin, { mode: there.mode, oid: draft.write(merged) });
       const file = mergeFile(twin, scene.base.oid, `HEAD:${shellPath(path)}`);
-      return [why, inTop(`${stop}${file} && ${removeFile(path)}`)];
+      return [why, inTop(`${stop}${file} && ${remove}`)];
     }
     const diff = `git diff ${scene.base.oid.slice(0, 12)} HEAD:${shellPath(path)}`;
     return [

@@ -40,7 +40,7 @@ export function* isCaughtUp(
   commits: CommitReader,
   { tip, candidate }: { readonly tip: Oid; readonly candidate: Oid },
   parentOids: readonly Oid[],
-  { path, scene, parent, advice }: JudgedLoss,
+  { path, scene, parent, advice, kind, again }: JudgedLoss,
 ): Steps<boolean> {
   const from = parentOids.length === 2 ? parentOids[parent - 1] : undefined;
   if (from === undefined || from === tip || advice !== undefined) return false;
@@ -49,7 +49,11 @@ export function* isCaughtUp(
   const { db, lookup, base } = scene;
   const [before, after] = [commitTree(commits, from), commitTree(commits, newest)];
   const side = lookup.at(before, path);
-  if (sameVersion(side, lookup.at(after, path))) return false;
+  if (sameVersion(side, lookup.at(after, path))) {
+    // What looks like the old file under yet another name is the branch's, which has renamed it again.
+    const where = kind === "back" && (yield* again(commitTree(commits, candidate)))?.where;
+    return typeof where === "string" && lookup.at(after, where).mode !== 0;
+  }
   const name = lookup.at(after, path).mode !== 0
     ? path
     : movedBetween(db, side, before, after)?.path ?? path;
@@ -57,6 +61,8 @@ export function* isCaughtUp(
     .map((tree) => lookup.at(tree, name)) as [Version, Version];
   const ours = parent === 1 ? scene.theirs : scene.ours;
   if (sameVersion(theirs, result) && (result.mode === 0 || sameVersion(ours, base))) return true;
+  // A new file that came back under its newer name: what it lacks, the merge that brought it answers for.
+  if (base.mode === 0 && ours.mode === 0 && name !== path) return result.mode !== 0;
   if (![ours, theirs, result].every((one) => isPlain(db, one))) return false;
   const context = { db, elsewhere: () => new Map(), parents: () => [ours, theirs] };
   const versions = { path: name, base, ours, theirs, expected: theirs, result };

@@ -111,7 +111,7 @@ export function ranges(hunks: readonly Pick<LostHunk, "first" | "last">[]): stri
 
 /** Regions as text: `4-4` and `4` are one line. */
 export function linesOfText(regions: readonly string[]): string {
-  const all = regions.map((region) => region.replace(/^(\d+)-\1$/, "$1"));
+  const all = [...new Set(regions.map((region) => region.replace(/^(\d+)-\1$/, "$1")))];
   return `${all.length === 1 && !all[0]!.includes("-") ? "line" : "lines"} ${all.join(", ")}`;
 }
 
