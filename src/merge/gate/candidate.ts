@@ -15,7 +15,7 @@ import { mendedHistory, type View } from "./mended.ts";
 import { commitTree, type JudgedLoss, type LossyMerge } from "./merge.ts";
 import { inspectMerge } from "./remerge.ts";
 import type { LaterMerges, RefusedMerge } from "./report.ts";
-import { isCaughtUp, isRepaired, isReverted, undoesLoss } from "./reverted.ts";
+import { isCaughtUp, isReverted } from "./reverted.ts";
 
 interface Request {
   readonly tip: Oid;
@@ -58,7 +58,7 @@ export function* refusedMerges(
     }
     lossy.push(merge);
     const later = commits.filter((commit) => commit.oid !== oid && leadsTo(commit.oid));
-    const { losses, meant } = yield* standingLosses(view.db, db, merge, later, lossy, request);
+    const { losses, meant } = yield* standingLosses(view.db, db, merge, later, request);
     if (isFollowed) {
       const lost = found.filter(({ path }) => !meant.has(path));
       yield* mended.note(merge, view, lost, losses.map(({ judged }) => judged));
@@ -141,7 +141,6 @@ function* standingLosses(
   history: CommitReader,
   merge: LossyMerge,
   later: readonly GraphCommit[],
-  lossy: readonly LossyMerge[],
   { tip, candidate, declared, onSuperseded }: Request,
 ): Steps<{ losses: StandingLoss[]; meant: Set<string> }> {
   const superseded = new Set<Loss>();
@@ -157,8 +156,6 @@ function* standingLosses(
   const meant = new Set<string>();
   for (const judged of merge.losses) {
     yield;
-    if (undoesLoss(db, merge, judged, lossy)) continue;
-    if (yield* isRepaired(db, candidate, merge, judged, lossy)) continue;
     const loss = yield* standing(judged);
     if (loss === null ? !superseded.has(judged) : !counts(loss, declared)) continue;
     if (loss?.kind !== "markers" && judged.subtree === undefined) {

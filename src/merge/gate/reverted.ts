@@ -5,7 +5,7 @@ import type { Oid } from "../../git/types.ts";
 import type { Steps } from "../steps.ts";
 import { sameVersion, type Version } from "../entry.ts";
 import { isPlain, mergedInto } from "./fitting.ts";
-import { commitTree, type JudgedLoss, type LossyMerge } from "./merge.ts";
+import { commitTree, type JudgedLoss } from "./merge.ts";
 import { movedBetween } from "./moved.ts";
 import { lossSteps } from "./path.ts";
 
@@ -66,60 +66,5 @@ export function* isCaughtUp(
   if (![ours, theirs, result].every((one) => isPlain(db, one))) return false;
   const context = { db, elsewhere: () => new Map(), parents: () => [ours, theirs] };
   const versions = { path: name, base, ours, theirs, expected: theirs, result };
-  return (yield* lossSteps(context, { ...versions, conflicted: true, markerSize: 7 })) === null;
-}
-
-/** Whether a merge takes one side whole, where the other's "change" is only the stale file that an earlier merge left. */
-export function undoesLoss(
-  commits: CommitReader,
-  merge: { readonly oid: Oid; readonly parentOids: readonly Oid[] },
-  { path, scene, parent }: JudgedLoss,
-  lossy: readonly LossyMerge[],
-): boolean {
-  const from = merge.parentOids.length === 2 ? merge.parentOids[parent - 1] : undefined;
-  if (from === undefined || lossy.length < 2) return false;
-  const [side, other] = parent === 1 ? [scene.ours, scene.theirs] : [scene.theirs, scene.ours];
-  const has = (commit: Oid, version: Version): boolean =>
-    sameVersion(scene.lookup.at(commitTree(commits, commit), path), version);
-  return has(merge.oid, other) &&
-    lossy.some(({ oid, found, leadsTo }) =>
-      found.has(path) && leadsTo(from) && has(oid, side) &&
-      sameVersion(found.get(path)!.scene.base, side)
-    );
-}
-
-/**
- * After a merge that lost work at a path, the loss counts as a change of that side's, and bringing the work back as undoing
- * it. Whether the candidate has all that both sides of a later merge did, had the earlier ones lost nothing.
- * @param lossy oldest first
- */
-export function* isRepaired(
-  commits: CommitReader,
-  candidate: Oid,
-  { parentOids }: LossyMerge,
-  { path, scene, kind }: JudgedLoss,
-  lossy: readonly LossyMerge[],
-): Steps<boolean> {
-  if (parentOids.length !== 2 || kind !== "text") return false;
-  const { db, lookup, base } = scene;
-  const at = (commit: Oid): Version => lookup.at(commitTree(commits, commit), path);
-  const sides: [Version, Version] = [scene.ours, scene.theirs];
-  for (const { oid, found, leadsTo } of lossy) {
-    const earlier = found.get(path)?.scene;
-    const side = parentOids.findIndex(leadsTo);
-    if (!earlier || side < 0) continue;
-    yield;
-    if (earlier.conflicted || !isPlain(earlier.db, earlier.expected)) return false;
-    db.write("blob", earlier.db.read(earlier.expected.oid).data);
-    if (![at(oid), sides[side]!].every((one) => isPlain(db, one))) return false;
-    const whole = mergedInto(db, at(oid), sides[side]!, earlier.expected, "histogram");
-    if (whole === null) return false;
-    sides[side] = { mode: sides[side]!.mode, oid: db.write("blob", whole) };
-  }
-  const [[ours, theirs], result] = [sides, at(candidate)];
-  if (sameVersion(ours, scene.ours) && sameVersion(theirs, scene.theirs)) return false;
-  if (![base, ours, theirs, result].every((one) => isPlain(db, one))) return false;
-  const context = { db, elsewhere: () => new Map(), parents: () => [ours, theirs] };
-  const versions = { path, base, ours, theirs, expected: theirs, result };
   return (yield* lossSteps(context, { ...versions, conflicted: true, markerSize: 7 })) === null;
 }
