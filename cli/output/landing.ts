@@ -29,10 +29,18 @@ export function describeResult(result: ResultDocument): string {
         supersededIn(result.report).map((line) => `\n  ${escapeLine(line)}`).join("");
     case "refused":
       return `ticket ${ticket}: refused ${short(candidate)}: ${escapeLine(result.reason)}\n` +
-        indent(result.files.map(shownPath)) + indent(result.regions.map(shownRegion)) +
+        indent(firstOf(result.files, shownPath)) + indent(firstOf(result.regions, shownRegion)) +
         (result.report === "" ? "" : indent(result.report.split("\n")));
   }
 }
+
+/** So many paths stand before a report, which must not drown in them. */
+const LISTED = 50;
+
+const firstOf = (all: readonly string[], shown: (one: string) => string): string[] => [
+  ...all.slice(0, LISTED).map((one) => shown(one)),
+  ...all.length > LISTED ? ["… --json lists more"] : [],
+];
 
 /** One line of `log`. */
 export function describeLine(result: ResultDocument): string {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { createHash } from "../platform/hash.ts";
 import { type AttributeFiles, type AttributeLookup, attributeLookup } from "./attributes.ts";
 import type { GitConfig } from "./config.ts";
+import { quoteConfig } from "./config-file.ts";
 import type { EolSettings } from "./eol.ts";
 import type { StatTrust } from "./file-stat.ts";
 import { type IgnoreFiles, type IgnoreLookup, ignoreLookup } from "./ignore.ts";
@@ -42,6 +43,20 @@ export function workTreeSettings(config: GitConfig): WorkTreeSettings {
     },
     eol: { autocrlf, eol: eol === "lf" || eol === "crlf" ? eol : windows ? "crlf" : "lf" },
   };
+}
+
+const OF_FILES = /^core\.(autocrlf|eol|symlinks|filemode|ignorecase|attributesfile|excludesfile)$/;
+
+/**
+ * Lines for `[core]` in another worktree's configuration: what `git config --worktree` says here about writing files.
+ * Nothing else is taken along, as it may be a secret or name this work tree.
+ */
+export function ownFileSettings(config: GitConfig): string {
+  return config.entries().filter(({ key, level }) => level === "worktree" && OF_FILES.test(key))
+    .map(({ key, value }) =>
+      `\t${key.slice("core.".length)}${value === null ? "" : ` = ${quoteConfig(value)}`}\n`
+    )
+    .join("");
 }
 
 /**

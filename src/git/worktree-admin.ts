@@ -12,6 +12,7 @@ import { byteString } from "../platform/path-bytes.ts";
 import { systemError } from "../platform/system-error.ts";
 import type { Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
+import { ownFileSettings } from "./work-tree-settings.ts";
 import { removeFile } from "../platform/remove-file.ts";
 
 const Mark = z.object({
@@ -183,29 +184,27 @@ export function resetAdministration(repository: Repository, gitDir: string, whol
   makeAccessible(gitDir);
   try {
     for (const name of LEFTOVERS) fs.rmSync(join(gitDir, name), { recursive: true, force: true });
-    carrySparseCheckout(repository, gitDir, whole);
+    carrySettings(repository, gitDir, whole);
   } catch (error) {
     throw ioError("reset", gitDir, error);
   }
 }
 
-/** A worktree of a sparse clone is sparse in the same way, as `git worktree add` makes it. */
-function carrySparseCheckout(repository: Repository, gitDir: string, whole: boolean): void {
+/** A worktree is sparse as its clone is, and writes files as that does, as `git worktree add` makes it. */
+function carrySettings(repository: Repository, gitDir: string, whole: boolean): void {
   const { config } = repository;
   const from = join(repository.gitDir, "info", "sparse-checkout");
   const to = join(gitDir, "info", "sparse-checkout");
   const own = join(gitDir, "config.worktree");
-  const sparse = config.getBoolean("core.sparseCheckout") === true && fs.existsSync(from);
-  if (whole || !sparse) {
-    removeFile(to);
-    removeFile(own);
-    return;
-  }
-  makeBelow(gitDir, join(gitDir, "info"));
-  writeFile(to, fs.readFileSync(from));
-  if (config.getBoolean("extensions.worktreeConfig") === true) {
+  let core = ownFileSettings(config);
+  if (!whole && config.getBoolean("core.sparseCheckout") === true && fs.existsSync(from)) {
+    makeBelow(gitDir, join(gitDir, "info"));
+    writeFile(to, fs.readFileSync(from));
     const cone = config.getBoolean("core.sparseCheckoutCone") ?? true;
-    writeFile(own, `[core]\n\tsparseCheckout = true\n\tsparseCheckoutCone = ${cone}\n`);
+    core += `\tsparseCheckout = true\n\tsparseCheckoutCone = ${cone}\n`;
+  } else removeFile(to);
+  if (core !== "" && config.getBoolean("extensions.worktreeConfig") === true) {
+    writeFile(own, `[core]\n${core}`);
   } else removeFile(own);
 }
 

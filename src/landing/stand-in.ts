@@ -14,7 +14,7 @@ import { setSymbolicRef, updateRef } from "../git/ref-update.ts";
 import { resolveRemote } from "../git/remote.ts";
 import { openRepository, type Repository } from "../git/repository.ts";
 import type { Oid } from "../git/types.ts";
-import { infoRules, readUserFile } from "../git/work-tree-settings.ts";
+import { infoRules, ownFileSettings, readUserFile } from "../git/work-tree-settings.ts";
 import { ioError } from "../platform/durable.ts";
 import { shellWord } from "../store/shell-word.ts";
 import { removeFile } from "../platform/remove-file.ts";
@@ -95,7 +95,7 @@ export function configureStandIn(path: string, url: string, place: LanderPlace):
   try {
     fs.writeFileSync(
       join(worktree.gitDir, "config.worktree"),
-      text + (clone ? carryExcludes(clone, worktree) : ""),
+      text + (clone ? ownFileSettings(clone.config) + carryExcludes(clone, worktree) : ""),
     );
     const shared = join(worktree.commonDir, "config");
     if (!/worktreeConfig = true/i.test(fs.readFileSync(shared, "utf8"))) {

@@ -184,3 +184,17 @@ for (const [name, { attributes, config }] of Object.entries(EOLS)) {
     },
   );
 }
+
+for (const clone of [[], ["--depth=1"]]) {
+  scenario(`line ends set with git config --worktree hold in checks ${clone}`, async () => {
+    const origin = makeOrigin();
+    const a = makeAgent({ ...origin, url: `file://${origin.dir}` }, { clone });
+    git(a.dir, "config", "extensions.worktreeConfig", "true");
+    for (const crlf of [true, false]) {
+      agentCommit(a, { own: `${crlf}\n` });
+      git(a.dir, "config", "core.autocrlf", String(!crlf));
+      git(a.dir, "config", "--worktree", "core.autocrlf", String(crlf));
+      await lands(a, origin, `read -r line < own; test "$line" ${crlf ? "!=" : "="} ${crlf}`);
+    }
+  });
+}

@@ -95,8 +95,14 @@ function connectionFault({ name, stderr }: SshEnd, details: Record<string, unkno
       details,
     });
   }
-  return new AgentqError("origin-unreachable", `Can't reach ${name}: ${why}.`, { details });
+  return new AgentqError("origin-unreachable", `Can't reach ${name}: ${why}.`, {
+    details,
+    ...(words === "" && { hint: SILENCED }),
+  });
 }
+
+const SILENCED =
+  "With -q or LogLevel QUIET ssh doesn't say why; it may be a key or a host key too. ssh -v to that host tells.";
 
 export function hostKeyUnknown(
   name: string,

@@ -177,7 +177,11 @@ function* advise(
     missing.some(({ loss }) =>
       path.startsWith(`${loss.path}/`) || loss.path.startsWith(`${path}/`)
     );
-  const ordered = [...others.filter(isInTheWay), ...others.filter((one) => !isInTheWay(one))];
+  // Under other attributes git takes untouched files for changed, and the commands for them would stop.
+  const isAttributes = ({ path }: Loss): boolean => /(?:^|\/)\.gitattributes$/.test(path);
+  const turn = (one: StandingLoss): number => isInTheWay(one) ? 0 : isAttributes(one.loss) ? 2 : 1;
+  const ordered = [0, 1, 2].flatMap((n) => others.filter((one) => turn(one) === n));
+  const last: Advice = new Map();
   for (const { judged, loss } of ordered.slice(0, JUDGED)) {
     if (told.has(judged.path)) continue;
     // What is known was judged by the merge's own tree; a later file that is alike doesn't stand for one that is gone.
@@ -188,9 +192,9 @@ function* advise(
     const said = now.kind === "back"
       ? removal(scope, judged, now, twins.get(judged.path))
       : yield* mend.restore(judged, now);
-    add(advice, said);
+    add(isAttributes(loss) ? last : advice, said);
   }
-  return linesOf(advice, Math.max(0, others.length - JUDGED));
+  return linesOf([...advice, ...last], Math.max(0, others.length - JUDGED));
 }
 
 /** What is said of each path, by why. */
@@ -203,14 +207,12 @@ function add(advice: Advice, [why, what]: Said): void {
 }
 
 /** Of very many paths the first ones are advised on. */
-function linesOf(advice: Advice, unseen: number): string[] {
-  const more = (n: number): string[] =>
-    n > 0 ? [`… and ${n} more like it: --json has all paths, as \`files\`.`] : [];
+function linesOf(advice: readonly [why: string, all: string[]][], unseen: number): string[] {
+  const more = advice.reduce((n, [, all]) => n + Math.max(0, all.length - ADVISED), unseen);
   return [
-    ...[...advice].flatMap(([why, all]) => [
-      ...all.slice(0, ADVISED).map((one) => `${why}: ${one}`),
-      ...more(all.length - ADVISED),
-    ]),
-    ...more(unseen),
+    ...advice.flatMap(([why, all]) => all.slice(0, ADVISED).map((one) => `${why}: ${one}`)),
+    ...more > 0
+      ? [`… and ${more} more paths: for so many it is quicker to make the merge again.`]
+      : [],
   ];
 }

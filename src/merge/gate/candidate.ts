@@ -28,6 +28,8 @@ interface Request {
 
 /** For so many merges there is advice: a result has no room for more. */
 const ADVISED = 16;
+/** After so many refused merges the rest is left for the next submission: each costs a walk over all later commits. */
+const REFUSED = 64;
 
 /** Oldest first; none when nothing is wrong. */
 export function* refusedMerges(
@@ -43,6 +45,7 @@ export function* refusedMerges(
   const bad = [];
   const adapted = merges.filter(({ isPlain }) => !isPlain).map(({ commit }) => commit.oid);
   for (const { commit, leadsTo, losses: asItIs, isPlain } of merges) {
+    if (bad.length >= REFUSED) break;
     const { oid, parentOids } = commit;
     const isFollowed = adapted.some((one) => one !== oid && leadsTo(one));
     if (isPlain && !isFollowed) continue;

@@ -106,7 +106,7 @@ export function refusalReport(bad: readonly RefusedMerge[]): string {
     }
     if (losses.length > SHOWN) lines.push(`  … and ${losses.length - SHOWN} more`);
     lines.push(...advice.map((line) => `  ${line}`));
-    if (merge !== null) lines.push(...remake(merge));
+    if (merge !== null) lines.push(...remake(merge, advice.length > 0));
     lines.push("");
   }
   const all = bad.flatMap(({ losses }) => losses);
@@ -166,7 +166,10 @@ export function idleDropsReport(drops: readonly string[]): string {
 }
 
 /** The commands that make a merge commit again, and bring it to the branch with whatever was committed since. */
-function remake({ oid, candidate, laterMerges, sides, subtree }: MergeCommit): string[] {
+function remake(
+  { oid, candidate, laterMerges, sides, subtree }: MergeCommit,
+  isAlternative: boolean,
+): string[] {
   const at = short(oid);
   const shift = subtree === undefined
     ? ""
@@ -179,7 +182,9 @@ function remake({ oid, candidate, laterMerges, sides, subtree }: MergeCommit): s
   const since = `test -z "$(git rev-list --merges ${short(candidate)}..BRANCH)"`;
   const rebase = `git rebase ${laterMerges === "none" ? "" : "-r "}--onto HEAD ${at} BRANCH`;
   return [
-    `  Or see what merging gives${isOctopus ? ", one parent after the other" : ""}: ` +
+    `  ${isAlternative ? "Or see" : "See"} what merging gives${
+      isOctopus ? ", one parent after the other" : ""
+    }: ` +
     `git checkout --detach ${at}^1 && ${others.join(" && ")}`,
     ...isOctopus
       ? ["  (Where one stops at a conflict, settle and commit it, and go on with the next.)"]

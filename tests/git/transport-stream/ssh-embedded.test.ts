@@ -237,6 +237,7 @@ test("an ssh program that dies without a word is told as that", async () => {
     env: { PATH, GIT_SSH_COMMAND: "sh -c 'exit 255'", GIT_SSH_VARIANT: "ssh" },
   });
   assert.match(error.message, /: ssh exited 255 without a word\.$/);
+  assert.match(error.hint, /LogLevel QUIET/);
 });
 
 test("a revoked host key is told as one, by ssh and by the embedded client", async () => {

@@ -1,7 +1,7 @@
 /** Advice is followed later, and from anywhere: it gives way to what was made since, and loses nothing of it. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, symlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { isAsGiven } from "../../../src/merge/gate/fitting.ts";
@@ -325,5 +325,18 @@ test("a file that takes the place of its directory, beside one that was deleted"
   merge(dir, ["-s", "ours"]);
   follow(dir, refused(dir).report);
   assert.equal(text(dir, "d"), plan());
+  passes(dir);
+});
+
+test("restoring .gitattributes doesn't stop the commands for files that it converted", () => {
+  const dir = apart(
+    { ".gitattributes": "*.txt text eol=crlf\n", "f.txt": "one\r\n" },
+    { ".gitattributes": "*.png binary\n", "f.txt": "one\ntwo\n" },
+    { own: "own\n" },
+  );
+  merge(dir, ["-s", "ours"]);
+  // Git reads a file again whose time has changed.
+  utimesSync(join(dir, "f.txt"), 1, 1);
+  follow(dir, refused(dir).report);
   passes(dir);
 });

@@ -633,7 +633,7 @@ test("advice of many paths is on the first of each kind", () => {
   merge(dir, ["-s", "ours"]);
   const advice = adviceOf(refused(dir).report);
   assert.equal(advice.filter((line) => line.startsWith("Only parent 2")).length, 8);
-  const rest = advice.flatMap((line) => /^… and (\d+) more like it/.exec(line)?.[1] ?? []).map(
+  const rest = advice.flatMap((line) => /^… and (\d+) more paths/.exec(line)?.[1] ?? []).map(
     Number,
   );
   assert.equal(rest.reduce((a, b) => a + b), 92);

@@ -145,7 +145,7 @@ describe("names are given so that a shell and git take them, each in a command o
       assert.equal(files.length, left);
       const commands = [...report.matchAll(advice)].map((match) => match[1]!);
       assert.equal(commands.length, Math.min(8, left));
-      const more = /… and (\d+) more like it: --json has all paths, as `files`/.exec(report);
+      const more = /… and (\d+) more paths: /.exec(report);
       assert.equal(Number(more?.[1] ?? 0), left - commands.length);
       for (const [i, command] of commands.entries()) {
         const run = spawnSync("sh", ["-c", command], { cwd: dir, encoding: "utf8" });
