@@ -141,6 +141,7 @@ function compareContent(
 function matchesPointer(objects: ObjectReader, oid: Oid, content: Uint8Array): boolean | null {
   const pointer = lfsPointer(objects, oid);
   if (!pointer) return null;
-  return pointer.size === content.length &&
-    createHash("sha256").update(content).digest("hex") === pointer.sha256;
+  if (pointer.original === undefined && pointer.size !== content.length) return false;
+  return createHash("sha256").update(content).digest("hex") ===
+    (pointer.original ?? pointer.sha256);
 }

@@ -8,12 +8,17 @@ const POINTER = new RegExp(
     "(?:.*\\r?\\n)*?oid sha256:([0-9a-f]{64})\\r?\\n(?:\\r?\\n|ext-.*\\r?\\n)*size \\+?(\\d+)(?:\\r?\\n|$)",
 );
 
-/** What a blob points to; null when it is no pointer, or isn't here. */
+/** The content as it went into the first of `lfs.extension.*`. */
+const UNEXTENDED = /^ext-\d+-\S+ sha256:([0-9a-f]{64})\r?$/m;
+
+/** What a blob points to, and what the work tree's file hashes to where that is another; null when it is no pointer, or isn't here. */
 export function lfsPointer(
   objects: ObjectReader,
   blob: Oid,
-): { sha256: string; size: number } | null {
+): { sha256: string; size: number; original: string | undefined } | null {
   if (!objects.has(blob) || objects.stat(blob).size > 1024) return null;
-  const found = POINTER.exec(Buffer.from(objects.read(blob).data).toString("latin1").trim());
-  return found && { sha256: found[1]!, size: Number(found[2]) };
+  const text = Buffer.from(objects.read(blob).data).toString("latin1").trim();
+  const found = POINTER.exec(text);
+  return found &&
+    { sha256: found[1]!, size: Number(found[2]), original: UNEXTENDED.exec(text)?.[1] };
 }

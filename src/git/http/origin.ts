@@ -10,7 +10,7 @@ import {
 } from "../protocol/advertisement.ts";
 import { dryRunOver } from "../protocol/dry-run.ts";
 import { pushOver, type PushWire } from "../protocol/push.ts";
-import { branchTips, type ReadingOptions, readingOver } from "../protocol/reading.ts";
+import { type ReadingOptions, readingOver, tipsOf } from "../protocol/reading.ts";
 import { checkPushCapabilities } from "../protocol/receive-pack.ts";
 import { pushShown, type ShownWire } from "../protocol/shown.ts";
 import type { UploadWire } from "../protocol/upload-wire.ts";
@@ -104,7 +104,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
       const ending = new AbortController();
       return {
         capabilities,
-        tips: branchTips(advertisement),
+        tips: tipsOf(advertisement),
         async send(body, sendOptions) {
           const { signal: asked } = sendOptions;
           const signal = asked ? AbortSignal.any([asked, ending.signal]) : ending.signal;

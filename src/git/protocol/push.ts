@@ -21,6 +21,8 @@ import { abortReason, systemClock, throwIfAborted } from "../../platform/clock.t
 import { parseCommitLinks } from "../commit.ts";
 import { enumerate } from "../enumerate.ts";
 import { withoutMoved } from "../moved-objects.ts";
+import { peel } from "../tag.ts";
+import type { Tips } from "./reading.ts";
 import { refuseUnsendable } from "../missing-blobs.ts";
 import { writePack } from "../pack-write.ts";
 import { ZERO_OID } from "../oid.ts";
@@ -45,7 +47,7 @@ import {
 export interface PushSession {
   readonly capabilities: ReadonlyMap<string, string>;
   /** What its advertisement listed: commits the server holds whole. */
-  readonly tips: readonly Oid[];
+  readonly tips: Tips;
   send(
     body: Uint8Array | (() => Iterable<Uint8Array>),
     options: { signal?: AbortSignal; onSent: () => void },
@@ -92,17 +94,18 @@ export async function pushOver(
   const { signal } = options;
   throwIfAborted(signal);
   const session = await wire.prepare(signal);
-  const { capabilities } = session;
+  const { capabilities, tips: { branches, tags, others } } = session;
   const olds = updates.flatMap(({ old }) => old ?? []);
-  const told = [...(options.remoteHas ?? []), ...olds, ...session.tips.slice(0, MAX_TIPS)];
+  const told = [...(options.remoteHas ?? []), ...olds, ...branches.slice(0, MAX_TIPS)];
   const haves = [...new Set(told)].filter((oid) => objects.has(oid));
   const wants = updates.map((update) => update.new).filter((oid) => oid !== ZERO_OID);
   const hasMovedOn = haves.length < new Set(told).size;
-  if (session.tips.length > MAX_TIPS) {
-    // Of the other tips those matter that are pushed once more, as a feature branch that is submitted.
-    const near = new Set(recentAncestors(objects, wants, haves));
-    haves.push(...new Set(session.tips.filter((oid) => near.has(oid))));
-  }
+  // Of the other refs those matter that are pushed once more, as a tag or a pull request that is submitted.
+  const pushed = new Set(recentAncestors(objects, wants, haves));
+  const peeled = tags.slice(-MAX_TIPS).filter((oid) => objects.has(oid)).map((oid) =>
+    peel(objects, oid).oid
+  );
+  haves.push(...new Set([branches, tags, peeled, others].flat().filter((oid) => pushed.has(oid))));
   if (hasMovedOn) {
     // The server has moved on, and without knowing what of ours it has we would send all of history.
     const near = recentAncestors(objects, wants, haves);

@@ -187,9 +187,18 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
   return { refs, readCommits, offersFilters, filtersCommits, fetch, common };
 }
 
-/** What the branches of an advertisement that lists them hold. */
-export function branchTips(advertisement: Advertisement): Oid[] {
-  if (advertisement.version === 2) return [];
-  const { refs } = advertisement.snapshot;
-  return [...refs].filter(([name]) => name.startsWith("refs/heads/")).map(([, oid]) => oid);
+/** What the refs of an advertisement that lists them hold. */
+export interface Tips {
+  readonly branches: readonly Oid[];
+  readonly tags: readonly Oid[];
+  readonly others: readonly Oid[];
+}
+
+export function tipsOf(advertisement: Advertisement): Tips {
+  const [branches, tags, others]: [Oid[], Oid[], Oid[]] = [[], [], []];
+  for (const [name, oid] of advertisement.version === 2 ? [] : advertisement.snapshot.refs) {
+    (name.startsWith("refs/heads/") ? branches : name.startsWith("refs/tags/") ? tags : others)
+      .push(oid);
+  }
+  return { branches, tags, others };
 }

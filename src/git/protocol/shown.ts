@@ -5,6 +5,7 @@
  *   won, refs made ──▶ read them ── all shown ──────────────────────────────────▶ won
  *                          │ not shown, for `shownMs`; git-receive-pack lists it
  *                          └──▶ taken back ──────────────────────────────────────▶ refused
+ *                          nobody lists it: the server didn't keep it ──────────▶ refused
  *   refused, refs to be made ──▶ git-receive-pack lists one that isn't shown ───▶ refused, by that reason
  *
  * Whether a ref will be shown can't be asked: there is no telling before the first one was made. A server
@@ -56,6 +57,19 @@ export function hiddenFromReaders(
   };
 }
 
+/** The refusal of refs that the server said it had made, and that aren't there. */
+function notKept(refs: readonly string[]): PushOutcome {
+  const reason = "the server said that it made this ref, and doesn't have it";
+  return {
+    status: "refused",
+    message: `${refs[0]}: ${reason}`,
+    remoteOutput: "",
+    refs: refs.map((ref) => ({ ref, reason })),
+    hint: "A hook or a mirror there may remove refs outside heads and tags: " +
+      "ask who runs it, or keep the queue in branches: --namespace refs/heads/agentq.",
+  };
+}
+
 /**
  * See {@link PushOutcome}; what it makes is shown to readers, else the push is refused.
  * @throws what `wire.push` throws
@@ -71,7 +85,9 @@ export async function pushShown(
   if (options.dryRun && outcome.status === "lost") {
     const listed = await wire.listed(options.signal);
     const there = updates.map(({ ref }) => ref).filter((ref) => listed?.has(ref));
-    const hidden = there.length === 0 ? [] : await unseen(wire, there, shownMs, options.signal);
+    const hidden = there.length === 0
+      ? []
+      : (await unseen(wire, there, shownMs, options.signal)).hidden;
     return hidden.length > 0 ? hiddenFromReaders(hidden) : outcome;
   }
   const made = updates.filter(({ old }) => old === null).map(({ ref }) => ref);
@@ -79,41 +95,45 @@ export async function pushShown(
   const { signal } = options;
   if (outcome.status === "refused") {
     // What the report said holds, also where nothing more can be asked.
-    const hidden = await unseen(wire, made, 0, signal).catch(() => []);
+    const hidden = await unseen(wire, made, 0, signal).then((of) => of.hidden, () => []);
     return hidden.length > 0 ? hiddenFromReaders(hidden) : outcome;
   }
   // Of refs that moved in the same push nothing could be taken back, and they were seen.
   if (outcome.status !== "won" || made.length < updates.length) return outcome;
-  let hidden: string[];
+  let hidden: string[], absent: string[];
   try {
-    hidden = await unseen(wire, made, shownMs, signal);
+    ({ hidden, absent } = await unseen(wire, made, shownMs, signal));
   } catch (cause) {
     if (!signal?.aborted) return outcome;
     return { status: "unknown", message: "stopped before what was pushed was seen", cause };
   }
+  if (absent.length === made.length) return notKept(absent);
   if (hidden.length === 0) return outcome;
   const undo = updates.map((update) => ({ ...update, old: update.new, new: ZERO_OID }));
   const undone = await wire.push(undo, objects, options).catch(() => null);
   return hiddenFromReaders(hidden, undone?.status === "won" ? "undone" : "left");
 }
 
-/** Those of `refs` that readers aren't shown within `forMs`, and git-receive-pack lists. */
+/** Those of `refs` that readers aren't shown within `forMs`: `hidden` where git-receive-pack lists them, `absent` where it doesn't. */
 async function unseen(
   wire: ShownWire,
   refs: readonly string[],
   forMs: number,
   signal: AbortSignal | undefined,
-): Promise<string[]> {
+): Promise<{ hidden: string[]; absent: string[] }> {
   const end = systemClock.monotonic() + forMs;
   for (let pause = 100;; pause = Math.min(2 * pause, 2_000)) {
     if (signal?.aborted) throw abortReason(signal);
     const seen = (await wire.refs(refs, signal)).refs;
     const missing = refs.filter((ref) => !seen.has(ref));
-    if (missing.length === 0) return [];
+    if (missing.length === 0) return { hidden: [], absent: [] };
     const left = end - systemClock.monotonic();
     if (left <= 0) {
       const listed = await wire.listed(signal);
-      return missing.filter((ref) => listed?.has(ref));
+      return {
+        hidden: missing.filter((ref) => listed?.has(ref)),
+        absent: missing.filter((ref) => listed?.has(ref) === false),
+      };
     }
     await systemClock.sleep(Math.min(pause, left), signal);
   }

@@ -5,7 +5,7 @@ import { type Advertisement, listedBy, shallowBy } from "../protocol/advertiseme
 import { AGENT } from "../protocol/agent.ts";
 import { dryRunOver } from "../protocol/dry-run.ts";
 import { pushOver } from "../protocol/push.ts";
-import { branchTips, type ReadingOptions, readingOver } from "../protocol/reading.ts";
+import { type ReadingOptions, readingOver, tipsOf } from "../protocol/reading.ts";
 import { checkPushCapabilities } from "../protocol/receive-pack.ts";
 import { hiddenFromReaders, pushShown, type ShownWire } from "../protocol/shown.ts";
 import type { ObjectReader, Oid, Origin, PushOptions, PushOutcome, RefUpdate } from "../types.ts";
@@ -85,7 +85,7 @@ export function openStreamOrigin(
     prepare: () =>
       Promise.resolve({
         capabilities: session.advertisement.capabilities,
-        tips: branchTips(session.advertisement),
+        tips: tipsOf(session.advertisement),
         send: (
           body: Uint8Array | (() => Iterable<Uint8Array>),
           { onSent }: { onSent: () => void },

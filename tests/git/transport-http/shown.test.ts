@@ -108,6 +108,14 @@ for (const oldProtocol of [false, true]) {
     assert.equal(at.there(), QUEUE);
   }, 60_000);
 
+  on("a ref that the server takes and doesn't keep is refused", async (at) => {
+    git(at.bare, "config", "--unset", "uploadpack.hideRefs");
+    hook(at.bare, "post-receive", 'while read old new ref; do git update-ref -d "$ref"; done');
+    const outcome = await at.make(QUEUE);
+    assert.ok(outcome.status === "refused");
+    assert.match(outcome.message, /said that it made this ref, and doesn't have it/);
+  });
+
   on("another refusal is told in its own words", async (at) => {
     hook(at.bare, "pre-receive", "echo no weaving here; exit 1");
     const outcome = await at.make(QUEUE);

@@ -1,0 +1,33 @@
+/** What the origin has under a ref that is no branch isn't sent again. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { basename, dirname } from "node:path";
+import { serveGit } from "../git/transport-http/server.ts";
+import { git } from "../helpers/git.ts";
+import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
+import { makeOrigin } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
+
+for (
+  const refspec of [
+    "HEAD:refs/tags/light",
+    "annotated:refs/tags/annotated",
+    "HEAD:refs/pull/1/head",
+  ]
+) {
+  scenario(`a commit that is there as ${refspec.split(":")[1]} isn't uploaded again`, async () => {
+    const origin = makeOrigin({ config: { "http.receivepack": "true" } });
+    const agent = makeAgent(origin);
+    agentCommit(agent, { noise: randomBytes(200_000).toString("base64") });
+    git(agent.dir, "tag", "-am", "tag", "annotated");
+    git(origin.dir, "fetch", "-q", "--no-tags", agent.dir, refspec);
+    const server = await serveGit(dirname(origin.dir));
+    try {
+      await runJson(agent, ["submit", "--remote", `${server.url}/${basename(origin.dir)}`]);
+      const sent = server.log.reduce((sum, { body }) => sum + body.length, 0);
+      assert.ok(sent < 20_000, `${sent} bytes`);
+    } finally {
+      await server.close();
+    }
+  });
+}
