@@ -96,6 +96,21 @@ export function forgiveness(
     later.some(({ oid, parentOids }) =>
       made(oid, path).mode === 0 && parentOids.every((parent) => made(parent, path).mode !== 0)
     );
+  const ours = new Set([merge, ...later.map(({ oid }) => oid)]);
+  /** Whether something that later merges brought has a file of that name. */
+  const isMergedIn = (path: string): boolean =>
+    later.some(({ parentOids }) =>
+      parentOids.some((p) => !ours.has(p) && made(p, path).mode !== 0)
+    );
+
+  /** Whether a later merge has markers at the path, for which it answers itself. */
+  const isMarkedLater = function* (loss: JudgedLoss): Steps<boolean> {
+    for (const { oid, parentOids } of later) {
+      if (parentOids.length < 2) continue;
+      if ((yield* loss.again(commitTree(history, oid)))?.kind === "markers") return true;
+    }
+    return false;
+  };
 
   /**
    * A merge with markers in it was half-written. What came of it later is judged as if it were the merge; and
@@ -129,10 +144,9 @@ export function forgiveness(
 
   const isForgiven = (loss: JudgedLoss): boolean => {
     const [was, is] = [at(merge, loss.path), at(tip, loss.path)];
-    // A rename that came with a merge is the other side's, and no decision on this loss.
-    const renamed = was.mode !== 0 && is.mode === 0 && !removes(loss.path)
-      ? find(was, since())
-      : undefined;
+    const moved = was.mode !== 0 && is.mode === 0 ? find(was, since()) : undefined;
+    // A rename that came with a merge, or catches up with one, is the other side's, and no decision on this loss.
+    const renamed = moved && (!removes(loss.path) || isMergedIn(moved.path)) ? moved : undefined;
     if (!changes(loss.path) && !(renamed && changes(renamed.path))) return false;
     const now = renamed?.right ?? is;
     if (now.mode === 0) return was.mode !== 0;
@@ -171,7 +185,8 @@ export function forgiveness(
     );
     if (left === null && isStillDropped(loss)) return loss;
     // Markers are what a repair that went wrong leaves, and no change on purpose.
-    if (left === null || left.kind === "markers") return left;
+    if (left?.kind === "markers") return (yield* isMarkedLater(loss)) ? loss : left;
+    if (left === null) return null;
     if (wasRestored(loss)) return null;
     if (isForgiven(loss)) {
       onSuperseded(loss);

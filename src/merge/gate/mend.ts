@@ -115,7 +115,10 @@ export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders 
   };
 
   /** A step, or the last word on the path. */
-  const next = function* (judged: JudgedLoss, loss: Loss): Steps<Step | { said: Said }> {
+  const next = function* (
+    judged: JudgedLoss,
+    loss: Loss,
+  ): Steps<Step | { said: Said; isIn?: true }> {
     if (loss.advice) return { said: ["Both sides changed its code", loss.advice] };
     const { scene } = judged;
     if (loss.isUnjudged) {
@@ -202,7 +205,7 @@ export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders 
     const has = (one: Version): boolean =>
       Buffer.compare(merged, scene.db.read(one.oid).data) === 0;
     if (has(version)) return whole;
-    if (has(now)) return edited(reason);
+    if (has(now)) return { ...edited(reason), isIn: true };
     const inGit = mergedInto(scene.db, scene.base, now, version);
     if (!inGit) {
       const { expected } = scene;
@@ -242,10 +245,12 @@ export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders 
       const said = ([reason, what]: Said): Said =>
         commands.length === 0
           ? [reason, what]
-          : [why, `${inTop(commands.join(" && "))}; then ${what}`];
+          : [why, `${inTop(commands.join(" && "))}\n    then ${what}`];
       while (commands.length < STEPS) {
         const start = draft.tree;
         const found = yield* next(judged, loss);
+        // The commands have put all of that side's change in: what else differs was changed since.
+        if ("isIn" in found && commands.length > 0) break;
         if ("said" in found) return said(found.said);
         const step = loss.kind === "mode" ? found : keepingMode(found, draft.at(found.path));
         draft.put(step.path, step.version);

@@ -340,3 +340,42 @@ test("restoring .gitattributes doesn't stop the commands for files that it conve
   follow(dir, refused(dir).report);
   passes(dir);
 });
+
+describe("a line lost by one merge, and a second merge", () => {
+  const lines = Array.from({ length: 30 }, (_, i) => `name_${i} = compute(option_${i})\n`);
+  const guarded = lines.toSpliced(5, 0, "check_permission(user, role)\n");
+  function twice(his: string[], hers: Step, args: string[] = []): string {
+    const dir = apart({ a: lines.join("") }, { a: guarded.join("") }, {
+      a: his.join(""),
+      own: "own\n",
+    });
+    merge(dir, ["-s", "ours"]);
+    git(dir, "checkout", "-q", "main");
+    step(dir, hers);
+    git(dir, "checkout", "-q", "feat");
+    merge(dir, args);
+    return dir;
+  }
+
+  test("the rename that is advised for the second doesn't forgive the first", () => {
+    const rename = (dir: string) => void git(dir, "mv", "a", "auth");
+    const dir = twice(lines.toSpliced(5, 0, "log_it(request)\n"), rename, ["-s", "ours"]);
+    step(dir, rename);
+    assert.match(refused(dir).report, /> check_permission/);
+  });
+
+  test("the markers of the second aren't blamed on the first", () => {
+    const dir = twice(lines.with(20, "mine\n"), { a: guarded.with(21, "theirs\n").join("") });
+    const { report } = refused(dir);
+    assert.match(report, /> check_permission/);
+    assert.equal(report.match(/has conflict markers/g)?.length, 1);
+  });
+
+  test("no edit is asked for once a command has put all in", () => {
+    const hers = guarded.toSpliced(7, 1).toSpliced(8, 0, "later_line(thing)\n").join("");
+    const dir = twice(lines, { a: hers });
+    follow(dir, refused(dir).report);
+    assert.equal(readFileSync(join(dir, "a"), "utf8"), hers);
+    passes(dir);
+  });
+});

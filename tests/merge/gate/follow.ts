@@ -16,7 +16,7 @@ export interface Followed {
 
 /** The lines of a report that advise on a path. */
 export const adviceOf = (report: string): string[] =>
-  report.split("\n").filter((line) =>
+  report.replaceAll("\n    then ", "; then ").split("\n").filter((line) =>
     /^ {2}(?:Parent \d|Only parent|Both sides|It was changed|Its mode|Merging |What stands there|… and)/
       .test(line)
   ).map((line) => line.trim());
