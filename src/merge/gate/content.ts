@@ -40,7 +40,10 @@ export function* findContentLoss(
         isUnjudged: true,
       };
   }
-  const { texts, renumber } = abridged;
+  const { renumber } = abridged;
+  const texts = /\.(?:tsv|tab)$/i.test(versions.path)
+    ? abridged.texts.map(withBars)
+    : abridged.texts;
   const found = yield* findLossOfText(
     context,
     versions,
@@ -50,6 +53,9 @@ export function* findContentLoss(
   );
   return found && renumber(found);
 }
+
+/** In a table tabs aren't blanks: they say which column a value is in. */
+const withBars = (text: Uint8Array): Uint8Array => text.map((byte) => byte === 9 ? 124 : byte);
 
 /** @param texts base, ours, theirs and the result */
 function* findLossOfText(

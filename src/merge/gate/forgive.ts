@@ -10,25 +10,22 @@
  *            or changes a line at every place where something is lost ▶ forgiven
  * ```
  */
-import { Buffer } from "node:buffer";
 import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { abridge, type Abridged } from "./abridged.ts";
-import { around } from "./around.ts";
 import { withoutRemarks } from "./contains.ts";
 import { isBroughtBack, movedMarkers, withArrows } from "./later-files.ts";
-import type { Place } from "./layout.ts";
 import { markersStand } from "./markers.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
 import { moves } from "./moved.ts";
 import type { Loss } from "./loss.ts";
 import { beforeFormatting } from "./later-formatting.ts";
+import { withoutLaterEdits } from "./later-edits.ts";
+import { reaches, reachesIn } from "./reached.ts";
 import { coarse, rejoined } from "./spelling.ts";
 import { isText, textOf } from "./texts.ts";
-import { shared, wordCounts, wordList } from "./words.ts";
-import { diffLines } from "../text/diff.ts";
-import { classifyLines, splitLines } from "../text/lines.ts";
+import { shared, wordCounts } from "./words.ts";
 import { isTooLarge } from "./word-lines.ts";
 import { atOnce, type Steps } from "../steps.ts";
 import { type Difference, treePaths } from "../tree-paths.ts";
@@ -128,6 +125,7 @@ export function forgiveness(
     if (left === null || left.kind === "markers") return left;
     // Deleted on purpose; or all of it stood there, and was changed later.
     if (left.kind === "missing") return null;
+    if (!loss.isTorn && (yield* isRestoredBesideEdits(loss, left))) return null;
     for (const { oid, parentOids } of later) {
       const own = made(oid, loss.path);
       if (
@@ -169,6 +167,19 @@ export function forgiveness(
     !conflicted && !sameVersion(made(merge, path), expected) &&
     later.some(({ oid }) => sameVersion(made(oid, path), expected));
 
+  /** Whether the tip lacks nothing but what later commits took out of other places. */
+  const isRestoredBesideEdits = function* (loss: JudgedLoss, left: Loss): Steps<boolean> {
+    const path = left.where ?? loss.path;
+    const version = withoutLaterEdits(
+      db,
+      loss.scene,
+      at(merge, loss.where ?? loss.path),
+      at(tip, path),
+      loss.kind === "markers" ? loss.regions : [],
+    );
+    return version !== null && (yield* loss.again(commitTree(db, tip), { path, version })) === null;
+  };
+
   /** A file that no later commit has can't have been renamed by one. */
   const isStillDropped = ({ kind, path, scene }: JudgedLoss): boolean =>
     kind === "missing" && !scene.conflicted && later.every(({ oid }) =>
@@ -187,92 +198,11 @@ export function forgiveness(
     // Markers are what a repair that went wrong leaves, and no change on purpose.
     if (left?.kind === "markers") return (yield* isMarkedLater(loss)) ? loss : left;
     if (left === null) return null;
-    if (wasRestored(loss)) return null;
+    if (wasRestored(loss) || (yield* isRestoredBesideEdits(loss, left))) return null;
     if (isForgiven(loss)) {
       onSuperseded(loss);
       return null;
     }
     return loss.where !== undefined && left.where === undefined ? left : loss;
   };
-}
-
-/**
- * Whether what became of `old` changes or deletes a line in each of the places, or beside a place that has
- * none: lines put in beside them reach nothing. Word by word, so that lines may be broken anew everywhere.
- */
-function reaches(old: Uint8Array, now: Uint8Array, places: readonly Place[]): boolean {
-  const before = wordLines(old);
-  const after = wordLines(now);
-  if (before.lines.length === 0) return true;
-  const { ids, tables } = classifyLines(
-    [before, after].map(({ lines }) =>
-      splitLines(Buffer.from(lines.flat().join("\n") + "\n", "latin1"))
-    ),
-  );
-  const changes = diffLines(ids[0]!, ids[1]!, tables, "bounded");
-  const left = counted(after.lines);
-  for (const [line, n] of counted(before.lines)) left.set(line, (left.get(line) ?? 0) - n);
-  /** A line that isn't there any more, and of which words were changed: not only where it ends. */
-  const isChanged = (line: number): boolean => {
-    if (before.lines[line]!.length === 0 || left.get(before.lines[line]!.join(" "))! >= 0) {
-      return false;
-    }
-    const [first, end] = [before.first[line]!, before.first[line + 1]!];
-    return around(changes, first, end).some(({ at, removed, newAt, added }) =>
-      removed > 0 ? at < end && at + removed > first : at > first && at < end ||
-        at === end && after.lineOf[newAt - 1] === after.lineOf[newAt] ||
-        at === first && after.lineOf[newAt + added - 1] === after.lineOf[newAt + added]
-    );
-  };
-  /** The nearest line with a word, `step` lines on. */
-  const beside = (line: number, step: 1 | -1): number[] => {
-    let i = line;
-    while (before.lines[i]?.length === 0) i += step;
-    return before.lines[i] === undefined ? [] : [i];
-  };
-  return places.every(({ from, to }) => {
-    const inside = Array.from({ length: to - from }, (_, n) => from + n)
-      .filter((line) => (before.lines[line]?.length ?? 0) > 0);
-    return (inside.length > 0 ? inside : [...beside(from - 1, -1), ...beside(to, 1)])
-      .some(isChanged);
-  });
-}
-
-function reachesIn(excerpts: Abridged | null, places: readonly Place[]): boolean {
-  if (excerpts === null || places.length === 0) return false;
-  const found = places.map(excerpts.find);
-  if (!found.every((place) => place !== null)) return false;
-  const [old, now] = excerpts.texts.slice(0, 2).map((text) => withoutRemarks(coarse(text)));
-  return reaches(old!, now!, found);
-}
-
-interface WordLines {
-  readonly lines: readonly (readonly string[])[];
-  /** Number of each line's first word, and past the last line the number of words. */
-  readonly first: readonly number[];
-  /** Which line each word is in. */
-  readonly lineOf: readonly number[];
-}
-
-function wordLines(data: Uint8Array): WordLines {
-  const text = splitLines(data);
-  const lines: string[][] = [];
-  const first = [0];
-  const lineOf: number[] = [];
-  for (let i = 0; i < text.count; i++) {
-    const words = wordList(data.subarray(text.starts[i], text.starts[i + 1]));
-    lines.push(words);
-    for (const _ of words) lineOf.push(i);
-    first.push(lineOf.length);
-  }
-  return { lines, first, lineOf };
-}
-
-function counted(lines: readonly (readonly string[])[]): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const words of lines) {
-    const line = words.join(" ");
-    counts.set(line, (counts.get(line) ?? 0) + 1);
-  }
-  return counts;
 }
