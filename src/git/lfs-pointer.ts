@@ -15,10 +15,10 @@ const UNEXTENDED = /^ext-\d+-\S+ sha256:([0-9a-f]{64})\r?$/m;
 export function lfsPointer(
   objects: ObjectReader,
   blob: Oid,
-): { sha256: string; size: number; original: string | undefined } | null {
+): { sha256: string; size: number; original?: string } | null {
   if (!objects.has(blob) || objects.stat(blob).size > 1024) return null;
   const text = Buffer.from(objects.read(blob).data).toString("latin1").trim();
   const found = POINTER.exec(text);
-  return found &&
-    { sha256: found[1]!, size: Number(found[2]), original: UNEXTENDED.exec(text)?.[1] };
+  const original = UNEXTENDED.exec(text)?.[1];
+  return found && { sha256: found[1]!, size: Number(found[2]), ...original && { original } };
 }

@@ -28,6 +28,7 @@ test("pointers are read as git-lfs reads them", () => {
   ) {
     const { status } = spawnSync("git-lfs", ["pointer", "--check", "--stdin"], { input: text });
     const found = lfsPointer(db, db.write("blob", new TextEncoder().encode(text)));
-    assert.deepEqual(found, status === 0 ? { sha256, size: 12 } : null, text);
+    const original = text.includes("ext-0") && { original: sha256 };
+    assert.deepEqual(found, status === 0 ? { sha256, size: 12, ...original } : null, text);
   }
 });
