@@ -17,6 +17,9 @@ export function namingAllMissing(state: MergeState, error: unknown): unknown {
     if (isRegular(mode) || isLink(mode)) wanted.add(oid);
   };
   for (const entry of state.paths.values()) if (!entry.clean) entry.stages.forEach(want);
+  const attributes = [...state.paths].filter(([path]) => /(?:^|\/)\.gitattributes$/.test(path))
+    .flatMap(([, { stages, result }]) => [...stages, result]);
+  if (attributes.some(({ oid }) => oid === first)) attributes.forEach(want);
   if (!wanted.has(first)) {
     // Not a file that both sides changed: one that renames are looked for in.
     for (const { one, two } of state.renames.sides.flatMap(({ pairs }) => pairs)) {
