@@ -3,6 +3,7 @@ import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_KINDS, isAgentqError } from "../../src/errors.ts";
 import { parseCommit } from "../../src/git/commit.ts";
+import { enumerate } from "../../src/git/enumerate.ts";
 import { hasHalfWrittenMerge, refuseCommittedHalf } from "../../src/git/in-progress-journal.ts";
 import { promisorOf } from "../../src/git/missing-blobs.ts";
 import { operationInProgress } from "../../src/git/operation.ts";
@@ -10,6 +11,7 @@ import { quotePath } from "../../src/git/path-quote.ts";
 import type { Repository } from "../../src/git/repository.ts";
 import { sparseMatcher } from "../../src/git/sparse.ts";
 import { filterDoubt } from "../../src/git/status.ts";
+import type { Oid } from "../../src/git/types.ts";
 import { lfsStore } from "../../src/landing/before-push.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
 import { isInstalled } from "../../src/landing/sandbox.ts";
@@ -51,12 +53,27 @@ function noClone(context: Context): Check {
 function cloneCheck(repository: Repository): Check {
   const { oid } = repository.head();
   // What is submitted is this commit: it has to be here.
-  if (oid !== null) parseCommit(repository.objects.read(oid).data, oid);
+  if (oid !== null) readCommit(repository, oid);
   // Damage that a fetch would meet is the clone's, and says nothing of the branch.
   repository.refs.list("refs/remotes/", "refs/heads/");
   repository.objects.has("f".repeat(40));
   const { workTree, gitDir } = repository;
   return check("clone", "ok", `${workTree ?? gitDir}, HEAD at ${oid ?? "no commit"}`);
+}
+
+/** Of larger files only the beginning is read, in bytes. */
+const READ_WHOLE = 1 << 20;
+
+/** Reads a commit and what is new in it: a power cut leaves the objects that were written last empty. */
+function readCommit(repository: Repository, oid: Oid): void {
+  const { objects } = repository;
+  const { tree, parents } = parseCommit(objects.read(oid).data, oid);
+  if (promisorOf(repository)) return;
+  objects.read(tree);
+  if (parents.length === 0 || repository.shallow.has(oid)) return;
+  for (const one of enumerate(objects, [oid], parents)) {
+    if (objects.stat(one.oid).size <= READ_WHOLE) objects.read(one.oid);
+  }
 }
 
 /** Whether `submit` would take HEAD for what is meant. */

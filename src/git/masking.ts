@@ -11,6 +11,10 @@ export function noteSent(secret: string): void {
   if (secret.length >= TELLING) sent.add(secret);
 }
 
+/** Whether the user's name of a login is its secret: services take a token there, with a dummy for a password or none. */
+export const isTokenName = (user: string, password: string): boolean =>
+  /^(?:x(?:-oauth-basic)?)?$/.test(password) || /^[^@]{20,}$/.test(user);
+
 export const hasSentSecrets = (): boolean => sent.size > 0;
 
 /** Services name their credentials as they like, so it is the harmless headers that are listed. */

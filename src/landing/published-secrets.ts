@@ -4,7 +4,7 @@
  * who read the origin.
  */
 import { quoteConfig } from "../git/config-file.ts";
-import { headerSecret, masked, TELLING } from "../git/masking.ts";
+import { headerSecret, isTokenName, masked, TELLING } from "../git/masking.ts";
 import { unclearLogin } from "../git/unclear-login.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -39,6 +39,11 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
   const login = (given: string) => {
     hidden.add(`${given}@`).add(`${decoded(given)}@`);
     const password = given.includes(":") ? given.slice(given.indexOf(":") + 1) : "";
+    const user = given.split(":")[0]!;
+    // A user without a password is mostly just that, and an ordinary word.
+    if (isTokenName(decoded(user), given.includes(":") ? password : "none")) {
+      [user, decoded(user)].forEach(word);
+    }
     for (const secret of [password, decoded(password)]) {
       if (secret.length >= TELLING) word(secret);
       else if (secret !== "") hidden.add(`${secret}@`);

@@ -1,5 +1,7 @@
 /** What `doctor` says of file systems, servers and clones that lack an ability. */
 import assert from "node:assert/strict";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { git } from "../helpers/git.ts";
 import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
 import { doctor, named } from "./harness/doctor.ts";
@@ -50,3 +52,16 @@ scenario("the runtime, a shallow clone, submodules and an invalid core.autocrlf"
   git(a.dir, "config", "core.autocrlf", "maybe");
   assert.match((await doctor(a)).of("settings").message, /core.autocrlf/);
 });
+
+for (const what of ["HEAD^{tree}", "HEAD:a.txt"]) {
+  scenario(`${what} left empty by a power cut fails the clone`, async () => {
+    const a = makeAgent(makeOrigin());
+    agentCommit(a, { "a.txt": "a\n" });
+    const oid = git(a.dir, "rev-parse", what);
+    const path = join(a.dir, ".git/objects", oid.slice(0, 2), oid.slice(2));
+    rmSync(path);
+    writeFileSync(path, "");
+    const { status, message } = (await doctor(a)).of("clone");
+    assert.deepEqual([status, message.includes(oid)], ["fail", true]);
+  });
+}

@@ -1,5 +1,5 @@
 /** A credential as it is sent. A server may repeat it, so it is noted for masking. */
-import { headerSecret, noteSent } from "../masking.ts";
+import { headerSecret, isTokenName, noteSent } from "../masking.ts";
 import { bytesOfText } from "./credential-bytes.ts";
 import type { Credential } from "./credentials.ts";
 
@@ -12,7 +12,8 @@ export function authorization(credential: Credential): string {
 
 export function basic({ username, password }: Credential): string {
   const encoded = bytesOfText(`${username}:${password}`).toString("base64");
-  noteSent(password || username);
+  noteSent(password);
+  if (isTokenName(username, password)) noteSent(username);
   noteSent(encoded);
   return `Basic ${encoded}`;
 }
