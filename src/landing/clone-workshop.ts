@@ -14,6 +14,7 @@ import { inTurns } from "../merge/steps.ts";
 import { pipesPrepared, preparePipes } from "../platform/pipes.ts";
 import { runCommand } from "../platform/process.ts";
 import type { TicketEntry } from "./chain.ts";
+import { whatChecksLack, withLacks } from "./checks-lack.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { endHistoryAt } from "./landing-repository.ts";
 import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
@@ -50,6 +51,7 @@ export function createCloneWorkshop(
   const nearby = isPrivate ? place.clone?.objects : undefined;
   const objects = createWorkingObjects(origin, repository.objects, nearby);
   const warn = options.onWarning ?? options.onNote;
+  let told: readonly string[] = [];
   const { guard: damage, assertStands } = damageGuard(repository, isPrivate);
   const guard: typeof damage = (work) =>
     damage((...args) => withRoom(repository, () => work(...args), warn));
@@ -170,7 +172,9 @@ export function createCloneWorkshop(
       ), signal);
     let forget = () => {};
     try {
-      noteIncomplete(worktree.checkout, options.onNote);
+      const lacks = whatChecksLack(worktree.checkout);
+      for (const text of lacks) if (!told.includes(text)) warn?.(text);
+      told = lacks;
       const { outsideSparse } = worktree.checkout;
       if (outsideSparse > 0 && !warned) {
         warned = true;
@@ -206,7 +210,10 @@ export function createCloneWorkshop(
         ...(options.onOutput && { onOutput: options.onOutput }),
       }) satisfies Verified | Refusal;
       assertStands();
-      return result;
+      // Whoever submitted it may not be who lands it, and reads only the report.
+      return result.verdict === "refused"
+        ? { ...result, report: withLacks(result.report, lacks) }
+        : result;
     } catch (error) {
       const why = unstartableSandbox(pins.sandbox, error);
       if (why === null) throw error;
@@ -217,21 +224,4 @@ export function createCloneWorkshop(
       worktree.release();
     }
   }
-}
-
-/** What isn't in the worktree as a person would have it is said out loud. */
-function noteIncomplete(
-  checkout: { unfiltered: readonly string[]; submodules: readonly string[] },
-  note: ((text: string) => void) | undefined,
-): void {
-  const { unfiltered, submodules } = checkout;
-  if (unfiltered.length > 0) {
-    const files = unfiltered.length === 1
-      ? `${unfiltered[0]} is checked out without its filter`
-      : `${unfiltered.length} files, such as ${
-        unfiltered[0]
-      }, are checked out without their filters`;
-    note?.(`${files}: checks see what was committed (for Git LFS, the pointer)`);
-  }
-  if (submodules.length > 0) note?.(`submodules are left empty: ${submodules.join(", ")}`);
 }

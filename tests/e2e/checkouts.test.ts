@@ -198,3 +198,17 @@ for (const clone of [[], ["--depth=1"]]) {
     }
   });
 }
+
+scenario(
+  "that checks see pointers is said with --quiet too, and in a failed check's report",
+  async () => {
+    const files = { ".gitattributes": "*.bin filter=lfs -text\n", "one.bin": pointer("1") };
+    const origin = makeOrigin({ files });
+    const [a, lander] = [makeAgent(origin), makeAgent(origin)];
+    agentCommit(a, { own: "own\n" });
+    await runJson(a, ["submit", "--no-wait", "--verify-cmd", "false"]);
+    const said = /one\.bin is checked out without its filter/;
+    assert.match((await run(lander, ["land", "--quiet"])).stderr, said);
+    assert.match((await runJson(a, ["wait", "0"], 1)).report, said);
+  },
+);

@@ -142,7 +142,7 @@ export function mendedHistory(
 }
 
 /** Whether merging says what the path should be. */
-export const isKnown = ({ kind, scene, subtree, advice }: JudgedLoss): boolean =>
+const isKnown = ({ kind, scene, subtree, advice }: JudgedLoss): boolean =>
   !scene.conflicted && kind !== "markers" && subtree === undefined && advice === undefined;
 
 const fileOf = (version: Version): Version => isDirectory(version.mode) ? NOTHING : version;
