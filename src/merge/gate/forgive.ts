@@ -83,8 +83,9 @@ export function forgiveness(
     return x.size === y.size && [...x].every(([word, count]) => y.get(word) === count);
   };
   /** Whether a later commit changes the path itself: a merge, if it differs from all its parents. */
-  const changes = (path: string): boolean =>
+  const changes = (path: string, counts = (_parents: number) => true): boolean =>
     later.some(({ oid, parentOids }) => {
+      if (!counts(parentOids.length)) return false;
       const own = made(oid, path);
       const before = parentOids.length === 0 ? [NOTHING] : parentOids.map((p) => made(p, path));
       return before.every((old) => !sameVersion(old, own) && !sameWords(path, old, own));
@@ -187,6 +188,11 @@ export function forgiveness(
     ) &&
     !isBroughtBack(scene.db, path, scene.expected, since());
 
+  /** A file that a side took from its name has stood there ever since, however little it is like the old one by now. */
+  const isStillBack = ({ kind, path, scene }: JudgedLoss): boolean =>
+    kind === "back" && !scene.conflicted && at(tip, path).mode !== 0 && !removes(path) &&
+    !isMergedIn(path);
+
   return function* (loss) {
     yield;
     if (loss.kind === "markers" || loss.isTorn) return yield* unmarked(loss);
@@ -195,6 +201,11 @@ export function forgiveness(
       beforeFormatting(db, lookup, loss, merge, tip),
     );
     if (left === null && isStillDropped(loss)) return loss;
+    if (left === null && isStillBack(loss)) {
+      // What merges have put into it since is the other side's work on the renamed file.
+      if (!changes(loss.path, (parents) => parents < 2)) return loss;
+      onSuperseded(loss);
+    }
     // Markers are what a repair that went wrong leaves, and no change on purpose.
     if (left?.kind === "markers") return (yield* isMarkedLater(loss)) ? loss : left;
     if (left === null) return null;

@@ -52,7 +52,9 @@ export function renamesBack(
       const isCompared = i < COMPARED && all.length < COMPARED * 8;
       return equal[0] ?? (isCompared ? find(version, all, isFree)?.path : undefined);
     };
-    const to = search(missing, now);
+    // Later merges may have rewritten it under the old name.
+    const to = search(missing, now) ??
+      (now.mode === 0 || now.oid === scene.base.oid ? undefined : search(missing, scene.base));
     const twin = to === undefined && parent !== 0
       ? search(added[parent - 1]!, scene.base)
       : undefined;

@@ -1,6 +1,7 @@
 /** A loss that is put back is made good, whatever else later commits do to the file. */
+import assert from "node:assert/strict";
 import { test } from "node:test";
-import { git } from "../../helpers/git.ts";
+import { git, write } from "../../helpers/git.ts";
 import { follow } from "./follow.ts";
 import { apart, merge, merged, passes, refused, refuses, step } from "./repo.ts";
 
@@ -53,4 +54,32 @@ test("a value moved to another column of a table is an edit", () => {
   ] as const;
   refuses(merged(...sides, (dir) => void git(dir, "checkout", "--ours", "a.tsv")), ["a.tsv"]);
   passes(merged(...sides, table("k1\t\t50", "k2\t8\t1")));
+});
+
+test("a lost rename stays lost when later merges bring the branch's edits to the old name", () => {
+  const dir = apart(file(LINES.slice(0, 10)), (dir) => void git(dir, "mv", "a.js", "b.js"), {
+    own: "own\n",
+  });
+  merge(dir, ["-s", "ours"]);
+  git(dir, "checkout", "-q", "main");
+  step(dir, { "b.js": LINES.join("") });
+  git(dir, "checkout", "-q", "feat");
+  merge(dir);
+  follow(dir, refused(dir).report);
+  assert.equal(git(dir, "diff", "--name-only", "main"), "own");
+  passes(dir);
+});
+
+test("one that was edited too, and rewritten since, is moved and not deleted", () => {
+  const dir = apart(file(LINES.slice(0, 10)), (dir) => {
+    git(dir, "mv", "a.js", "b.js");
+    write(dir, "b.js", LINES.slice(0, 11).join(""));
+  }, { own: "own\n" });
+  const rewritten = LINES.slice(11).join("");
+  merge(dir, ["-s", "ours"]);
+  git(dir, "checkout", "-q", "main");
+  step(dir, { "b.js": rewritten });
+  git(dir, "checkout", "-q", "feat");
+  merge(dir, ["-s", "ours"], { "a.js": rewritten });
+  assert.match(refused(dir).report, /git mv -- a\.js b\.js/);
 });
