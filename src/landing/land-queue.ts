@@ -35,8 +35,9 @@ export async function landQueue(
     },
   };
   const watcher = createWatcher(queue, counting);
-  const next = createPoller(queue, counting);
   const landing = createPatience(counting, isPassing);
+  // Nobody is there to start a watcher again after an outage; a landing that it broke off gets its minute anew.
+  const next = createPoller(queue, counting, options.watch ? landing.good : undefined);
   const say = createTeller(options);
   for (;;) {
     const left = options.max === undefined ? undefined : options.max - count;

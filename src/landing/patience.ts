@@ -9,11 +9,14 @@ import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 const UNREACHABLE_MS = 60_000;
 /** How long a server that says when to come back is left alone at most, in milliseconds. */
 const MAX_WANTED_MS = 60_000;
+/** The pause between two tries once an outage has lasted that long, for those who sit it out. */
+const OUTAGE_PAUSE_MS = 15_000;
 
-/** Bears errors that may be over in a moment, for a while. */
+/** Bears errors that may be over in a moment, for a while; those that are `satOut`, for as long as they last. */
 export function createPatience(
   { clock, signal, onProgress }: DutyOptions,
   bearable: (error: unknown) => error is AgentqError,
+  satOut: (error: unknown) => boolean = () => false,
 ) {
   let failingSince: number | null = null;
   return {
@@ -29,13 +32,17 @@ export function createPatience(
       throwIfAborted(signal);
       if (!bearable(error)) throw error;
       failingSince ??= clock.monotonic();
-      if (clock.monotonic() - failingSince > UNREACHABLE_MS) throw error;
+      const isLong = clock.monotonic() - failingSince > UNREACHABLE_MS;
+      if (isLong && !satOut(error)) throw error;
       const said = error.message.replace(/\.$/, "");
       // Who answers with a status was reached.
       const isReached = typeof error.details?.status === "number" || error.details?.pruned;
       const what = isReached ? "" : "the origin can't be reached: ";
       onProgress?.(`${what}${said}; trying again`);
-      return Math.min(wantedPause(error) ?? 0, MAX_WANTED_MS);
+      return Math.min(
+        Math.max(wantedPause(error) ?? 0, isLong ? OUTAGE_PAUSE_MS : 0),
+        MAX_WANTED_MS,
+      );
     },
   };
 }
@@ -53,10 +60,13 @@ export function isOfConnection(error: unknown): error is AgentqError {
 export const isPassing = (error: unknown): error is AgentqError =>
   isOfConnection(error) || isAgentqError(error, "io-error") && error.details?.pruned === true;
 
-/** Reads the queue again after about `poll`; bears an origin that is out of reach for a while. */
-export function createPoller(queue: Queue, options: DutyOptions) {
+/**
+ * Reads the queue again after about `poll`; bears an origin that is out of reach for a while.
+ * @param onOutage if given, it is borne however long that lasts, and this is called for each read that failed
+ */
+export function createPoller(queue: Queue, options: DutyOptions, onOutage?: () => void) {
   const { clock, signal } = options;
-  const reading = createPatience(options, isRetryable);
+  const reading = createPatience(options, isRetryable, onOutage && isOfConnection);
   return async function next(limit = Infinity, atLeast = 0, now = false): Promise<Snapshot> {
     for (let pause = atLeast, first = now;; first = false) {
       // Jitter: many waiters must not ask in step.
@@ -68,6 +78,7 @@ export function createPoller(queue: Queue, options: DutyOptions) {
         return snapshot;
       } catch (error) {
         pause = reading.bear(error);
+        onOutage?.();
       }
     }
   };

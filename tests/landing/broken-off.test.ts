@@ -175,6 +175,33 @@ describe("a turn that ends in the middle because of the origin", () => {
     assert.ok(clock.monotonic() - began < 200_000);
   });
 
+  for (const from of ["refs", "push"]) {
+    test(`a watcher sits out an hour's outage that begins at a ${from} request`, async () => {
+      const { fake, queue, run, submit, duty, clock } = await scene();
+      await submit();
+      const snapshot = await readSnapshot(queue);
+      const end = clock.monotonic() + 3_600_000;
+      let failed = 0;
+      let hiccups = 1;
+      fake.interference = {
+        step: (what) => {
+          const isDown = clock.monotonic() < end
+            ? failed > 0 || what === from
+            : what === "push" && hiccups-- > 0;
+          if (!isDown) return Promise.resolve();
+          failed++;
+          return Promise.reject(broken("origin-unreachable"));
+        },
+      };
+      // With nothing to land it would only read.
+      const first = from === "refs" ? { ...snapshot, unacked: 0 } : snapshot;
+      await run(landQueue(queue, first, { ...duty, watch: true, max: 1 }));
+      assert.equal((await readSnapshot(queue)).unacked, 0);
+      assert.ok(clock.monotonic() >= end);
+      assert.ok(failed < 400, `asked ${failed} times`);
+    });
+  }
+
   test("an answer that is wrong ends it at once", async () => {
     const { fake, queue, run, submit, duty } = await scene();
     await submit();
