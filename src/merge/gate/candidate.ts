@@ -76,7 +76,9 @@ export function* refusedMerges(
       oid: parent,
       onBranch: isAncestor(db, parent, tip),
     }));
-    bad.push({ oid, candidate, laterMerges, sides, subtree: merge.losses[0]!.subtree, losses });
+    const { subtree, scene } = merge.losses[0]!;
+    const isUnrelated = scene.merged.bases.length === 0;
+    bad.push({ oid, candidate, laterMerges, sides, subtree, isUnrelated, losses });
   }
   const advice = bad.length === 0
     ? []

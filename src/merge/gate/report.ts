@@ -73,6 +73,8 @@ export interface MergeCommit {
   readonly laterMerges: LaterMerges;
   /** Of a subtree merge: its directory. */
   readonly subtree?: string | undefined;
+  /** Its parents have no common ancestor. */
+  readonly isUnrelated: boolean;
   /** Its parents. */
   readonly sides: readonly { readonly oid: Oid; readonly onBranch: boolean }[];
 }
@@ -167,13 +169,12 @@ export function idleDropsReport(drops: readonly string[]): string {
 
 /** The commands that make a merge commit again, and bring it to the branch with whatever was committed since. */
 function remake(
-  { oid, candidate, laterMerges, sides, subtree }: MergeCommit,
+  { oid, candidate, laterMerges, sides, subtree, isUnrelated }: MergeCommit,
   isAlternative: boolean,
 ): string[] {
   const at = short(oid);
-  const shift = subtree === undefined
-    ? ""
-    : `--allow-unrelated-histories -X subtree=${shellPath(subtree)} `;
+  const shift = (isUnrelated || subtree !== undefined ? "--allow-unrelated-histories " : "") +
+    (subtree === undefined ? "" : `-X subtree=${shellPath(subtree)} `);
   const others = sides.slice(1).map((_, i) => `git merge --no-ff --no-edit ${shift}${at}^${i + 2}`);
   const isOctopus = others.length > 1;
   // What a merge commit adapted is in nothing but itself: made again, it would be without it.

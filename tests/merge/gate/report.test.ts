@@ -113,6 +113,45 @@ describe("the way back", () => {
   });
 });
 
+test("a merge of unrelated histories is made again by the command that is given", () => {
+  const dir = apart(BASE, {}, {});
+  git(dir, "switch", "-q", "--orphan", "other");
+  commit(dir, "another project", { theirs: "written elsewhere\n" });
+  git(dir, "switch", "-q", "feat");
+  git(dir, "merge", "-q", "--no-edit", "--allow-unrelated-histories", "-s", "ours", "other");
+  runShell(dir, /see what merging gives: (.*)$/m.exec(refused(dir).report)![1]!);
+  passes(dir);
+  assert.ok(existsSync(join(dir, "theirs")));
+});
+
+describe("a report is bounded", () => {
+  const names = (n: number) => Array.from({ length: n }, (_, i) => `f${100 + i}`);
+
+  test("it spells out 50 paths, and the verdict has all", () => {
+    const dir = apart(BASE, Object.fromEntries(names(53).map((name) => [name, `${name}\n`])), {});
+    merge(dir, ["-s", "ours"]);
+    const { files, report } = refused(dir);
+    assert.deepEqual(files, names(53));
+    assert.equal(report.match(/^ {2}f1\d\d: /gm)!.length, 50);
+    assert.match(report, /^ {2}… and 3 more$/m);
+  });
+
+  test("it names the oldest 64 merges, and the others once those are settled", () => {
+    const dir = apart(BASE, {}, {});
+    for (const name of names(66)) {
+      git(dir, "checkout", "-q", "main");
+      commit(dir, name, { [name]: `${name}\n` });
+      git(dir, "checkout", "-q", "feat");
+      merge(dir, ["-s", "ours"]);
+    }
+    const { files, report } = refused(dir);
+    assert.deepEqual(files, names(64));
+    assert.equal(report.match(/Or see what merging gives/g)!.length, 16);
+    assert.equal(report.match(/ See what merging gives/g)!.length, 48);
+    assert.deepEqual(refused(dir, files).files, names(66).slice(64));
+  });
+});
+
 describe("names are given so that a shell and git take them, each in a command of its own", () => {
   const names = [
     "plain.txt",
