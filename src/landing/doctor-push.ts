@@ -49,14 +49,6 @@ export async function pushCheck(
         ...(options.signal && { signal: options.signal }),
       });
       if (pushed.status === "won") {
-        // A server's transport has looked already; on disk too a hook can take it away again.
-        if (
-          origin.kind === "file" && (await openQueue(origin, options)).snapshot.lockHead === null
-        ) {
-          const hint =
-            "Look at the origin's hooks, or keep the queue in branches: --namespace refs/heads/agentq.";
-          return check("push", "fail", `${names.lock} was pushed, and is gone again`, hint);
-        }
         return check("push", "ok", `an atomic push to ${names.lock} is let through`);
       }
       const fault = faultOf(pushed);

@@ -34,6 +34,19 @@ overBoth("a hook that refuses the namespace: exit 2, its words, one try", async 
   assert.equal(people.stdout, "");
 });
 
+overBoth("a hook that removes the queue's refs: submit is refused, doctor fails", async (make) => {
+  const origin = make();
+  setHook(origin, "post-receive", 'while read old new ref; do rm "$ref"; done\n');
+  const a = makeAgent(origin);
+  agentCommit(a, { "a.txt": "a\n" });
+  const refused = await run(a, ["submit", "--no-wait", "--json"]);
+  assert.equal(refused.status, 2, refused.stdout);
+  assert.match(refused.stdout, /said that it made this ref, and doesn't have it/);
+  const examined = await run(a, ["doctor"]);
+  assert.equal(examined.status, 1);
+  assert.match(examined.stdout, /said that it made this ref, and doesn't have it/);
+});
+
 for (
   const [hook, what] of [["pre-receive", "the branch"], ["update", "one ref of three"]] as const
 ) {

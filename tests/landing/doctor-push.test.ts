@@ -102,9 +102,3 @@ test("a ref that stays locked is told in the lock's own words, and not waited fo
   });
   assert.equal(pushes, 1);
 });
-
-test("a lock that a hook of an origin on disk takes away again fails the check", async () => {
-  const { push } = await pushCheck("file", () => () => Promise.resolve({ status: "won" }));
-  assert.equal(push.status, "fail");
-  assert.match(push.message, /is gone again/);
-});

@@ -19,6 +19,7 @@ import { showLife } from "../../platform/life.ts";
 import type { GitConfig } from "../config.ts";
 import { ZERO_OID } from "../oid.ts";
 import { tidyPacks } from "../pack-tidy.ts";
+import { readRefUncached } from "../refs.ts";
 import type { Repository } from "../repository.ts";
 import { sharedRepositoryMode } from "../shared-repository.ts";
 import type { ObjectReader, PushOptions, PushOutcome, RefUpdate } from "../types.ts";
@@ -174,7 +175,12 @@ async function pushToHeld(
     // The refs moved in the repository that was held. Whether those who look by its path find it so, time will tell.
     return { status: "unknown", message: (cause as Error).message, cause };
   }
-  await runAfterHooks(hooks, updates);
+  const areGone = () =>
+    updates.every(({ ref, old }) => old === null && readRefUncached(held, ref) === null);
+  if (await runAfterHooks(hooks, updates) && areGone()) {
+    const { notKept } = await import("../protocol/shown.ts");
+    return notKept(updates.map(({ ref }) => ref));
+  }
   try {
     if (list.length > 0) {
       releaseOrphans(packDirectory, commonDir);
@@ -219,12 +225,14 @@ function note(said: string[], outcome: HookOutcome): void {
   if (outcome.ran) said.push(outcome.output);
 }
 
-/** Hooks that only learn what has happened; what they exit with changes nothing. */
-async function runAfterHooks(hooks: HookHost, updates: readonly RefUpdate[]): Promise<void> {
+/** Hooks that only learn what has happened; what they exit with changes nothing. True if any ran. */
+async function runAfterHooks(hooks: HookHost, updates: readonly RefUpdate[]): Promise<boolean> {
   const input = lines(updates);
-  await runHook(hooks, "reference-transaction", { args: ["committed"], input });
-  await runHook(hooks, "post-receive", { input });
-  await runHook(hooks, "post-update", { args: updates.map(({ ref }) => ref) });
+  return [
+    await runHook(hooks, "reference-transaction", { args: ["committed"], input }),
+    await runHook(hooks, "post-receive", { input }),
+    await runHook(hooks, "post-update", { args: updates.map(({ ref }) => ref) }),
+  ].some(({ ran }) => ran);
 }
 
 function lost(refs: readonly string[]): PushOutcome {

@@ -101,14 +101,16 @@ export async function pushOver(
   const wants = updates.map((update) => update.new).filter((oid) => oid !== ZERO_OID);
   const hasMovedOn = haves.length < new Set(told).size;
   // Of the other refs those matter that are pushed once more, as a tag or a pull request that is submitted.
-  const pushed = new Set(recentAncestors(objects, wants, haves));
+  const recent = recentAncestors(objects, wants, haves);
+  const pushed = new Set(recent);
   const peeled = tags.slice(-MAX_TIPS).filter((oid) => objects.has(oid)).map((oid) =>
     peel(objects, oid).oid
   );
-  haves.push(...new Set([branches, tags, peeled, others].flat().filter((oid) => pushed.has(oid))));
+  const again = new Set([branches, tags, peeled, others].flat().filter((oid) => pushed.has(oid)));
+  haves.push(...again);
   if (hasMovedOn) {
     // The server has moved on, and without knowing what of ours it has we would send all of history.
-    const near = recentAncestors(objects, wants, haves);
+    const near = again.size === 0 ? recent : recentAncestors(objects, wants, haves);
     if (near.length > 0) haves.push(...await wire.common(near, signal));
   }
   const list = withoutMoved(objects, [...enumerate(objects, wants, haves)]);

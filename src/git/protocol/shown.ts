@@ -58,7 +58,7 @@ export function hiddenFromReaders(
 }
 
 /** The refusal of refs that the server said it had made, and that aren't there. */
-function notKept(refs: readonly string[]): PushOutcome {
+export function notKept(refs: readonly string[]): PushOutcome {
   const reason = "the server said that it made this ref, and doesn't have it";
   return {
     status: "refused",
