@@ -3,6 +3,7 @@ import { AgentqError, isAgentqError } from "../errors.ts";
 import type { Attributes } from "../git/attributes.ts";
 import { commitGraph, isAncestor } from "./graph.ts";
 import { isLink, isRegular, isSubmodule, KIND, type Version } from "./entry.ts";
+import { rulesOf } from "./merged-attributes.ts";
 import { hasNul } from "./similarity.ts";
 import { byteString, type MergeState, note, pathText } from "./state.ts";
 import { awaited, type Steps } from "./steps.ts";
@@ -102,13 +103,14 @@ function* mergeFile(
   let base = readBlob(state, baseOid);
   let ours = readBlob(state, oursOid);
   let theirs = readBlob(state, theirsOid);
-  if (options.renormalize) {
-    base = options.renormalize(path, base);
-    ours = options.renormalize(path, ours);
-    theirs = options.renormalize(path, theirs);
+  const rules = rulesOf(state);
+  if (rules.renormalize) {
+    base = rules.renormalize(path, base);
+    ours = rules.renormalize(path, ours);
+    theirs = rules.renormalize(path, theirs);
   }
 
-  const attributes = options.attributes?.(path);
+  const attributes = rules.attributes?.(path);
   const markerSize = markerSizeOf(attributes) + longerMarkers;
 
   const driver = findDriver(state, attributes?.get("merge"));

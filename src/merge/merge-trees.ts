@@ -19,7 +19,7 @@ export interface TreeMerge {
 }
 
 export function createContext(db: ObjectDatabase, options: MergeOptions): MergeContext {
-  return { db, options, regions: new Map(), mergedBases: new Map() };
+  return { db, options, regions: new Map(), mergedBases: new Map(), chosen: {} };
 }
 
 /** Merges three trees; labels are byte strings. `depth` counts merges of merge bases. */

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { closeSync, openSync, readdirSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
+import type { AttributeFiles } from "../git/attributes.ts";
 import { parseBoolean } from "../git/config-file.ts";
 import type { GitConfig } from "../git/config.ts";
 import { conversionFor, toRepository, toWorkTree } from "../git/eol.ts";
@@ -15,7 +16,7 @@ import {
   workTreeSettings,
 } from "../git/work-tree-settings.ts";
 import type { ConflictStyle } from "./text/merge3.ts";
-import type { MergeDriver, MergeOptions } from "./types.ts";
+import type { MergeDriver, MergeOptions, PathRules } from "./types.ts";
 
 /**
  * The options under which git itself would merge in this clone: `merge.*` settings, attributes of the
@@ -25,10 +26,6 @@ import type { MergeDriver, MergeOptions } from "./types.ts";
  */
 export function repositoryMergeOptions(repository: Repository, signal?: AbortSignal): MergeOptions {
   const { config, workTree, gitDir } = repository;
-  const lookup = repositoryAttributes(
-    repository,
-    workTree === null ? () => null : workTreeFiles(workTree),
-  );
   refuseWithoutValue(config, /^merge\.(default|.+\.(name|driver|recursive))$/s);
   const drivers = new Map<string, MergeDriver>();
   for (const name of config.subsections("merge")) {
@@ -42,30 +39,48 @@ export function repositoryMergeOptions(repository: Repository, signal?: AbortSig
       ...(recursive === null ? {} : { recursive }),
     });
   }
-  const settings = workTreeSettings(config);
-  const renormalize = (path: string, data: Uint8Array): Uint8Array => {
-    const conversion = conversionFor(lookup.of(path), settings.eol);
-    const written = toWorkTree(data, { ...conversion, lineEnds: "binary" }, "");
-    // What isn't text in its encoding still has its line ends normalised.
-    return toRepository(written, conversion, () => null) ??
-      toRepository(data, { ...conversion, encoding: null }, () => null) ?? data;
-  };
   // Both are looked at, as git does: a wrong one is told also where the other would count.
   const limits = ["merge.renameLimit", "diff.renameLimit"].map((key) => integer(config, key));
   const renameLimit = limits[0] ?? limits[1] ?? null;
   const defaultDriver = config.get("merge.default");
   return {
-    attributes: (path) => lookup.of(path),
+    ...attributeOptions(repository),
     style: conflictStyle(config.get("merge.conflictStyle")),
     drivers,
     ...(defaultDriver === null ? {} : { defaultDriver }),
     runDriver: async (call) =>
       (await import("./driver.ts")).runDriver(call, workTree ?? gitDir, signal),
-    ...(config.getBoolean("merge.renormalize") ? { renormalize } : {}),
     ...(renameLimit === null ? {} : { renameLimit }),
     directoryRenames: directoryRenames(config),
     abbreviate: abbreviator(repository),
     submodule: (path) => submoduleObjects(repository, path),
+  };
+}
+
+function attributeOptions(repository: Repository): MergeOptions {
+  const { config, workTree } = repository;
+  const { eol } = workTreeSettings(config);
+  const rules = (files: AttributeFiles): PathRules => {
+    const lookup = repositoryAttributes(repository, files);
+    const renormalize = (path: string, data: Uint8Array): Uint8Array => {
+      const conversion = conversionFor(lookup.of(path), eol);
+      const written = toWorkTree(data, { ...conversion, lineEnds: "binary" }, "");
+      // What isn't text in its encoding still has its line ends normalised.
+      return toRepository(written, conversion, () => null) ??
+        toRepository(data, { ...conversion, encoding: null }, () => null) ?? data;
+    };
+    return {
+      attributes: (path) => lookup.of(path),
+      ...(config.getBoolean("merge.renormalize") && { renormalize }),
+    };
+  };
+  if (workTree === null) return rules(() => null);
+  const files = workTreeFiles(workTree);
+  const own = rules(files);
+  if (!own.renormalize || files("") !== null) return own;
+  return {
+    ...own,
+    withTopAttributes: (top) => rules((directory) => directory === "" ? top : files(directory)),
   };
 }
 

@@ -19,6 +19,7 @@ import {
   type Side,
   THEIRS,
 } from "./entry.ts";
+import { rulesOf } from "./merged-attributes.ts";
 import type { Steps } from "./steps.ts";
 import { type MergeState, note, pathText, uniquePath } from "./state.ts";
 
@@ -252,11 +253,11 @@ function decideDeleted(state: MergeState, path: string, entry: Entry): void {
 function sameNormalized(state: MergeState, path: string, entry: Entry, side: Side): boolean {
   const base = entry.stages[BASE];
   const other = entry.stages[side];
+  const normalize = rulesOf(state).renormalize!;
   if (base.mode !== other.mode) return false;
   if (base.oid === other.oid) return true;
   // The commits of submodules have no text, and aren't here.
   if (isSubmodule(base.mode)) return false;
-  const normalize = state.options.renormalize!;
   const a = normalize(path, state.db.read(base.oid).data);
   const b = normalize(path, state.db.read(other.oid).data);
   return a.length === b.length && a.every((byte, i) => byte === b[i]);

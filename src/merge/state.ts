@@ -4,7 +4,7 @@ import { quotePath } from "../git/path-quote.ts";
 import type { ObjectDatabase, Oid } from "../git/types.ts";
 import { baseName, type Entry, type Side } from "./entry.ts";
 import { createRenameState, type RenameState } from "./rename-state.ts";
-import type { ConflictType, MergeOptions } from "./types.ts";
+import type { ConflictType, MergeOptions, PathRules } from "./types.ts";
 
 /** Something to tell about paths; the first one is the path it is filed under. */
 export interface Note {
@@ -22,6 +22,8 @@ export interface MergeContext {
   readonly regions: Map<Oid, readonly string[]>;
   /** Merges of merge bases already made, by depth and the two commits. */
   readonly mergedBases: Map<string, Oid>;
+  /** See merged-attributes.ts. */
+  readonly chosen: { rules?: PathRules };
 }
 
 export interface MergeState extends MergeContext {

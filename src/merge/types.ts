@@ -88,6 +88,8 @@ export interface MergeDriver {
   readonly recursive?: string;
 }
 
+export type PathRules = Pick<MergeOptions, "attributes" | "renormalize">;
+
 export interface MergeOptions {
   /** What follows the conflict markers; `ours` and `theirs` unless given. */
   readonly labels?: { readonly ours: string; readonly theirs: string };
@@ -103,6 +105,8 @@ export interface MergeOptions {
   readonly runDriver?: (call: DriverCall) => DriverResult | Promise<DriverResult>;
   /** `merge.renormalize`: brings a blob to the form it would be committed in. */
   readonly renormalize?: (path: string, data: Uint8Array) => Uint8Array;
+  /** With `renormalize`, where the work tree has no `.gitattributes` at its top: the rules if it had this one. */
+  readonly withTopAttributes?: (content: Uint8Array) => PathRules;
   /** `merge.renameLimit` (else `diff.renameLimit`); 7000 unless positive. */
   readonly renameLimit?: number;
   /** `merge.directoryRenames`; "conflict" unless given. */

@@ -269,6 +269,32 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
     assert.equal((await compare(dir)).clean, true);
   });
 
+  test("merge.renormalize goes by the merged .gitattributes where the work tree has none", async () => {
+    const rules = [null, "* text=auto\n", "* -text\n"];
+    const dir = makeRepo(tempDir());
+    git(dir, "config", "merge.renormalize", "true");
+    const made = (name: string, text: string, rule: string | null, ...parents: string[]) => {
+      const files = [[name, text], ...rule === null ? [] : [[".gitattributes", rule]]].sort();
+      const tree = rawTree(
+        dir,
+        files.map(([name, data]) => ({ mode: "100644", name: name!, oid: rawBlob(dir, data!) })),
+      );
+      return git(dir, "commit-tree", "-m", "c", ...parents.flatMap((p) => ["-p", p]), tree);
+    };
+    const verdicts = new Set<boolean>();
+    // One name is decided before .gitattributes is, the other after.
+    for (const name of ["f", ".a"]) {
+      for (const old of rules.slice(0, 2)) {
+        const base = made(name, "1\r\n2\r\n3\r\n", old);
+        for (const [one, two] of rules.flatMap((one) => rules.map((two) => [one, two] as const))) {
+          const ours = made(name, "1\r\n2\r\n3\r\n4\r\n", one, base);
+          verdicts.add((await compare(dir, ours, made(name, "0\n1\n2\n3\n", two, base))).clean);
+        }
+      }
+    }
+    assert.equal(verdicts.size, 2);
+  });
+
   test("merge.renormalize with a side that took up working-tree-encoding", async () => {
     const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, "utf16le");
     const dir = branches({ f: utf16("1\n2\n3\n") }, { f: "1\n2\n3\n4\n" }, {

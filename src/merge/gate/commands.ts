@@ -138,3 +138,10 @@ export const mergeFile = (path: string, base: string, theirs: string): string =>
 const writeBlob = (blob: string, path: string): string =>
   `git cat-file --filters --path=${shellPath(path)} ${blob} > ${shellPath(path)} && ` +
   `git add -f -- ${pathspec(path)}`;
+
+/** Two answers, each on a line that ends with what is to be copied. */
+export const eitherOr = (one: string, other: string): string =>
+  `choose one.\n    Either ${one}\n    Or ${other}`;
+
+/** For a command after which a loss is still to be declared. */
+export const andDrop = (path: string): string => `\n    and submit with ${dropFlag(path)}`;

@@ -14,7 +14,6 @@ import type { CommitReader } from "../../git/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, isRegular, NOTHING, sameVersion, type Version } from "../entry.ts";
 import { abridge, type Abridged } from "./abridged.ts";
-import { withoutRemarks } from "./contains.ts";
 import { isBroughtBack, movedMarkers, withArrows } from "./later-files.ts";
 import { markersStand } from "./markers.ts";
 import { commitTree, type JudgedLoss } from "./merge.ts";
@@ -78,9 +77,12 @@ export function forgiveness(
     if (!isRegular(a.mode) || a.mode !== b.mode) return false;
     const texts = isLarge(a, b) ? excerpts(a, b)?.texts : [text(a), text(b)];
     if (!texts) return true;
-    const x = wordCounts(coarse(rejoined(path, texts[0]!)));
-    const y = wordCounts(coarse(rejoined(path, texts[1]!)));
-    return x.size === y.size && [...x].every(([word, count]) => y.get(word) === count);
+    return [(text: Uint8Array) => text, (text: Uint8Array) => coarse(rejoined(path, text))].some(
+      (spell) => {
+        const [x, y] = [wordCounts(spell(texts[0]!)), wordCounts(spell(texts[1]!))];
+        return x.size === y.size && [...x].every(([word, count]) => y.get(word) === count);
+      },
+    );
   };
   /** Whether a later commit changes the path itself: a merge, if it differs from all its parents. */
   const changes = (path: string, counts = (_parents: number) => true): boolean =>
@@ -160,7 +162,7 @@ export function forgiveness(
     if (found < total * REWRITTEN) return true;
     if (loss.kind === "back") return false;
     if (loss.places.length === 0) return loss.kind === "whole" && !isText(db, merged);
-    return reaches(withoutRemarks(old), withoutRemarks(current), loss.places);
+    return reaches(text(merged), text(now), loss.places);
   };
 
   /** What was done to a file after it was put back whole was done on purpose. */

@@ -5,10 +5,12 @@ import { shellPath } from "../../git/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, isRegular, isSubmodule, sameVersion, type Version } from "../entry.ts";
 import {
+  andDrop,
   applyChange,
   bringFile,
   changeMode,
   dropFlag,
+  eitherOr,
   inCommit,
   inTop,
   mergeFile,
@@ -94,7 +96,6 @@ export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders 
   /** What stands there is somebody's own work: that, or a parent's version. */
   const either = function* (judged: JudgedLoss, holder: Holder, step: Step): Steps<Said> {
     const { scene } = judged;
-    const drop = dropFlag(scene.path);
     const start = draft.tree;
     const isOther = [scene.ours, scene.theirs].some((side) =>
       sameVersion(side, draft.at(step.path))
@@ -107,10 +108,11 @@ export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders 
       isOther
         ? "Both sides changed it, and there are no lines to be merged"
         : "What stands there is new",
-      `${drop} keeps what stands there now, ${
-        inTop(step.command)
-      } puts that of parent ${holder.n} in its place` +
-      (isSettled ? "." : `, with ${drop} too.`),
+      eitherOr(
+        `keep what stands there now: submit with ${dropFlag(scene.path)}`,
+        `put that of parent ${holder.n} in its place: ${inTop(step.command)}` +
+          (isSettled ? "" : andDrop(scene.path)),
+      ),
     ];
   };
 
@@ -179,9 +181,10 @@ export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders 
           why: `${parent} changed it, and ${
             deleting[0]!.toLowerCase() + deleting.slice(1)
           } deleted it`,
-          command: `${dropFlag(scene.path)} keeps it deleted, ${
-            inTop(whole.command)
-          } keeps it changed, with ${dropFlag(scene.path)} too.`,
+          command: eitherOr(
+            `keep it deleted: submit with ${dropFlag(scene.path)}`,
+            `keep it changed: ${inTop(whole.command)}${andDrop(scene.path)}`,
+          ),
           isEither: true,
         };
       }
@@ -263,10 +266,7 @@ export function menders({ db, draft, guard, holders, causeOf }: Scope): Menders 
         why ||= step.why;
         commands.push(step.command);
         if (left?.kind === "back" && judged.scene.conflicted) {
-          return [
-            why,
-            `${inTop(commands.join(" && "))} keeps it changed, with ${dropFlag(judged.path)} too.`,
-          ];
+          return [why, inTop(commands.join(" && ")) + andDrop(judged.path)];
         }
         if (left === null || left.kind === "back" || left.kind === "markers") break;
         // That side's "change" is an earlier loss, which was just made good.

@@ -15,6 +15,7 @@ import { writtenLines } from "./written.ts";
 import { isBackupOf, moves, standApart } from "./moved.ts";
 import { remembered } from "./remembered.ts";
 import { repeatedLines } from "./put-again.ts";
+import { findUnpaired } from "./unpaired.ts";
 import { countOf, type Counts } from "./words.ts";
 import type { CommitGraph } from "../graph.ts";
 import { namingWholeDiff } from "../missing.ts";
@@ -151,6 +152,7 @@ function* compare(
         }
         found ??= findRevived(db, versions, removed);
       }
+      found ??= findUnpaired(db, versions, judged === tree ? at(tip, where) : result);
       if (
         found && conflicted.has(path) &&
         standApart(db, find, { path, where, ...three, result }, all)

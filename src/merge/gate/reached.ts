@@ -14,6 +14,13 @@ import { wordList } from "./words.ts";
  * none: lines put in beside them reach nothing. Word by word, so that lines may be broken anew everywhere.
  */
 export function reaches(old: Uint8Array, now: Uint8Array, places: readonly Place[]): boolean {
+  // What is respelled depends on layout, so it may hide a change but must not make one.
+  return [coarse, (text: Uint8Array) => text].every((spell) =>
+    changesWords(withoutRemarks(spell(old)), withoutRemarks(spell(now)), places)
+  );
+}
+
+function changesWords(old: Uint8Array, now: Uint8Array, places: readonly Place[]): boolean {
   const before = wordLines(old);
   const after = wordLines(now);
   if (before.lines.length === 0) return true;
@@ -56,8 +63,7 @@ export function reachesIn(excerpts: Abridged | null, places: readonly Place[]): 
   if (excerpts === null || places.length === 0) return false;
   const found = places.map(excerpts.find);
   if (!found.every((place) => place !== null)) return false;
-  const [old, now] = excerpts.texts.slice(0, 2).map((text) => withoutRemarks(coarse(text)));
-  return reaches(old!, now!, found);
+  return reaches(excerpts.texts[0]!, excerpts.texts[1]!, found);
 }
 
 interface WordLines {

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { shellPath } from "../../git/path-quote.ts";
 import { NOTHING } from "../entry.ts";
-import { dropFlag, inTop, mergeFile, removeFile } from "./commands.ts";
+import { dropFlag, eitherOr, inTop, mergeFile, removeFile } from "./commands.ts";
 import type { Loss } from "./loss.ts";
 import type { JudgedLoss } from "./merge.ts";
 import { mergedInto } from "./fitting.ts";
@@ -50,7 +50,11 @@ export function removal(
   }
   return [
     `${label} deleted it, and it was changed since`,
-    `${command} deletes it with what was changed, ${dropFlag(scene.path)} keeps it.` +
-    (scene.conflicted ? " If its code has moved, make the change there." : ""),
+    eitherOr(
+      `keep it: submit with ${dropFlag(scene.path)}`,
+      `delete it with what was changed${
+        scene.conflicted ? " (if its code has moved, make the change there)" : ""
+      }: ${command}`,
+    ),
   ];
 }

@@ -63,7 +63,7 @@ export function renamesBack(
     taken.add(to);
     files.push({ from, to, parent, scene });
   }
-  return { moves: byDirectory(draft, files), files, twins };
+  return { moves: inOrder(byDirectory(draft, files)), files, twins };
 }
 
 /** The other files that stand below the new name, or in place of one of its directories. */
@@ -73,6 +73,28 @@ export function obstaclesOf(draft: Draft, { from, to }: Move): string[] {
     if (draft.at(above).mode !== 0 && !draft.hasDirectory(above)) found.push(above);
   }
   return found.filter((path) => path !== from);
+}
+
+/** A move comes after those that take away what stands below its new name, or in place of one of its directories. */
+function inOrder(moves: readonly Move[]): Move[] {
+  const atOrBelow = new Map<string, Move[]>();
+  for (const move of moves) {
+    for (let path = move.from; path !== ""; path = directoryOf(path)) {
+      (atOrBelow.get(path) ?? atOrBelow.set(path, []).get(path)!).push(move);
+    }
+  }
+  const at = new Map(moves.map((move) => [move.from, move]));
+  const seen = new Set<Move>();
+  const ordered: Move[] = [];
+  const add = (move: Move | undefined): void => {
+    if (!move || seen.has(move)) return;
+    seen.add(move);
+    atOrBelow.get(move.to)?.forEach(add);
+    for (let path = directoryOf(move.to); path !== ""; path = directoryOf(path)) add(at.get(path));
+    ordered.push(move);
+  };
+  moves.forEach(add);
+  return ordered;
 }
 
 interface Places {

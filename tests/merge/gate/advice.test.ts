@@ -186,7 +186,7 @@ describe("a deleted file that is back", () => {
         const { report } = refused(dir);
         assert.match(
           report,
-          /was changed since: .* && git rm -r -- f deletes it with what was changed, --drop=f keeps it\.$/m,
+          /was changed since: choose one\.\n.* keep it: submit with --drop=f\n.* delete it .* && git rm -r -- f$/m,
         );
         mended(
           dir,
@@ -418,7 +418,7 @@ describe("what has no lines", () => {
     merge(both, ["-s", "ours"]);
     assert.match(
       refused(both).report,
-      /no lines to be merged: --drop=b keeps what stands there now, .* && git checkout \S+ -- b puts that of parent 2 in its place, with --drop=b too\.$/m,
+      /no lines to be merged: choose one\.\n.* now: submit with --drop=b\n.* parent 2 .* git checkout \S+ -- b\n +and submit with --drop=b$/m,
     );
     mended(both, { b: new2!, o: "o\n" }, undefined, "drop");
   });
@@ -637,4 +637,12 @@ test("advice of many paths is on the first of each kind", () => {
     Number,
   );
   assert.equal(rest.reduce((a, b) => a + b), 92);
+});
+
+test("a file takes its own directory's name after the others have moved out of it", () => {
+  const [tool, util] = [plan(), "helper one\nhelper two\n"];
+  const flat = { "bin/tool": tool, "bin/util.sh": util };
+  const dir = apart({ "bin/tool/tool": tool, "bin/tool/util.sh": util }, all(rm("bin"), flat), {});
+  merge(dir, ["-s", "ours"]);
+  mended(dir, flat);
 });

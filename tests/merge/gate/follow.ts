@@ -16,7 +16,7 @@ export interface Followed {
 
 /** The lines of a report that advise on a path. */
 export const adviceOf = (report: string): string[] =>
-  report.replaceAll("\n    then ", "; then ").split("\n").filter((line) =>
+  report.replace(/\n {4}(then|Either|Or|and) /g, "; $1 ").split("\n").filter((line) =>
     /^ {2}(?:Parent \d|Only parent|Both sides|It was changed|Its mode|Merging |What stands there|… and)/
       .test(line)
   ).map((line) => line.trim());
@@ -39,24 +39,20 @@ export function follow(
   const followed: Followed = { edits: [], commands: [], drops: [] };
   for (const line of adviceOf(report)) {
     const advice = line.slice(line.indexOf(": ") + 2);
-    const [, drop, what] =
-      /--drop=("\$\(printf '.*?'\)"|\$'.*?'|'.*?'|\S+) (keeps|lets)/.exec(advice) ?? [];
-    const isKept = what === "lets" || choice === "drop" ||
-      choice === "keep" && !advice.includes(" keeps it changed, ");
-    if (drop !== undefined && isKept) {
-      followed.drops.push(asShellReads(drop));
+    const [, before, drop, how, command] =
+      /^(.*?)choose one\.; Either [^:]*: submit with --drop=(.*?); Or ([^:]*): (.*)$/.exec(
+        advice,
+      ) ??
+        [];
+    const isKept = choice === "drop" || choice === "keep" && how !== "keep it changed";
+    const declared = isKept && drop || /--drop=(.*) lets this merge pass/.exec(advice)?.[1];
+    if (declared) {
+      followed.drops.push(asShellReads(declared));
       continue;
     }
-    const also = / keeps it changed, with --drop=(.*) too\.$/.exec(advice)?.[1];
+    const [said = "", also] = (command === undefined ? advice : before + command)
+      .split("; and submit with --drop=");
     if (also !== undefined) followed.drops.push(asShellReads(also));
-    const said = advice
-      .replace(/^--drop=.* keeps it deleted, /, "")
-      .replace(/ deletes it with what was changed, --drop=.*$/, "")
-      .replace(/ keeps it changed, with --drop=.*$/, "")
-      .replace(
-        /^--drop=.* keeps what stands there now(?:, |\.$)(.*?)(?: puts that of parent .*)?$/,
-        "$1",
-      );
     for (const part of said.split(/; then |(?<=there too), then /)) {
       const file = /^edit (.*?) so that /.exec(part)?.[1];
       if (file !== undefined) {

@@ -85,7 +85,7 @@ describe("the way back", () => {
     const { report } = refused(dir);
     assert.match(
       report,
-      /Parent 1 changed it, and parent 2 deleted it: --drop=f keeps it deleted, .* && git checkout [0-9a-f]{12}\^1 -- f keeps it changed, with --drop=f too\./,
+      /Parent 1 changed it, and parent 2 deleted it: choose one\.\n.* deleted: submit with --drop=f\n.* changed: .* git checkout [0-9a-f]{12}\^1 -- f\n +and submit with --drop=f$/m,
     );
     assert.doesNotMatch(report, /Only parent/);
   });
@@ -227,12 +227,12 @@ describe("names are given so that a shell and git take them, each in a command o
     const dir = apart(base, hers, (dir) => void git(dir, "rm", "-q", "-r", "."));
     merge(dir, ["-s", "ours"]);
     const { report } = refused(dir);
-    const advised = [...report.matchAll(/--drop=(.*) keeps it deleted, /mg)].map(([, drop]) =>
-      spawnSync("sh", ["-c", `printf %s ${drop}`], { encoding: "utf8" }).stdout
-    );
+    const advised = [...report.matchAll(/keep it deleted: submit with --drop=(.*)$/mg)].map((
+      [, drop],
+    ) => spawnSync("sh", ["-c", `printf %s ${drop}`], { encoding: "utf8" }).stdout);
     assert.equal(advised.length, 8);
     assert.equal(refused(dir, advised).files.length, names.length - advised.length);
-    follow(dir, /keeps it deleted, (cd .*) keeps it changed/mg, (name) => {
+    follow(dir, /keep it changed: (cd .*)$/mg, (name) => {
       assert.equal(content(dir, name), "ada wrote other words\n", name);
     });
   });

@@ -39,3 +39,26 @@ test("a word that a formatter spells as the lost line did brings nothing back", 
   step(dir, { f: "a {\n  color: red;\n}\n.c {\n  top: 0;\n}\n" });
   refuses(dir, ["f"]);
 });
+
+for (
+  const [name, line, formatted] of [
+    [
+      "a number that a wrap puts first, as in a list",
+      "(sum / 100) * rate",
+      "(sum /\n  100) * rate",
+    ],
+    ["a divisor that looks like a pattern's flags", "f(all/sum, rate)", "f(all / sum, rate)"],
+  ]
+) {
+  for (const ratio of ["1.50", "1.5"]) {
+    test(`${name} forgives nothing, beside ${ratio}`, () => {
+      const file = (code: string, ratio = "1.50") => ({
+        "a.js": `const ratio = ${ratio};\nlet one;\nlet two;\nconst total = ${code};\n`,
+      });
+      const dir = apart(file(line!), file(`${line} - refunded`), {});
+      merge(dir, ["-s", "ours"]);
+      step(dir, file(formatted!, ratio));
+      refuses(dir, ["a.js"]);
+    });
+  }
+}

@@ -74,7 +74,10 @@ describe("a binary", () => {
 test("a submodule that both moved is at a third commit: either side's may lack the other's", () => {
   const at = (digit: string): Content => ({ commit: digit.repeat(40) });
   for (const result of [at("2"), at("3")]) {
-    refuses(merged(at("1"), at("2"), at("3"), result), /other side's commit[^]*--drop=f keeps/);
+    refuses(
+      merged(at("1"), at("2"), at("3"), result),
+      /other side's commit[^]*submit with --drop=f/,
+    );
   }
   passes(merged(at("1"), at("2"), at("3"), at("4")));
   refuses(merged(null, at("2"), at("3"), at("3")), /other side's commit/);

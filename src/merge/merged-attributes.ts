@@ -1,0 +1,23 @@
+/**
+ * With `merge.renormalize`, a work tree without a `.gitattributes` at its top goes by the one that is being merged:
+ * the usual case, where the other side brings `* text=auto` along with the files it normalised. As in git, it is looked
+ * at once, when the first file's content is merged.
+ */
+import { BASE, isRegular, NOTHING, THEIRS } from "./entry.ts";
+import type { MergeState } from "./state.ts";
+import type { PathRules } from "./types.ts";
+
+export function rulesOf({ options, chosen, paths, db }: MergeState): PathRules {
+  if (!options.withTopAttributes) return options;
+  if (chosen.rules) return chosen.rules;
+  const entry = paths.get(".gitattributes");
+  // Of one that isn't settled yet, git reads the base's, or theirs where only they added one.
+  const file = !entry || entry.gone
+    ? NOTHING
+    : entry.clean
+    ? entry.result
+    : entry.stages[entry.files === 1 << THEIRS ? THEIRS : BASE];
+  return chosen.rules = isRegular(file.mode)
+    ? options.withTopAttributes(db.read(file.oid).data)
+    : options;
+}
