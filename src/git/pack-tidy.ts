@@ -7,8 +7,8 @@
  * Safe beside other processes that do the same, or gc: a pack is only removed once all its objects are
  * in one that this process has made durable; a candidate that vanishes meanwhile ends the attempt; a
  * reader that finds a pack gone lists the directory again, as git does for its own repacking. Packs
- * that say anything beyond their objects (.keep, .bitmap, .mtimes) are left alone, and so is a directory
- * with a multi-pack-index, which names its packs. Those of a promisor (.promisor) are put together by
+ * that say anything beyond their objects (.keep, .bitmap, .mtimes) are left alone, and so are those that
+ * a multi-pack-index names. Those of a promisor (.promisor) are put together by
  * themselves, into one that is marked like them.
  */
 import { Buffer } from "node:buffer";
@@ -17,6 +17,7 @@ import { AgentqError, isAgentqError } from "../errors.ts";
 import { crc32 } from "../platform/compress.ts";
 import { createHash } from "../platform/hash.ts";
 import { ioError } from "../platform/durable.ts";
+import { indexedPacks } from "./multi-pack-index.ts";
 import { oidBytes } from "./oid.ts";
 import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
 import { type PackedEntry, packHeader } from "./pack-write.ts";
@@ -78,11 +79,12 @@ function smallPacks(packDirectory: string, promisor: boolean): string[] | null {
     return null;
   }
   if (files.length < 2 * MANY) return [];
+  const indexed = indexedPacks(packDirectory, files);
+  if (indexed === null) return null;
   const suffixes = new Map<string, string[]>();
   for (const file of files) {
-    if (file.startsWith("multi-pack-index")) return null;
     const match = /^(pack-[0-9a-f]{40})\.(.+)$/.exec(file);
-    if (!match) continue;
+    if (!match || indexed.has(match[1]!)) continue;
     const list = suffixes.get(match[1]!);
     if (list) list.push(match[2]!);
     else suffixes.set(match[1]!, [match[2]!]);

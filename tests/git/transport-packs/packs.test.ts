@@ -382,15 +382,28 @@ test("tidyPacks() puts a promisor's packs together by themselves", () => {
   assert.equal(git(bare, "fsck", "--full", "--strict"), "");
 });
 
-test("tidyPacks() does nothing beside a multi-pack-index", () => {
+test("tidyPacks() leaves the packs that a multi-pack-index names", () => {
   const dir = makeRepo();
   const tips: string[] = [];
-  for (let i = 0; i < 33; i++) {
-    tips.push(commit(dir, `${i}`, { f: `${i}` }));
-    const list = [...enumerate(objectsOf(dir), [tips[i]!], tips.slice(-2, -1))];
-    storePack(join(dir, ".git/objects/pack"), objectsOf(dir), list);
-  }
+  const packs = join(dir, ".git/objects/pack");
+  const add = (count: number) => {
+    for (let i = 0; i < count; i++) {
+      tips.push(commit(dir, "next", { f: `${tips.length}` }));
+      const list = [...enumerate(objectsOf(dir), tips.slice(-1), tips.slice(-2, -1))];
+      storePack(packs, objectsOf(dir), list);
+    }
+  };
+  git(dir, "config", "gc.auto", "0");
+  add(33);
   git(dir, "multi-pack-index", "write");
-  assert.equal(tidyPacks(join(dir, ".git/objects/pack")), 0);
+  assert.equal(tidyPacks(packs), 0);
+  add(32);
+  const index = join(packs, "multi-pack-index");
+  const whole = readFileSync(index);
+  writeFileSync(index, whole.subarray(0, 200));
+  assert.equal(tidyPacks(packs), 0);
+  writeFileSync(index, whole);
+  assert.equal(tidyPacks(packs), 32);
+  git(dir, "multi-pack-index", "verify");
   assert.equal(git(dir, "fsck", "--full", "--strict"), "");
 });

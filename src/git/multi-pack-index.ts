@@ -1,0 +1,55 @@
+/** Which packs a multi-pack-index names (gitformat-pack, chunk `PNAM`). Objects are never looked up in it. */
+import { Buffer } from "node:buffer";
+import { closeSync, openSync, readdirSync, readSync } from "node:fs";
+
+const HEADER = 12;
+const ROW = 12;
+const MAX_NAMES_BYTES = 16 << 20;
+
+/**
+ * Names (`pack-…`, without suffix) in the index of a pack directory, or in the layers of an incremental one.
+ * @param files those of the directory
+ * @returns null where that can't be told: git is writing one, or it can't be read
+ */
+export function indexedPacks(packDirectory: string, files: readonly string[]): Set<string> | null {
+  if (files.includes("multi-pack-index.lock")) return null;
+  try {
+    const paths = files.includes("multi-pack-index") ? [`${packDirectory}/multi-pack-index`] : [];
+    if (files.includes("multi-pack-index.d")) {
+      const layers = `${packDirectory}/multi-pack-index.d`;
+      for (const name of readdirSync(layers)) {
+        if (name.endsWith(".lock")) return null;
+        if (name.endsWith(".midx")) paths.push(`${layers}/${name}`);
+      }
+    }
+    const lists = paths.map(namesIn);
+    return lists.every((list) => list !== null) ? new Set(lists.flat()) : null;
+  } catch {
+    return null;
+  }
+}
+
+function namesIn(path: string): string[] | null {
+  const fd = openSync(path, "r");
+  const read = (position: number, length: number): Buffer => {
+    const bytes = Buffer.alloc(length);
+    return bytes.subarray(0, readSync(fd, bytes, 0, length, position));
+  };
+  try {
+    const header = read(0, HEADER);
+    if (header.toString("latin1", 0, 4) !== "MIDX") return null;
+    const table = read(HEADER, (header[6]! + 1) * ROW);
+    for (let at = 0; at + 2 * ROW <= table.length; at += ROW) {
+      if (table.toString("latin1", at, at + 4) !== "PNAM") continue;
+      const start = Number(table.readBigUInt64BE(at + 4));
+      const length = Number(table.readBigUInt64BE(at + ROW + 4)) - start;
+      if (length > MAX_NAMES_BYTES) return null;
+      const names = read(start, length).toString("latin1").split("\0").filter(Boolean);
+      if (names.length !== header.readUInt32BE(8)) return null;
+      return names.map((name) => name.replace(/\.\w+$/, ""));
+    }
+    return null;
+  } finally {
+    closeSync(fd);
+  }
+}
