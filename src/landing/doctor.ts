@@ -10,6 +10,7 @@ import { pushCheck, type PushCheckOptions } from "./doctor-push.ts";
 import { holderOf } from "./held-lock.ts";
 import type { LanderSigns } from "./lander-signs.ts";
 import { lockLost, openQueue, type Queue, type Snapshot } from "./snapshot.ts";
+import { refusedOf } from "./status.ts";
 
 export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOptions {
   /** False: read only, so that the push check is skipped. */
@@ -142,6 +143,17 @@ async function queueCheck(queue: Queue, snapshot: Snapshot, signal?: AbortSignal
         "warn",
         `paused by ${control.paused.by}${why}`,
         `Run agentq resume${queue.options ?? ""} when the reason is gone.`,
+      );
+    }
+    const refused = refusedOf(control, snapshot);
+    if (refused !== null) {
+      const { ticket, why } = refused;
+      const at = queue.options ?? "";
+      return check(
+        "queue",
+        "warn",
+        `ticket ${ticket} could not be published, and what is behind it waits: ${why}`,
+        `Run agentq land${at} when the reason is gone; agentq cancel ${ticket}${at} takes it out.`,
       );
     }
     const lost = lockLost(queue, snapshot);

@@ -88,7 +88,8 @@ export async function statusOf(
   };
 }
 
-function refusedOf(
+/** The next ticket, if the origin has turned its publication down. */
+export function refusedOf(
   { refusals, cancelled }: Control,
   { next, unacked }: Snapshot,
 ): StatusDocument["refused"] {

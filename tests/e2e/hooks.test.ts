@@ -106,6 +106,10 @@ overBoth(
       (await run(a, ["status"])).stdout,
       /could not be published, 5 times so far.*freeze/,
     );
+    assert.match(
+      (await run(a, ["doctor"])).stdout,
+      /^warn +queue: ticket 0 could not be[^]*freeze/m,
+    );
     assert.equal(results(origin).length, 0);
     setHook(origin, "update", "exit 0\n");
     assert.equal((await run(a, ["land"])).status, 0);
