@@ -213,6 +213,7 @@ async function openWorkshop(
     onWarning: (text) => context.progress.warn(text),
     isSubmittedHere: async (ticket) =>
       (await import("./submitted-here.ts")).isSubmittedHere(context, ticket),
+    state: stateOrNull(context),
     place: {
       clone: context.repositoryOrNull(),
       remote: context.remote,
@@ -220,6 +221,15 @@ async function openWorkshop(
       isDefault: session.queue.isDefault === true,
     },
   });
+}
+
+/** Null where there is no home and none is named. */
+export function stateOrNull(context: Context): string | null {
+  try {
+    return context.stateDirectory;
+  } catch {
+    return null;
+  }
 }
 
 export const privateRepositoryPath = ({ stateDirectory }: Context, { url }: Origin): string =>

@@ -110,7 +110,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       },
     ],
     examples: [
-      'agentq submit --verify-cmd "npm test"',
+      'agentq submit --verify-cmd "npm ci && npm test"',
       "agentq submit --candidate feat/login --no-wait --json",
     ],
     load: () => import("./commands/submit.ts"),

@@ -137,7 +137,7 @@ function look(pid: number, dir: string, state: string, landed: number): Look | n
     const objects = readdirSync(join(gitDir, "objects"));
     const loose = objects.filter((name) => name.length === 2)
       .reduce((sum, name) => sum + readdirSync(join(gitDir, "objects", name)).length, 0);
-    const worktrees = join(gitDir, "agentq", "worktrees");
+    const worktrees = join(gitDir, "worktrees");
     return {
       landed,
       rss: residentBytes(pid),
@@ -147,10 +147,9 @@ function look(pid: number, dir: string, state: string, landed: number): Look | n
       packs: readdirSync(join(gitDir, "objects", "pack")).filter((name) => name.endsWith(".pack"))
         .length,
       loose,
-      worktrees: existsSync(worktrees)
-        ? readdirSync(worktrees).filter((name) => !/\.(beat|lock)$/.test(name)).length
-        : 0,
-      others: filesBelow(state) + filesBelow(gitDir, ["objects", "refs", "logs", "agentq"]),
+      worktrees: existsSync(worktrees) ? readdirSync(worktrees).length : 0,
+      others: filesBelow(state, ["checkouts"]) +
+        filesBelow(gitDir, ["objects", "refs", "logs", "agentq"]),
     };
   } catch {
     // It ended while it was looked at.

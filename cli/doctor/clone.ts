@@ -18,6 +18,7 @@ import { isInstalled } from "../../src/landing/sandbox.ts";
 import type { FoundClone } from "../broken-clone.ts";
 import type { Context } from "../context.ts";
 import { checkedOutChanges } from "../submit-request.ts";
+import { stateOrNull } from "../landing.ts";
 import { cloneDiskChecks } from "./disk.ts";
 import { namedFilters } from "./filters.ts";
 import { prePushCheck } from "./pre-push.ts";
@@ -30,7 +31,7 @@ export function cloneChecks(context: Context, { repository, problem }: FoundClon
     return [
       cloneCheck(repository),
       ...workTreeCheck(repository),
-      ...cloneDiskChecks(repository),
+      ...cloneDiskChecks(repository, stateOrNull(context)),
       ...lacks(repository),
     ];
   } catch (error) {

@@ -2,6 +2,13 @@
 import { accessSync, constants, existsSync, lstatSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Repository } from "../../src/git/repository.ts";
+import {
+  checkoutsPlace,
+  checkoutsPrefix,
+  exposedWarning,
+  nearest,
+  worktreesOf,
+} from "../../src/landing/checkouts.ts";
 import { type Check, check } from "../../src/landing/doctor-check.ts";
 import { errnoOf } from "../../src/platform/durable.ts";
 import { freeBytes, freeInodes, isNoexec, probeWriting } from "../../src/platform/probe.ts";
@@ -43,34 +50,42 @@ export function execCheck(name: string, directory: string, otherwise: string): C
 }
 
 /** The places that a landing writes to. Those of a shallow clone are in the state directory. */
-export function cloneDiskChecks({ commonDir, shallow }: Repository): Check[] {
-  if (shallow.size > 0) return [];
-  const trouble = unwritable(placesIn(commonDir));
+export function cloneDiskChecks(clone: Repository, state: string | null): Check[] {
+  if (clone.shallow.size > 0) return [];
+  const place = checkoutsPlace({ repository: clone, clone, state });
+  const { directory, isShared, isExposed } = place;
+  const trouble = unwritable([...placesIn(clone.commonDir), directory]);
   if (trouble !== null) {
     const hint = "Free some space or make it writable, or land from another clone.";
     return [check("clone-disk", "fail", `no check can run in this clone: ${trouble}`, hint)];
   }
-  const checkouts = nearest(join(commonDir, "agentq", "worktrees"));
+  const prefix = join(directory, checkoutsPrefix(clone));
+  const pools = isShared
+    ? directoriesIn(directory).filter((one) => one.startsWith(prefix))
+    : [directory];
+  const there = nearest(directory);
+  const elsewhere = "name another directory with --state or AGENTQ_STATE";
+  const spaces = spaceCheck(
+    "clone-space",
+    there,
+    "Free some space: checks run in a checkout there.",
+  );
   return [
-    ...checkoutChecks("clone-disk", commonDir),
-    ...spaceCheck("clone-space", checkouts, "Free some space: checks run in a checkout there."),
-    ...execCheck("clone-exec", checkouts, "land from a clone on another file system"),
+    isExposed
+      ? check("checkouts", "warn", exposedWarning(place), `Outside the clone, ${elsewhere}.`)
+      : check("checkouts", "ok", `checks run below ${directory}`),
+    ...checkoutChecks("clone-disk", pools),
+    ...spaces.length > 0 ? spaces : spaceCheck(
+      "clone-space",
+      nearest(worktreesOf(clone)),
+      "Free some space: merges are stored there.",
+    ),
+    ...execCheck(
+      "clone-exec",
+      there,
+      isShared ? elsewhere : "land from a clone on another file system",
+    ),
   ];
-}
-
-/** A missing directory is not created here: it would belong to whoever runs doctor. */
-function nearest(directory: string): string {
-  return isThere(directory) ? directory : nearest(dirname(directory));
-}
-
-/** A link that leads nowhere is there too: nothing can be made in its place. */
-function isThere(path: string): boolean {
-  try {
-    lstatSync(path);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** The same for a lander without a full clone. `path` is its repository's, which may have variants beside it. */
@@ -81,7 +96,7 @@ export function privateDiskChecks(path: string): Check[] {
   );
   const trouble = unwritable([parent, ...variants.flatMap(placesIn)]);
   if (trouble === null) {
-    return variants.flatMap((one) => checkoutChecks("state-disk", one)).slice(0, 1);
+    return checkoutChecks("state-disk", variants.map((commonDir) => worktreesOf({ commonDir })));
   }
   const hint =
     `Make it writable, or remove ${parent}, which is only a cache, or name another directory with --state.`;
@@ -92,8 +107,8 @@ export function privateDiskChecks(path: string): Check[] {
 const DIRECTORIES = 20_000;
 
 /** A check that ran as another user (`docker run -v`) may have left what no lander can change. */
-function checkoutChecks(name: string, gitDir: string): Check[] {
-  const tops = directoriesIn(join(gitDir, "agentq", "worktrees"));
+function checkoutChecks(name: string, pools: readonly string[]): Check[] {
+  const tops = pools.flatMap(directoriesIn);
   const open = [...tops];
   for (let i = 0; i < Math.min(open.length, DIRECTORIES); i++) {
     const directory = open[i]!;
@@ -138,7 +153,7 @@ function directoriesIn(directory: string): string[] {
 const placesIn = (gitDir: string): string[] =>
   ["agentq/worktrees", "worktrees", "objects", "objects/pack"].map((name) => join(gitDir, name));
 
-/** What is wrong with the first of them that can't be written, or made. */
+/** What is wrong with the first of them that can't be written, or made. None is made: it would belong to whoever runs doctor. */
 function unwritable(directories: readonly string[]): string | null {
   for (const directory of new Set(directories.map(nearest))) {
     if (!existsSync(directory)) return `${directory} is a link that leads nowhere`;

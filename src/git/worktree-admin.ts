@@ -46,6 +46,7 @@ export function writeMark(gitDir: string, mark: WorktreeMark): void {
 /**
  * Makes `path` a linked worktree of the repository, or finds that it is one of ours already.
  * The caller holds the worktree's lock.
+ * @param isClaimed nobody else uses a worktree of this name in any directory, and `path` lies in one of agentq's
  * @returns its git directory; null when `path` holds something that isn't ours
  */
 export function attachWorktree(
@@ -53,6 +54,7 @@ export function attachWorktree(
   path: string,
   name: string,
   commit: Oid,
+  isClaimed = false,
 ): string | null {
   // What a link leads to is somebody else's, whatever it holds.
   if (fs.lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return null;
@@ -60,26 +62,27 @@ export function attachWorktree(
   const home = fs.realpathSync(repository.commonDir);
   const admin = join(home, "worktrees");
   const dotGit = join(path, ".git");
+  const isInside = path.startsWith(home + "/");
+  const make = () => makeAdministration(admin, path, name, commit, isClaimed);
   const pointer = readText(dotGit)?.match(/^gitdir: (.*)\n?$/)?.[1];
   if (pointer !== undefined) {
     const gitDir = resolve(path, pointer);
     if (!gitDir.startsWith(admin + "/")) {
-      if (!path.startsWith(home + "/")) return null;
-      return reattach(home, path, basename(gitDir)) ??
-        makeAdministration(admin, path, name, commit);
+      if (isInside) return reattach(home, path, basename(gitDir)) ?? make();
+      return isClaimed ? make() : null;
     }
     if (readMark(gitDir) !== null && readText(join(gitDir, "gitdir"))?.trim() === dotGit) {
       return gitDir;
     }
     // git worktree prune, or a clone made anew in the same place: it was ours. Anything else isn't.
-    if (fs.existsSync(gitDir)) return null;
+    if (!isClaimed && fs.existsSync(gitDir)) return null;
   } else if (!isAbsentOrEmpty(path)) {
-    if (!path.startsWith(home + "/") || !isRegistered(admin, dotGit)) return null;
+    if (!isInside && !isClaimed || !isRegistered(admin, dotGit)) return null;
     if (mountPoints().includes(byteString(path))) return null;
     // A check removed `.git`, or made a repository of its own there.
     writingTo(dotGit, () => fs.rmSync(dotGit, { recursive: true, force: true }));
   }
-  return makeAdministration(admin, path, name, commit);
+  return make();
 }
 
 /**
@@ -122,15 +125,22 @@ function isAbsentOrEmpty(path: string): boolean {
   return stat === undefined || (stat.isDirectory() && fs.readdirSync(path).length === 0);
 }
 
-function makeAdministration(admin: string, path: string, name: string, commit: Oid): string {
+function makeAdministration(
+  admin: string,
+  path: string,
+  name: string,
+  commit: Oid,
+  isClaimed: boolean,
+): string {
   const dotGit = join(path, ".git");
   try {
     makeBelow(dirname(admin), admin);
     for (let i = 1;; i++) {
       const gitDir = join(admin, i === 1 ? name : `${name}${i}`);
-      const unfinished = readMark(gitDir) !== null &&
-        [undefined, dotGit].includes(readText(join(gitDir, "gitdir"))?.trim());
-      if (fs.existsSync(gitDir) && !unfinished) continue;
+      const named = readText(join(gitDir, "gitdir"))?.trim() ?? dotGit;
+      const isFree = readMark(gitDir) !== null &&
+        (named === dotGit || isClaimed && basename(dirname(named)) === name);
+      if (fs.existsSync(gitDir) && !isFree) continue;
       makeBelow(admin, gitDir);
       writeMark(gitDir, { v: 1, bootId: null, conversion: null });
       // As git does: while it is locked, git worktree prune leaves the unfinished thing alone.

@@ -33,6 +33,11 @@ import { SILENCE_MS, takeWorktreeLock, watchSilence, type WorktreeLock } from ".
 export interface WorktreeOptions extends CheckoutOptions {
   /** How many worktrees there may be (default 8). */
   max?: number;
+  /**
+   * A directory in the repository where each name is locked too. Given where the pool is agentq's alone and may be
+   * another one at each run (a container's): a name then has one administration, wherever its files lie.
+   */
+  home?: string;
   /** Gives the worktree settings of its own, once it is held and before files are written. */
   configure?: (path: string) => void;
   /** Checks out every file, also in a sparse clone. */
@@ -133,15 +138,23 @@ async function takeOne(
     { length: options.max ?? MAX_WORKTREES },
     (_, i) => i === 0 ? name : `${name}-${i + 1}`,
   );
-  const silence = watchSilence(root, clock, options.silenceMs);
+  const home = options.home === undefined ? root : makeDirectory(repository, options.home);
+  const places = [...new Set([home, root])];
+  const silences = places.map((place) => watchSilence(place, clock, options.silenceMs));
   const started = clock.monotonic();
   for (;;) {
     const foreign: string[] = [];
     for (const taken of names) {
-      const lock = takeWorktreeLock(root, taken);
+      const lock = takeAll(places, taken);
       if (lock === null) continue;
       try {
-        const gitDir = attachWorktree(repository, join(root, taken), taken, commit);
+        const gitDir = attachWorktree(
+          repository,
+          join(root, taken),
+          taken,
+          commit,
+          options.home !== undefined,
+        );
         if (gitDir !== null) return { lock, taken, gitDir };
       } catch (error) {
         lock.release();
@@ -161,7 +174,8 @@ async function takeOne(
       );
     }
     // All in use. An owner that nobody can prove gone is given the time to show that it lives.
-    if (names.some((busy) => silence.breakSilent(busy))) continue;
+    const isFreed = (busy: string) => silences.map((one) => one.breakSilent(busy)).every(Boolean);
+    if (names.some((busy) => !foreign.includes(busy) && isFreed(busy))) continue;
     if (clock.monotonic() - started > (options.silenceMs ?? SILENCE_MS) + 2 * POLL_MS) {
       throw new AgentqError(
         "worktree-busy",
@@ -172,6 +186,22 @@ async function takeOne(
       );
     }
     await clock.sleep(POLL_MS, options.signal);
+  }
+}
+
+/** The lock of a name in each of the directories, or none. */
+function takeAll(directories: readonly string[], name: string): WorktreeLock | null {
+  const held: WorktreeLock[] = [];
+  const release = () => held.toReversed().forEach((lock) => lock.release());
+  try {
+    for (const directory of directories) {
+      const lock = takeWorktreeLock(directory, name);
+      if (lock === null) return null;
+      held.push(lock);
+    }
+    return { release };
+  } finally {
+    if (held.length < directories.length) release();
   }
 }
 

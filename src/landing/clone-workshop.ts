@@ -1,6 +1,7 @@
 /**
  * The workshop of a real machine: merges in a clone's objects, checks in a persistent worktree.
  */
+import { join } from "node:path";
 import { parseCommit } from "../git/commit.ts";
 import { enumerate } from "../git/enumerate.ts";
 import { isAncestor } from "../git/history.ts";
@@ -14,13 +15,21 @@ import { inTurns } from "../merge/steps.ts";
 import { pipesPrepared, preparePipes } from "../platform/pipes.ts";
 import { runCommand } from "../platform/process.ts";
 import type { TicketEntry } from "./chain.ts";
+import {
+  checkoutsOf,
+  checkoutsPlace,
+  claimCheckouts,
+  exposedWarning,
+  removeCheckout,
+  worktreesOf,
+} from "./checkouts.ts";
 import { whatChecksLack, withLacks } from "./checks-lack.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { endHistoryAt } from "./landing-repository.ts";
 import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
 import { damageGuard } from "./own-damage.ts";
 import { type Pins, pinsAt } from "./pins.ts";
-import { emptyIfFull, withRoom, worktreesOf } from "./reclaim.ts";
+import { emptyIfFull, withRoom } from "./reclaim.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
 import { configureStandIn, type LanderPlace, standIn } from "./stand-in.ts";
 import { checksOf, runChecks } from "./verify.ts";
@@ -37,6 +46,8 @@ export interface CloneWorkshopOptions {
   readonly onWarning?: (text: string) => void;
   /** Whether a ticket came from the lander's clone. Default: none did. */
   readonly isSubmittedHere?: (ticket: TicketEntry) => Promise<boolean>;
+  /** The state directory, below which checks run (checkouts.ts). Default: the one for temporary files. */
+  readonly state?: string | null;
   /** Needed where the repository isn't the lander's clone. */
   readonly place?: LanderPlace;
 }
@@ -53,8 +64,11 @@ export function createCloneWorkshop(
   const warn = options.onWarning ?? options.onNote;
   let told: readonly string[] = [];
   const { guard: damage, assertStands } = damageGuard(repository, isPrivate);
+  const clone = isPrivate ? place.clone : repository;
+  const findPlace = () => checkoutsPlace({ repository, clone, state: options.state ?? null });
+  const checkouts = (where = findPlace()) => checkoutsOf(where, repository, origin.url);
   const guard: typeof damage = (work) =>
-    damage((...args) => withRoom(repository, () => work(...args), warn));
+    damage((...args) => withRoom(repository, checkouts, () => work(...args), warn));
   const boundary = [...repository.shallow];
   /** The newest answer of `contains`: asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
@@ -162,17 +176,25 @@ export function createCloneWorkshop(
     // The branch's checks, and other people's, were not written for this clone's part of the tree.
     const sparse = pins.verify.length === 0 && sparseMatcher(repository) !== null &&
       await options.isSubmittedHere?.(ticket);
-    const worktree = await objects.supplied(() =>
-      prepareWorktree(
-        repository,
-        worktreesOf(repository),
-        "verify",
-        ready.commit,
-        { signal, configure, whole: !sparse },
-      ), signal);
+    const where = findPlace();
+    const [directory, home] = [checkouts(where), worktreesOf(repository)];
+    if (where.isShared) claimCheckouts(directory, repository);
+    const worktree = await objects.supplied(
+      () =>
+        prepareWorktree(repository, directory, "verify", ready.commit, {
+          signal,
+          configure,
+          whole: !sparse,
+          home,
+        }),
+      signal,
+    );
     let forget = () => {};
     try {
+      // Left from a run that had no other place.
+      if (where.isShared) removeCheckout(join(home, worktree.name));
       const lacks = whatChecksLack(worktree.checkout);
+      if (where.isExposed) lacks.push(exposedWarning(where));
       for (const text of lacks) if (!told.includes(text)) warn?.(text);
       told = lacks;
       const { outsideSparse } = worktree.checkout;

@@ -1,6 +1,6 @@
 /** A check can fill the disk. What it left in our worktrees goes then, build caches too: else nothing could land. */
 import { statfsSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname } from "node:path";
 import { isAgentqError } from "../errors.ts";
 import type { Repository } from "../git/repository.ts";
 import { listWorktrees } from "../git/worktree.ts";
@@ -10,9 +10,6 @@ import { errnoOf } from "../platform/durable.ts";
 
 /** Too little to record a result in. */
 const LEAST = { bytes: 1 << 20, inodes: 32 };
-
-export const worktreesOf = ({ commonDir }: Repository): string =>
-  join(commonDir, "agentq", "worktrees");
 
 const emptied = (path: string): string =>
   `the disk is full: removed the files in ${path}, where checks run`;
@@ -33,6 +30,7 @@ export function emptyIfFull(path: string, warn?: (text: string) => void): void {
 /** Where `work` fails for lack of space, empties the worktrees that nobody uses; if they had files, tries once more. */
 export async function withRoom<T>(
   repository: Repository,
+  directory: () => string,
   work: () => Promise<T>,
   warn?: (text: string) => void,
 ): Promise<T> {
@@ -44,7 +42,7 @@ export async function withRoom<T>(
       let freed: string[];
       try {
         // After the last try too: a checkout that doesn't fit must not keep the room that it took.
-        freed = listWorktrees(repository, worktreesOf(repository)).filter(emptyIfFree);
+        freed = listWorktrees(repository, directory()).filter(emptyIfFree);
       } catch {
         throw error;
       }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { contained } from "../helpers/containers.ts";
 import { git, tempDir, write } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
+import { checkoutOf } from "./harness/checkout.ts";
 import { WITH_GIT } from "./harness/lfs.ts";
 import { makeOrigin, verifyCommand } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
@@ -46,7 +47,7 @@ scenario("an ignored mount keeps its place and content when the rest is cleared"
   const deep = DEBRIS["directories deeper than a path can be"];
   agentCommit(agent, { note: "1" });
   await runJson(agent, ["submit", "--verify-cmd", `mkdir a/cache && ${deep}`]);
-  const cache = join(agent.dir, ".git/agentq/worktrees/verify/a/cache");
+  const cache = join(checkoutOf(agent), "a/cache");
   const script = 'mount -t tmpfs none "$0" && touch "$0/kept" && "$@" && test -e "$0/kept"';
   agentCommit(agent, { note: "2" });
   const mounted = contained("sh", "-c", script, cache);
@@ -67,7 +68,7 @@ async function besideData() {
       ["precious", "precious"],
     );
   agentCommit(agent, { note: "2" });
-  return { agent, data, assertKept, top: join(agent.dir, ".git/agentq/worktrees/verify") };
+  return { agent, data, assertKept, top: checkoutOf(agent) };
 }
 
 for (const [point, status] of [["a", 2], [".", 0]] as const) {
@@ -89,6 +90,11 @@ scenario("a link in the worktree's place is not followed", async () => {
   assertKept();
 });
 
+/** A clone of $1 and its checkouts, both below $0. */
+const CLONE_THERE =
+  'mkdir -p "$0/checkouts" "$AGENTQ_STATE" && ln -s "$0/checkouts" "$AGENTQ_STATE" && ' +
+  'git clone -q --no-local "$1" "$0/clone" && cd "$0/clone"';
+
 for (
   const [how, check] of [
     ["to the brim", "cat /dev/zero >log"],
@@ -106,8 +112,8 @@ for (
     await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check!]);
     agentCommit(agent, { big: randomBytes(2 << 20) });
     await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "test -e big"]);
-    const script = 'mount -t tmpfs -o size=12m none "$0" && cd "$0" && ' +
-      'git clone -q --no-local "$1" . && shift && { "$@" || "$@"; }';
+    const script = 'mount -t tmpfs -o size=12m none "$0" && ' + CLONE_THERE +
+      ' && shift && { "$@" || "$@"; }';
     const wrapper = contained("sh", "-c", script, tempDir(), origin.url);
     const { status, stderr } = await run(agent, ["land"], { wrapper });
     assert.equal(status, 0, stderr);
@@ -139,8 +145,8 @@ scenario("a kept worktree follows core.symlinks", async () => {
 scenario("a checkout that doesn't fit gives its room back", async () => {
   const origin = makeOrigin();
   const agent = makeAgent(origin, { env: WITH_GIT });
-  const script = 'mount -t tmpfs -o size=8m none "$0" && cd "$0" && ' +
-    'git clone -q --no-local "$1" . && shift && ! "$@" && head -c 6M /dev/zero >room';
+  const script = 'mount -t tmpfs -o size=8m none "$0" && ' + CLONE_THERE +
+    ' && shift && ! "$@" && head -c 6M /dev/zero >room';
   const wrapper = contained("sh", "-c", script, tempDir(), origin.url);
   agentCommit(agent, { big: new Uint8Array(12 << 20) });
   await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "true"]);

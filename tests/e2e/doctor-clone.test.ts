@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { contained } from "../helpers/containers.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
+import { checkoutOf } from "./harness/checkout.ts";
 import { doctor, named } from "./harness/doctor.ts";
 import { makeOrigin, pushOutside } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
@@ -186,7 +187,7 @@ scenario("what a check left as another user", async () => {
   const a = makeAgent(makeOrigin(), { env: { PATH: "/usr/bin:/bin" } });
   agentCommit(a, { "a.txt": "a\n" });
   await runJson(a, ["submit", "--verify-cmd", "true"]);
-  const checkout = join(a.dir, ".git/agentq/worktrees/verify");
+  const checkout = checkoutOf(a);
   mkdirSync(join(checkout, "out"));
   const statusWith = async (directory: string) => {
     // Root gives the directory away and gives up its privileges; others mount one of root's over it.

@@ -1,7 +1,6 @@
 /** Doctor warns of a noexec mount only where checks run. */
 import assert from "node:assert/strict";
-import { mkdirSync } from "node:fs";
-import { git } from "../helpers/git.ts";
+import { git, tempDir } from "../helpers/git.ts";
 import { makeAgent, run } from "./harness/agent.ts";
 import type { Check } from "./harness/doctor.ts";
 import { makeOrigin } from "./harness/origin.ts";
@@ -9,9 +8,9 @@ import { scenario } from "./harness/scenario.ts";
 
 scenario("doctor warns where checks run on a noexec mount", async () => {
   const a = makeAgent(makeOrigin());
-  const dir = `${a.dir}/.git/agentq`;
-  mkdirSync(dir, { recursive: true });
-  const warned = async (option: string) => {
+  const dir = tempDir();
+  const warned = async (option: string, temporary = dir) => {
+    a.env.TMPDIR = temporary;
     const script = `/bin/mount -t tmpfs -o ${option} none "$0" && exec "$@"`;
     const wrapper = ["/usr/bin/unshare", "-Urm", "/bin/sh", "-c", script, dir];
     const { json } = await run(a, ["doctor", "--json", "--state", `${dir}/state`], { wrapper });
@@ -21,6 +20,7 @@ scenario("doctor warns where checks run on a noexec mount", async () => {
   };
   assert.deepEqual(await warned("exec"), []);
   assert.deepEqual(await warned("noexec"), ["clone-exec"]);
+  assert.deepEqual(await warned("noexec", tempDir()), []);
   git(a.dir, "fetch", "--depth=1");
   assert.deepEqual(await warned("noexec"), ["state-exec"]);
 });

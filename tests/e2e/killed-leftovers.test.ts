@@ -4,6 +4,7 @@ import { chmodSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { git, write } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
+import { checkoutToBe } from "./harness/checkout.ts";
 import { faultAt, killAtCall } from "./harness/faults.ts";
 import { makeOrigin, pushOutside } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
@@ -94,7 +95,7 @@ for (const isFirst of [true, false]) {
       git(agent.dir, "add", "-f", "gen");
       agentCommit(agent, { z: "z\n" });
       const { ticket } = await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "false"]);
-      const verify = join(agent.dir, ".git/agentq/worktrees/verify");
+      const verify = checkoutToBe(agent, origin);
       await run(agent, ["land"], faultAt(join(verify, "z"), "openat:signal=KILL"));
       assert.deepEqual(readdirSync(join(verify, "gen")), ["1"]);
       await runJson(agent, ["cancel", String(ticket)]);

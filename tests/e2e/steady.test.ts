@@ -1,9 +1,10 @@
 /** A lander that goes on and on: what it holds and what it leaves on the disk doesn't grow with what it lands. */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { git, tryGit } from "../helpers/git.ts";
 import { type Agent, makeAgent, run, start } from "./harness/agent.ts";
+import { checkoutOf } from "./harness/checkout.ts";
 import { checkLaws } from "./harness/laws.ts";
 import { makeOrigin, verifyCommand } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
@@ -59,8 +60,8 @@ scenario(
     assert.ok(median(last) < OTHER_DESCRIPTORS, String(descriptors));
     assert.ok(Math.max(...children) <= 1, String(children));
     assert.deepEqual(strays(a, origin.dir), []);
-    const worktrees = readdirSync(join(a.dir, ".git/agentq/worktrees"));
-    assert.deepEqual(worktrees.filter((name) => !name.endsWith(".beat")), ["verify"]);
+    const worktrees = readdirSync(dirname(checkoutOf(a)));
+    assert.deepEqual(worktrees.filter((name) => !/\.(beat|json)$/.test(name)), ["verify"]);
     checkLaws(origin);
   },
 );
