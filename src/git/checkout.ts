@@ -18,7 +18,13 @@ import { AgentqError, isAgentqError } from "../errors.ts";
 import type { AttributeLookup } from "./attributes.ts";
 import { removeDebris } from "./clean.ts";
 import { convertedAlike, unfilteredPaths } from "./checkout-attributes.ts";
-import { refuseMounts, restoreDirectories } from "./checkout-ground.ts";
+import {
+  lastModified,
+  refuseMounts,
+  restoreDirectories,
+  secondAfter,
+  strictSettings,
+} from "./checkout-ground.ts";
 import { noteAdded, readAdded } from "./checkout-journal.ts";
 import { type CheckoutPlan, newEntry, planCheckout } from "./checkout-plan.ts";
 import { ENOUGH_TO_SHARE, startHelper } from "./checkout-share.ts";
@@ -47,6 +53,8 @@ export interface CheckoutOptions {
   distrust?: boolean;
   /** Whether the file system takes `A` and `a` for one name. Found out unless given. */
   ignoreCase?: boolean;
+  /** Where ignored files stay, wait until a new file's mtime is in a later second than that of the one it replaces. */
+  forCaches?: boolean;
   /** Aborting stops between two files; the next checkout repairs what is half done. */
   signal?: AbortSignal;
 }
@@ -92,7 +100,7 @@ export async function checkoutTree(
     const old = options.distrust
       ? { ...readOrEmpty(indexPath, objects), timestamp: null }
       : readOrEmpty(indexPath, objects);
-    const settings = workTreeSettings(repository.config);
+    const settings = strictSettings(root, workTreeSettings(repository.config));
     const ignoreCase = options.ignoreCase ??
       (settings.ignoreCase || fs.existsSync(join(root, ".GIT")));
     const { leaves, cacheTree } = expandTree(objects, tree, {
@@ -130,7 +138,13 @@ export async function checkoutTree(
     let removed = 0;
     const clean = cleanPlan(repository, files, leaves, plan, ignoreCase);
     const strays = readAdded(repository.gitDir).filter((path) => !clean.wanted.has(path));
-    for (const path of [...plan.removals, ...strays]) {
+    const gone = [...plan.removals, ...strays];
+    // Without an index nothing tells a cache from a file of another commit.
+    const keepsIgnored = old.entries.length > 0;
+    const replaced = options.forCaches && keepsIgnored
+      ? lastModified(files, [...gone, ...plan.writes.map((at) => leaves[at]!.path)])
+      : 0;
+    for (const path of gone) {
       const stat = files.lstat(path);
       if (stat === null || stat.isDirectory()) continue;
       files.remove(path);
@@ -140,13 +154,15 @@ export async function checkoutTree(
       if (waiting) await waiting;
     }
     const debris: string[] = [];
-    // Without an index nothing tells a cache from a file of another commit.
-    const keepsIgnored = old.entries.length > 0;
-    for (const path of removeDebris({ ...clean, keepsIgnored })) {
+    let hasCaches = false;
+    const onKept = () => void (hasCaches = true);
+    const shrunk = directoriesAbove(gone);
+    for (const path of removeDebris({ ...clean, keepsIgnored, shrunk, onKept })) {
       if (path !== null) debris.push(path);
       const waiting = pause();
       if (waiting) await waiting;
     }
+    if (hasCaches) await secondAfter(replaced, options.signal);
     const indexed = new Set(
       old.entries.filter((entry) => !entry.skipWorktree).map(({ path }) => path),
     );
@@ -236,21 +252,22 @@ function cleanPlan(
   ignoreCase: boolean,
 ) {
   const wanted = new Set<string>();
-  const wantedDirectories = new Set<string>();
-  for (const { path } of leaves) {
-    if (plan.outside.has(path)) continue;
-    wanted.add(path);
-    for (let up = parentOf(path); up !== "" && !wantedDirectories.has(up); up = parentOf(up)) {
-      wantedDirectories.add(up);
-    }
-  }
+  for (const { path } of leaves) if (!plan.outside.has(path)) wanted.add(path);
   return {
     files,
     ignores: repositoryIgnores(repository, leafFiles(repository.objects, leaves, ".gitignore")),
     wanted,
-    wantedDirectories,
+    wantedDirectories: directoriesAbove(wanted),
     gitlinks: plan.gitlinks,
     outside: plan.outside,
     isRepositoryLink: (name: string) => name === ".git" || (ignoreCase && /^\.git$/i.test(name)),
   };
+}
+
+function directoriesAbove(paths: Iterable<string>): Set<string> {
+  const found = new Set<string>();
+  for (const path of paths) {
+    for (let up = parentOf(path); up !== "" && !found.has(up); up = parentOf(up)) found.add(up);
+  }
+  return found;
 }

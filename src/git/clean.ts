@@ -3,6 +3,8 @@
  *
  * What `git clean -ffd` does: ignored files stay (that build caches last is what a persistent worktree
  * is for), all others go, so that nothing that one candidate left behind makes the next pass or fail.
+ * Unlike there, a directory that has lost its last tracked file goes whole: to Python, one with nothing but
+ * `__pycache__` is still a package.
  */
 import type { IgnoreLookup } from "./ignore.ts";
 import type { WorkTree } from "./work-tree.ts";
@@ -11,6 +13,10 @@ export interface CleanPlan {
   readonly files: WorkTree;
   readonly ignores: IgnoreLookup;
   readonly keepsIgnored: boolean;
+  /** Told of each ignored path that stays. */
+  readonly onKept: () => void;
+  /** Directories that the last tree had files in, of which some are gone. */
+  readonly shrunk: ReadonlySet<string>;
   /** Paths that the new tree has, and all directories above them. */
   readonly wanted: ReadonlySet<string>;
   readonly wantedDirectories: ReadonlySet<string>;
@@ -45,6 +51,8 @@ function* cleanDirectory(plan: CleanPlan, directory: string): Generator<string |
         files.remove(path);
         yield path;
       }
+    } else if (isDirectory && plan.shrunk.has(path)) {
+      yield* cleanUntracked({ ...plan, keepsIgnored: false }, path, true);
     } else yield* cleanUntracked(plan, path, isDirectory);
   }
 }
@@ -56,7 +64,9 @@ function* cleanUntracked(
   isDirectory: boolean,
 ): Generator<string | null, void> {
   const { files, ignores, outside } = plan;
-  if (plan.keepsIgnored && !outside.has(path) && ignores.ignores(path, isDirectory)) return;
+  if (plan.keepsIgnored && !outside.has(path) && ignores.ignores(path, isDirectory)) {
+    return plan.onKept();
+  }
   if (isDirectory) {
     if (files.removeIfEmpty(path)) return;
     const below = files.list(path);

@@ -200,6 +200,17 @@ export function resetAdministration(repository: Repository, gitDir: string, whol
   }
 }
 
+/** Worktrees that a check added below `path` and that are gone now: git would refuse to add them again. */
+export function pruneBelow({ commonDir }: Pick<Repository, "commonDir">, path: string): void {
+  const admin = join(commonDir, "worktrees");
+  for (const gitDir of fs.readdirSync(admin).map((id) => join(admin, id))) {
+    const named = readText(join(gitDir, "gitdir"))?.trim();
+    const dotGit = named && resolve(gitDir, named);
+    if (!dotGit || !dirname(dotGit).startsWith(`${path}/`) || fs.existsSync(dotGit)) continue;
+    writingTo(gitDir, () => fs.rmSync(gitDir, { recursive: true, force: true }));
+  }
+}
+
 /** A worktree is sparse as its clone is, and writes files as that does, as `git worktree add` makes it. */
 function carrySettings(repository: Repository, gitDir: string, whole: boolean): void {
   const { config } = repository;

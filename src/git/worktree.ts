@@ -24,7 +24,13 @@ import { type CheckoutOptions, type CheckoutResult, checkoutTree } from "./check
 import { parseCommit } from "./commit.ts";
 import { openRepository, type Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
-import { attachWorktree, readMark, resetAdministration, writeMark } from "./worktree-admin.ts";
+import {
+  attachWorktree,
+  pruneBelow,
+  readMark,
+  resetAdministration,
+  writeMark,
+} from "./worktree-admin.ts";
 import { conversionDigest } from "./work-tree-settings.ts";
 import { emptyWorktree } from "./worktree-empty.ts";
 import { keepIndex, restoreIndex } from "./worktree-index.ts";
@@ -105,6 +111,7 @@ export async function prepareWorktree(
       emptyWorktree(path);
       return checkoutTree(linked, tree, { ...options, distrust: true });
     });
+    pruneBelow(repository, path);
     writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
     detachHead(gitDir, commit);
     linked.close();

@@ -2,7 +2,7 @@
  * Where checks run. Not inside the clone: programs look upwards (`node_modules`, `.env`, `go.work`) and would find what
  * was never committed. Not below a directory named `.git`: some pass over all that lies there (Jest finds no tests).
  *
- *   <repository>/agentq/worktrees            where that is neither: a bare repository, the lander's private one
+ *   <repository>/agentq/worktrees            of the lander's private repository, which lies in the state
  *   <state>/checkouts/<clone>-<origin>       else
  *   <tmp>/agentq-checkouts-<uid>/…           where the state is in the clone, can't be written or is mounted noexec
  *
@@ -58,7 +58,9 @@ export function checkoutsPlace({ repository, clone, state }: CheckoutsRequest): 
     const real = `${realPath(path)}/`;
     return !real.includes("/.git/") && !tops.some((top) => real.startsWith(`${top}/`));
   };
-  if (isApart(own)) return { directory: own, isShared: false, isExposed: false };
+  if (repository.commonDir !== clone?.commonDir && isApart(own)) {
+    return { directory: own, isShared: false, isExposed: false };
+  }
   const usable = [
     ...state === null ? [] : [join(state, "checkouts")],
     ...[temporaryPlace()].filter(isPrivate),

@@ -186,6 +186,7 @@ export function createCloneWorkshop(
           configure,
           whole: !sparse,
           home,
+          forCaches: true,
         }),
       signal,
     );

@@ -56,6 +56,10 @@ export function isOfConnection(error: unknown): error is AgentqError {
   return isRetryable(error) && isAgentqError(error, ...codes);
 }
 
+/** That, or what a proxy answers while its server is away: 404, a redirect, a page about maintenance. */
+export const isOutage = (error: unknown): error is AgentqError =>
+  isOfConnection(error) || isAgentqError(error, "origin-not-found", "protocol-error");
+
 /** What a landing is begun again after: that, or a `git gc` that took away a pack being written. */
 export const isPassing = (error: unknown): error is AgentqError =>
   isOfConnection(error) || isAgentqError(error, "io-error") && error.details?.pruned === true;
@@ -66,7 +70,9 @@ export const isPassing = (error: unknown): error is AgentqError =>
  */
 export function createPoller(queue: Queue, options: DutyOptions, onOutage?: () => void) {
   const { clock, signal } = options;
-  const reading = createPatience(options, isRetryable, onOutage && isOfConnection);
+  const reading = onOutage
+    ? createPatience(options, (error) => isRetryable(error) || isOutage(error), isOutage)
+    : createPatience(options, isRetryable);
   return async function next(limit = Infinity, atLeast = 0, now = false): Promise<Snapshot> {
     for (let pause = atLeast, first = now;; first = false) {
       // Jitter: many waiters must not ask in step.

@@ -1,6 +1,6 @@
 /** Merge drivers that the clone's configuration defines: `merge.<name>.driver`. */
 import { Buffer } from "node:buffer";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentqError } from "../errors.ts";
@@ -9,6 +9,7 @@ import { errnoOf, ioError, writingTo } from "../platform/durable.ts";
 import { randomBytes } from "../platform/hash.ts";
 import { byteString } from "../platform/path-bytes.ts";
 import { runCommand } from "../platform/process.ts";
+import { temporaryDirectory } from "../platform/temporary.ts";
 import type { DriverCall, DriverResult } from "./types.ts";
 
 /**
@@ -20,7 +21,7 @@ export async function runDriver(
   cwd: string,
   signal?: AbortSignal,
 ): Promise<DriverResult> {
-  const made = [mkdtempSync(join(tmpdir(), "agentq-merge-"))];
+  const made = [temporaryDirectory(tmpdir(), "agentq-merge-")];
   const write = (file: string, data: Uint8Array) => {
     made.push(file);
     writingTo(file, () => writeFileSync(file, data, { mode: 0o600, flag: "wx" }));

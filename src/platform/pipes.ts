@@ -6,10 +6,11 @@
  *
  * Where no FIFO can be made (no such program, a file system that has none) sockets have to do.
  */
-import { closeSync, constants, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
+import { closeSync, constants, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { nodeChildProcess, nodeOs, nodeStream } from "./builtins.ts";
+import { temporaryDirectory } from "./temporary.ts";
 
 /** Both ends of a pipe, as file descriptors. `read` doesn't block, `write` does. */
 export interface Pipe {
@@ -47,7 +48,7 @@ export function openPipe(): Pipe | null {
 }
 
 function makePipes(count: number): Pipe[] {
-  const directory = mkdtempSync(join(nodeOs().tmpdir(), PREFIX));
+  const directory = temporaryDirectory(nodeOs().tmpdir(), PREFIX);
   try {
     const names = namesIn(directory, count);
     const made = nodeChildProcess().spawnSync("mkfifo", ["-m", "600", ...names], {
@@ -81,7 +82,7 @@ function prepare(resolve: () => void): void {
     resolve();
   };
   try {
-    directory = mkdtempSync(join(nodeOs().tmpdir(), PREFIX));
+    directory = temporaryDirectory(nodeOs().tmpdir(), PREFIX);
     const names = namesIn(directory, 2);
     const child = nodeChildProcess().spawn("mkfifo", ["-m", "600", ...names], { stdio: "ignore" });
     child.once("error", end);
@@ -160,7 +161,7 @@ export function inputFile(bytes: Uint8Array): number | null {
   if (!possible) return null;
   let directory: string | null = null;
   try {
-    directory = mkdtempSync(join(nodeOs().tmpdir(), "agentq-input-"));
+    directory = temporaryDirectory(nodeOs().tmpdir(), "agentq-input-");
     const path = join(directory, "input");
     const fd = openSync(path, "wx", 0o600);
     try {

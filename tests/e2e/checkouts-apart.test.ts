@@ -119,3 +119,12 @@ scenario("checkouts go with their clone, or after long disuse; others stay", asy
   await land(unused, "test -e README");
   for (const path of paths.slice(2)) fs.chmodSync(join(path, "verify/a"), 0o700);
 });
+
+scenario("the directory about a bare repository and its worktrees is out of sight", async () => {
+  const origin = makeOrigin();
+  const project = tempDir();
+  git(project, "clone", "-q", "--bare", origin.dir, ".bare");
+  git(join(project, ".bare"), "worktree", "add", "-q", "../main", "main");
+  write(project, "uncommitted", "");
+  await land({ ...makeAgent(origin, { env: env() }), dir: join(project, "main") }, IS_APART);
+});

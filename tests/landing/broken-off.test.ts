@@ -183,14 +183,18 @@ describe("a turn that ends in the middle because of the origin", () => {
       const end = clock.monotonic() + 3_600_000;
       let failed = 0;
       let hiccups = 1;
+      const answers = [
+        new AgentqError("origin-not-found", "HTTP 404"),
+        new AgentqError("protocol-error", "a page about maintenance"),
+        broken("origin-unreachable"),
+      ];
       fake.interference = {
         step: (what) => {
           const isDown = clock.monotonic() < end
             ? failed > 0 || what === from
             : what === "push" && hiccups-- > 0;
           if (!isDown) return Promise.resolve();
-          failed++;
-          return Promise.reject(broken("origin-unreachable"));
+          return Promise.reject(answers[failed++ % answers.length]);
         },
       };
       // With nothing to land it would only read.
@@ -212,7 +216,7 @@ describe("a turn that ends in the middle because of the origin", () => {
       step: (what) => what === "refs" && ++asked > 0 ? Promise.reject(wrong) : Promise.resolve(),
     };
     await assert.rejects(
-      run(landQueue(queue, snapshot, { ...duty, watch: true })),
+      run(landQueue(queue, snapshot, { ...duty, watch: false })),
       (error) => error === wrong,
     );
     assert.equal(asked, 1);

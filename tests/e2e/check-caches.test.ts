@@ -1,0 +1,57 @@
+/** What one check leaves in the kept worktree doesn't decide the next. */
+import assert from "node:assert/strict";
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { git, tempDir } from "../helpers/git.ts";
+import { type Agent, agentCommit, makeAgent, runJson } from "./harness/agent.ts";
+import { results } from "./harness/chains.ts";
+import { makeOrigin } from "./harness/origin.ts";
+import { scenario } from "./harness/scenario.ts";
+
+const agentOf = (files: Record<string, string>) =>
+  makeAgent(makeOrigin({ files }), { env: { PATH: "/usr/bin:/bin" } });
+
+let commits = 0;
+async function submit(agent: Agent, check: string, status = 0): Promise<void> {
+  agentCommit(agent, { note: `${commits++}` });
+  await runJson(agent, ["submit", "--verify-cmd", check], status);
+}
+
+scenario("a cache that goes by whole seconds sees each version of a file", async () => {
+  const origin = makeOrigin({ files: { ".gitignore": "seen\n" } });
+  const agent = makeAgent(origin, { env: { PATH: "/usr/bin:/bin" } });
+  const check = 'now=$(stat -c %Y limit) && test "$now" != "$(cat seen)" && echo $now >seen';
+  for (let i = 0; i < 5; i++) {
+    agentCommit(agent, { limit: `${i}\n` });
+    await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check]);
+  }
+  await runJson(agent, ["wait", "4"]);
+  assert.deepEqual(results(origin).map(({ reason }) => reason), Array(5).fill("landed"));
+});
+
+scenario("a deleted directory goes with its ignored files; other caches stay", async () => {
+  const agent = agentOf({ ".gitignore": "cache/\n", "p/a/x": "", "p/b/x": "", "p/b/y": "" });
+  await submit(agent, "for d in . p/a p/b; do mkdir $d/cache && touch $d/cache/c; done");
+  git(agent.dir, "rm", "-q", "p/a/x", "p/b/x");
+  await submit(agent, "test ! -e p/a && test -e p/b/cache/c && test -e cache/c");
+});
+
+scenario("what the clone is set to overlook is reset all the same", async () => {
+  const agent = agentOf({ "run.sh": "exit 0\n", data: "old\n" });
+  git(agent.dir, "config", "core.fileMode", "false");
+  git(agent.dir, "config", "core.trustCtime", "false");
+  // By the second time the index is newer than the files, and their stat is believed.
+  await submit(agent, "true");
+  await submit(agent, "chmod +x run.sh && cp -p data was && echo new >data && touch -r was data");
+  await submit(agent, "test ! -x run.sh && grep old data");
+});
+
+scenario("a worktree that a failed check added is forgotten, and the user's is not", async () => {
+  const agent = agentOf({ a: "a\n" });
+  git(agent.dir, "worktree", "add", "-q", "--detach", join(tempDir(), "mine"));
+  const add = "git worktree add --detach base $AGENTQ_TIP";
+  await submit(agent, `${add} && false`, 1);
+  await submit(agent, `${add} && git worktree remove base`);
+  assert.ok(existsSync(join(agent.dir, ".git/worktrees/mine")));
+  assert.equal(readdirSync(join(agent.dir, ".git/worktrees")).length, 2);
+});
