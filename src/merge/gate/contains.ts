@@ -91,13 +91,34 @@ function lacksNegation(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Ar
   );
 }
 
+const DECORATOR = /^(?:@[\w.]|#\[\w)/;
+const LEAVES_CASE = /^(?:break|continue|return|throw)\b/;
+const CASE = /^(?:case\b.*|default):/;
+
+/** Whether lines put in are about their neighbour, a decorator or a `break`, and `now` has them for a neighbour of its own. */
+function isDetached(...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Array]): boolean {
+  const [old, own, now] = texts.map((text) =>
+    latin1(text).split("\n").map((line) => line.trim()).filter(Boolean)
+  ) as Three<string[]>;
+  if (old.length > 0 || own.length === 0) return false;
+  if (own.every((line) => DECORATOR.test(line))) {
+    return now.slice(now.lastIndexOf(own.at(-1)!) + 1).some((line) =>
+      /\b(?:def|class|fn) |\{$/.test(line)
+    );
+  }
+  return own.length === 1 && LEAVES_CASE.test(own[0]!) &&
+    now.slice(0, Math.max(0, now.indexOf(own[0]!))).some((line) => CASE.test(line));
+}
+
+type Three<T> = [T, T, T];
+
 /** Whether `now` has what `own` made of `old`. */
 export function containsEdit(old: Uint8Array, own: Uint8Array, now: Uint8Array): boolean {
   if (isRespaced(old, own)) {
     return isMergedByWords([old, now, own, now]) || latin1(now).includes(latin1(own).trim());
   }
   return !isInOtherBlock(old, own, now) && !lacksArgument(old, own, now) &&
-    !lacksNegation(old, own, now) &&
+    !lacksNegation(old, own, now) && !isDetached(old, own, now) &&
     hasEdit(old, own, now) &&
     hasEdit(withoutRemarks(old), withoutRemarks(own), withoutRemarks(now));
 }

@@ -16,7 +16,7 @@ import { findOneSided } from "./one-side.ts";
 import { type PathTexts, prepare, withoutBlanks } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
 import { isMergedAndFormatted, skeleton } from "./reformatted.ts";
-import { rejoined, respelled } from "./spelling.ts";
+import { rejoined, respelled, withSortedImports } from "./spelling.ts";
 import { BARELY, findAgreedLoss, findTextLoss, ranges, readTexts, textOf } from "./texts.ts";
 import { shared, wordCounts } from "./words.ts";
 import type { Steps } from "../steps.ts";
@@ -51,6 +51,12 @@ export function* findContentLoss(
     merged && texts[4]!,
     lost,
   );
+  if (found && versions.conflicted) {
+    const sorted = texts.map(withSortedImports);
+    const isOfOrder = sorted.some((text, i) => text !== texts[i]) &&
+      !(yield* findLossOfText(context, versions, sorted.slice(0, 4), merged && sorted[4]!, lost));
+    if (isOfOrder) return null;
+  }
   return found && renumber(found);
 }
 

@@ -9,7 +9,8 @@ import { asideOf } from "./aside.ts";
 import { contentNames } from "./copied.ts";
 import type { Loss, PathVersions } from "./loss.ts";
 import { lossSteps } from "./path.ts";
-import { findRevived, movedRemovals, withoutRemoved } from "./ported.ts";
+import { movedEdits } from "./moved-edits.ts";
+import { findRevived, withoutPorted, withoutRemoved } from "./ported.ts";
 import { linesElsewhere } from "./elsewhere.ts";
 import { writtenLines } from "./written.ts";
 import { isBackupOf, moves, standApart } from "./moved.ts";
@@ -88,7 +89,7 @@ function* compare(
 
   const changesTo = remembered((later: Oid) => lookup.differences(merged.tree, later));
 
-  const removals = yield* movedRemovals(
+  const removals = yield* movedEdits(
     db,
     new Map([...conflicted].map((path) => [path, sources(path)])),
     (side) => lookup.differences(merged.baseTree, trees[side - 1]!),
@@ -146,6 +147,8 @@ function* compare(
       };
       const removed = removals.get(path);
       let found = paths.has(path) ? yield* lossSteps(context, versions) : null;
+      const unported = found && withoutPorted(db, versions, removals, (to) => at(judged, to));
+      if (unported && !(yield* lossSteps(context, unported))) found = null;
       if (removed) {
         if (found && !(yield* lossSteps(context, withoutRemoved(db, versions, removed)))) {
           found = null;

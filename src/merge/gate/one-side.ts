@@ -159,7 +159,12 @@ function addedLines(base: Lines, side: Lines, hunk: Hunk): number[] {
     .filter((line) => !before.has(bareText(slice(side, line, 1))));
 }
 
-function isFormatterRun(base: Uint8Array, side: Uint8Array, changes: readonly Change[]): boolean {
+/** Whether a side did nothing to a file but format it, in more lines than an edit of signs has. */
+export function isFormatterRun(
+  base: Uint8Array,
+  side: Uint8Array,
+  changes: readonly Change[],
+): boolean {
   const changed = changes.reduce((sum, { removed }) => sum + removed, 0);
   return (changed >= FORMATTED_LINES || changed > 1 && isLaidOutAnew(base, side)) &&
     [unformatted, skeleton].some((bare) => bare(unspelled(base)) === bare(unspelled(side)));

@@ -83,3 +83,17 @@ export const coarse = (data: Uint8Array): Uint8Array =>
     Buffer.from(unspelled(data)).toString("latin1").replace(/\b[frb](?=["'])/g, ""),
     "latin1",
   );
+
+/** Names that one line imports, in JavaScript, Python or Rust: before them, and they. */
+const IMPORTED =
+  /^([ \t]{0,40}(?:import (?:[\w$]{1,80},? )?\{ ?|from [\w.]{1,200} import \(?|(?:pub )?use [\w:]{1,200}\{))([\w$ ,]{1,1000}[\w$])/gm;
+
+/** With those names in order, which means nothing; the very same array where that changes nothing. */
+export function withSortedImports(data: Uint8Array): Uint8Array {
+  const before = asBuffer(data).toString("latin1");
+  const text = before.replace(
+    IMPORTED,
+    (_, head: string, names: string) => head + names.split(/, ?/).sort().join(", "),
+  );
+  return text === before ? data : Buffer.from(text, "latin1");
+}

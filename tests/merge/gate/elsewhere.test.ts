@@ -73,7 +73,10 @@ describe("code that moved", () => {
     // Laid out anew.
     const apart = WIDE.replace("{ layout", "{\n    layout").replace("wide", "wide,\n");
     passes(merged(base, edited, his, { "a.js": USERS + API, "page.js": apart }));
-    refuses(merged(base, edited, his, { "a.js": USERS + API, "page.js": PAGE }), ["a.js"]);
+    refuses(merged(base, edited, his, { "a.js": USERS + API, "page.js": PAGE }), [
+      "a.js",
+      "page.js",
+    ]);
   });
 
   test("by the merge itself, to a new file or one there was, passes while it stands there", () => {

@@ -33,11 +33,11 @@ const OVERRULED = [
   ["quotes that don't expand", "echo '$A' x\n", 'echo "$A" x\n', "echo '$A' y\n", "echo '$A' y\n"],
   ["a lower limit", "max = 10\n", "max = 100\n", "max = 20\n", "max = 20\n"],
   [
-    "names in another order",
-    "from x import a\n",
-    "from x import a, b, c\n",
-    "from x import c, a, b\n",
-    "from x import a, b, c\n",
+    "arguments in another order",
+    "run(a)\n",
+    "run(a, b, c)\n",
+    "run(c, a, b)\n",
+    "run(a, b, c)\n",
   ],
   [
     "a range of years for another",

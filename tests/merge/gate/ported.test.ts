@@ -1,4 +1,5 @@
 /** One side moved code or a file, and the other deleted or rewrote some of it. */
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { git } from "../../helpers/git.ts";
 import { within } from "../settled.ts";
@@ -34,6 +35,58 @@ for (const mover of ["branch", "candidate"]) {
     refuses(settled(rewritten, pay("")), ["app.py"]);
   });
 }
+
+const canEdit = `export function canEdit(user, doc) {
+  if (doc.shared) return true;
+  audit(doc, { insecure: true });
+  for (const acl of doc.acls) {
+    check(acl);
+    break;
+  }
+  if (doc.revisions > doc.maxRevisions) {
+    return false;
+  }
+
+  if (user.guest || doc.owner === user.id) {
+    return true;
+  }
+  cache.flush(doc.tenant);
+}
+`;
+
+for (
+  const [from, to] of [
+    ["user.guest || ", ""],
+    [", { insecure: true }", ""],
+    ["    break;\n", ""],
+    ["  cache.flush(doc.tenant);\n", ""],
+    [" > ", " >= "],
+    ["doc.owner", "doc?.owner"],
+    ["doc.owner", "doc.owner.id"],
+    ["shared) return true", "shared) return false"],
+    ["(user, doc)", "(doc, user)"],
+  ] as const
+) {
+  test(`${JSON.stringify(from)} to "${to}" follows code that moved`, () => {
+    const edited = canEdit.replace(from, to);
+    const edit = { "users.js": REST + edited };
+    const moved = (code: string) => ({ "users.js": REST, "perm.js": code });
+    for (const [hers, his] of [[edit, moved(canEdit)], [moved(canEdit), edit]] as const) {
+      const base = { "users.js": REST + canEdit };
+      passes(merged(base, hers, his, moved(edited)));
+      const dir = merged(base, hers, his, moved(canEdit));
+      assert.match(refused(dir).report, /edit perm\.js so that those lines are/);
+      step(dir, moved(edited));
+      passes(dir);
+    }
+  });
+}
+
+test("code that moved need not be formatted as the other side formatted it", () => {
+  const formatted = canEdit.replaceAll(";", "");
+  const moved = { "users.js": REST, "perm.js": canEdit };
+  passes(merged({ "users.js": REST + canEdit }, { "users.js": REST + formatted }, moved, moved));
+});
 
 const remove = (path: string) => (dir: string) => void git(dir, "rm", "-f", path);
 
