@@ -22,7 +22,7 @@ import { isLaidOutAnew, type Place, SHOWN_LINES, slice } from "./layout.ts";
 import type { Loss, Lost, PathContext } from "./loss.ts";
 import { FORMATTED_LINES, skeleton } from "./reformatted.ts";
 import { renumbered, unspelled } from "./spelling.ts";
-import { isLiteral, wordCounts } from "./words.ts";
+import { isLiteral, latin1, wordCounts } from "./words.ts";
 import { bareText } from "./written.ts";
 
 /** @param texts base, ours, theirs and the result */
@@ -79,11 +79,12 @@ export function* findOneSided(
       if (hunk.take !== "conflict" && unformatted(unspelled(old)) === unformatted(unspelled(own))) {
         continue;
       }
-      if (containsEdit(old, own, now)) continue;
+      const isRenamed = hunk.take === "conflict" && keepsRenamed(old, own, now, texts[taken]!);
+      if (!isRenamed && containsEdit(old, own, now)) continue;
       // What looks like formatting may be the side's very edit.
       const end = Math.min(place.to, lines[RESULT]!.count);
       const start = Math.max(0, Math.min(place.from, end));
-      const isMended = !verbatim.has(hunk) &&
+      const isMended = !isRenamed && !verbatim.has(hunk) &&
         (unformatted(old) === unformatted(own)
           ? followsSigns(old, own, now, slice(lines[RESULT]!, start, end - start))
           : containsEdit(bare(old), bare(own), bare(now)));
@@ -110,6 +111,29 @@ export function* findOneSided(
     return lost("text", side, what, { places, regions, text: shown });
   }
   return null;
+}
+
+/**
+ * Whether a line of one word that the side deleted stands there under another name: a call, a decorator, or an entry that
+ * the taken file has in another line too. Without a word in common with the old one, it would pass for a new line.
+ */
+function keepsRenamed(
+  ...texts: [old: Uint8Array, own: Uint8Array, now: Uint8Array, taken: Uint8Array]
+): boolean {
+  const linesOf = (text: Uint8Array) =>
+    new Set(latin1(text).split("\n").map((line) => line.trim()));
+  const [old, own, now] = [linesOf(texts[0]), linesOf(texts[1]), linesOf(texts[2])];
+  if (own.difference(old).values().some(Boolean)) return false;
+  const parts = (line: string) => /^(\W*)([A-Za-z_]\w*)(\W*)$/.exec(line)?.slice(1) ?? [];
+  const shapes = new Set(
+    [...old.difference(own).difference(now)].map(parts).filter((all) => all.length > 0)
+      .map(([before, , after]) => `${before}w${after}`),
+  );
+  let words: ReturnType<typeof wordCounts> | undefined;
+  return [...now.difference(old)].map(parts).some(([before, name, after]) =>
+    name !== undefined && shapes.has(`${before}w${after}`) &&
+    (/[(@]/.test(before! + after!) || (words ??= wordCounts(texts[3])).get(name)! > 1)
+  );
 }
 
 /** The names in the lines that a side took out or put in. */

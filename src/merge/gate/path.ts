@@ -19,7 +19,7 @@ import { newMarkers, newMarkerSets, withoutUnderlines } from "./markers.ts";
 import { BARELY, readTexts, textOf } from "./texts.ts";
 import { prepare } from "./prepared.ts";
 import { wordsKept } from "./survival.ts";
-import { findTorn } from "./torn.ts";
+import { findTorn, isCutShort } from "./torn.ts";
 import { type KnownCounts, shared, wordCounts } from "./words.ts";
 import { atOnce, type Steps } from "../steps.ts";
 
@@ -65,8 +65,11 @@ export function* lossSteps(context: PathContext, versions: PathVersions): Steps<
     return findOverwritten(context, versions, lost) ?? findTorn(context.db, versions, lost);
   }
 
-  return (yield* findContentLoss(context, versions, lost)) ?? findCopied(context, versions, lost) ??
-    findTorn(context.db, versions, lost);
+  const found = (yield* findContentLoss(context, versions, lost)) ??
+    findCopied(context, versions, lost);
+  if (!found) return findTorn(context.db, versions, lost);
+  const isTorn = conflicted && isCutShort(context.db, versions, lost);
+  return isTorn ? { ...found, isTorn } : found;
 }
 
 /** Whether a file that is back is that old one: as it was, laid out anew, or with little changed. */

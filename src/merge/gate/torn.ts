@@ -36,6 +36,18 @@ export function findTorn(
   return isCut ? torn("breaks off within its last line") : null;
 }
 
+/** Of a file that lacks something: whether that is because it ends too early, be it at the end of a line. */
+export function isCutShort(db: ObjectReader, versions: PathVersions, lost: Lost): boolean {
+  const { base, ours, theirs, result } = versions;
+  if ([base, ours, theirs].some(({ oid }) => oid === result.oid)) return false;
+  if (findTorn(db, versions, lost)) return true;
+  const [one, two, now] = readTexts(db, [ours, theirs, result])?.map(linesOf) ?? [];
+  if (!one || !two || !now) return false;
+  const ending = (lines: readonly string[]) => lines.slice(-2).join("\n");
+  if (ending(one) !== ending(two) || now.join("\n").includes(ending(one))) return false;
+  return [...one, ...two].some((line) => line.startsWith(now.at(-1)!));
+}
+
 const LF = 10;
 
 const linesOf = (data: Uint8Array): string[] =>

@@ -45,3 +45,20 @@ test("a break isn't kept by that of the other side's new case", () => {
   refuses(settled(two), ["a.js"]);
   passes(settled(stop + two));
 });
+
+for (const line of ["  NAME();", "  @NAME", "  NAME,"]) {
+  test(`${line.trim()} that one side deleted isn't back under the other side's new name`, () => {
+    const file = (name: string, isUsed = true) => ({
+      "a.js":
+        `import { ${name} } from "./db.js";\n\nlet a;\nlet b;\nlet c;\nstart(\n  open(port),\n${
+          isUsed ? `${line.replace("NAME", name)}\n` : ""
+        }  listen(port),\n);\n`,
+    });
+    refuses(merged(file("reset"), file("reset", false), file("wipe"), file("wipe")), ["a.js"]);
+  });
+}
+
+test("an entry that both sides deleted may have a new one in its place", () => {
+  const file = (entry: string) => ({ "requirements.txt": `click\n${entry}pytest\n` });
+  passes(merged(file("flask\n"), file(""), file("httpx\n"), file("httpx\n")));
+});

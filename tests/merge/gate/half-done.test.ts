@@ -33,6 +33,18 @@ describe("a conflict that was settled", () => {
     });
   }
 
+  test("up to any point isn't made good by one side's version", () => {
+    const cuts = [...BOTH.matchAll(/\n/g)].slice(0, -1).flatMap((
+      { index },
+    ) => [index - 2, index + 1]);
+    for (const cut of [0, ...cuts.filter((cut) => cut > 0)]) {
+      const dir = settled(BOTH.slice(0, cut));
+      refuses(dir, ["f"]);
+      step(dir, { f: HIS });
+      refuses(dir, ["f"], /require_login/);
+    }
+  });
+
   test("without the final newline passes", () => passes(settled(BOTH.slice(0, -1))));
 
   test("with markers and a NUL can't be declared", () => {
