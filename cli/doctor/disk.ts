@@ -20,7 +20,8 @@ const LOW_INODES = 1000;
 
 export function spaceCheck(name: string, directory: string, hint: string): Check[] {
   const inodes = freeInodes(directory);
-  if (inodes !== null && inodes < LOW_INODES) {
+  const free = freeBytes(directory);
+  if (inodes !== null && inodes < LOW_INODES && (free === null || free >= MIB)) {
     return [
       check(
         name,
@@ -30,7 +31,6 @@ export function spaceCheck(name: string, directory: string, hint: string): Check
       ),
     ];
   }
-  const free = freeBytes(directory);
   if (free === null || free >= LOW_SPACE) return [];
   return [
     check(name, "warn", `only ${(free / MIB).toFixed(1)} MiB are free in ${directory}`, hint),
@@ -56,7 +56,7 @@ export function cloneDiskChecks(clone: Repository, state: string | null): Check[
   const { directory, isShared, isExposed } = place;
   const trouble = unwritable([...placesIn(clone.commonDir), directory]);
   if (trouble !== null) {
-    const hint = "Free some space or make it writable, or land from another clone.";
+    const hint = "Free some space or make it writable, or land with another clone or --state.";
     return [check("clone-disk", "fail", `no check can run in this clone: ${trouble}`, hint)];
   }
   const prefix = join(directory, checkoutsPrefix(clone));

@@ -10,7 +10,9 @@ import { makeBelow } from "../platform/make-below.ts";
 import { mountPoints } from "../platform/mount.ts";
 import { byteString } from "../platform/path-bytes.ts";
 import { systemError } from "../platform/system-error.ts";
+import { sharedBits } from "./file/shared-directory.ts";
 import type { Repository } from "./repository.ts";
+import { sharedRepositoryMode } from "./shared-repository.ts";
 import type { Oid } from "./types.ts";
 import { ownFileSettings } from "./work-tree-settings.ts";
 import { removeFile } from "../platform/remove-file.ts";
@@ -28,6 +30,8 @@ const Mark = z.object({
 export type WorktreeMark = z.infer<typeof Mark>;
 
 const MARK = "agentq";
+/** While a worktree is locked, `git worktree prune` leaves it alone: unfinished, or in a container that git can't see into. */
+const IN_USE = "agentq runs a check in it\n";
 
 /** Our mark; null where there is none that can be read. */
 export function readMark(gitDir: string): WorktreeMark | null {
@@ -112,6 +116,10 @@ function makeAccessible(path: string): void {
   }
 }
 
+/** Git trusts no administration that another user made. */
+const isOwn = (gitDir: string): boolean =>
+  readMark(gitDir) !== null && [undefined, fs.statSync(gitDir).uid].includes(process.geteuid?.());
+
 /** Whether a worktree of ours names this `.git` as its own. */
 function isRegistered(admin: string, dotGit: string): boolean {
   return fs.existsSync(admin) &&
@@ -138,13 +146,12 @@ function makeAdministration(
     for (let i = 1;; i++) {
       const gitDir = join(admin, i === 1 ? name : `${name}${i}`);
       const named = readText(join(gitDir, "gitdir"))?.trim() ?? dotGit;
-      const isFree = readMark(gitDir) !== null &&
+      const isFree = isOwn(gitDir) &&
         (named === dotGit || isClaimed && basename(dirname(named)) === name);
       if (fs.existsSync(gitDir) && !isFree) continue;
       makeBelow(admin, gitDir);
       writeMark(gitDir, { v: 1, bootId: null, conversion: null });
-      // As git does: while it is locked, git worktree prune leaves the unfinished thing alone.
-      writeFile(join(gitDir, "locked"), "initializing\n");
+      writeFile(join(gitDir, "locked"), IN_USE);
       writeFile(join(gitDir, "commondir"), "../..\n");
       writeFile(join(gitDir, "HEAD"), commit + "\n");
       removeFile(join(gitDir, "index"));
@@ -152,7 +159,6 @@ function makeAdministration(
       writeFile(join(gitDir, "gitdir"), dotGit + "\n");
       makeBelow(dirname(path), path);
       writeFile(dotGit, `gitdir: ${gitDir}\n`);
-      fs.unlinkSync(join(gitDir, "locked"));
       return gitDir;
     }
   } catch (error) {
@@ -177,7 +183,6 @@ const LEFTOVERS = [
   "SQUASH_MSG",
   "agentq-submodules",
   "index.lock",
-  "locked",
   // Repositories of submodules: their urls, objects and locks would decide the next check.
   "modules",
   "rebase-apply",
@@ -194,9 +199,38 @@ export function resetAdministration(repository: Repository, gitDir: string, whol
   makeAccessible(gitDir);
   try {
     for (const name of LEFTOVERS) fs.rmSync(join(gitDir, name), { recursive: true, force: true });
+    writeFile(join(gitDir, "locked"), IN_USE);
     carrySettings(repository, gitDir, whole);
   } catch (error) {
     throw ioError("reset", gitDir, error);
+  }
+}
+
+/** Lets `git worktree prune` and `remove` have it again. */
+export function endUse(gitDir: string): void {
+  try {
+    removeFile(join(gitDir, "locked"));
+  } catch {
+    // A check has taken the permission; the next reset restores it.
+  }
+}
+
+/** Gives what a worktree needs in the repository the permissions of `core.sharedRepository`, as far as it is this user's. */
+export function shareAdministration(repository: Repository, gitDir: string, locks: string): void {
+  const shared = sharedRepositoryMode(repository.config);
+  if (shared === 0) return;
+  const inside = (directory: string) =>
+    fs.readdirSync(directory).map((name) => join(directory, name));
+  const paths = [dirname(gitDir), gitDir, ...inside(gitDir)];
+  if (locks.startsWith(`${fs.realpathSync(repository.commonDir)}/`)) {
+    paths.push(dirname(locks), locks, ...inside(locks).filter((path) => path.endsWith(".beat")));
+  }
+  for (const path of paths) {
+    const stat = fs.lstatSync(path, { throwIfNoEntry: false });
+    if (!stat || stat.isSymbolicLink() || stat.uid !== process.geteuid?.()) continue;
+    const bits = sharedBits(stat.mode & 0o7777, shared);
+    const mode = stat.isDirectory() ? bits | (bits & 0o444) >> 2 | 0o2000 : bits;
+    if (mode !== (stat.mode & 0o7777)) writingTo(path, () => fs.chmodSync(path, mode));
   }
 }
 

@@ -26,9 +26,11 @@ import { openRepository, type Repository } from "./repository.ts";
 import type { Oid } from "./types.ts";
 import {
   attachWorktree,
+  endUse,
   pruneBelow,
   readMark,
   resetAdministration,
+  shareAdministration,
   writeMark,
 } from "./worktree-admin.ts";
 import { conversionDigest } from "./work-tree-settings.ts";
@@ -89,8 +91,15 @@ export async function prepareWorktree(
   const root = makeDirectory(repository, directory);
   const { lock, taken, gitDir } = await takeOne(repository, root, name, commit, options);
   const path = join(root, taken);
+  const share = () =>
+    shareAdministration(repository, gitDir, fs.realpathSync(options.home ?? root));
+  const release = () => {
+    endUse(gitDir);
+    lock.release();
+  };
   try {
     resetAdministration(repository, gitDir, options.whole);
+    share();
     options.configure?.(path);
     const linked = withObjects(openRepository(path), repository);
     const before = readMark(gitDir);
@@ -114,10 +123,11 @@ export async function prepareWorktree(
     pruneBelow(repository, path);
     writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
     detachHead(gitDir, commit);
+    share();
     linked.close();
-    return { path, name: taken, commit, checkout, release: () => lock.release() };
+    return { path, name: taken, commit, checkout, release };
   } catch (error) {
-    lock.release();
+    release();
     throw error;
   }
 }

@@ -18,6 +18,7 @@ import { nodeOs } from "../platform/builtins.ts";
 import { systemClock } from "../platform/clock.ts";
 import { writingTo } from "../platform/durable.ts";
 import { hash } from "../platform/hash.ts";
+import { mountView } from "../platform/mount.ts";
 import { isNoexec } from "../platform/probe.ts";
 
 export interface CheckoutsRequest {
@@ -36,7 +37,7 @@ export interface CheckoutsPlace {
   readonly isExposed: boolean;
 }
 
-const Owner = z.object({ repository: z.string(), host: z.string() });
+const Owner = z.object({ repository: z.string(), view: z.string() });
 const OWNER = "owner.json";
 /** After so long without a check, checkouts go whoever they are of: they are only a cache. In milliseconds. */
 const UNUSED_MS = 14 * 24 * 3600_000;
@@ -92,7 +93,6 @@ export function checkoutsOf(
 /** Makes a repository's directory in a shared place, after removing what others have left there. @throws `io-error` */
 export function claimCheckouts(path: string, repository: Pick<Repository, "commonDir">): void {
   const shared = dirname(path);
-  const host = nodeOs().hostname();
   writingTo(shared, () => {
     fs.mkdirSync(shared, { recursive: true, mode: 0o700 });
     // Somebody may have been quicker.
@@ -102,20 +102,21 @@ export function claimCheckouts(path: string, repository: Pick<Repository, "commo
   for (const name of writingTo(shared, () => fs.readdirSync(shared))) {
     if (name === basename(path) || !/^[0-9a-f]{12}-[0-9a-f]{6}$/.test(name)) continue;
     try {
-      sweep(join(shared, name), host, () => systemClock.monotonic() < end);
+      sweep(join(shared, name), () => systemClock.monotonic() < end);
     } catch {
       // In use again, or not ours to remove.
     }
   }
   writingTo(path, () => {
     fs.mkdirSync(path, { recursive: true });
-    const owner = JSON.stringify({ repository: realPath(repository.commonDir), host }) + "\n";
+    const real = realPath(repository.commonDir);
+    const owner = JSON.stringify({ repository: real, view: viewOf(real) }) + "\n";
     // Only where it differs: a full disk would leave it empty.
     if (readOwner(path) !== owner) fs.writeFileSync(join(path, OWNER), owner);
   });
 }
 
-function sweep(path: string, host: string, hasTime: () => boolean): void {
+function sweep(path: string, hasTime: () => boolean): void {
   if (!fs.lstatSync(path).isDirectory()) return;
   const entries = fs.readdirSync(path, { withFileTypes: true });
   // Beats are written as long as a check runs.
@@ -123,7 +124,7 @@ function sweep(path: string, host: string, hasTime: () => boolean): void {
   const isUnused = (signs.length > 0 ? signs : [path]).every((sign) =>
     Date.now() - fs.lstatSync(sign).mtimeMs > UNUSED_MS
   );
-  if (!isUnused && !isOrphan(path, host)) return;
+  if (!isUnused && !isOrphan(path)) return;
   for (const { name } of entries.filter((one) => one.isDirectory())) {
     // Taking the lock would be a sign of use.
     const lock = isUnused ? undefined : takeWorktreeLock(path, name);
@@ -141,14 +142,15 @@ function sweep(path: string, host: string, hasTime: () => boolean): void {
 }
 
 /** Another machine's or container's repository can't be seen from here. */
-function isOrphan(path: string, host: string): boolean {
+function isOrphan(path: string): boolean {
   let owner;
   try {
     owner = Owner.parse(JSON.parse(readOwner(path) ?? ""));
   } catch {
     return false;
   }
-  return owner.host === host && !fs.statSync(owner.repository, { throwIfNoEntry: false });
+  return owner.view === viewOf(owner.repository) &&
+    !fs.statSync(owner.repository, { throwIfNoEntry: false });
 }
 
 /** Removes a worktree that the caller holds. False where something stays. */
@@ -164,6 +166,9 @@ export function removeCheckout(path: string, hasTime?: () => boolean): boolean {
     return false;
   }
 }
+
+/** Equal for processes that see the same files at a path: a container may have the host's name, but not its mounts. */
+const viewOf = (path: string): string => `${nodeOs().hostname()} ${mountView(path) ?? ""}`;
 
 function readOwner(path: string): string | null {
   try {

@@ -29,7 +29,7 @@ import { endHistoryAt } from "./landing-repository.ts";
 import { noSem, notAllowed, unknownCheck } from "./not-admitted.ts";
 import { damageGuard } from "./own-damage.ts";
 import { type Pins, pinsAt } from "./pins.ts";
-import { emptyIfFull, withRoom } from "./reclaim.ts";
+import { diskNotes, emptyIfFull, withRoom } from "./reclaim.ts";
 import { isInstalled, missingSandbox, unstartableSandbox } from "./sandbox.ts";
 import { configureStandIn, type LanderPlace, standIn } from "./stand-in.ts";
 import { checksOf, runChecks } from "./verify.ts";
@@ -235,7 +235,10 @@ export function createCloneWorkshop(
       assertStands();
       // Whoever submitted it may not be who lands it, and reads only the report.
       return result.verdict === "refused"
-        ? { ...result, report: withLacks(result.report, lacks) }
+        ? {
+          ...result,
+          report: withLacks(result.report, [...lacks, ...diskNotes(worktree.path, warn)]),
+        }
         : result;
     } catch (error) {
       const why = unstartableSandbox(pins.sandbox, error);

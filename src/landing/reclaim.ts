@@ -6,7 +6,7 @@ import type { Repository } from "../git/repository.ts";
 import { listWorktrees } from "../git/worktree.ts";
 import { emptyWorktree } from "../git/worktree-empty.ts";
 import { isUnowned, takeWorktreeLock, type WorktreeLock } from "../git/worktree-lock.ts";
-import { errnoOf } from "../platform/durable.ts";
+import { errnoOf, ioError } from "../platform/durable.ts";
 
 /** Too little to record a result in. */
 const LEAST = { bytes: 1 << 20, inodes: 32 };
@@ -14,17 +14,32 @@ const LEAST = { bytes: 1 << 20, inodes: 32 };
 const emptied = (path: string): string =>
   `the disk is full: removed the files in ${path}, where checks run`;
 
-/** After a check, with the worktree still held. */
-export function emptyIfFull(path: string, warn?: (text: string) => void): void {
+function isDiskFull(path: string): boolean {
   try {
     const { bavail, bsize, blocks, ffree, files } = statfsSync(path);
     // A file system that doesn't count has a total of 0.
-    if (!(blocks > 0 && bavail * bsize < LEAST.bytes || files > 0 && ffree < LEAST.inodes)) return;
+    return blocks > 0 && bavail * bsize < LEAST.bytes || files > 0 && ffree < LEAST.inodes;
   } catch {
-    return;
+    return false;
   }
-  emptyWorktree(path);
-  warn?.(emptied(path));
+}
+
+/** After a check, with the worktree still held. True if the disk was full. */
+export function emptyIfFull(path: string, warn?: (text: string) => void): boolean {
+  if (!isDiskFull(path)) return false;
+  if (emptyWorktree(path)) warn?.(emptied(path));
+  return true;
+}
+
+/**
+ * After a check that failed: what its report is to say of the disk.
+ * @throws `io-error` where that is full without anything of the check's on it, which says nothing about the ticket
+ */
+export function diskNotes(path: string, warn?: (text: string) => void): string[] {
+  if (!emptyIfFull(path, warn)) return [];
+  if (!isDiskFull(path)) return ["the lander's disk was full when the check ended"];
+  const full = Object.assign(new Error("ENOSPC: no space left on device"), { code: "ENOSPC" });
+  throw ioError("run a check in", path, full);
 }
 
 /** Where `work` fails for lack of space, empties the worktrees that nobody uses; if they had files, tries once more. */

@@ -7,6 +7,7 @@
  * nothing can be locked, and nothing be told of a file.
  */
 import fs, { constants } from "node:fs";
+import { type IntFunction, libcFunction } from "./libc.ts";
 
 /** A locked file. It stays locked until it is closed or the process ends. */
 export interface LockedFile {
@@ -27,7 +28,7 @@ const LOCK_NB = 4;
 export function createLocked(path: string): LockedFile | null {
   const { Deno } = globalThis as unknown as { Deno?: DenoLike };
   if (Deno) return createWithDeno(Deno, path);
-  const flock = bunFlock();
+  const flock = libcFlock();
   if (flock === null) return null;
   let fd: number;
   try {
@@ -65,7 +66,7 @@ export function lockShared(path: string): { close(): void } | "held" | null {
       file.close();
       return "held";
     }
-    const flock = bunFlock();
+    const flock = libcFlock();
     if (flock === null) return null;
     const { O_RDONLY, O_NONBLOCK, O_NOFOLLOW } = constants;
     const fd = fs.openSync(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
@@ -82,14 +83,14 @@ export function lockShared(path: string): { close(): void } | "held" | null {
  * @returns false: somebody holds it so that it can't be; null: nothing can be locked here
  */
 export function lockOpen(fd: number, how: "exclusive" | "shared"): boolean | null {
-  const flock = anyFlock();
+  const flock = libcFlock();
   if (flock === null || !isOfTheSystem(fd)) return null;
   return flock(fd, (how === "exclusive" ? LOCK_EX : LOCK_SH) | LOCK_NB) === 0;
 }
 
 /** Whether {@link lockOpen} can lock anything: what takes time is done then. */
 export function canLockOpen(): boolean {
-  return anyFlock() !== null;
+  return libcFlock() !== null;
 }
 
 interface DenoFile {
@@ -98,7 +99,6 @@ interface DenoFile {
   close(): void;
 }
 interface DenoLike {
-  dlopen(library: string, symbols: object): { symbols: { flock: Flock } };
   openSync(path: string, options: Readonly<Record<string, boolean>>): DenoFile;
 }
 
@@ -126,53 +126,11 @@ function createWithDeno(Deno: DenoLike, path: string): LockedFile | null {
   };
 }
 
-type Flock = (fd: number, operation: number) => number;
-interface BunFfi {
-  dlopen(library: string, symbols: object): { symbols?: { flock?: Flock } } | Error;
-}
+let found: IntFunction | null | undefined;
 
-/** `FFIType.int32_t` of `bun:ffi`. */
-const INT = 5;
-
-let found: Flock | null | undefined;
-
-const libraries = () => {
-  const arch = process.arch === "x64" ? "x86_64" : "aarch64";
-  return ["libc.so.6", `libc.musl-${arch}.so.1`];
-};
-
-/** libc's flock; null where Bun can't be lent it. Loaded when first used: that takes a tenth of a millisecond. */
-function bunFlock(): Flock | null {
-  return found === undefined
-    ? found = borrowed((library) => {
-      const opened = bunFfi().dlopen(library, { flock: { args: [INT, INT], returns: INT } });
-      return "symbols" in opened ? opened.symbols?.flock : undefined;
-    })
-    : found;
-}
-
-/** The same of either runtime. Deno's own call takes files of its own making alone, by their paths. */
-function anyFlock(): Flock | null {
-  const { Deno } = globalThis as unknown as { Deno?: DenoLike };
-  if (!Deno) return bunFlock();
-  return found === undefined
-    ? found = borrowed((library) =>
-      Deno.dlopen(library, { flock: { parameters: ["i32", "i32"], result: "i32" } }).symbols.flock
-    )
-    : found;
-}
-
-function borrowed(from: (library: string) => Flock | undefined): Flock | null {
-  for (const library of libraries()) {
-    try {
-      const flock = from(library);
-      if (flock !== undefined) return flock;
-    } catch {
-      // Another libc, or none that may be lent.
-    }
-  }
-  return null;
-}
+/** Loaded when first used: that takes a tenth of a millisecond. Deno's own call takes files of its own making alone. */
+const libcFlock = (): IntFunction | null =>
+  found === undefined ? found = libcFunction("flock", 2) : found;
 
 /** Deno's numbers of open files haven't always been the system's. */
 function isOfTheSystem(fd: number): boolean {
@@ -186,13 +144,6 @@ function isOfTheSystem(fd: number): boolean {
   } catch {
     return false;
   }
-}
-
-/** What `bun:ffi` is made of, where it can be had: the module itself takes four times as long to load. */
-function bunFfi(): BunFfi {
-  const { Bun } = globalThis as { Bun?: { FFI?: BunFfi } };
-  if (typeof Bun?.FFI?.dlopen === "function") return Bun.FFI;
-  return (process.getBuiltinModule as unknown as (name: string) => BunFfi)("bun:ffi");
 }
 
 function unlinkQuietly(path: string): void {

@@ -1,9 +1,9 @@
 /** What one check leaves in the kept worktree doesn't decide the next. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir } from "../helpers/git.ts";
-import { type Agent, agentCommit, makeAgent, runJson } from "./harness/agent.ts";
+import { type Agent, agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { results } from "./harness/chains.ts";
 import { makeOrigin } from "./harness/origin.ts";
 import { scenario } from "./harness/scenario.ts";
@@ -55,3 +55,59 @@ scenario("a worktree that a failed check added is forgotten, and the user's is n
   assert.ok(existsSync(join(agent.dir, ".git/worktrees/mine")));
   assert.equal(readdirSync(join(agent.dir, ".git/worktrees")).length, 2);
 });
+
+scenario(
+  "git worktree prune where the checkout can't be seen leaves a running check alone",
+  async () => {
+    const agent = agentOf({ a: "a\n" });
+    const hidden =
+      'unshare -Urm sh -c \'cd "$AGENTQ_REPO" && mount -t tmpfs none "$0" && git worktree prune\' "$PWD"';
+    await submit(agent, `${hidden} && git diff --quiet HEAD`);
+    assert.doesNotMatch(git(agent.dir, "worktree", "list"), /locked/);
+  },
+);
+
+scenario("what a check needs in a shared clone is the group's too", async () => {
+  const agent = agentOf({ a: "a\n" });
+  git(agent.dir, "config", "core.sharedRepository", "group");
+  agentCommit(agent, { b: "b\n" });
+  const wrapper = ["/bin/sh", "-c", 'umask 077 && exec "$@"', "sh"];
+  await runJson(agent, ["submit", "--verify-cmd", "true"], 0, { wrapper });
+  for (const top of ["agentq", "worktrees"].map((name) => join(agent.dir, ".git", name))) {
+    for (const name of ["", ...readdirSync(top, { recursive: true }) as string[]]) {
+      assert.equal(statSync(join(top, name)).mode & 0o060, 0o060, name);
+    }
+  }
+});
+
+scenario("as a container's first process the lander collects what checks leave", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin, { env: { PATH: "/usr/bin:/bin" } });
+  const none =
+    "for i in $(seq 300); do grep -qs ') Z 1 ' /proc/[0-9]*/stat || exit 0; sleep 0.1; done; false";
+  for (const check of ["(sleep 0.1 &); sleep 0.3; exit 3", none]) {
+    agentCommit(agent, { note: check });
+    await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check]);
+  }
+  await run(agent, ["land"], { wrapper: ["/usr/bin/unshare", "-Urpf", "--mount-proc"] });
+  assert.match(results(origin)[0]!.report!, /exited 3/);
+  assert.equal(results(origin)[1]!.reason, "landed");
+});
+
+scenario(
+  "a disk that somebody else filled during a check isn't held against the ticket",
+  async () => {
+    const origin = makeOrigin();
+    const disk = tempDir();
+    const agent = makeAgent(origin, { env: { PATH: "/usr/bin:/bin" } });
+    agentCommit(agent, { a: "a\n" });
+    const check = `test -z "$FILL" || cat /dev/zero >"$FILL"; head -c 100000 /dev/zero >out`;
+    await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check]);
+    const script = 'mount -t tmpfs -o size=8m none "$0" && FILL="$0/other" exec "$@"';
+    const wrapper = ["/usr/bin/unshare", "-Urm", "/bin/sh", "-c", script, disk];
+    const { status, stderr } = await run(agent, ["land", "--state", disk], { wrapper });
+    assert.equal(status, 2, stderr);
+    assert.deepEqual(results(origin), []);
+    assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
+  },
+);

@@ -109,7 +109,7 @@ scenario("checkouts go with their clone, or after long disuse; others stay", asy
     paths.push(dirname(checkoutOf(agent)));
   }
   const owner = join(paths[2]!, "owner.json");
-  fs.writeFileSync(owner, fs.readFileSync(owner, "utf8").replace('"host":"', '"host":"other-'));
+  fs.writeFileSync(owner, fs.readFileSync(owner, "utf8").replace('"view":"', '"view":"other-'));
   for (const { dir } of [deleted, foreign]) fs.rmSync(dir, { recursive: true });
   const old = new Date(Date.now() - 15 * 24 * 3600_000);
   for (const name of fs.readdirSync(paths[1]!)) fs.utimesSync(join(paths[1]!, name), old, old);
