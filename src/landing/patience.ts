@@ -1,7 +1,7 @@
 /** Reading the queue again and again, through what may be over in a moment. */
 import { throwIfAborted } from "../platform/clock.ts";
 import { type AgentqError, isAgentqError } from "../errors.ts";
-import { wantedPause } from "../git/protocol/again.ts";
+import { isRedirect, wantedPause } from "../git/protocol/again.ts";
 import type { DutyOptions } from "./duty.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 
@@ -56,9 +56,11 @@ export function isOfConnection(error: unknown): error is AgentqError {
   return isRetryable(error) && isAgentqError(error, ...codes);
 }
 
-/** That, or what a proxy answers while its server is away: 404, a redirect, a page about maintenance. */
+/** That, or what a proxy answers while its server is away: 404, a redirect, a page about maintenance, "later". */
 export const isOutage = (error: unknown): error is AgentqError =>
-  isOfConnection(error) || isAgentqError(error, "origin-not-found", "protocol-error");
+  isOfConnection(error) || isAgentqError(error, "origin-not-found", "protocol-error") ||
+  isAgentqError(error, "server-error", "forbidden") &&
+    (isRedirect(error) || error.details?.retryAfter !== undefined);
 
 /** What a landing is begun again after: that, or a `git gc` that took away a pack being written. */
 export const isPassing = (error: unknown): error is AgentqError =>

@@ -1,14 +1,15 @@
 /** What stands in front of a large origin: replicas for readers, and compression. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { type GitServer, serveGit } from "../git/transport-http/server.ts";
 import { git } from "../helpers/git.ts";
-import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
+import { agentCommit, makeAgent, run, runJson, start } from "./harness/agent.ts";
+import { results } from "./harness/chains.ts";
 import { logLines, makeOrigin, pushOutside, type TestOrigin } from "./harness/origin.ts";
-import { scenario } from "./harness/scenario.ts";
+import { scenario, until } from "./harness/scenario.ts";
 
 const env = { AGENTQ_LEASE_TTL: "60" };
 
@@ -82,3 +83,38 @@ scenario("what a credential helper leaves running isn't waited for", async () =>
     await server.close();
   }
 });
+
+scenario(
+  "a watcher follows a repository that moves twice, and sits out a page about maintenance",
+  () =>
+    served(async (origin, server) => {
+      const a = makeAgent(origin, { env });
+      const submitter = makeAgent({ ...origin, url: origin.dir });
+      let place = "origin.git";
+      let answered = 0;
+      server.intercept = ({ url }, response) => {
+        answered++;
+        if (url.startsWith(`/${place}/`)) return false;
+        const location = place === "" ? "/maintenance.html" : url.replace("origin.git", place);
+        const isConfigured = url.startsWith("/origin.git/");
+        response.writeHead(isConfigured ? 302 : 404, isConfigured ? { location } : {}).end();
+        return true;
+      };
+      const watcher = start(a, ["land", "--watch", "--max", "3"]);
+      for (const next of ["origin.git", "", "second.git", "third.git"]) {
+        if (next !== "" && next !== place) symlinkSync(origin.dir, join(dirname(origin.dir), next));
+        [place, answered] = [next, 0];
+        await until("it has asked", () => answered > 3);
+        if (next === "") continue;
+        const before = results(origin).length;
+        agentCommit(submitter, { f: next });
+        await runJson(submitter, ["submit", "--no-wait"]);
+        await until(`it has landed at ${next}`, () => results(origin).length > before);
+        // The next move comes between two landings.
+        answered = 0;
+        if (before < 2) await until("it is idle", () => answered > 10);
+      }
+      const { status, stderr } = await watcher.done;
+      assert.equal(status, 0, stderr);
+    }),
+);

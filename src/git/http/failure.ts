@@ -89,6 +89,9 @@ export function proxyRefusal(
   });
 }
 
+const MOVED =
+  "The repository may have moved, or be down for maintenance: run it again, or use the url that it has now.";
+
 const BAD_REQUEST =
   "Check the url (http to a port for https gets this answer) and http.extraHeader; else ask the server's operator.";
 
@@ -142,6 +145,7 @@ export async function failureOf(
     details,
     retryable,
     ...(status === 400 && { hint: BAD_REQUEST }),
+    ...(status >= 300 && status < 400 && { hint: MOVED }),
   });
 }
 

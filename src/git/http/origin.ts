@@ -1,6 +1,7 @@
 /** An origin behind smart HTTP. */
+import { isAgentqError } from "../../errors.ts";
 import { pktReader } from "../pkt-line.ts";
-import { askAgain } from "../protocol/again.ts";
+import { askAgain, isRedirect } from "../protocol/again.ts";
 import { AGENT } from "../protocol/agent.ts";
 import {
   type Advertisement,
@@ -15,7 +16,7 @@ import { checkPushCapabilities } from "../protocol/receive-pack.ts";
 import { pushShown, type ShownWire } from "../protocol/shown.ts";
 import type { UploadWire } from "../protocol/upload-wire.ts";
 import type { Origin } from "../types.ts";
-import { openSmartHttp, type Service, type SmartOptions } from "./smart.ts";
+import { openSmartHttp, type Service, type SmartHttp, type SmartOptions } from "./smart.ts";
 
 export interface HttpOriginOptions extends SmartOptions, ReadingOptions {
   /** How long a ref that was made may be missing from the lists, in milliseconds. */
@@ -23,12 +24,30 @@ export interface HttpOriginOptions extends SmartOptions, ReadingOptions {
 }
 
 export function openHttpOrigin(url: URL, printable: string, options: HttpOriginOptions): Origin {
-  const server = openSmartHttp(url, options);
+  let server = openSmartHttp(url, options);
+  /** The one before it, whose last requests may be under way. */
+  let retired: SmartHttp | null = null;
   let uploads: Promise<Advertisement> | null = null;
   let receives: Promise<Advertisement> | null = null;
 
+  /** Only a first request is redirected. Where a read meets a redirect, or fails behind one, the next is a first one again. */
+  async function orFromStart<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const asked = server;
+    try {
+      return await askAgain(work, signal);
+    } catch (error) {
+      const isMoved = asked.isRedirected || isAgentqError(error) && isRedirect(error);
+      if (isMoved && asked === server && !signal?.aborted) {
+        retired?.close();
+        [retired, server] = [server, openSmartHttp(url, options)];
+        uploads = receives = null;
+      }
+      throw error;
+    }
+  }
+
   const advertise = (service: Service, signal?: AbortSignal): Promise<Advertisement> =>
-    askAgain(() => advertiseOnce(service, signal), signal);
+    orFromStart(() => advertiseOnce(service, signal), signal);
 
   async function advertiseOnce(service: Service, signal?: AbortSignal): Promise<Advertisement> {
     const reader = pktReader(await server.advertise(service, signal), server.name);
@@ -71,7 +90,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     list: (signal) => uploadPack(true, signal),
     offer: (signal) => uploadPack(true, signal),
     ask: (_asking, advertisement, request, read, signal) =>
-      askAgain(async () => {
+      orFromStart(async () => {
         const answer = await server.call("git-upload-pack", request(advertisement), {
           ...(advertisement.version === 2 ? { version: advertisement.version } : {}),
           signal,
@@ -143,6 +162,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
       pushShown(shown, updates, objects, pushOptions, options.shownMs),
     close() {
       for (const ending of lingering) ending.abort();
+      retired?.close();
       server.close();
     },
   };

@@ -32,6 +32,8 @@ export type Service = "git-upload-pack" | "git-receive-pack";
 export interface SmartHttp {
   /** How the server is called in messages. */
   readonly name: string;
+  /** Requests go elsewhere than to the url that it was opened with. */
+  readonly isRedirected: boolean;
   advertise(
     service: Service,
     signal?: AbortSignal,
@@ -80,6 +82,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   let told = false;
   /** The server's place as long as no redirect has led elsewhere: secrets stay there. */
   const home = base.origin;
+  const first = base;
   const name = () => redactUrl(base.href);
 
   /** `http.extraHeader`: it may carry a token, so it goes where it was configured for. */
@@ -168,6 +171,9 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   return {
     get name() {
       return name();
+    },
+    get isRedirected() {
+      return base !== first;
     },
     async advertise(service, signal) {
       const suffix = `/info/refs?service=${service}`;

@@ -56,3 +56,8 @@ export async function askAgain<T>(
     }
   }
 }
+
+/** Whether a server answered with a redirect that wasn't followed. */
+export function isRedirect({ details }: AgentqError): boolean {
+  return typeof details?.status === "number" && Math.floor(details.status / 100) === 3;
+}
