@@ -17,6 +17,7 @@ import { type PathTexts, prepare, withoutBlanks } from "./prepared.ts";
 import { withoutPutAgain } from "./put-again.ts";
 import { isMergedAndFormatted, skeleton } from "./reformatted.ts";
 import { rejoined, respelled, withSortedImports } from "./spelling.ts";
+import { withoutSubstituted } from "./substituted.ts";
 import { BARELY, findAgreedLoss, findTextLoss, ranges, readTexts, textOf } from "./texts.ts";
 import { shared, wordCounts } from "./words.ts";
 import type { Steps } from "../steps.ts";
@@ -56,6 +57,8 @@ export function* findContentLoss(
     const isOfOrder = sorted.some((text, i) => text !== texts[i]) &&
       !(yield* findLossOfText(context, versions, sorted.slice(0, 4), merged && sorted[4]!, lost));
     if (isOfOrder) return null;
+    const undone = versions.isPartial ? null : withoutSubstituted(texts.slice(0, 4));
+    if (undone && !(yield* findLossOfText(context, versions, undone, null, lost))) return null;
   }
   return found && renumber(found);
 }
