@@ -46,8 +46,13 @@ function* cleanDirectory(plan: CleanPlan, directory: string): Generator<string |
       yield path;
     } else if (wanted.has(path)) continue;
     else if (wantedDirectories.has(path)) {
-      if (isDirectory) yield* cleanDirectory(plan, path);
-      else {
+      if (isDirectory) {
+        // All that is untracked in an ignored directory is ignored, whatever other rules say.
+        const ignores = plan.ignores.ignores(path, true)
+          ? { ...plan.ignores, ignores: () => true }
+          : plan.ignores;
+        yield* cleanDirectory({ ...plan, ignores }, path);
+      } else {
         files.remove(path);
         yield path;
       }

@@ -21,7 +21,7 @@ const Mark = z.object({
   v: z.literal(1),
   /** The boot of the machine in which the files were last made right; null: they never were. */
   bootId: z.nullable(z.string()),
-  /** conversionDigest() at that time. */
+  /** conversionDigest() at that time, and the permissions that the umask left. */
   conversion: z.nullable(z.string()),
   /** The stamp of the index that was written then (worktree-index.ts). */
   index: z.optional(z.string()),

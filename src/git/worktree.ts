@@ -20,6 +20,7 @@ import { type Clock, systemClock } from "../platform/clock.ts";
 import { errnoOf, ioError } from "../platform/durable.ts";
 import { processIdentity } from "../platform/host.ts";
 import { makeBelow } from "../platform/make-below.ts";
+import { modeOfNew } from "../platform/umask.ts";
 import { type CheckoutOptions, type CheckoutResult, checkoutTree } from "./checkout.ts";
 import { parseCommit } from "./commit.ts";
 import { openRepository, type Repository } from "./repository.ts";
@@ -106,7 +107,7 @@ export async function prepareWorktree(
     const now = {
       v: 1,
       bootId: processIdentity().bootId,
-      conversion: conversionDigest(linked),
+      conversion: `${conversionDigest(linked)} ${modeOfNew(0o777)}`,
     } as const;
     const trusted = restoreIndex(gitDir, before?.index) && now.bootId !== null &&
       before?.bootId === now.bootId &&

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { git, tempDir } from "../helpers/git.ts";
+import { git, tempDir, write } from "../helpers/git.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { results } from "./harness/chains.ts";
 import { makeOrigin } from "./harness/origin.ts";
@@ -111,3 +111,23 @@ scenario(
     assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
   },
 );
+
+scenario("an ignored directory keeps its cache though a file in it is tracked", async () => {
+  const agent = agentOf({ ".gitignore": "build/\n" });
+  write(agent.dir, "build/.gitkeep", "");
+  git(agent.dir, "add", "-f", "build");
+  await submit(agent, "mkdir build/sub && touch build/a.o build/sub/b.o stray");
+  await submit(agent, "test -e build/a.o && test -e build/sub/b.o && test ! -e stray");
+});
+
+scenario("an earlier lander's umask doesn't stay", async () => {
+  const agent = agentOf({ a: "a\n" });
+  const under = async (umask: string, check: string) => {
+    agentCommit(agent, { note: check });
+    const wrapper = ["/bin/sh", "-c", `umask ${umask} && exec "$@"`, "sh"];
+    await runJson(agent, ["submit", "--verify-cmd", check], 0, { wrapper });
+  };
+  await under("077", "sleep 1");
+  await under("077", "true");
+  await under("022", "test $(stat -c %a a) = 644");
+});
