@@ -14,11 +14,15 @@ import { alignChanges } from "../text/hunks.ts";
 import { classifyLines, type Lines, splitLines } from "../text/lines.ts";
 import { withoutRemarks } from "./contains.ts";
 import { lineOf, slice } from "./layout.ts";
-import { tokensOf } from "./tokens.ts";
+import { latin1 } from "./words.ts";
 
 const [BASE, RESULT] = [0, 3];
 /** Changes of more lines than this aren't paired line by line. */
 const LINES = 20;
+
+/** Nothing is left out: a line that is undone must differ in nothing else, not in a bracket nor in a blank. */
+const tokensOf = (text: Uint8Array): string[] =>
+  latin1(text).match(/[\w\x80-\xff]+|[<>=!&|+*/%^-]+|[^]/g) ?? [];
 
 interface Substitution {
   readonly from: string;
@@ -84,7 +88,9 @@ export function withoutSubstituted(texts: readonly Uint8Array[]): Uint8Array[] |
 /** Null unless two lines of code differ in exactly one token. */
 function substitution(a: Lines, old: number, b: Lines, now: number): Substitution | null {
   if (/^\s*(?:#|\/[/*]|\*|--)/.test(lineOf(b, now))) return null;
-  const [before, after] = [slice(a, old, 1), slice(b, now, 1)].map(withoutRemarks).map(tokensOf);
+  const both = [slice(a, old, 1), slice(b, now, 1)];
+  if (latin1(withoutRemarks(both[0]!)) === latin1(withoutRemarks(both[1]!))) return null;
+  const [before, after] = both.map(tokensOf);
   if (before!.length !== after!.length) return null;
   const [at, more] = [...before!.keys()].filter((i) => before![i] !== after![i]);
   return at === undefined || more !== undefined
