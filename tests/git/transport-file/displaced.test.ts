@@ -12,7 +12,7 @@ import {
   rmSync,
   symlinkSync,
 } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { isAgentqError } from "../../../src/errors.ts";
 import { openOrigin } from "../../../src/git/origin.ts";
@@ -193,13 +193,17 @@ function hook({ bare }: Setup, name: string, script: string): void {
 test("a push whose origin is moved away while its refs move is of unknown outcome, and found when it is back", async () => {
   const at = await setup();
   const { bare, away, work, second, origin } = at;
-  // Opening the reflog waits for who reads it: that is after the last look and before the first ref moves.
-  mkdirSync(join(bare, "logs/refs/heads"), { recursive: true });
-  shell(`mkfifo '${bare}/logs/refs/heads/main'`);
+  // Reflogs are written after the last look and before the first ref moves. As named pipes, the first tells
+  // that the push has come so far, and the second keeps it there until the origin is moved.
+  const [reached, held] = updates(at).map(({ ref }) => `logs/${ref}`) as [string, string];
+  for (const log of [reached, held]) {
+    mkdirSync(dirname(join(bare, log)), { recursive: true });
+    shell(`mkfifo '${bare}/${log}'`);
+  }
   const reader = spawn("/bin/sh", [
     "-c",
-    `while ! [ -L '${bare}/refs/heads/main.lock' ]; do sleep 0.01; done; sleep 0.2
-     mv '${bare}' '${away}' && cat '${away}/logs/refs/heads/main'`,
+    `cat '${bare}/${reached}' && rm '${bare}/${reached}' &&
+     mv '${bare}' '${away}' && cat '${away}/${held}'`,
   ], { stdio: "ignore" });
   const ended = new Promise((resolve) => reader.once("exit", resolve));
   const outcome = await origin.push(updates(at), openRepository(work).objects);
