@@ -106,14 +106,28 @@ async function check(name: string, command: string, args: readonly string[]): Pr
   return good;
 }
 
+/** Why each test failed, said again at the end: of a long log, that is the part that is kept and read. */
+const reasons: string[] = [];
+const ENTITIES = { lt: "<", gt: ">", amp: "&", quot: '"', apos: "'", "#10": "\n" };
+
+/** The name of a JUnit `testcase` that failed, and the start of its error. */
+function reasonOf(testcase: string): string {
+  const name = /\bname="([^"]*)"/.exec(testcase)?.[1] ?? "";
+  const error = /<(?:failure|error)[^>]*>([^<]*)/.exec(testcase)?.[1] ?? "";
+  return `${name}\n${error.slice(0, 1500)}`
+    .replace(
+      /&(lt|gt|amp|quot|apos|#10);/g,
+      (_, entity: keyof typeof ENTITIES) => ENTITIES[entity],
+    );
+}
+
 /** Counts a JUnit report; null when there is none to count. */
-function count(report: string): { passed: number; failed: number; skipped: number } | null {
+function count(report: string): { passed: number; failed: string[]; skipped: number } | null {
   if (!existsSync(report)) return null;
   const cases = readFileSync(report, "utf8").split("<testcase").slice(1);
-  const of = (pattern: RegExp) => cases.filter((one) => pattern.test(one)).length;
-  const skipped = of(/<skipped/);
-  const bad = of(/<failure|<error/);
-  return { passed: cases.length - bad - skipped, failed: bad, skipped };
+  const skipped = cases.filter((one) => /<skipped/.test(one)).length;
+  const bad = cases.filter((one) => /<failure|<error/.test(one)).map(reasonOf);
+  return { passed: cases.length - bad.length - skipped, failed: bad, skipped };
 }
 
 /** What a suite printed, without the lines of tests that passed: what failed is easier to find. */
@@ -136,16 +150,17 @@ async function suite(
   await rm(scratch, { recursive: true, force: true }).catch((error) =>
     console.log(`left behind: ${error}`)
   );
-  const ran = counts ? counts.passed + counts.failed : 0;
+  const ran = counts ? counts.passed + counts.failed.length : 0;
   passed += counts?.passed ?? 0;
-  let bad = counts?.failed ?? 0;
+  let bad = counts?.failed.length ?? 0;
   if (ran === 0 || (bad === 0 && result.code !== 0)) bad += 1;
   // A skipped test shows nothing: it counts against the run.
   bad += counts?.skipped ?? 0;
   failed += bad;
+  reasons.push(...(counts?.failed ?? []).map((reason) => `FAILED in ${name}: ${reason}`));
   console.log(
     `${bad === 0 ? "ok    " : "FAILED"} ${name}: ${counts?.passed ?? 0} passed, ${
-      counts?.failed ?? 0
+      counts?.failed.length ?? 0
     } failed, ${counts?.skipped ?? 0} skipped (${result.seconds} s)`,
   );
   if (bad > 0) console.log(withoutPasses(result.output).slice(-100_000));
@@ -210,6 +225,7 @@ async function main(): Promise<number> {
   await Promise.all(Array.from({ length: LANES }, async () => {
     while (waiting.length > 0) await waiting.shift()!();
   }));
+  for (const reason of reasons.slice(0, 20)) console.log(`\n${reason}`);
   console.log(`\n${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }
