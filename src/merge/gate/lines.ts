@@ -6,6 +6,7 @@
  *  a base line that the side edited (one for one) ──────────────────▶ judged with its hunk
  *  another number for the same name ────────────────────────────────▶ kept
  *  one of the words that only this side brought is there ───────────▶ kept: reworded, joined, moved
+ *  its place has all its words in their order, in a longer line ────▶ kept: extended
  *  its place has it with a new word, or as many words that are new ─▶ kept: adapted, written anew
  *  else ────────────────────────────────────────────────────────────▶ dropped
  * ```
@@ -61,7 +62,7 @@ export function droppedLines(layout: Layout, hunk: Hunk): number[] {
     const isLost = isShort
       ? how === "alone" && !beside.isAdapted(words) && !beside.isSaid(words)
       : isGone(layout, words, how, beside);
-    if (isLost) dropped.push(i);
+    if (isLost && (isShort || !beside.isExtended(i))) dropped.push(i);
   }
   if (dropped.length === 0) return [];
   const lost = new Set(dropped.flatMap((i) => [...wordCounts(slice(side, i, 1)).keys()]));
@@ -174,6 +175,8 @@ function isGone(layout: Layout, own: KnownCounts, how: PutIn, beside: BesideHunk
 interface BesideHunk {
   /** Whether a line that nobody had stands at the place, and is this one with some other, new words. */
   isAdapted(words: KnownCounts): boolean;
+  /** Whether a line that nobody had stands at the place, and is this one of the side's with more: `export function f(`. */
+  isExtended(line: number): boolean;
   /**
    * Whether the other side put in, at the same place, a line with mostly these words, and it is there: with all of
    * them, or with none but them. What has another word in a word's place is something else.
@@ -204,6 +207,12 @@ function besideHunk(layout: Layout, hunk: Hunk): BesideHunk {
     }
     return lines;
   });
+  const fresh = once(() => {
+    const { from, to } = placeOf(layout, hunk);
+    const lines: string[] = [];
+    for (let i = from; i < to; i++) if (isFresh(layout, i)) lines.push(inOrder(result, i));
+    return lines;
+  });
   const isSaidAt = (i: number): boolean =>
     i < hunk.ours + hunk.oursCount && known.keys.result.has(keys.other[i]!) &&
     !known.keys.base.has(keys.other[i]!);
@@ -222,6 +231,10 @@ function besideHunk(layout: Layout, hunk: Hunk): BesideHunk {
   });
   return {
     isAdapted: (words) => alike(words, adapted()),
+    isExtended: (line) => {
+      const own = inOrder(layout.side, line);
+      return own.trim().includes(" ") && fresh().some((one) => left-- > 0 && one.includes(own));
+    },
     isSaid: (words) => {
       const { lines, groups } = said();
       const same = lines.filter((line) =>
@@ -232,6 +245,10 @@ function besideHunk(layout: Layout, hunk: Hunk): BesideHunk {
     numbered: once(() => numberedLines(layout, hunk)),
   };
 }
+
+/** The words of a line, with a blank on either side of each. */
+const inOrder = (text: Layout["side"], line: number): string =>
+  ` ${wordList(slice(text, line, 1)).join(" ")} `;
 
 /** Whether all of these words are among those, whatever joins them. */
 function isWithin(words: KnownCounts, those: KnownCounts): boolean {

@@ -16,6 +16,7 @@ import { writtenLines } from "./written.ts";
 import { isBackupOf, moves, standApart } from "./moved.ts";
 import { remembered } from "./remembered.ts";
 import { repeatedLines } from "./put-again.ts";
+import { findSharedEnd } from "./shared-ends.ts";
 import { findUnpaired } from "./unpaired.ts";
 import { countOf, type Counts } from "./words.ts";
 import type { CommitGraph } from "../graph.ts";
@@ -155,7 +156,8 @@ function* compare(
         }
         found ??= findRevived(db, versions, removed);
       }
-      found ??= findUnpaired(db, versions, judged === tree ? at(tip, where) : result);
+      const latest = judged === tree ? at(tip, where) : result;
+      found ??= findUnpaired(db, versions, latest) ?? findSharedEnd(db, versions, latest);
       if (
         found && conflicted.has(path) &&
         standApart(db, find, { path, where, ...three, result }, all)
@@ -166,7 +168,9 @@ function* compare(
         ? {
           ...found,
           where,
-          what: `is ${shownPath(pathText(where))} in the merge, which ${found.what}`,
+          what: `is ${shownPath(pathText(where))} ${
+            judged === tree ? "in the merge" : "by now"
+          }, which ${found.what}`,
         }
         : found;
     };

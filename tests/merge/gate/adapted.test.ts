@@ -1,5 +1,6 @@
 /** What one side put in, adapted by the merge to what the other side renamed: the textbook semantic conflict. */
 import { describe, test } from "node:test";
+import * as settled from "../settled.ts";
 import { merged, passes, refuses } from "./repo.ts";
 
 const handlers = (call: string): string =>
@@ -57,4 +58,16 @@ test("words that the other side didn't bring make no adaption", () => {
   const his = base + "get(key3, plain)\nget(key4, plain)\n";
   passes(put(hers, his, hers + "get(key3, fancy)\nget(key4, fancy)\n", base));
   refuses(put(hers, his, hers + "get(key3, plain)\nset(key8, plain)\n", base), ["h.py"]);
+});
+
+test("a new function may gain what the other side gave to all others, in place of the list of exports", () => {
+  const add = "function add(a, b) {\n  return a + b;\n}\n";
+  const zero = "function zero() {\n  return 0;\n}\n";
+  const texts = [
+    `${add}\nmodule.exports = { add };\n`,
+    `export ${add}`,
+    `${add}\n${zero}\nmodule.exports = { add, zero };\n`,
+  ] as const;
+  settled.passes(texts, `export ${add}\nexport ${zero}`);
+  settled.refused(texts, `export ${add}\nexport function () {\n  return 0;\n}\n`, /function zero/);
 });
