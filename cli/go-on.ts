@@ -8,12 +8,20 @@ export function upstreamName({ remote }: Context, branch: string): string {
   return `${isName(remote) ? remote : "origin"}/${branch}`;
 }
 
-/** Names the commands, when merging the branch is what is asked for. */
-export function goOnBy(context: Context, branch: string, document: ResultDocument): void {
+/**
+ * Names the commands, when merging the branch is what is asked for.
+ * @param afterWarning they answer a warning, and so are said where that is: when quiet, too
+ */
+export function goOnBy(
+  context: Context,
+  branch: string,
+  document: ResultDocument,
+  afterWarning = false,
+): void {
   // Without paths it is no conflict: what has no commit in common can't be merged.
   if (document.reason !== "merge refused" || document.files.length === 0) return;
   const commands = mergeCommands(context, branch);
-  context.progress.line(
+  context.progress[afterWarning ? "remedy" : "line"](
     `to go on, with ${
       document.candidate.slice(0, 12)
     } checked out: ${commands}; settle it so that ` +

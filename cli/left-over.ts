@@ -21,13 +21,18 @@ export async function warnOfUnfinished(
   submissions: Submissions,
   records: readonly SubmissionRecord[],
 ): Promise<void> {
-  for (const { candidate, submission, by } of records) {
+  for (const { candidate, submission, by, repository } of records) {
     if (by !== undefined && !isFree(by)) continue;
     // It may have ended well since it was listed.
     const now = await submissions.list({ undelivered: true });
     if (!now.some((one) => one.submission === submission && !isBeingSent(one))) continue;
+    // Clones may share a state directory: nobody is to take a neighbour's for their own.
+    const isOwn = context.repositoryOrNull()?.commonDir === repository;
+    const from = isOwn ? "" : ` from another clone, ${repository},`;
     context.progress.warn(
-      `a submit of ${candidate.slice(0, 12)} was refused or ended before its ticket was known: ` +
+      `a submit of ${
+        candidate.slice(0, 12)
+      }${from} was refused or ended before its ticket was known: ` +
         `agentq flush${stateOption(context)} finds or makes that ticket; ` +
         `to take it back: ${dropCommand(context, { submission })}`,
     );

@@ -60,7 +60,7 @@ export async function offerResolution(
         ? " Move them away first: git merge overwrites those that are ignored."
         : "";
       context.progress.warn(`the merge was not left in progress here: ${left.message}${first}`);
-      goOnBy(context, queue.names.branchName, document);
+      goOnBy(context, queue.names.branchName, document, true);
     }
   } catch (error) {
     context.signal.throwIfAborted();
@@ -72,7 +72,7 @@ export async function offerResolution(
       ? error.message
       : String(error);
     context.progress.warn(`the merge could not be left in progress here: ${message}`);
-    goOnBy(context, queue.names.branchName, document);
+    goOnBy(context, queue.names.branchName, document, true);
   }
   return false;
 }

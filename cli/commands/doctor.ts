@@ -84,7 +84,7 @@ export async function run(
   const checks = withoutGivenLogins([
     ...machine,
     ...ofClone,
-    ...settingsChecks(clone),
+    ...settingsChecks(clone, flags),
     ...await originChecks(context, flags, clone, { whole, hasState }),
   ]);
   if (context.signal.aborted) throw new AgentqError("interrupted", "stopped");

@@ -4,16 +4,20 @@ import { resolveCommit } from "../../src/git/revision.ts";
 import { sharedRepositoryMode } from "../../src/git/shared-repository.ts";
 import { workTreeSettings } from "../../src/git/work-tree-settings.ts";
 import { type Check, check, failed } from "../../src/landing/doctor-check.ts";
+import { queueNames } from "../../src/landing/names.ts";
 import type { FoundClone } from "../broken-clone.ts";
 import { configured, resolveFlags, sourceOf } from "../settings.ts";
-import type { Flags } from "../spec.ts";
+import { type Flags, GLOBAL_FLAGS } from "../spec.ts";
 import { termsOf } from "../submit-request.ts";
 import { LANDING_COMMANDS } from "../table-landing.ts";
+import { unreadSettingsChecks } from "./unread-settings.ts";
 
-export function settingsChecks({ repository, config, problem }: FoundClone): Check[] {
+export function settingsChecks({ repository, config, problem }: FoundClone, given: Flags): Check[] {
   const settings = config ?? (problem ? null : openConfig({ repository: null }));
   const specs = LANDING_COMMANDS.filter(({ path }) => path[0] === "submit" || path[0] === "land")
-    .flatMap(({ flags }) => flags ?? []);
+    .flatMap(({ flags }) => flags ?? [])
+    .concat(GLOBAL_FLAGS.filter(({ name }) => name === "branch" || name === "namespace"));
+  const place = { namespace: "refs/weave", branch: "main" };
   const wrong = new Set<string>();
   // One at a time, so that the first does not hide the others.
   for (const spec of specs) {
@@ -21,6 +25,11 @@ export function settingsChecks({ repository, config, problem }: FoundClone): Che
     try {
       flags = resolveFlags([spec], {}, (flag) => configured(settings, specs, flag));
       termsOf(flags);
+      // What the command line sets is the origin's check to judge.
+      if (spec.name in place && sourceOf(given, spec.name) !== null) {
+        const { namespace, branch } = { ...place, ...flags };
+        queueNames(namespace, branch);
+      }
       if (repository && flags.candidate !== undefined) {
         resolveCommit(repository, String(flags.candidate));
       }
@@ -39,8 +48,10 @@ export function settingsChecks({ repository, config, problem }: FoundClone): Che
   } catch (error) {
     wrong.add(failed("settings", error).message);
   }
-  if (wrong.size === 0) return [];
+  const unread = unreadSettingsChecks(settings);
+  if (wrong.size === 0) return unread;
   return [
     check("settings", "fail", [...wrong].join("; "), "Correct or unset each of these settings."),
+    ...unread,
   ];
 }

@@ -14,6 +14,8 @@ export interface Progress {
   line(text: string): void;
   /** Something that is amiss and no error of this run: said when quiet, too. */
   warn(text: string): void;
+  /** What to do about the warning before it: said when quiet, too. */
+  remedy(text: string): void;
   /** Text of another program (a verify command's output), passed on line by line, escaped. */
   stream(text: string): void;
   /** Removes the updating line, before something else is printed. */
@@ -25,6 +27,7 @@ const SILENT: Progress = {
   waiting() {},
   line() {},
   warn: (text) => writeErr(`warning: ${escapeLine(text)}\n`),
+  remedy: (text) => writeErr(`${escapeLine(text)}\n`),
   stream() {},
   clear() {},
 };
@@ -89,6 +92,7 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
       say(text);
     },
     line,
+    remedy: line,
     warn: (text) => line(`warning: ${text}`),
     stream(text) {
       if (text === "") return;

@@ -63,6 +63,30 @@ scenario("every invalid setting is named", async () => {
   for (const part of [error.message, ...Object.keys(env)]) assert.ok(message.includes(part), part);
 });
 
+scenario("an invalid branch is traced to its setting, unless a flag overrules that", async () => {
+  const a = makeAgent(makeOrigin());
+  git(a.dir, "config", "agentq.branch", "a..b");
+  assert.match(
+    (await doctor(a)).of("settings").message,
+    /^git config agentq.branch: "a..b" is not/,
+  );
+  await runJson(a, ["doctor", "--branch", "main"]);
+});
+
+scenario("settings that nothing reads are named, with what may be meant", async () => {
+  const env = { AGENTQ_VERIFY_COMD: "false", AGENTQ_TOKEN: "secret", AGENTQ_FLEET_NAME: "ours" };
+  const a = makeAgent(makeOrigin(), { env });
+  git(a.dir, "config", "agentq.verify", "false");
+  git(a.dir, "config", "agentq.waitTimeout", "100");
+  const { checks } = await runJson(a, ["doctor"]);
+  const { status, message } = named(checks, "unread-settings");
+  assert.equal(status, "warn");
+  assert.equal(
+    message,
+    "nothing reads git config agentq.verify (agentq.verify-cmd?), AGENTQ_VERIFY_COMD (AGENTQ_VERIFY_CMD?)",
+  );
+});
+
 scenario("a partial clone without trees submits a named commit", async () => {
   const origin = makeOrigin();
   const source = makeAgent(origin);

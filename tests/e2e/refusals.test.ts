@@ -170,6 +170,7 @@ scenario("an untracked file in the way of the merge is kept", async () => {
   const onward =
     /^to go on, with [0-9a-f]{12} checked out: git fetch origin && git merge origin\/main; /m;
   assert.match(result.stderr, onward);
+  assert.match((await run(b, ["submit", "--quiet"])).stderr, onward);
   assert.match((await run(b, ["wait", String(result.json.ticket)])).stderr, onward);
   git(b.dir, "remote", "set-branches", "origin", "feat/other");
   const single = await run(b, ["wait", String(result.json.ticket)]);

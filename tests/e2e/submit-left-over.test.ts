@@ -1,5 +1,6 @@
 /** What a failed or killed submit leaves is delivered or told of. */
 import assert from "node:assert/strict";
+import { git } from "../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "./harness/agent.ts";
 import { away, keeping, submitAway } from "./harness/keeping.ts";
 import { makeOrigin } from "./harness/origin.ts";
@@ -27,6 +28,15 @@ async function killedBeforePush(...flags: string[]) {
 
 scenario("land delivers a killed submit --offline", async () => {
   assert.equal((await runJson(await killedBeforePush("--offline"), ["land"])).outcome, "landed");
+});
+
+scenario("the warning names the clone where it is a neighbour's", async () => {
+  const agent = await killedBeforePush();
+  const neighbour = `${agent.dir}-2`;
+  git(agent.dir, "clone", "-q", git(agent.dir, "remote", "get-url", "origin"), neighbour);
+  assert.doesNotMatch((await run(agent, ["land"])).stderr, /another clone/);
+  const { stderr } = await run(agent, ["land", "--repo", neighbour]);
+  assert.ok(stderr.includes(`from another clone, ${agent.dir}/.git, was refused`), stderr);
 });
 
 scenario("land, wait and another submit warn of a killed plain submit", async () => {
