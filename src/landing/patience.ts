@@ -62,6 +62,10 @@ export const isOutage = (error: unknown): error is AgentqError =>
   isAgentqError(error, "server-error", "forbidden") &&
     (isRedirect(error) || error.details?.retryAfter !== undefined);
 
+/** What a proxy or a firewall may answer one request with, and not the next: any status but a rejected login's. */
+const isRefusal = (error: unknown): error is AgentqError =>
+  isAgentqError(error, "server-error", "forbidden");
+
 /** What a landing is begun again after: that, or a `git gc` that took away a pack being written. */
 export const isPassing = (error: unknown): error is AgentqError =>
   isOfConnection(error) || isAgentqError(error, "io-error") && error.details?.pruned === true;
@@ -73,7 +77,11 @@ export const isPassing = (error: unknown): error is AgentqError =>
 export function createPoller(queue: Queue, options: DutyOptions, onOutage?: () => void) {
   const { clock, signal } = options;
   const reading = onOutage
-    ? createPatience(options, (error) => isRetryable(error) || isOutage(error), isOutage)
+    ? createPatience(
+      options,
+      (error) => isRetryable(error) || isOutage(error) || isRefusal(error),
+      isOutage,
+    )
     : createPatience(options, isRetryable);
   return async function next(limit = Infinity, atLeast = 0, now = false): Promise<Snapshot> {
     for (let pause = atLeast, first = now;; first = false) {

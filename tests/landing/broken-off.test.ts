@@ -206,6 +206,25 @@ describe("a turn that ends in the middle because of the origin", () => {
     });
   }
 
+  for (const code of ["server-error", "forbidden"] as const) {
+    test(`a watcher bears a few reads that end in ${code}, and ends where that lasts`, async () => {
+      for (const times of [3, Infinity]) {
+        const { fake, queue, run, submit, duty } = await scene();
+        await submit();
+        const snapshot = { ...await readSnapshot(queue), unacked: 0 };
+        const refusal = new AgentqError(code, "no", { retryable: false, details: { status: 403 } });
+        let asked = 0;
+        fake.interference = {
+          step: (what) =>
+            what === "refs" && asked++ < times ? Promise.reject(refusal) : Promise.resolve(),
+        };
+        const watching = run(landQueue(queue, snapshot, { ...duty, watch: true, max: 1 }));
+        if (times === 3) assert.deepEqual(await watching, { why: "max" });
+        else await assert.rejects(watching, (error) => error === refusal);
+      }
+    });
+  }
+
   test("an answer that is wrong ends it at once", async () => {
     const { fake, queue, run, submit, duty } = await scene();
     await submit();
