@@ -1,5 +1,6 @@
 /** What one check leaves in the kept worktree doesn't decide the next. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir, write } from "../helpers/git.ts";
@@ -130,4 +131,15 @@ scenario("an earlier lander's umask doesn't stay", async () => {
   await under("077", "sleep 1");
   await under("077", "true");
   await under("022", "test $(stat -c %a a) = 644");
+});
+
+scenario("Node finds no package that only the clone has", async () => {
+  const node = spawnSync("node", ["-p", "process.execPath"], { encoding: "utf8" }).stdout.trim();
+  const agent = agentOf({ ".gitignore": "node_modules\n", "app.js": 'require("left-pad");\n' });
+  write(agent.dir, "node_modules/left-pad/index.js", "");
+  assert.equal(spawnSync(node, ["app.js"], { cwd: agent.dir }).status, 0);
+  agentCommit(agent, { note: "needs what isn't committed\n" });
+  const { stdout } = await run(agent, ["submit", "--json", "--verify-cmd", `'${node}' app.js`]);
+  assert.match(stdout, /Cannot find module 'left-pad'/);
+  await submit(agent, `mkdir node_modules && : >node_modules/left-pad.js && '${node}' app.js`);
 });
