@@ -134,3 +134,5 @@ for (const [name, { ours, git }] of Object.entries(times)) {
 }
 const firsts = times.first!.ours.map(({ ms }, i) => ms / times.first!.git[i]!.ms);
 say("the first ÷ git worktree add", "", median(firsts), 1.5);
+const nexts = times.next!.ours.map(({ ms }, i) => ms / times.next!.git[i]!.ms);
+say("the next ÷ git checkout and clean", "", median(nexts), 1.5);

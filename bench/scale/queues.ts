@@ -120,14 +120,14 @@ async function measureCommands(bench: Bench, sides: readonly Side[], rounds: num
 
 /** Each command once in a clone made for it, by a machine that has never seen the queue. */
 async function measureFresh(bench: Bench, sides: readonly Side[]): Promise<void> {
-  const commands = [["status", "--limit", "5"], ["show", "2"], ["wait", "2"], [
-    "submit",
-    "--no-wait",
-  ], [
-    "land",
-    "--max",
-    "1",
-  ]];
+  const commands = [
+    ["status", "--limit", "5"],
+    ["status"],
+    ["show", "2"],
+    ["wait", "2"],
+    ["submit", "--no-wait"],
+    ["land", "--max", "1"],
+  ];
   const rounds = Math.max(5, bench.rounds);
   for (const args of commands) {
     const found = await inTurns(
@@ -146,20 +146,13 @@ async function measureFresh(bench: Bench, sides: readonly Side[]): Promise<void>
 }
 
 function report(name: string, found: readonly Run[][]): void {
-  const [few, some, many] = found.map((runs) => fastest(runs.map((run) => run.ms))) as [
-    number,
-    number,
-    number,
-  ];
+  const times = found.map((runs) => fastest(runs.map((run) => run.ms)));
   const shown = (of: (run: Run) => number) =>
     found.map((runs) => fastest(runs.map(of)).toFixed(0)).join(", ");
   const asked = served().requests > 0
     ? `; ${shown((run) => run.requests)} requests, ${shown((run) => run.bytes / 1000)} KB`
     : "";
   const detail = `${shown((run) => run.ms)} ms; cpu ${shown((run) => run.cpu)} ms${asked}`;
-  if (name === "status") {
-    tell(name, `${detail} (5, 100 and 100 tickets are listed)`);
-    return say("status, the last two", "", many / some, LIMIT);
-  }
-  say(name, detail, Math.max(some, many) / few, LIMIT);
+  const listed = name.endsWith("status") ? " (5, 100 and 100 tickets are listed)" : "";
+  say(name, detail + listed, Math.max(...times) / Math.min(...times), LIMIT);
 }
