@@ -15,7 +15,6 @@ import {
   mirror,
   say,
   take,
-  tell,
   type Took,
 } from "./measure.ts";
 
