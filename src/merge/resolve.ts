@@ -10,7 +10,6 @@ import {
   baseName,
   copyEntry,
   type Entry,
-  isLink,
   isRegular,
   isSubmodule,
   KIND,
@@ -214,12 +213,7 @@ function* decideContent(
   if (merged.clean) return;
   const mode = merged.result.mode;
   const type = isSubmodule(mode) ? "submodule" : entry.files === 6 ? "add/add" : "content";
-  note(
-    state,
-    isLink(mode) && type === "content" ? "symlink" : type,
-    [path],
-    `CONFLICT (${type}): Merge conflict in ${pathText(path)}`,
-  );
+  note(state, type, [path], `CONFLICT (${type}): Merge conflict in ${pathText(path)}`);
 }
 
 /** One side deleted the file; the other changed it, or renames brought it here. */

@@ -5,7 +5,7 @@ import type { CommitGraph } from "./graph.ts";
 import type { PairedVersions } from "./rename-state.ts";
 import type { ConflictStyle } from "./text/merge3.ts";
 
-/** Conflict types, named as git names them (`git merge-tree`'s stable short types). */
+/** Conflict types, named after git's (docs/merge.md, "Conflict types"). */
 export type ConflictType =
   | "content"
   | "binary"
@@ -13,13 +13,11 @@ export type ConflictType =
   | "modify/delete"
   | "file/directory"
   | "distinct modes"
-  | "symlink"
   | "submodule"
   | "rename/rename"
   | "rename/add"
   | "rename/delete"
-  | "directory rename"
-  | "unsupported";
+  | "directory rename";
 
 /** One conflicted path. */
 export interface Conflict {
