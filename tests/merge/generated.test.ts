@@ -1,93 +1,68 @@
 /** Thousands of made-up histories, each merged by git and by us. AGENTQ_MERGE_CASES sets how many. */
 import assert from "node:assert/strict";
-import { Buffer } from "node:buffer";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import process from "node:process";
 import { describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
-import { attributeLookup } from "../../src/git/attributes.ts";
-import { openObjectStore } from "../../src/git/odb.ts";
-import { writePack } from "../../src/git/pack-write.ts";
-import { mergeCommits } from "../../src/merge/merge-commits.ts";
-import { type Overlay, overlay } from "../../src/merge/overlay.ts";
-import type { Oid } from "../../src/git/types.ts";
 import type { MergeOptions } from "../../src/merge/types.ts";
-import { git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
-import { type Answer, gitAnswers, ownAnswer } from "./git-merge-tree.ts";
-import { histories, type History, writeHistory } from "./histories.ts";
+import { git } from "../helpers/git.ts";
+import { type Compared, mergeBothWays, type Setting } from "./compared.ts";
+import { attributeFiles, bothEdit } from "./generated-attributes.ts";
+import { histories, type History } from "./histories.ts";
 
 const CASES = Number(process.env.AGENTQ_MERGE_CASES ?? 1500);
 const SEED = Number(process.env.AGENTQ_MERGE_SEED ?? 20260101);
 const ATTRIBUTES = "*.u merge=union\n*.bin -merge\n*.m conflict-marker-size=11\nd/z.c -diff\n";
 
-/** Stores what was made as one pack. */
-function storeObjects(repo: string, made: Overlay): void {
-  const list = made.newObjects().map(({ oid, type }) => ({ oid, type, name: "" }));
-  const pack = Buffer.concat([...writePack(made, list)]);
-  const run = tryGit(repo, ["index-pack", "--stdin"], { input: pack });
-  assert.equal(run.status, 0, run.stderr);
+/** Where git itself fails an assertion there is no answer to agree with; it must not be a clean one. */
+const agrees = ({ git, own }: Compared): boolean =>
+  git === null ? !own.clean : isDeepStrictEqual(own, git);
+
+/**
+ * All that a landing may do differently: both sides have a file alike at a new name, one has something at a name
+ * that the other gave up, and that is a conflict.
+ */
+function keepsStub({ git: expected, own, again, dir, pair }: Compared): boolean {
+  const files = (commit: string) => git(dir, "ls-tree", "-r", commit).split("\n");
+  const has = (all: string[], path: string) => all.some((file) => file.endsWith(`\t${path}`));
+  const [ours, theirs] = [files(pair[0]), files(pair[1])];
+  const bases = git(dir, "merge-base", "--all", ...pair).split("\n").map(files);
+  const isNewInBoth = (file: string): boolean =>
+    theirs.includes(file) && bases.some((base) => !has(base, file.split("\t")[1]!));
+  const isStub = (conflict: string): boolean => {
+    const [type, path] = conflict.split("\t") as [string, string];
+    return type === "modify/delete" && !expected?.types.includes(conflict) &&
+      has(ours, path) !== has(theirs, path);
+  };
+  return ours.some(isNewInBoth) && own.types.some(isStub) &&
+    isDeepStrictEqual(again({ gated: false }), expected);
 }
 
-/** Merges every history both ways; gives the indices that differ. */
-function differing(
-  cases: readonly History[],
-  options: MergeOptions,
-  config: readonly string[],
-): { index: number; git: Answer | null; own: Answer | null }[] {
-  const repo = makeRepo(tempDir());
+/** Merges every history both ways; gives the answers that differ. */
+const differing = (cases: readonly History[], setting: Setting): object[] =>
+  mergeBothWays(
+    cases,
+    setting,
+    (one) => agrees(one) || keepsStub(one) ? [] : [{ git: one.git, own: one.own }],
+  ).flat();
+
+/** The same cases one by one, to shrink one that differs. */
+function shrink(from: fc.Arbitrary<History>, seed: number, count: number, setting: Setting): never {
+  fc.assert(
+    fc.property(from, (history) => {
+      assert.deepEqual(differing([history], setting), [], JSON.stringify(setting));
+    }),
+    { seed, numRuns: count, includeErrorInReport: true },
+  );
+  assert.fail(`Cases differ together, none alone: ${JSON.stringify(setting)}`);
+}
+
+function compareAll(seed: number, count: number, options: MergeOptions, config: string[]): void {
   // git can't renormalize in a bare repository: it fails an assertion.
   const bare = !config.includes("merge.renormalize=true");
-  git(repo, "config", "core.bare", String(bare));
-  writeFileSync(join(repo, ".git/info/attributes"), ATTRIBUTES);
-  const store = openObjectStore(join(repo, ".git/objects"));
-  // Nothing of it is there yet: asking the disk for each object would only take time.
-  const nothing = (oid: Oid): never => assert.fail(`${oid} isn't there`);
-  const made = overlay({ has: () => false, read: nothing, stat: nothing });
-  const pairs = cases.map((history) => writeHistory(made, history));
-  storeObjects(repo, made);
-  store.refresh();
-  const lookup = attributeLookup({ files: () => null, info: Buffer.from(ATTRIBUTES) });
-  const expected = gitAnswers(bare ? join(repo, ".git") : repo, pairs, config);
-  const bad: { index: number; git: Answer | null; own: Answer | null }[] = [];
-  pairs.forEach(([ours, theirs], index) => {
-    const own = ownAnswer(mergeCommits(overlay(store), ours, theirs, {
-      attributes: (path) => lookup.of(path),
-      labels: { ours, theirs },
-      abbreviate: (oid) => {
-        let length = 7;
-        while (store.prefixed(oid.slice(0, length), 2).length > 1) length++;
-        return oid.slice(0, length);
-      },
-      ...options,
-    }));
-    const answer = expected[index]!;
-    // Where git itself fails an assertion there is no answer to agree with; it must not be a clean one.
-    if (answer === null ? own.clean : !isDeepStrictEqual(own, answer)) {
-      bad.push({ index, git: answer, own });
-    }
-  });
-  store.close();
-  return bad;
-}
-
-/** All cases in one git process; on a difference the same cases one by one, to shrink it. */
-function compareAll(
-  seed: number,
-  count: number,
-  options: MergeOptions,
-  config: readonly string[],
-): void {
-  const bad = differing(fc.sample(histories, { seed, numRuns: count }), options, config);
-  if (bad.length === 0) return;
-  fc.assert(
-    fc.property(histories, (history) => {
-      assert.deepEqual(differing([history], options, config), []);
-    }),
-    { seed, numRuns: count },
-  );
-  assert.fail(`${bad.length} of ${count} differ together, none alone: ${JSON.stringify(bad[0])}`);
+  const setting = { options, config, bare, attributes: { ".git/info/attributes": ATTRIBUTES } };
+  const cases = fc.sample(histories, { seed, numRuns: count });
+  if (differing(cases, setting).length > 0) shrink(histories, seed, count, setting);
 }
 
 describe("merging made-up histories gives what git gives", () => {
@@ -116,4 +91,20 @@ describe("merging made-up histories gives what git gives", () => {
     ]));
   test("with a rename limit", () =>
     compareAll(SEED + 5, Math.ceil(CASES / 5), { renameLimit: 1 }, ["merge.renameLimit=1"]));
+  test("as landings merge", () => compareAll(SEED + 7, CASES, { gated: true }, []));
+
+  test("with made-up attributes, in info/attributes and in .gitattributes at any depth", () => {
+    const from = fc.oneof(histories, bothEdit, bothEdit);
+    const sets = fc.sample(attributeFiles, { seed: SEED + 8, numRuns: Math.ceil(CASES / 40) });
+    let decided = 0;
+    sets.forEach((attributes, n) => {
+      const seed = SEED + 100 + n;
+      const all = mergeBothWays(fc.sample(from, { seed, numRuns: 20 }), { attributes }, (one) => {
+        if (!isDeepStrictEqual(one.again({ attributes: () => new Map() }), one.own)) decided++;
+        return agrees(one);
+      });
+      if (all.includes(false)) shrink(from, seed, 20, { attributes });
+    });
+    assert.ok(decided > sets.length * 4, `attributes mattered to ${decided} merges only`);
+  });
 });

@@ -34,7 +34,7 @@ export interface History {
   }[];
 }
 
-const PATHS = [
+export const PATHS = [
   "a",
   "b.c",
   "b",
