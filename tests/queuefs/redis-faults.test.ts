@@ -100,7 +100,7 @@ describe("a Redis server that misbehaves", () => {
     LONG,
     async () => {
       const server = await startRedis();
-      const backend = await open(`redis://127.0.0.1:${server.port}?timeout=300`);
+      const backend = await open(`redis://127.0.0.1:${server.port}?timeout=1500`);
       await backend.create("q");
       const texts = ["a", "b", "c", "d"];
       await backend.enqueue("q", texts.map((each) => ({ data: bytes(each) })));
@@ -268,11 +268,11 @@ describe("a Redis server that misbehaves", () => {
 
   test("a script that runs for long is busy, missing replicas are no full disk", LONG, async () => {
     const server = await startRedis({ config: ["lua-time-limit 10"] });
-    const backend = await open(`redis://127.0.0.1:${server.port}?timeout=300`);
+    const backend = await open(`redis://127.0.0.1:${server.port}?timeout=1500`);
     await backend.create("q");
     const args = ["-p", String(server.port), "eval", "while true do end", "0"];
     // An answer that is late says what helps.
-    server.cli("client", "pause", "1000");
+    server.cli("client", "pause", "3000");
     const late = backend.enqueue("q", [{ data: bytes("x") }]);
     await assert.rejects(late, { code: "backend-outcome-unknown", hint: /timeout=.*smaller/ });
     server.cli("client", "unpause");
@@ -281,7 +281,7 @@ describe("a Redis server that misbehaves", () => {
     const busy = backend.enqueue("q", [{ data: bytes("x") }]);
     await assert.rejects(busy, { code: "backend-busy", hint: /script/i, retryable: true });
     // Where the connection is made meanwhile, as every command does.
-    const opened = open(`redis://127.0.0.1:${server.port}?timeout=300`);
+    const opened = open(`redis://127.0.0.1:${server.port}?timeout=1500`);
     await assert.rejects(opened, { code: "backend-busy", hint: /script/i, retryable: true });
     server.cli("script", "kill");
     await new Promise((resolve) => endless.once("exit", resolve));
@@ -469,7 +469,7 @@ describe("a Redis server that misbehaves", () => {
     LONG,
     async () => {
       const server = await startRedis();
-      const backend = await open(`redis://127.0.0.1:${server.port}?timeout=500`);
+      const backend = await open(`redis://127.0.0.1:${server.port}?timeout=1500`);
       await backend.create("q");
       // The server knows the scripts.
       await backend.enqueue("q", [{ id: "x", data: bytes("x") }]);

@@ -124,12 +124,12 @@ describe("queue wait", () => {
 
   test("outlives a server that is away, and ends once it is back", LONG, async () => {
     const server = await startRedis();
-    const url = `redis://127.0.0.1:${server.port}?timeout=300`;
+    const url = `redis://127.0.0.1:${server.port}`;
     const open = () => redisBackend(parseRedisUrl(url, {}));
     const backend = await open();
     await backend.create("jobs");
     await backend.enqueue("jobs", [{ data: bytes("a") }]);
-    const wait = waiting(url);
+    const wait = waiting(`${url}?timeout=1500`);
     await until(() => wait.err().includes("1 pending"));
     await backend.close();
     await server.kill();
