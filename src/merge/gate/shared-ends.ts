@@ -11,37 +11,33 @@
  *                                            return
  * ```
  */
-import { asBuffer } from "../../git/oid.ts";
 import { shellPath } from "../../git/path-quote.ts";
 import type { ObjectReader } from "../../git/types.ts";
 import type { Version } from "../entry.ts";
-import { type Layout, layOut, type Role, slice } from "./layout.ts";
+import { type Block, blocksInConflict, type Line, type Pair } from "./blocks.ts";
+import { layOut, slice } from "./layout.ts";
 import { type Loss, lossAt, type PathVersions } from "./loss.ts";
 import { prepare } from "./prepared.ts";
-import { mergedOf, numberOf, timesIn } from "./tally.ts";
 import { readTexts } from "./texts.ts";
 import { isTooLarge } from "./word-lines.ts";
 
-const CLOSER = /^(?:[\])}]+[,;]?|(?:end\w*|fi|done|esac)\b[\s,;)]*|<\/[\w.:-]+>)$/;
+const CLOSER =
+  /^(?:(?:[\])}]+|\/>|(?:end|fi|done|esac|end(?:if|for|while|def))\b)[\s,;)]*|(?:<\/[\w.:-]+>)+)$/;
 const ATTRIBUTE = /^(?:@\w|#\[|\[[A-Z]\w*[\](])/;
-/** Labels that follow one another share a body on purpose. */
+/** Labels that follow one another share a body on purpose, in languages in which one falls through to the next. */
 const LABEL = /^(?:case\b.*|default\s*):$/;
-
-/** A line that isn't blank. */
-interface Line {
-  readonly at: number;
-  readonly key: number;
-  readonly indent: number;
-  readonly text: string;
-}
-
-/** What one side has in a conflict, and the lines next to that. */
-interface Block {
-  readonly role: "side" | "other";
-  readonly lines: readonly Line[];
-  readonly before: Line | undefined;
-  readonly after: Line | undefined;
-}
+const NO_FALLTHROUGH = /\.(?:go|pyi?|swift)$/;
+const SECTION = /^\[\[?[\w.:/ "*{},-]+\]\]?$/;
+/** What opens and closes a block without indenting it. */
+const FLAT: readonly (readonly [RegExp, RegExp])[] = [
+  [/^#\s?if/, /^#\s?endif/],
+  [/^\{%-? ?(?:if|for|block|macro)\b/, /^\{%-? ?end/],
+  [/^```\w/, /^```$/],
+];
+/** What begins a record or a call's arguments, in which a name stands once. */
+const RECORD = /^(?:(?:.*[:=,] ?)?[\w.@&]*[({]+|<[\w.:-]+>?|\[\[[\w.-]+\]\])$/;
+const FIELD = /^["']?([\w.-]+)["']? *(?::(?!:)|=(?!=))|^(<[\w.:-]+)>/;
+const ASSIGNED = /^(?:\w+, )?(\w+) :?= (.*)/;
 
 /**
  * Null unless a block lacks such a line in the result, and in `latest`.
@@ -60,16 +56,24 @@ export function findSharedEnd(
   const lackingIn = (result: Uint8Array) => {
     const [base, other, side] = texts as [Uint8Array, Uint8Array, Uint8Array];
     const prepared = prepare([base, other, side, result]);
-    return lacking(layOut({ base, other, side, result, prepared, elsewhere: () => new Map() }));
+    const layout = layOut({ base, other, side, result, prepared, elsewhere: () => new Map() });
+    for (const pair of blocksInConflict(layout)) {
+      const end = cutEnd(pair, path) ?? flatEnd(pair) ?? unreadValue(pair);
+      const line = end ?? takenAttribute(pair) ?? fusedRecord(pair);
+      const { role } = pair.own;
+      if (line) return { role, line, isEnd: !!end, text: slice(layout[role], line.at, 1) };
+    }
+    return null;
   };
   const found = lackingIn(texts[3]!);
   if (!found || latest.oid !== result.oid && !lackingIn(texts[4]!)) return null;
-  const { role, line, text, end } = found;
+  const { role, line, text, isEnd } = found;
+  const which = isEnd ? "end" : "start";
   return {
     ...lossAt(versions)(
       "text",
       role === "side" ? 2 : 1,
-      `lacks the ${end} of a block of that side's, line ${line.at + 1} of its version`,
+      `lacks the ${which} of a block of that side's, line ${line.at + 1} of its version`,
       { text: [text] },
     ),
     advice: `edit ${shellPath(path)} so that both sides' blocks are whole: ` +
@@ -77,87 +81,81 @@ export function findSharedEnd(
   };
 }
 
-/** The first line that both sides' blocks have, and only one of them in the result. */
-function lacking(layout: Layout) {
-  const { counts } = mergedOf(layout);
-  const lines = { side: linesOf(layout, "side"), other: linesOf(layout, "other") };
-  const result = linesOf(layout, "result").filter((line) => line !== undefined);
-  const next = successors(result);
-  const nextOpening = successors(result.filter(({ text }) => !CLOSER.test(text)));
-  const previous = new Map(result.map(({ key }, i) => [key, result[i - 1]]));
-
-  /** Both put it in, and the result hasn't both. */
-  const isOnce = (one?: Line, two?: Line): one is Line => {
-    if (!one || one.key !== two?.key) return false;
-    const [b, o, s] = timesIn(counts, one.key);
-    return o > b && s > b && numberOf(counts.result, one.key) < o + s - b;
-  };
-  const lacksEnd = (own: Block, other: Block): boolean => {
-    const [end, last, first] = [own.after, own.lines.at(-1)!, other.lines[0]!];
-    if (!isOnce(end, other.after) || LABEL.test(last.text)) return false;
-    if (CLOSER.test(end.text)) {
-      return last.indent > end.indent && first.indent === end.indent &&
-        next(last, first) === own.lines[0]!.indent && own.lines[0]!.indent === end.indent;
-    }
-    // Where the other block begins, that of the line is over: the one was cut off, be it closed.
-    const indent = next(last, first) ?? nextOpening(last, first) ?? Infinity;
-    return indent < end.indent && first.indent < end.indent && own.lines[0]!.indent < end.indent;
-  };
-  const lacksStart = (own: Block, other: Block): boolean => {
-    const start = own.before;
-    if (!isOnce(start, other.before) || !ATTRIBUTE.test(start.text)) return false;
-    const heads = [own.lines[0]!, other.lines[0]!];
-    const areDefinitions = heads.every(({ key, indent, text }) =>
-      indent === start.indent && !ATTRIBUTE.test(text) && numberOf(counts.result, key) === 1
-    );
-    const [mine, theirs] = heads.map(({ key }) => previous.get(key));
-    return areDefinitions && theirs?.key === start.key && mine !== undefined &&
-      (mine.indent > start.indent || CLOSER.test(mine.text) ||
-        mine.key === other.lines.at(-1)!.key);
-  };
-
-  for (const hunk of layout.hunks) {
-    if (hunk.take !== "conflict") continue;
-    const side = blockOf("side", lines.side, hunk.theirs, hunk.theirsCount);
-    const other = blockOf("other", lines.other, hunk.ours, hunk.oursCount);
-    if (side.lines.length === 0 || other.lines.length === 0) continue;
-    for (const [one, two] of [[side, other], [other, side]] as const) {
-      const end = lacksEnd(one, two) ? "end" : lacksStart(one, two) ? "start" : null;
-      if (end === null) continue;
-      const line = (end === "end" ? one.after : one.before)!;
-      return { role: one.role, line, end, text: slice(layout[one.role], line.at, 1) };
-    }
+/** The line of an indented block, or what closes that, before which the block is over in the result. */
+function cutEnd({ own, result, isOnce, isFresh }: Pair, path: string): Line | null {
+  if (LABEL.test(own.lines.at(-1)!.text) && !NO_FALLTHROUGH.test(path)) return null;
+  const least = own.lines.reduce((n, { indent }) => Math.min(n, indent), Infinity);
+  let last = own.lines.at(-1)!;
+  for (const [i, line] of own.after.entries()) {
+    const closes = CLOSER.test(line.text) && last.indent > line.indent;
+    const depth = closes ? line.indent + 1 : line.indent;
+    if (least >= depth) return null;
+    const there = result[own.at + own.lines.length + i];
+    last = line;
+    if (there?.key === line.key) continue;
+    const opener = own.lines.findLastIndex(({ indent }) => indent < depth);
+    // A line that nobody had may be an `else` that joins the two.
+    const isOver = !there || !isFresh(there) && there.indent <= result[own.at + opener]!.indent;
+    return isOver && isOnce(line) ? line : null;
   }
   return null;
 }
 
-/** By their numbers; blank ones are undefined. */
-function linesOf(layout: Layout, role: Role): (Line | undefined)[] {
-  return Array.from(layout.keys[role], (key, at) => {
-    const whole = asBuffer(slice(layout[role], at, 1)).toString("latin1");
-    const text = whole.trim();
-    return text === "" ? undefined : { at, key, text, indent: whole.search(/\S/) };
-  });
+const follows = (first: Block, second: Block): boolean =>
+  first.at + first.lines.length === second.at;
+
+/** Of a section, or a block that isn't indented, in which the other side's begins. */
+function flatEnd({ own, other, isOnce }: Pair): Line | null {
+  if (!follows(own, other)) return null;
+  const count = (pattern: RegExp) => own.lines.filter(({ text }) => pattern.test(text)).length;
+  const [next] = own.after;
+  if (next && count(SECTION) > 0 && SECTION.test(other.lines[0]!.text) && FIELD.test(next.text)) {
+    return isOnce(next) ? next : null;
+  }
+  const close = FLAT.find(([open, close]) => count(open) > count(close))?.[1];
+  const line = close && own.after.find(({ text }) => close.test(text));
+  return line && isOnce(line) ? line : null;
 }
 
-function blockOf(
-  role: Block["role"],
-  all: readonly (Line | undefined)[],
-  first: number,
-  count: number,
-): Block {
-  const from = (at: number, step: number): Line | undefined => {
-    while (at >= 0 && at < all.length && !all[at]) at += step;
-    return all[at];
-  };
-  const lines = all.slice(first, first + count).filter((line) => line !== undefined);
-  return { role, lines, before: from(first - 1, -1), after: from(first + count, 1) };
+/** What looks at a value (`if err != nil`) that the other side's lines overwrite first. */
+function unreadValue({ own, other, isOnce }: Pair): Line | null {
+  const [next] = own.after;
+  const last = own.lines.at(-1)!;
+  const name = ASSIGNED.exec(last.text)?.[1];
+  if (!name || !next || !follows(own, other) || !isOnce(next)) return null;
+  const uses = (text: string) => text.split(/\W+/).includes(name);
+  const first = other.lines.find(({ text }) => uses(text));
+  const [, same, value] = first?.indent === last.indent && ASSIGNED.exec(first.text) || [];
+  return same === name && !uses(value!) && uses(next.text) ? next : null;
 }
 
-/** Tells how far a line is indented where it follows another; undefined where it never does. */
-function successors(lines: readonly Line[]): (one: Line, next: Line) => number | undefined {
-  const pairs = new Map(
-    lines.slice(1).map(({ key, indent }, i) => [`${lines[i]!.key} ${key}`, indent]),
+/** The decorator of two definitions, which only the other one has. */
+function takenAttribute({ own, other, result, isOnce }: Pair): Line | null {
+  const [start] = own.before;
+  if (!start || !ATTRIBUTE.test(start.text) || !isOnce(start)) return null;
+  const areDefinitions = [own, other].every(({ lines: [head] }) =>
+    head!.indent === start.indent && !ATTRIBUTE.test(head!.text)
   );
-  return (one, next) => pairs.get(`${one.key} ${next.key}`);
+  const before = result[own.at - 1];
+  const isBare = before !== undefined &&
+    (follows(other, own) || before.indent > result[own.at]!.indent || CLOSER.test(before.text));
+  return areDefinitions && isBare && result[other.at - 1]?.key === start.key ? start : null;
+}
+
+/** What begins two records that have become one, with the same field twice. */
+function fusedRecord({ own, other, isOnce }: Pair): Line | null {
+  if (!follows(other, own)) return null;
+  const { indent } = own.lines[0]!;
+  const start = own.before.find((line) => line.indent < indent || SECTION.test(line.text));
+  if (!start || !RECORD.test(start.text) || !isOnce(start)) return null;
+  if ([...own.lines, ...other.lines].some((line) => line.indent < indent)) return null;
+  const fields = ({ lines }: Block) =>
+    lines.filter((line) => line.indent === indent).flatMap(({ text }) => {
+      const [, name, element] = FIELD.exec(text) ?? [];
+      return name ?? element ?? [];
+    });
+  const others = new Set(fields(other));
+  const twice = [...new Set(fields(own))].filter((name) => others.has(name));
+  // One element that repeats is a list's.
+  return twice.length > (twice[0]?.startsWith("<") ? 1 : 0) ? start : null;
 }

@@ -50,6 +50,56 @@ const CASES: Record<string, Case> = {
     "deploy\n",
     /end of a block.*\n.*fi/,
   ],
+  "nested.rb": [
+    "class A\n",
+    (name) => `  def ${name}\n    transaction do\n      run(:${name})\n    end\n  end\n`,
+    "end\n",
+    /end of a block.*\n.*end/,
+  ],
+  "a.html": [
+    "<main>\n",
+    (name) => `  <section id="${name}">\n    <p>\n      ${name}\n    </p>\n  </section>\n`,
+    "</main>\n",
+    /end of a block.*\n.*<\/p>/,
+  ],
+  "routes.js": [
+    "export default [\n",
+    (name) => `  {\n    path: "/${name}",\n    component: ${name}Page,\n  },\n`,
+    "];\n",
+    /start of a block/,
+  ],
+  "pom.xml": [
+    "<dependencies>\n",
+    (name) =>
+      `  <dependency>\n    <groupId>${name}</groupId>\n    <version>${name}</version>\n  </dependency>\n`,
+    "</dependencies>\n",
+    /start of a block.*\n.*<dependency>/,
+  ],
+  "Cargo.toml": [
+    "",
+    (name) => `\n[[bench]]\nname = "${name}"\n`,
+    "",
+    /start of a block.*\n.*bench/,
+  ],
+  "a.ini": [
+    "",
+    (name) => `\n[mypy-${name}.*]\nenabled = true\n`,
+    "",
+    /end of a block.*\n.*enabled/,
+  ],
+  "a.h": ["", (name) => `#ifdef ${name}\nint ${name};\n#endif\n`, "", /end of a block.*\n.*#endif/],
+  "errors.go": [
+    "func run() error {\n",
+    (name) => `\terr = ${name}(ctx)\n\tif err != nil {\n\t\treturn err\n\t}\n`,
+    "\treturn nil\n}\n",
+    /end of a block.*\n.*if err/,
+  ],
+  "labels.go": [
+    "switch word {\n",
+    (name) => `case "${name}":\n\tquit()\n`,
+    "}\n",
+    /end of a block.*\n.*quit/,
+  ],
   "a.js": [
     "switch (kind) {\n",
     (name) => `  case "${name}":\n    ${name}();\n    break;\n`,
@@ -107,4 +157,26 @@ test("what both put into one block is there once", () => {
   const block = (...lines: string[]) => `@task\ndef build():\n${lines.join("")}  done()\n`;
   const [a, b] = ["  lint()\n", "  bundle()\n"];
   settled.passes(sides(block(a), block(b)), within(block(a, b)));
+});
+
+test("either block may be the one whose last line is gone", () => {
+  const guard = (name: string) => `if ${name}:\n  audit(user)\n`;
+  const end = "  raise Denied()\n";
+  const texts = sides(guard("banned") + end, guard("guest") + end);
+  settled.refused(texts, within(guard("banned") + guard("guest") + end), /raise Denied/);
+  settled.refused(texts, within(guard("banned") + end + guard("guest")), /raise Denied/);
+});
+
+test("what both began may hold the lines of both", () => {
+  for (
+    const [start, hers, his, end] of [
+      ["env: {\n", "  HOST: name,\n", "  PORT: number,\n", "},\n"],
+      ["<ul>\n", "  <li>tea</li>\n", "  <li>milk</li>\n", "</ul>\n"],
+      ["function clean(s) {\n", "  s = trim(s);\n", "  s = lower(s);\n", "  return s;\n}\n"],
+      ["", "db.add(user)\n", "db.add(order)\n", "db.commit()\n"],
+      ["[server]\n", "host = name\n", "port = number\n", "debug = off\n"],
+    ] as const
+  ) {
+    settled.passes(sides(start + hers + end, start + his + end), within(start + hers + his + end));
+  }
 });
