@@ -6,33 +6,38 @@ import { environmentName } from "../settings.ts";
 import { GLOBAL_FLAGS } from "../spec.ts";
 import { COMMANDS } from "../table.ts";
 
-/** Variables that are no flag's: secrets, and what a check or a worker's program is told. */
-const OF_NO_FLAG = /^AGENTQ_(?:TOKEN|TICKET|TIP|QUEUE|MESSAGE_ID|ATTEMPT)$/;
+/** Secrets have no flag and no key: only a variable. */
+const SECRETS = ["token", "redis-username", "redis-password", "redis-sentinel-password"];
+/** What a check or a worker's program is told. */
+const TOLD = /^AGENTQ_(?:TICKET|TIP|QUEUE|MESSAGE_ID|ATTEMPT)$/;
 /** A shorter name is two edits from too many others. */
-const TELLING = 5;
+const TELLING = 4;
 
 /** Every unknown `agentq.*` key; of variables, which scripts have of their own too, those that are nearly a setting's. */
 export function unreadSettingsChecks(config: GitConfig | null): Check[] {
   const names = [...GLOBAL_FLAGS, ...COMMANDS.flatMap(({ flags }) => flags ?? [])]
     .filter(({ argvOnly }) => !argvOnly).map(({ name }) => name);
-  const meant = (said: string) =>
-    names.find((name) => name.startsWith(`${said}-`)) ??
-      (said.length >= TELLING ? closest(said, names) : undefined);
-  const keys = new Set(names.flatMap((name) => [name, name.replaceAll("-", "")]));
-  const variables = new Set(names.map(environmentName));
+  const inConfig = names.filter((name) => name !== "repo");
+  const inEnvironment = [...names, ...SECRETS];
+  const keys = new Set(
+    inConfig.flatMap((name) => [`agentq.${name}`, `agentq.${name.replaceAll("-", "")}`]),
+  );
+  const variables = new Set(inEnvironment.map(environmentName));
   const unread = new Set<string>();
   for (const { key } of config?.entries() ?? []) {
-    const said = key.slice("agentq.".length);
+    if (!key.startsWith("agentq.") || keys.has(key)) continue;
+    const said = key.slice(key.lastIndexOf(".") + 1);
+    const near = meant(said, inConfig);
     // A subsection may hold anything, a url with its password too.
-    if (!/^agentq\.[^.]+$/.test(key) || keys.has(said)) continue;
-    const near = meant(said);
-    unread.add(`git config ${key}${near ? ` (agentq.${near}?)` : ""}`);
+    const shown = /^[\w./-]+$/.test(key) ? key : `agentq.….${said}`;
+    unread.add(`git config ${shown}${near ? ` (agentq.${near}?)` : ""}`);
   }
   for (const [name, value] of Object.entries(process.env)) {
-    if (!value || !/^AGENTQ_\w+$/.test(name) || variables.has(name) || OF_NO_FLAG.test(name)) {
-      continue;
-    }
-    const near = meant(name.slice("AGENTQ_".length).toLowerCase().replaceAll("_", "-"));
+    if (!value || !/^AGENTQ_\w+$/.test(name) || variables.has(name) || TOLD.test(name)) continue;
+    const near = meant(
+      name.slice("AGENTQ_".length).toLowerCase().replaceAll("_", "-"),
+      inEnvironment,
+    );
     if (near) unread.add(`${name} (${environmentName(near)}?)`);
   }
   if (unread.size === 0) return [];
@@ -45,3 +50,7 @@ export function unreadSettingsChecks(config: GitConfig | null): Check[] {
     ),
   ];
 }
+
+const meant = (said: string, names: readonly string[]): string | undefined =>
+  names.find((name) => name === said) ?? names.find((name) => name.startsWith(`${said}-`)) ??
+    (said.length >= TELLING ? closest(said, names) : undefined);

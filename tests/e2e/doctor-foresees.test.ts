@@ -87,6 +87,29 @@ scenario("settings that nothing reads are named, with what may be meant", async 
   );
 });
 
+scenario(
+  "so are keys in a subsection, keys that only a variable can be, and a misspelt token",
+  async () => {
+    const a = makeAgent(makeOrigin(), { env: { AGENTQ_TOKN: "secret" } });
+    for (const key of ["main.verify-cmd", "https://me:secret@host.poll", "repo", "token"]) {
+      git(a.dir, "config", `agentq.${key}`, "secret");
+    }
+    const { message } = named((await runJson(a, ["doctor"])).checks, "unread-settings");
+    for (
+      const part of [
+        "main.verify-cmd (agentq.verify-cmd?)",
+        "agentq.….poll",
+        "agentq.repo",
+        "agentq.token",
+        "AGENTQ_TOKN (AGENTQ_TOKEN?)",
+      ]
+    ) {
+      assert.ok(message.includes(part), message);
+    }
+    assert.doesNotMatch(message, /secret/);
+  },
+);
+
 scenario("a partial clone without trees submits a named commit", async () => {
   const origin = makeOrigin();
   const source = makeAgent(origin);

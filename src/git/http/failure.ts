@@ -168,7 +168,9 @@ export async function expectType(
   await drain(response);
   throw new AgentqError(
     "protocol-error",
-    `${name} does not speak git's smart protocol: it answered with ${JSON.stringify(type)}.`,
+    `${name} does not speak git's smart protocol: it answered with ${
+      type === "" ? "no content type" : JSON.stringify(type)
+    }.`,
     {
       hint: type === "text/html"
         ? "That is a web page: check the url. If it is a login page (single sign-on, a proxy), ask its operator what lets git through."

@@ -59,6 +59,21 @@ export function httpSettings(config: GitConfig, url: URL): HttpSettings {
   };
 }
 
+/** `initial`: of the first request only. @throws `config-invalid` */
+export function redirectMode(settings: HttpSettings): "initial" | "true" | "false" {
+  if ((settings.get("followRedirects") ?? "initial") === "initial") return "initial";
+  return settings.boolean("followRedirects", false) ? "true" : "false";
+}
+
+/**
+ * Reads now what only some requests need: a slip is told before anything is sent, and by `doctor`.
+ * @throws `config-invalid`
+ */
+export function checkHttpSettings(settings: HttpSettings): void {
+  redirectMode(settings);
+  for (const key of ["postBuffer", "lowSpeedTime", "lowSpeedLimit"]) settings.integer(key);
+}
+
 /**
  * How slow a server may be, as git is told it: `http.lowSpeedTime` seconds (`GIT_HTTP_LOW_SPEED_TIME`)
  * with fewer than `http.lowSpeedLimit` bytes a second (`GIT_HTTP_LOW_SPEED_LIMIT`); without a limit,
@@ -69,7 +84,7 @@ export function lowSpeed(
   env: Env,
 ): { idleMs: number; minBytes: number } | null {
   const number = (variable: string, key: string) => {
-    const value = Number(env[variable] ?? settings.get(key) ?? 0);
+    const value = Number(env[variable] ?? settings.integer(key) ?? 0);
     return Number.isFinite(value) && value > 0 ? value : 0;
   };
   const seconds = number("GIT_HTTP_LOW_SPEED_TIME", "lowSpeedTime");

@@ -25,7 +25,7 @@ import { drain, expectType, failureOf, headerRefusal, unauthorized } from "./fai
 import { redirected } from "./redirect.ts";
 import { prepared } from "./request-body.ts";
 import { hasControl } from "./send.ts";
-import { httpSettings, lowSpeed } from "./settings.ts";
+import { checkHttpSettings, httpSettings, lowSpeed, redirectMode } from "./settings.ts";
 
 export type Service = "git-upload-pack" | "git-receive-pack";
 
@@ -62,6 +62,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   let base = new URL(url);
   base.hash = "";
   base.search = "";
+  checkHttpSettings(httpSettings(config, base));
   const slow = timeouts.idle === undefined ? lowSpeed(httpSettings(config, base), env) : null;
   const limits = {
     connectMs: timeouts.connect ?? 30_000,
@@ -151,7 +152,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
     return had ? redactUrl(left.href) : null;
   }
 
-  const followRedirects = () => httpSettings(config, base).get("followRedirects") ?? "initial";
+  const followRedirects = () => redirectMode(httpSettings(config, base));
 
   /** Goes on from where the answer points. */
   function redirect(response: HttpResponse, requested: URL, suffix: string): void {
@@ -230,7 +231,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
           return response.body;
         }
         // Only these keep the method. Whoever redirects has done nothing yet.
-        const always = /^(true|yes|on|1)$/i.test(followRedirects());
+        const always = followRedirects() === "true";
         const followed = always && [307, 308].includes(response.status);
         if (!followed || redirects >= MAX_REDIRECTS) {
           throw await failureOf(response, name(), ASKED[service]);

@@ -197,6 +197,18 @@ test("http.lowSpeedLimit and lowSpeedTime end a trickle, not a slow start", asyn
   trickle.closeAllConnections();
 });
 
+test("a value that git takes for no boolean or number is refused by name, whether or not it is needed", async () => {
+  const slips = {
+    followRedirects: "flase",
+    lowSpeedTime: "30s",
+    lowSpeedLimit: "1kb",
+    postBuffer: "500MB",
+  };
+  for (const [key, value] of Object.entries(slips)) {
+    await failsWith(mainOf(clone([[`http.${key}`, value]])), "config-invalid", new RegExp(key));
+  }
+});
+
 test("http.followRedirects: never, for the first request, always", async () => {
   const dir = clone();
   const type = "application/x-git-upload-pack-advertisement";
