@@ -71,10 +71,16 @@ describe("in a conflict, a line of a block that one side put in", () => {
     passes(texts, base + "setup(app)\nrun(one)\nrun(two)\n");
     passes(texts, base + "setup(app)\nrun(two)\nrun(one)\n# more\n");
   });
-  test("may be one that many blocks have", () => {
+  test("may be one that many blocks have, unless it is the end that both sides' blocks share", () => {
     const of = (name: string, end = "    return None\n"): string =>
       `def ${name}(a):\n    if a.${name}:\n        go(a)\n${end}\n\n`;
     const base = of("one") + of("two");
-    passes([base, base + of("three"), base + of("four")], base + of("four") + of("three", ""));
+    const four = of("four", "    stop(a)\n");
+    passes([base, base + of("three"), base + four], base + four + of("three", ""));
+    refused(
+      [base, base + of("three"), base + of("four")],
+      base + of("four") + of("three", ""),
+      /end of a block/,
+    );
   });
 });
