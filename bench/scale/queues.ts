@@ -15,6 +15,7 @@ import {
   mirror,
   say,
   take,
+  tell,
   type Took,
 } from "./measure.ts";
 
@@ -152,6 +153,9 @@ function report(name: string, found: readonly Run[][]): void {
     ? `; ${shown((run) => run.requests)} requests, ${shown((run) => run.bytes / 1000)} KB`
     : "";
   const detail = `${shown((run) => run.ms)} ms; cpu ${shown((run) => run.cpu)} ms${asked}`;
-  const listed = name.endsWith("status") ? " (5, 100 and 100 tickets are listed)" : "";
-  say(name, detail + listed, Math.max(...times) / Math.min(...times), LIMIT);
+  const spread = (of: readonly number[]) => Math.max(...of) / Math.min(...of);
+  if (!name.endsWith("status")) return say(name, detail, spread(times), LIMIT);
+  // Ten tickets can't fill a list of a hundred: like is held to like, and what the longer list costs is told.
+  tell(name, `${detail}; ${spread(times).toFixed(2)}× with 5, 100 and 100 tickets listed`);
+  say(`${name}, 100 listed`, "", spread(times.slice(1)), LIMIT);
 }
