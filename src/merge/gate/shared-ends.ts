@@ -27,12 +27,19 @@ const ATTRIBUTE = /^(?:@\w|#\[|\[[A-Z]\w*[\](])/;
 /** Labels that follow one another share a body on purpose, in languages in which one falls through to the next. */
 const LABEL = /^(?:case\b.*|default\s*):$/;
 const NO_FALLTHROUGH = /\.(?:go|pyi?|swift)$/;
+/** One branch of several: what closes it closes them all. */
+const BRANCH = /^(?:\}|(?:else|elseif|elif|elsif|when|in|rescue|catch|ensure)\b)|:$/;
 const SECTION = /^\[\[?[\w.:/ "*{},-]+\]\]?$/;
 /** What opens and closes a block without indenting it. */
 const FLAT: readonly (readonly [RegExp, RegExp])[] = [
   [/^#\s?if/, /^#\s?endif/],
   [/^\{%-? ?(?:if|for|block|macro)\b/, /^\{%-? ?end/],
   [/^```\w/, /^```$/],
+  [/^\/\*(?!.*\*\/)/, /^\*+\/$/],
+  [/^<!--(?!.*-->)/, /^-->$/],
+  [/<<[-~]? ?['"]?[A-Z_]+\b/, /^[A-Z_]+$/],
+  [/[=(,:] ?\w*`$/, /^`[;,)]*$/],
+  [/[=(,] ?[rf]?"""\\?$/, /^"""[,)]*$/],
 ];
 /** What begins a record or a call's arguments, in which a name stands once. */
 const RECORD = /^(?:(?:.*[:=,] ?)?[\w.@&]*[({]+|<[\w.:-]+>?|\[\[[\w.-]+\]\])$/;
@@ -59,7 +66,7 @@ export function findSharedEnd(
     const layout = layOut({ base, other, side, result, prepared, elsewhere: () => new Map() });
     for (const pair of blocksInConflict(layout)) {
       const end = cutEnd(pair, path) ?? flatEnd(pair) ?? unreadValue(pair);
-      const line = end ?? takenAttribute(pair) ?? fusedRecord(pair);
+      const line = end ?? flatStart(pair) ?? takenAttribute(pair) ?? fusedRecord(pair);
       const { role } = pair.own;
       if (line) return { role, line, isEnd: !!end, text: slice(layout[role], line.at, 1) };
     }
@@ -82,7 +89,7 @@ export function findSharedEnd(
 }
 
 /** The line of an indented block, or what closes that, before which the block is over in the result. */
-function cutEnd({ own, result, isOnce, isFresh }: Pair, path: string): Line | null {
+function cutEnd({ own, other, result, isOnce, isFresh }: Pair, path: string): Line | null {
   if (LABEL.test(own.lines.at(-1)!.text) && !NO_FALLTHROUGH.test(path)) return null;
   const least = own.lines.reduce((n, { indent }) => Math.min(n, indent), Infinity);
   let last = own.lines.at(-1)!;
@@ -94,9 +101,12 @@ function cutEnd({ own, result, isOnce, isFresh }: Pair, path: string): Line | nu
     last = line;
     if (there?.key === line.key) continue;
     const opener = own.lines.findLastIndex(({ indent }) => indent < depth);
+    if (closes && BRANCH.test(own.lines[opener]!.text)) return null;
     // A line that nobody had may be an `else` that joins the two.
     const isOver = !there || !isFresh(there) && there.indent <= result[own.at + opener]!.indent;
-    return isOver && isOnce(line) ? line : null;
+    // Closed behind the other side's block, it has that inside it.
+    const isLate = closes && own.at + own.lines.length + i === other.at;
+    return isOver && (isOnce(line) || isLate) ? line : null;
   }
   return null;
 }
@@ -104,15 +114,31 @@ function cutEnd({ own, result, isOnce, isFresh }: Pair, path: string): Line | nu
 const follows = (first: Block, second: Block): boolean =>
   first.at + first.lines.length === second.at;
 
+const count = ({ lines }: Block, pattern: RegExp): number =>
+  lines.filter(({ text }) => pattern.test(text)).length;
+
+/** What opens a comment or the like that both sides' lines close. */
+function flatStart({ own, other, result, isOnce }: Pair): Line | null {
+  for (const [open, close] of FLAT) {
+    if (![own, other].every((block) => count(block, close) > count(block, open))) continue;
+    const back = own.before.findIndex(({ text }) => open.test(text));
+    if (back < 0 || !isOnce(own.before[back]!)) continue;
+    const above = result.slice(Math.max(0, own.at - back - 1), own.at);
+    if (!above.some(({ text }) => open.test(text))) return own.before[back]!;
+  }
+  return null;
+}
+
 /** Of a section, or a block that isn't indented, in which the other side's begins. */
 function flatEnd({ own, other, isOnce }: Pair): Line | null {
   if (!follows(own, other)) return null;
-  const count = (pattern: RegExp) => own.lines.filter(({ text }) => pattern.test(text)).length;
   const [next] = own.after;
-  if (next && count(SECTION) > 0 && SECTION.test(other.lines[0]!.text) && FIELD.test(next.text)) {
+  if (
+    next && count(own, SECTION) > 0 && SECTION.test(other.lines[0]!.text) && FIELD.test(next.text)
+  ) {
     return isOnce(next) ? next : null;
   }
-  const close = FLAT.find(([open, close]) => count(open) > count(close))?.[1];
+  const close = FLAT.find(([open, close]) => count(own, open) > count(own, close))?.[1];
   const line = close && own.after.find(({ text }) => close.test(text));
   return line && isOnce(line) ? line : null;
 }

@@ -88,6 +88,19 @@ const CASES: Record<string, Case> = {
     /end of a block.*\n.*enabled/,
   ],
   "a.h": ["", (name) => `#ifdef ${name}\nint ${name};\n#endif\n`, "", /end of a block.*\n.*#endif/],
+  "options.js": [
+    "export default {\n",
+    (name) => `  /**\n   * What ${name} means.\n   */\n  ${name}: true,\n`,
+    "};\n",
+    /start of a block.*\n.*\/\*\*/,
+  ],
+  "files.sh": ["", (name) => `cat >${name} <<EOF\n${name}=1\nEOF\n`, "", /end of a block.*\n.*EOF/],
+  "queries.js": [
+    "",
+    (name) => `const ${name} = \`\nselect ${name}\n\`;\n`,
+    "",
+    /end of a block.*\n.*`;/,
+  ],
   "errors.go": [
     "func run() error {\n",
     (name) => `\terr = ${name}(ctx)\n\tif err != nil {\n\t\treturn err\n\t}\n`,
@@ -173,10 +186,24 @@ test("what both began may hold the lines of both", () => {
       ["env: {\n", "  HOST: name,\n", "  PORT: number,\n", "},\n"],
       ["<ul>\n", "  <li>tea</li>\n", "  <li>milk</li>\n", "</ul>\n"],
       ["function clean(s) {\n", "  s = trim(s);\n", "  s = lower(s);\n", "  return s;\n}\n"],
+      ["switch k {\n", 'case "up":\n\trise()\n', 'case "down":\n\tfall()\n', "}\n"],
+      [
+        "if (none) {\n  stay();\n",
+        "} else if (up) {\n  rise();\n",
+        "} else if (down) {\n  fall();\n",
+        "}\n",
+      ],
+      ["/**\n", " * Retries on failure.\n", " * Times out.\n", " */\n"],
       ["", "db.add(user)\n", "db.add(order)\n", "db.commit()\n"],
       ["[server]\n", "host = name\n", "port = number\n", "debug = off\n"],
     ] as const
   ) {
     settled.passes(sides(start + hers + end, start + his + end), within(start + hers + his + end));
   }
+});
+
+test("a block that is closed only behind the other side's has that inside it", () => {
+  const open = (name: string) => `if (${name}) {\n  deny("${name}");\n`;
+  const texts = sides(`${open("banned")}}\n`, `${open("guest")}}\n`);
+  settled.refused(texts, within(`${open("banned")}${open("guest")}}\n}\n`), /end of a block/);
 });
