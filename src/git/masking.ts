@@ -43,19 +43,23 @@ export function masked(text: string, secrets: Iterable<string> = []): string {
 // deno-lint-ignore no-control-regex
 const COLOUR = /\x1b\[[0-9;:]{0,64}[mK]/g;
 
+/** Base64 as `base64`, `openssl` and Ruby break it into lines. */
+const WRAPPED = /(?:[\w+/-]{60,76}\r?\n){1,4096}[\w+/-]{1,76}={0,2}/g;
+
 function hide(text: string, all: readonly string[]): string {
-  const unpacked = text.replace(
+  const decoded = (run: string, at: number) =>
+    Buffer.from(run.replaceAll("\\", "").slice(at), "base64").toString();
+  // Other characters may stand right in front of it, so each alignment is tried.
+  const holdsSecret = (run: string) =>
+    run.length > TELLING && all.length > 0 &&
+    [0, 1, 2, 3].map((at) => decoded(run, at)).some((plain) =>
+      all.some((one) => one.length >= TELLING && plain.includes(one))
+    );
+  const unpacked = text.replace(WRAPPED, (run) => holdsSecret(run) ? "…" : run).replace(
     /(Basic )?((?:[\w+/-]|\\\/){4,4096}={0,2})/gi,
     (whole, basic = "", run: string) => {
-      const from = (at: number) =>
-        Buffer.from(run.replaceAll("\\", "").slice(at), "base64").toString();
-      const isLogin = basic !== "" && /^[^\p{C}\ufffd:]*:[^\p{C}\ufffd]*$/u.test(from(0));
-      // Other characters may stand right in front of it, so each alignment is tried.
-      const holdsSecret = run.length > TELLING && all.length > 0 &&
-        [0, 1, 2, 3].map(from).some((plain) =>
-          all.some((one) => one.length >= TELLING && plain.includes(one))
-        );
-      return isLogin || holdsSecret ? `${basic}…` : whole;
+      const isLogin = basic !== "" && /^[^\p{C}\ufffd:]*:[^\p{C}\ufffd]*$/u.test(decoded(run, 0));
+      return isLogin || holdsSecret(run) ? `${basic}…` : whole;
     },
   );
   // Longer ones first, since one may be a part of another.

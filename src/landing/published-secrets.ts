@@ -83,7 +83,8 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
     if (!/^http\.(.*\.)?extraheader$/is.test(key)) continue;
     word(headerSecret(value ?? ""));
   }
-  return masked(text, hidden);
+  // Unknown here, and told by its form: `cat ~/.git-credentials`.
+  return masked(text, hidden).replace(/:\/\/[^/?#\s:@]*:[^/?#\s@"',]+@/g, "://…@");
 }
 
 function decoded(text: string): string {

@@ -1,5 +1,6 @@
 /** A token that stands in the place of the user's name is a secret too. */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { test } from "node:test";
 import { basic } from "../../src/git/http/authorization.ts";
 import { masked } from "../../src/git/masking.ts";
@@ -21,3 +22,23 @@ for (const [username, password, isSecret] of LOGINS) {
     assert.equal(masked(said), shown);
   });
 }
+
+test("a secret is hidden in base64 wherever its lines break", () => {
+  const secret = "a-token-of-some-length";
+  for (const width of [60, 64, 76]) {
+    const wrapped = (text: string) =>
+      Buffer.from(text).toString("base64").replace(new RegExp(`.{${width}}(?=.)`, "g"), "$&\n");
+    for (let before = 0; before < 130; before++) {
+      const text = `said:\n${wrapped(`${"p".repeat(before)}${secret} and more`)}\n(end)`;
+      assert.equal(masked(text, [secret]), "said:\n…\n(end)");
+    }
+    const harmless = wrapped("nothing to hide, ".repeat(20));
+    assert.equal(masked(harmless, [secret]), harmless);
+  }
+});
+
+test("a url's password that no setting has is hidden in a report; a user's name and a port are not", () => {
+  assert.equal(withoutSecrets("https://me:hunter2@host/r", {}), "https://…@host/r");
+  const harmless = 'ssh://git@host:22/r ["http://host:8080","me@host"]';
+  assert.equal(withoutSecrets(harmless, {}), harmless);
+});

@@ -93,7 +93,7 @@ const MOVED =
   "The repository may have moved, or be down for maintenance: run it again, or use the url that it has now.";
 
 const BAD_REQUEST =
-  "Check the url (http to a port for https gets this answer) and http.extraHeader; else ask the server's operator.";
+  "Check the url (http to a port for https gets this answer), http.extraHeader, and http.sslCert where the server wants a client certificate; else ask the server's operator.";
 
 /** The error of any other status. `what` was asked of it: "the push". */
 export async function failureOf(
