@@ -6,6 +6,9 @@ import { mergedOf, numberOf, timesIn } from "./tally.ts";
 /** So many lines before and after a conflict are looked at. */
 const REACH = 50;
 
+/** A decorator, annotation or attribute. */
+export const ATTRIBUTE = /^(?:@\w|#\[|\[[A-Z]\w*[\](])/;
+
 /** A line that isn't blank. */
 export interface Line {
   /** 0-based, in its text. */
@@ -91,7 +94,7 @@ export function* blocksInConflict(layout: Layout): Generator<Pair> {
 }
 
 /** By their numbers; blank ones are undefined. */
-function linesOf(layout: Layout, role: Role): (Line | undefined)[] {
+export function linesOf(layout: Layout, role: Role): (Line | undefined)[] {
   return Array.from(layout.keys[role], (key, at) => {
     const start = asBuffer(slice(layout[role], at, 1)).toString("latin1", 0, 300);
     const text = start.trim();

@@ -68,7 +68,12 @@ export function* lossSteps(context: PathContext, versions: PathVersions): Steps<
   const found = (yield* findContentLoss(context, versions, lost)) ??
     findCopied(context, versions, lost);
   if (!found) return findTorn(context.db, versions, lost);
-  const isTorn = conflicted && isCutShort(context.db, versions, lost);
+  const isOfBoth = conflicted || new Set([base.oid, ours.oid, theirs.oid]).size === 3;
+  const isNobodys = [base, ours, theirs].every(({ oid }) => oid !== result.oid);
+  if (isOfBoth && isNobodys && textOf(context.db, result)?.length === 0) {
+    return { ...lost("text", 0, "is empty, though both sides changed it"), isTorn: true };
+  }
+  const isTorn = isOfBoth && isCutShort(context.db, versions, lost);
   return isTorn ? { ...found, isTorn } : found;
 }
 

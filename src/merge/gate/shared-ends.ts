@@ -14,16 +14,16 @@
 import { shellPath } from "../../git/path-quote.ts";
 import type { ObjectReader } from "../../git/types.ts";
 import type { Version } from "../entry.ts";
-import { type Block, blocksInConflict, type Line, type Pair } from "./blocks.ts";
+import { ATTRIBUTE, type Block, blocksInConflict, type Line, type Pair } from "./blocks.ts";
 import { layOut, slice } from "./layout.ts";
 import { type Loss, lossAt, type PathVersions } from "./loss.ts";
 import { prepare } from "./prepared.ts";
+import { lostMiddle } from "./shared-middles.ts";
 import { readTexts } from "./texts.ts";
 import { isTooLarge } from "./word-lines.ts";
 
 const CLOSER =
   /^(?:(?:[\])}]+|\/>|(?:end|fi|done|esac|end(?:if|for|while|def))\b)[\s,;)]*|(?:<\/[\w.:-]+>)+)$/;
-const ATTRIBUTE = /^(?:@\w|#\[|\[[A-Z]\w*[\](])/;
 /** Labels that follow one another share a body on purpose, in languages in which one falls through to the next. */
 const LABEL = /^(?:case\b.*|default\s*):$/;
 const NO_FALLTHROUGH = /\.(?:go|pyi?|swift)$/;
@@ -64,27 +64,33 @@ export function findSharedEnd(
     const [base, other, side] = texts as [Uint8Array, Uint8Array, Uint8Array];
     const prepared = prepare([base, other, side, result]);
     const layout = layOut({ base, other, side, result, prepared, elsewhere: () => new Map() });
+    const told = (role: Block["role"], line: Line, which: string) => ({
+      role,
+      line,
+      which,
+      text: slice(layout[role], line.at, 1),
+    });
     for (const pair of blocksInConflict(layout)) {
       const end = cutEnd(pair, path) ?? flatEnd(pair) ?? unreadValue(pair);
       const line = end ?? flatStart(pair) ?? takenAttribute(pair) ?? fusedRecord(pair);
       const { role } = pair.own;
-      if (line) return { role, line, isEnd: !!end, text: slice(layout[role], line.at, 1) };
+      if (line) return told(role, line, end ? "the end" : "the start");
     }
-    return null;
+    const middle = lostMiddle(layout);
+    return middle && told(middle.role, middle.line, "a part");
   };
   const found = lackingIn(texts[3]!);
   if (!found || latest.oid !== result.oid && !lackingIn(texts[4]!)) return null;
-  const { role, line, text, isEnd } = found;
-  const which = isEnd ? "end" : "start";
+  const { role, line, text, which } = found;
   return {
     ...lossAt(versions)(
       "text",
       role === "side" ? 2 : 1,
-      `lacks the ${which} of a block of that side's, line ${line.at + 1} of its version`,
+      `lacks ${which} of a block of that side's, line ${line.at + 1} of its version`,
       { text: [text] },
     ),
     advice: `edit ${shellPath(path)} so that both sides' blocks are whole: ` +
-      "lines that both begin or end with stood outside the markers, and only once.",
+      "lines that both have stood outside the markers, and only once.",
   };
 }
 

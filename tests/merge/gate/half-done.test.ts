@@ -53,6 +53,27 @@ describe("a conflict that was settled", () => {
   });
 });
 
+test("a file that both changed without a conflict, left empty or cut off, isn't made good by one side's", () => {
+  const text = (first: string, last: string) => within(`${first}\n${within("")}${last}\n`);
+  const [base, hers, his] = [text("a()", "z()"), text("a(check)", "z()"), text("a()", "z(clamp)")];
+  for (const [left, report] of [["", /is empty/], [base.slice(0, 60), /./]] as const) {
+    const dir = merged({ f: base }, { f: hers }, { f: his }, { f: left });
+    refuses(dir, ["f"], report);
+    step(dir, { f: hers });
+    refuses(dir, ["f"], /clamp/);
+    step(dir, { f: text("a(check)", "z(clamp)") });
+    passes(dir);
+  }
+});
+
+test("so it is where one of them changed its last line", () => {
+  const [hers, his] = [`first\n${BASE}`, `${BASE}last\n`];
+  const dir = merged({ f: BASE }, { f: hers }, { f: his }, { f: "" });
+  refuses(dir, ["f"], /is empty/);
+  step(dir, { f: hers });
+  refuses(dir, ["f"], /last/);
+});
+
 describe("a rename with an edit, dropped by -s ours", () => {
   function dropped(
     hers: string,

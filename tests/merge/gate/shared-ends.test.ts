@@ -207,3 +207,27 @@ test("a block that is closed only behind the other side's has that inside it", (
   const texts = sides(`${open("banned")}}\n`, `${open("guest")}}\n`);
   settled.refused(texts, within(`${open("banned")}${open("guest")}}\n}\n`), /end of a block/);
 });
+
+test("a line in the middle of both blocks belongs to each, unless it is taken out of both", () => {
+  const view = (name: string, without = "") =>
+    [
+      `@route("/${name}")`,
+      "@login_required",
+      `def ${name}():`,
+      "  check_quota()",
+      "  audit()",
+      `  return show("${name}")`,
+    ]
+      .filter((line) => line.trim() !== without).join("\n") + "\n";
+  const texts = sides(view("users"), view("orders"));
+  for (const line of ["@login_required", "check_quota()"]) {
+    settled.refused(texts, within(view("users") + view("orders", line)), /a part of a block/);
+  }
+  const [one, two] = [view("users", "audit()"), view("orders", "audit()")];
+  settled.passes(texts, within(`@before_request\ndef always():\n  audit()\n${one}${two}`));
+  const imports = (...names: string[]) => names.map((name) => `import ${name}\n`).join("");
+  settled.passes(
+    sides(imports("abc", "os", "re"), imports("io", "os", "sys")),
+    within(imports("abc", "os", "re", "io", "sys")),
+  );
+});
