@@ -101,8 +101,10 @@ export async function checkoutTree(
       ? { ...readOrEmpty(indexPath, objects), timestamp: null }
       : readOrEmpty(indexPath, objects);
     const settings = strictSettings(root, workTreeSettings(repository.config));
+    // The setting tells of the disk on which the clone was made; this one is asked, where it has a name to ask by.
     const ignoreCase = options.ignoreCase ??
-      (settings.ignoreCase || fs.existsSync(join(root, ".GIT")));
+      (fs.existsSync(join(root, ".GIT")) ||
+        settings.ignoreCase && !fs.existsSync(join(root, ".git")));
     const { leaves, cacheTree } = expandTree(objects, tree, {
       known: old,
       check(path, name, mode) {

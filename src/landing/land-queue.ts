@@ -2,7 +2,7 @@
 import { throwIfAborted } from "../platform/clock.ts";
 import { createWatcher, type DutyOptions, isProgress, isUnfinished, type Turn } from "./duty.ts";
 import { holderOf } from "./held-lock.ts";
-import { createPatience, createPoller, isOutage, isPassing } from "./patience.ts";
+import { createPatience, createPoller, isOutage, isPassing, isRefusal } from "./patience.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 import { createTeller } from "./teller.ts";
 
@@ -37,7 +37,7 @@ export async function landQueue(
   const watcher = createWatcher(queue, counting);
   const landing = createPatience(
     counting,
-    (error) => isPassing(error) || options.watch && isOutage(error),
+    (error) => isPassing(error) || options.watch && (isOutage(error) || isRefusal(error)),
   );
   // Nobody is there to start a watcher again after an outage; a landing that it broke off gets its minute anew.
   const next = createPoller(queue, counting, options.watch ? landing.good : undefined);

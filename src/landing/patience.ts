@@ -63,7 +63,7 @@ export const isOutage = (error: unknown): error is AgentqError =>
     (isRedirect(error) || error.details?.retryAfter !== undefined);
 
 /** What a proxy or a firewall may answer one request with, and not the next: any status but a rejected login's. */
-const isRefusal = (error: unknown): error is AgentqError =>
+export const isRefusal = (error: unknown): error is AgentqError =>
   isAgentqError(error, "server-error", "forbidden");
 
 /** What a landing is begun again after: that, or a `git gc` that took away a pack being written. */

@@ -143,3 +143,12 @@ scenario("Node finds no package that only the clone has", async () => {
   assert.match(stdout, /Cannot find module 'left-pad'/);
   await submit(agent, `mkdir node_modules && : >node_modules/left-pad.js && '${node}' app.js`);
 });
+
+scenario(
+  "names that differ in case are checked out where the disk tells them apart, whatever the clone says",
+  async () => {
+    const agent = agentOf({ "mark.h": "small\n", "MARK.h": "large\n" });
+    git(agent.dir, "config", "core.ignoreCase", "true");
+    for (let i = 0; i < 2; i++) await submit(agent, "grep small mark.h && grep large MARK.h");
+  },
+);

@@ -207,16 +207,23 @@ describe("a turn that ends in the middle because of the origin", () => {
   }
 
   for (const code of ["server-error", "forbidden"] as const) {
-    test(`a watcher bears a few reads that end in ${code}, and ends where that lasts`, async () => {
-      for (const times of [3, Infinity]) {
+    test(`a watcher bears a few requests that end in ${code}, and ends where that lasts`, async () => {
+      for (
+        const [times, isIdle] of [[3, true], [3, false], [Infinity, true], [
+          Infinity,
+          false,
+        ]] as const
+      ) {
         const { fake, queue, run, submit, duty } = await scene();
         await submit();
-        const snapshot = { ...await readSnapshot(queue), unacked: 0 };
+        const snapshot = { ...await readSnapshot(queue), ...isIdle && { unacked: 0 } };
         const refusal = new AgentqError(code, "no", { retryable: false, details: { status: 403 } });
         let asked = 0;
         fake.interference = {
           step: (what) =>
-            what === "refs" && asked++ < times ? Promise.reject(refusal) : Promise.resolve(),
+            (what === "refs" || !isIdle) && asked++ < times
+              ? Promise.reject(refusal)
+              : Promise.resolve(),
         };
         const watching = run(landQueue(queue, snapshot, { ...duty, watch: true, max: 1 }));
         if (times === 3) assert.deepEqual(await watching, { why: "max" });
