@@ -11,7 +11,7 @@
  *                  land tickets (lander.ts) ─▶ release, whatever happened
  */
 import { type Clock } from "../platform/clock.ts";
-import { isAgentqError } from "../errors.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import type { Oid } from "../git/types.ts";
 import type { ResultEntry } from "./chain.ts";
 import { readControl } from "./control.ts";
@@ -34,6 +34,8 @@ export interface DutyOptions {
   /** Milliseconds between two readings of the origin. */
   readonly poll: number;
   readonly attempts: number;
+  /** Nobody is there to start it again: pushes that come to nothing are tried for as long as that lasts. */
+  readonly watch?: boolean;
   /** Opened when there is something to land, not before. */
   readonly workshop: () => Promise<Workshop>;
   readonly signal: AbortSignal;
@@ -46,6 +48,8 @@ export interface DutyOptions {
 /** How long a lock may take to be given back, in milliseconds: at a turn's end, and when this run is stopped. */
 const RELEASE_MS = 20_000;
 const STOPPED_RELEASE_MS = 5000;
+/** Fewer pushes say little, however long ago the first was. */
+const VAIN_TRIES = 5;
 
 interface Bounds {
   readonly until?: number;
@@ -130,13 +134,32 @@ export function createWatcher(queue: Queue, options: DutyOptions): Watcher {
   /** Since when the lock's ref is locked, with the same head all the time. */
   let locked: { head: Oid | null; since: number } | null = null;
 
+  /** Pushes of the lock that came to nothing, with the same head all the time. */
+  let vain: { head: Oid | null; since: number; tries: number } | null = null;
+
+  /** Says so. @throws `origin-stuck` when that has gone on for a minute */
+  function cameToNothing(head: Oid | null, fault?: AgentqError): string {
+    if (vain?.head !== head) vain = { head, since: clock.monotonic(), tries: 0 };
+    const cause = fault ? `: ${fault.message.replace(/\.$/, "")}` : "";
+    const said = `pushes to ${queue.names.lock} come to nothing${cause}`;
+    const isLong = ++vain.tries >= VAIN_TRIES && clock.monotonic() - vain.since >= LOCKED_MS;
+    if (!isLong || options.watch) return said;
+    throw new AgentqError("origin-stuck", said, {
+      hint:
+        "Look at the connection, what lies in between, and the origin's own log. What is queued stays queued.",
+      cause: fault,
+    });
+  }
+
   /** The queue's lock, or why it isn't ours now. @throws `ref-locked` when that has been why for a minute */
   async function acquire(snapshot: Snapshot, isDeath: boolean): Promise<HeldLock | string> {
     const asked = clock.monotonic();
     try {
-      const held = await acquireLock(queue, snapshot, { ...options, isDeath }, signal);
+      let why = "another lander was faster";
+      const onNothing = (fault?: AgentqError) => why = cameToNothing(snapshot.lockHead, fault);
+      const held = await acquireLock(queue, snapshot, { ...options, isDeath, onNothing }, signal);
       locked = null;
-      return held ?? "another lander was faster";
+      return held ?? why;
     } catch (error) {
       if (!isAgentqError(error) || !isLocked(error)) throw error;
       const head = snapshot.lockHead;

@@ -10,7 +10,7 @@
  * Every push is leased on the head last seen, so a holder that was paused, cut off or declared dead
  * can publish nothing: its lease is stale. The abort signal here only makes it stop early.
  */
-import { isAgentqError } from "../errors.ts";
+import { type AgentqError, isAgentqError } from "../errors.ts";
 import type { Clock } from "../platform/clock.ts";
 import { type Control, lockCommit, readControl } from "./control.ts";
 import { type HeldLock, hold, holderOf, type LockOptions } from "./held-lock.ts";
@@ -47,6 +47,8 @@ export async function acquireLock(
   options: LockOptions & {
     /** Whether a holder in the snapshot may have died of its ticket (default: yes). */
     readonly isDeath?: boolean;
+    /** Called before null is returned where nobody was faster: the push came to nothing, by this fault if one is known. */
+    readonly onNothing?: (fault: AgentqError | undefined) => void;
   },
   signal?: AbortSignal,
 ): Promise<HeldLock | null> {
@@ -94,6 +96,7 @@ export async function acquireLock(
           if (isLocked(fault)) throw fault;
           if (isTurnedDown(fault)) throw turnedDown(fault);
         }
+        if (now.lockHead === snapshot.lockHead) options.onNothing?.(fault);
         return null;
       }
     } catch (error) {

@@ -232,6 +232,23 @@ describe("a turn that ends in the middle because of the origin", () => {
     });
   }
 
+  test("pushes of the lock that never arrive are told as that, and end all but a watcher", async () => {
+    for (const watch of [false, true]) {
+      const { fake, queue, run, submit, duty, clock } = await scene();
+      await submit();
+      const end = clock.monotonic() + 600_000;
+      fake.interference = { push: () => clock.monotonic() < end ? "lost-request" : "none" };
+      const said: string[] = [];
+      const options = { ...duty, watch, max: 1, onProgress: (text: string) => said.push(text) };
+      const landing = run(landQueue(queue, await readSnapshot(queue), options));
+      if (watch) await landing;
+      else await assert.rejects(landing, (error) => isAgentqError(error, "origin-stuck"));
+      assert.equal((await readSnapshot(queue)).unacked, watch ? 0 : 1);
+      assert.match(said.join("\n"), /come to nothing/);
+      assert.doesNotMatch(said.join("\n"), /faster/);
+    }
+  });
+
   test("an answer that is wrong ends it at once", async () => {
     const { fake, queue, run, submit, duty } = await scene();
     await submit();
