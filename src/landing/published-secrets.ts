@@ -83,8 +83,7 @@ export function withoutSecrets(text: string, env: Env, config: readonly Setting[
     if (!/^http\.(.*\.)?extraheader$/is.test(key)) continue;
     word(headerSecret(value ?? ""));
   }
-  // Unknown here, and told by its form: `cat ~/.git-credentials`.
-  return masked(text, hidden).replace(/:\/\/[^/?#\s:@]*:[^/?#\s@"',]+@/g, "://…@");
+  return masked(text, hidden);
 }
 
 function decoded(text: string): string {

@@ -36,9 +36,3 @@ test("a secret is hidden in base64 wherever its lines break", () => {
     assert.equal(masked(harmless, [secret]), harmless);
   }
 });
-
-test("a url's password that no setting has is hidden in a report; a user's name and a port are not", () => {
-  assert.equal(withoutSecrets("https://me:hunter2@host/r", {}), "https://…@host/r");
-  const harmless = 'ssh://git@host:22/r ["http://host:8080","me@host"]';
-  assert.equal(withoutSecrets(harmless, {}), harmless);
-});
