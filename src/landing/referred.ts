@@ -70,7 +70,7 @@ export async function provideReferred(
       if (what.submodules) assertSubmodulePushed(clone, leaf);
     } else if (lfsStore !== null) {
       const pointer = lfsPointer(objects, leaf.oid);
-      if (pointer && !isMoved(leaf.oid)) {
+      if (pointer && !content.has(pointer.sha256) && !isMoved(leaf.oid)) {
         if (await isStored(lfsStore, pointer, leaf.path, target.signal)) {
           content.add(pointer.sha256);
         } else absent.add(leaf.path);

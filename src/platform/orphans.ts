@@ -2,8 +2,8 @@
  * A container's first process inherits every process whose parent has ended. Unless it collects them they stay as
  * zombies, until the container's limit of processes keeps the next check from starting.
  */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { libcFunction } from "./libc.ts";
+import { listProcesses } from "./process-table.ts";
 
 const LOOK_MS = 250;
 const WNOHANG = 1;
@@ -22,19 +22,7 @@ export function reapOrphans(): void {
 }
 
 function zombies(): number[] {
-  const isOurs = (name: string): boolean => {
-    try {
-      const stat = readFileSync(`/proc/${name}/stat`, "latin1");
-      return stat.startsWith(") Z 1 ", stat.lastIndexOf(")"));
-    } catch {
-      return false;
-    }
-  };
-  try {
-    // Another namespace's /proc has other numbers.
-    if (readlinkSync("/proc/self") !== "1") return [];
-    return readdirSync("/proc").filter((name) => /^\d+$/.test(name) && isOurs(name)).map(Number);
-  } catch {
-    return [];
-  }
+  return listProcesses().filter(({ parent, isZombie }) => isZombie && parent === 1).map(({ pid }) =>
+    pid
+  );
 }

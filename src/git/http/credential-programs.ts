@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { accessSync, constants, existsSync } from "node:fs";
 import { delimiter, isAbsolute, join, resolve } from "node:path";
 import { hiddenCommand } from "../../platform/hidden-command.ts";
-import { killDescendants } from "../../platform/kill-tree.ts";
+import { killDescendants } from "../../platform/process-table.ts";
 import { shell } from "../../platform/shell.ts";
 import { spawnPiped } from "../../platform/spawn-piped.ts";
 import { whileWaiting } from "../../platform/waiting.ts";
