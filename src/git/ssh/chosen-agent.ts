@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
+import { isShortRsa } from "./key-policy.ts";
 import { fromPkcs8 } from "./pkcs8.ts";
 
 interface PublicKey {
@@ -27,6 +28,8 @@ export interface ChosenAgentOptions {
   readonly files: readonly string[];
   /** True: keys of other files are not offered. */
   readonly only: boolean;
+  /** RSA keys of fewer bits are not offered. */
+  readonly rsaBits: number;
   /** Milliseconds in which the agent must have listed its keys. */
   readonly listMs: number;
   /** Called with true when the agent is asked to sign, with false when it has answered. */
@@ -35,7 +38,7 @@ export interface ChosenAgentOptions {
 
 /** The agent at `socket`, the keys of `files` first: a server gives up after a few. */
 export function chosenAgent(ssh2: Ssh2Agents, socket: string, options: ChosenAgentOptions): object {
-  const { files, only, listMs, onSigning } = options;
+  const { files, only, rsaBits, listMs, onSigning } = options;
   const agent = ssh2.createAgent(socket);
   const wanted = files.flatMap((file) =>
     publicKey(ssh2, `${file}.pub`) ?? publicKey(ssh2, file) ?? []
@@ -44,11 +47,12 @@ export function chosenAgent(ssh2: Ssh2Agents, socket: string, options: ChosenAge
   return new class extends ssh2.BaseAgent {
     getIdentities(done: Listed) {
       let answered = false;
-      const answer: Listed = (error, keys = []) => {
+      const answer: Listed = (error, listed = []) => {
         if (answered) return;
         answered = true;
         clearTimeout(timer);
         if (error) return done(error);
+        const keys = listed.filter((key) => !isShortRsa(publicBytes(ssh2, key), rsaBits));
         const others = only ? [] : keys.filter((key) => !named(key));
         done(null, [...keys.filter(named), ...others]);
       };
@@ -95,7 +99,7 @@ function publicOfEncrypted(data: Buffer): Buffer | null {
 }
 
 /** Of a key in whatever form the agent lists it. */
-function publicBytes(ssh2: Ssh2Agents, key: unknown): Buffer {
+export function publicBytes(ssh2: Ssh2Agents, key: unknown): Buffer {
   if (Buffer.isBuffer(key)) return key;
   const { getPublicSSH } = key as Partial<PublicKey>;
   if (getPublicSSH) return getPublicSSH.call(key);

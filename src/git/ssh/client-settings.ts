@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { hostName, type SshWords, sshWords } from "./client-config.ts";
 import type { SshTarget } from "./command.ts";
+import { hostKeyAlgorithms, MIN_RSA_BITS } from "./key-policy.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -22,6 +23,10 @@ export interface SshSettings {
   /** The name that counts where none is known by that one: the host without its port; null: none. */
   readonly alsoKnownAs: string | null;
   readonly knownHosts: readonly string[];
+  /** The value of `HostKeyAlgorithms`; null: not set. */
+  readonly hostKeyAlgorithms: string | null;
+  /** RSA keys of fewer bits count for nothing, the host's and the user's. */
+  readonly rsaBits: number;
   /** Milliseconds. */
   readonly connectMs: number;
 }
@@ -101,8 +106,34 @@ export function sshSettings(
         "/etc/ssh/ssh_known_hosts2",
       ], path),
     ],
+    ...keyDemands(one, target.host),
     connectMs: seconds > 0 ? Math.min(seconds * 1000, options.connectMs) : options.connectMs,
   };
+}
+
+/** @throws `config-invalid` where they leave the embedded client no way in */
+function keyDemands(
+  one: (word: string) => string | null,
+  host: string,
+): Pick<SshSettings, "hostKeyAlgorithms" | "rsaBits"> {
+  const unmet = (word: string, why: string) =>
+    new AgentqError(
+      "config-invalid",
+      `ssh's configuration has ${word} ${one(word.toLowerCase())} for ${host}, ${why}.`,
+      { hint: `Change ${word} for this host, or install ssh (openssh-client).` },
+    );
+  if (/^(no|false)$/i.test(one("pubkeyauthentication") ?? "")) {
+    throw unmet("PubkeyAuthentication", "and without the ssh program keys are the only way in");
+  }
+  const algorithms = one("hostkeyalgorithms");
+  if (hostKeyAlgorithms(algorithms, []).length === 0) {
+    throw unmet("HostKeyAlgorithms", "which leaves none that agentq has without the ssh program");
+  }
+  const bits = one("requiredrsasize") ?? String(MIN_RSA_BITS);
+  if (!/^\d{1,9}$/.test(bits) || Number(bits) < MIN_RSA_BITS) {
+    throw unmet("RequiredRSASize", `which is no number of ${MIN_RSA_BITS} or more`);
+  }
+  return { hostKeyAlgorithms: algorithms, rsaBits: Number(bits) };
 }
 
 function filesOf(

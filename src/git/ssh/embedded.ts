@@ -15,9 +15,17 @@ import {
   type Version2,
 } from "../stream/channel.ts";
 import type { SshTarget } from "./command.ts";
-import { hostKeyChanged, hostKeyRevoked, hostKeyUnknown, notAdmitted, sshFault } from "./faults.ts";
-import { chosenAgent, type Ssh2Agents } from "./chosen-agent.ts";
+import {
+  hostKeyChanged,
+  hostKeyRevoked,
+  hostKeyShort,
+  hostKeyUnknown,
+  notAdmitted,
+  sshFault,
+} from "./faults.ts";
+import { chosenAgent, publicBytes, type Ssh2Agents } from "./chosen-agent.ts";
 import { sshSettings } from "./client-settings.ts";
+import { hostKeyAlgorithms, isShortRsa } from "./key-policy.ts";
 import { keyFiles, usualKeys } from "./keys.ts";
 import { type ExecStream, type LoginClient, loginsOf } from "./logins.ts";
 import { judgeHostKey, readKnownHosts, type Verdict } from "./known-hosts.ts";
@@ -46,15 +54,6 @@ interface Ssh2 extends Ssh2Agents {
 
 /** How long an ssh agent may take to list its keys, in milliseconds. */
 const AGENT_LIST_MS = 5_000;
-
-/** Signature algorithms of host keys, by the type of key. */
-const ALGORITHMS: Readonly<Record<string, readonly string[]>> = {
-  "ssh-ed25519": ["ssh-ed25519"],
-  "ecdsa-sha2-nistp256": ["ecdsa-sha2-nistp256"],
-  "ecdsa-sha2-nistp384": ["ecdsa-sha2-nistp384"],
-  "ecdsa-sha2-nistp521": ["ecdsa-sha2-nistp521"],
-  "ssh-rsa": ["rsa-sha2-512", "rsa-sha2-256"],
-};
 
 export async function embeddedSshDial(
   target: SshTarget,
@@ -92,16 +91,21 @@ function connect(
   const home = env.HOME || homedir();
   const localUser = loginName(env);
   const settings = sshSettings(target, { env, base, home, localUser, connectMs: patience });
-  const { host, port, user: username, agent, connectMs } = settings;
+  const { host, port, user: username, agent, connectMs, rsaBits } = settings;
   const known = readKnownHosts(settings.knownHosts, settings.knownAs);
   const portless = settings.alsoKnownAs === null
     ? []
     : readKnownHosts(settings.knownHosts, settings.alsoKnownAs);
   const paths = settings.identityFiles ?? usualKeys(home);
-  const { keys, passed } = keyFiles(paths, (data) => !(utils.parseKey(data) instanceof Error));
+  const { keys, passed } = keyFiles(paths, (data) => {
+    const key = utils.parseKey(data);
+    if (key instanceof Error) return "encrypted, or of an unknown kind";
+    return isShortRsa(publicBytes(ssh2, key), rsaBits) ? `RSA of fewer than ${rsaBits} bits` : null;
+  });
   const chosen = agent === null ? null : chosenAgent(ssh2, agent, {
     files: paths,
     only: settings.identitiesOnly,
+    rsaBits,
     listMs: Math.min(AGENT_LIST_MS, connectMs / 2),
     onSigning: (waiting) => tried.signing = waiting,
   });
@@ -109,7 +113,7 @@ function connect(
     ...(chosen ? [{ type: "agent", username, agent: chosen }] : []),
     ...keys.map(({ data }) => ({ type: "publickey", username, key: data })),
   ];
-  let verdict: Verdict | null = null;
+  let verdict: Verdict | "short" | null = null;
   let shown: Buffer;
   const tried: Tried = { passed, offered: ways.length, asked: false, agent: null, signing: false };
   return new Promise((resolve, reject) => {
@@ -133,13 +137,9 @@ function connect(
       }
       onEnd();
       if (verdict === "unknown") fail(hostKeyUnknown(name, {}, unknownHostHint(settings, shown)));
+      else if (verdict === "short") fail(hostKeyShort(name, rsaBits));
       else fail(connectError(error, name, verdict, tried, connectMs));
     });
-    // A host that is known by one kind of key is asked for that kind.
-    const preferred = [
-      ...new Set([...known, ...portless].flatMap(({ type }) => ALGORITHMS[type] ?? [])),
-    ];
-    const others = Object.values(ALGORITHMS).flat().filter((one) => !preferred.includes(one));
     const queue = [...ways];
     client.connect({
       host,
@@ -147,9 +147,14 @@ function connect(
       username,
       readyTimeout: connectMs,
       keepaliveInterval: 30_000,
-      algorithms: { serverHostKey: [...preferred, ...others] },
-      hostVerifier: (key: Buffer) =>
-        (verdict = judgeHostKey(known, shown = key, portless)) === "known",
+      algorithms: {
+        serverHostKey: hostKeyAlgorithms(settings.hostKeyAlgorithms, [...known, ...portless]),
+      },
+      hostVerifier(key: Buffer) {
+        shown = key;
+        verdict = isShortRsa(key, rsaBits) ? "short" : judgeHostKey(known, key, portless);
+        return verdict === "known";
+      },
       authHandler: () => {
         tried.asked = true;
         return queue.shift() ?? false;

@@ -135,6 +135,17 @@ export function hostKeyRevoked(name: string, details: Record<string, unknown>): 
   );
 }
 
+export function hostKeyShort(name: string, bits: number): AgentqError {
+  return new AgentqError(
+    "origin-unreachable",
+    `${name} shows an RSA host key of fewer than ${bits} bits (RequiredRSASize).`,
+    {
+      retryable: false,
+      hint: "Ask the server's operator for a longer key, or one of another kind.",
+    },
+  );
+}
+
 export function notAdmitted(name: string, details: Record<string, unknown>): AgentqError {
   const agent = typeof details.agent === "string"
     ? ` The ssh agent could not be asked: ${JSON.stringify(details.agent)}.`

@@ -14,10 +14,10 @@ export interface KeyFiles {
   readonly passed: readonly string[];
 }
 
-/** @param readableKey whether a file's content is a private key that needs no passphrase */
+/** @param flaw why a file's content is no private key that can be used; null where it is one */
 export function keyFiles(
   paths: readonly string[],
-  readableKey: (data: Buffer) => boolean,
+  flaw: (data: Buffer) => string | null,
 ): KeyFiles {
   const keys: { path: string; data: Buffer }[] = [];
   const passed: string[] = [];
@@ -34,8 +34,9 @@ export function keyFiles(
       if (code !== "ENOENT") passed.push(`${path}: ${code}`);
       continue;
     }
-    if (readableKey(data)) keys.push({ path, data });
-    else passed.push(`${path}: encrypted, or of an unknown kind`);
+    const why = flaw(data);
+    if (why === null) keys.push({ path, data });
+    else passed.push(`${path}: ${why}`);
   }
   return { keys, passed };
 }

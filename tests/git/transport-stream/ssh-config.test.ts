@@ -212,6 +212,8 @@ test("what only the program can follow is refused by name; url and tokens have t
     knownAs: "[real.example]:8",
     alsoKnownAs: "real.example",
     knownHosts: [`${home}/k1`, "/k/k2"],
+    hostKeyAlgorithms: null,
+    rsaBits: 1024,
     connectMs: 3000,
   });
   assert.equal(settings("HostKeyAlias Alias\nPort 9\n").knownAs, "alias");

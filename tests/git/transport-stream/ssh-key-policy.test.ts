@@ -1,0 +1,64 @@
+/** What ssh's configuration demands of keys, against a real sshd: the embedded client gets in where OpenSSH's does. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { openOrigin } from "../../../src/git/origin.ts";
+import { isShortRsa } from "../../../src/git/ssh/key-policy.ts";
+import { commit, makeRepo } from "../../helpers/git.ts";
+import { type SshServerOptions, startSshd } from "../../helpers/git-servers.ts";
+
+const repository = makeRepo();
+commit(repository, "first", { "a.txt": "a\n" });
+
+/** @param cases a line of configuration, and the refusal that it leads to; null: none */
+async function agree(keys: SshServerOptions, cases: [string, RegExp | null][]): Promise<void> {
+  const sshd = await startSshd(keys);
+  const { user, port, home, key, knownHosts } = sshd;
+  const file = join(home, ".ssh", "config");
+  async function read() {
+    const origin = await openOrigin(`ssh://${user}@127.0.0.1:${port}${repository}`, {
+      env: { PATH: "", HOME: home },
+    });
+    await origin.refs(["refs/"]).finally(() => origin.close());
+  }
+  try {
+    for (const [line, refusal] of cases) {
+      writeFileSync(file, `${line}\nIdentityFile ${key}\nUserKnownHostsFile ${knownHosts}\n`);
+      const args = ["-F", file, "-oBatchMode=yes", `-p${port}`, `${user}@127.0.0.1`, "true"];
+      assert.equal(spawnSync("ssh", args).status === 0, refusal === null, `ssh with ${line}`);
+      await (refusal === null ? read() : assert.rejects(read, { message: refusal }, line));
+    }
+  } finally {
+    await sshd.stop();
+  }
+}
+
+test("a host's key counts only where its algorithm and size are allowed", () =>
+  agree({ hostKey: "rsa" }, [
+    ["HostKeyAlgorithms rsa-sha2-256", null],
+    ["HostKeyAlgorithms ssh-ed25519,rsa-*", null],
+    ["HostKeyAlgorithms +ssh-rsa", null],
+    ["HostKeyAlgorithms ^ssh-ed25519", null],
+    ["HostKeyAlgorithms -rsa-sha2-512", null],
+    ["HostKeyAlgorithms -rsa-*", /no matching host key/],
+    ["HostKeyAlgorithms ssh-ed25519", /no matching host key/],
+    ["HostKeyAlgorithms ssh-ed25519-cert-v01@openssh.com", /leaves none/],
+    ["RequiredRSASize 2048", null],
+    ["RequiredRSASize 2049", /host key of fewer than 2049 bits/],
+    ["RequiredRSASize many", /no number/],
+  ]));
+
+test("a user's key is offered only where it is allowed", () =>
+  agree({ userKey: "rsa" }, [
+    ["RequiredRSASize 2048", null],
+    ["RequiredRSASize 3072", /id_rsa: RSA of fewer than 3072 bits/],
+    ["PubkeyAuthentication yes", null],
+    ["PubkeyAuthentication no", /PubkeyAuthentication no/],
+  ]));
+
+test("an RSA key that is cut off is too short", () => {
+  assert.ok(isShortRsa(Buffer.from("\0\0\0\x07ssh-rsa\0\0", "latin1"), 1024));
+});
