@@ -1,4 +1,4 @@
-/** One run of git-lfs, which tries a rejected login for as long as a helper gives it: here that has an end. */
+/** One run of git-lfs, which may hang, or try a rejected login for as long as a helper gives it: here both have an end. */
 import { Buffer } from "node:buffer";
 import { existsSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,6 +24,9 @@ const TELL_OF_REJECTION = {
 /** A token that expires is rejected once in each of git-lfs's eight transfers. */
 const MAX_REJECTIONS = 16;
 
+/** A line of its progress meter, which it writes when something has changed. */
+const PROGRESS = /Uploading LFS objects:[^\r\n]*[\r\n]*/g;
+
 export interface LfsRun {
   readonly cwd: string;
   /** Changes to this process's environment. */
@@ -31,6 +34,8 @@ export interface LfsRun {
   readonly settings: readonly ConfigEntry[];
   /** The only one for its server; for other servers, and with null, git's helpers are asked. */
   readonly login: Login | null;
+  /** Milliseconds without progress after which it is given up; null: never. */
+  readonly idleMs: number | null;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -38,39 +43,45 @@ export type LfsEnd =
   | { readonly why: "done" }
   | { readonly why: "login-rejected" }
   | { readonly why: "helpers-rejected" }
+  | { readonly why: "idle" }
   /** `output` may hold secrets; `status` is an exit status or a signal's name. */
   | { readonly why: "failed"; readonly output: string; readonly status: string };
 
 /** @param words git-lfs's arguments, quoted for the shell */
 export async function runLfs(
   words: string,
-  { cwd, env, settings, login, signal }: LfsRun,
+  { cwd, env, settings, login, idleMs, signal }: LfsRun,
 ): Promise<LfsEnd> {
   const valid = login ? temporaryDirectory(tmpdir(), "agentq-lfs-") : undefined;
   const sole = login ? soleCredentialHelper(login.server, GIVE_LOGIN, WITHDRAW_LOGIN) : [];
   const enough = new AbortController();
   let rejections = 0;
+  const watch = () => idleMs === null ? undefined : setTimeout(() => enough.abort(), idleMs);
+  let idle = watch();
   const running = runCommand(`git-lfs ${words}`, {
     cwd,
     env: {
       ...childEnvironment(process.env, [...settings, TELL_OF_REJECTION, ...sole]),
       ...env,
       GIT_TERMINAL_PROMPT: "0",
+      GIT_LFS_FORCE_PROGRESS: "1",
       AGENTQ_LFS_VALID: valid,
       ...(login &&
         { AGENTQ_LFS_LOGIN: `username=${login.username}\npassword=${login.password}\n` }),
     },
-    // Content may be of any size; git-lfs ends connections that are silent.
+    // Content may be of any size.
     timeoutMs: Infinity,
     signal: signal ? AbortSignal.any([signal, enough.signal]) : enough.signal,
     onOutput(chunk) {
+      clearTimeout(idle);
+      idle = watch();
       rejections += Buffer.from(chunk).toString("latin1").split(REJECTED).length - 1;
       if (rejections >= MAX_REJECTIONS) enough.abort();
     },
   });
   try {
     const { exit, killedBy, tail } = await whileWaiting("waiting for git-lfs to upload", running);
-    const output = Buffer.from(tail).toString().replaceAll(REJECTED, "");
+    const output = Buffer.from(tail).toString().replaceAll(REJECTED, "").replace(PROGRESS, "");
     // After HTTP 422 git-lfs advises that setting and exits 0, with nothing uploaded.
     if (exit === 0 && !output.includes("lfs.contenttype")) return { why: "done" };
     // git-lfs would say that it found no credentials.
@@ -79,8 +90,9 @@ export async function runLfs(
   } catch (error) {
     throwIfAborted(signal);
     if (!enough.signal.aborted) throw error;
-    return { why: "helpers-rejected" };
+    return { why: rejections >= MAX_REJECTIONS ? "helpers-rejected" : "idle" };
   } finally {
+    clearTimeout(idle);
     if (valid) rmSync(valid, { recursive: true, force: true });
   }
 }

@@ -16,6 +16,8 @@ import { placeOfUrl } from "./submit-request.ts";
 
 /** Ids in one command line: git-lfs before 3.3 reads none from standard input. */
 const BATCH = 1000;
+/** Its nine tries of a silent connection, and the pauses between them, fit into so many of its timeouts. */
+const IDLE_TIMEOUTS = 20;
 /** A url may hold a password, so it is given a name in the environment and stays out of arguments. */
 const UNNAMED = "agentq-lfs";
 
@@ -65,6 +67,8 @@ export async function uploadLfs(
       { GIT_DIR: clone.gitDir, GIT_WORK_TREE: cwd }),
   };
 
+  const idleMs = idleLimit(clone);
+
   onNote?.(`uploading ${what}`);
   const to = shellWord(name ?? UNNAMED);
   const pushes: string[] = [];
@@ -74,7 +78,7 @@ export async function uploadLfs(
   // Only when it pushes a commit does git-lfs ask the server for what it lacks itself.
   if (incomplete) pushes.push(`-- ${to} ${incomplete}`);
   for (const words of pushes) {
-    const push = () => runLfs(`push ${words}`, { cwd, env, settings, login, signal });
+    const push = () => runLfs(`push ${words}`, { cwd, env, settings, login, idleMs, signal });
     let ended = await push();
     if (ended.why === "login-rejected" && login?.isHelped) {
       login = null;
@@ -86,6 +90,12 @@ export async function uploadLfs(
     }
     if (ended.why === "helpers-rejected") {
       throw failure("the LFS server does not accept what the credential helpers or askpass give");
+    }
+    if (ended.why === "idle") {
+      throw failure(
+        `git-lfs made no progress in ${idleMs! / 1000} s`,
+        `No ticket was made. Check the LFS server. The limit is ${IDLE_TIMEOUTS} times lfs.activitytimeout; 0 there turns it off.`,
+      );
     }
     // The query of an upload's url is often its signature.
     const output = ended.output.replace(/(https?:\/\/[^\s?"]+)\?[^\s"]+/g, "$1");
@@ -99,6 +109,13 @@ export async function uploadLfs(
       incomplete && /missing|Unable to find/i.test(said) ? fetchHint(incomplete) : undefined,
     );
   }
+}
+
+/** Git-lfs ends silent connections itself, but waits for good when a batch answer leaves an object out. */
+function idleLimit({ config }: Repository): number | null {
+  const seconds = Number(config.get("lfs.activitytimeout") ?? 30);
+  const ms = seconds * IDLE_TIMEOUTS * 1000;
+  return ms > 0 && ms < 2 ** 31 ? ms : null;
 }
 
 const fetchHint = (commit: string) =>

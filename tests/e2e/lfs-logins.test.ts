@@ -97,3 +97,16 @@ scenario("an upload that fails with 422 gets no ticket, though git-lfs exits 0",
     assert.equal(error.code, "lfs-upload-failed");
   });
 });
+
+scenario("git-lfs is given up when it waits for an object that the server left out", async () => {
+  const origin = lfsOrigin();
+  await withServer(origin, async (url) => {
+    const agent = lfsAgent(origin);
+    git(agent.dir, "config", "lfs.url", `${url}/forgetful`);
+    git(agent.dir, "config", "lfs.activitytimeout", "1");
+    agentCommit(agent, { "x.bin": "x" });
+    const { error } = await runJson(agent, ["submit", "--no-wait", "--remote", url], 2);
+    assert.equal(error.code, "lfs-upload-failed");
+    assert.match(error.message, /no progress in 20 s/);
+  });
+});

@@ -45,6 +45,10 @@ export async function withServer(
     const isClosed = url.pathname.includes("/closed/");
     if (isClosed || !atob(headers.authorization?.slice(6) ?? "").endsWith(`:${PASSWORD}`)) {
       response.writeHead(401, { "WWW-Authenticate": 'Basic realm="x"' }).end();
+    } else if (url.pathname.endsWith("/forgetful/objects/batch")) {
+      response.writeHead(200, { "Content-Type": "application/vnd.git-lfs+json" }).end(
+        '{"objects":[]}',
+      );
     } else if (url.pathname.endsWith("/objects/batch")) {
       const { operation, objects } = JSON.parse(input.toString());
       const header = { Authorization: headers.authorization };
