@@ -6,7 +6,7 @@ import type { Check } from "../../src/landing/doctor-check.ts";
 import { cloneOrConfig, type FoundClone } from "../broken-clone.ts";
 import type { Context } from "../context.ts";
 import { cloneChecks } from "../doctor/clone.ts";
-import { privateDiskChecks } from "../doctor/disk.ts";
+import { privateDiskChecks, spaceCheck } from "../doctor/disk.ts";
 import { machineAndState } from "../doctor/machine.ts";
 import { settingsChecks } from "../doctor/settings.ts";
 import { privateRepositoryPath, reaches, remoteForHints, signsOf } from "../landing.ts";
@@ -49,6 +49,10 @@ async function originChecks(
       contains: (commit, ancestor) => reaches(context, origin!, commit, ancestor, clone),
       signal,
     });
+    if (origin?.directory) {
+      const hint = "Free some space there: every ticket and landing is written to it.";
+      checks.push(...spaceCheck("origin-space", origin.directory, hint));
+    }
     if (!origin || !hasState || clone?.shallow.size === 0) return checks;
     return [...privateDiskChecks(privateRepositoryPath(context, origin)), ...checks];
   } finally {

@@ -119,6 +119,8 @@ export interface Origin {
   readonly kind: "file" | "http" | "ssh" | "git";
   /** The url as it may be printed: no credentials. */
   readonly url: string;
+  /** Where its objects lie, if on a file system of this machine. */
+  readonly directory?: string;
   /** One advertisement of HEAD and of the refs whose full name starts with one of `prefixes`. */
   refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot>;
   /**

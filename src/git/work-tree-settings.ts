@@ -145,7 +145,8 @@ export function readUserFile(
 
 function readOrNull(path: string): Uint8Array | null {
   try {
-    return fs.readFileSync(path);
+    // A FIFO would be waited for without end.
+    return fs.statSync(path, { throwIfNoEntry: false })?.isFile() ? fs.readFileSync(path) : null;
   } catch {
     return null;
   }

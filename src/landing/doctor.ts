@@ -70,7 +70,7 @@ function holderCheck(queue: Queue, { lock }: Snapshot, { signs }: OriginDoctorOp
     }`,
     `The next agentq land${
       queue.options ?? ""
-    } or submit here takes it over at once; other machines wait for its ttl.`,
+    } or submit here takes it over at once, unless a lock file of a ref is in the way; other machines wait for its ttl.`,
   )];
 }
 

@@ -97,7 +97,7 @@ export function createRetry(
         if (fault && isTurnedDown(fault) && !isOfGateway(fault)) throw turnedDown(fault, what);
         throw new AgentqError(
           "push-unknown",
-          `${what}: the origin's answer was lost again and again${
+          `${what}: the origin's answer was lost${unknown > 1 ? " again and again" : ""}${
             fault ? `: ${wordsOf(fault)}` : ""
           }`,
           fault ? { cause: fault, ...(fault.details && { details: fault.details }) } : {},

@@ -72,11 +72,15 @@ export async function resume(
 /** The same error, saying which submission stays recorded (`details.submission`), and how it gets its ticket. */
 export function whileRecorded(error: unknown, { submission }: SubmissionRecord): unknown {
   if (!isAgentqError(error) || error.code === "interrupted") return error;
+  const deliver = "agentq submit of the same commit, or agentq flush, delivers it, once";
+  const drop = `agentq flush --drop ${submission} takes it back`;
+  // Sending the same again is no use while the limit stands.
+  const ways = error.code === "push-too-large"
+    ? `${drop}; when the limit is raised, ${deliver}`
+    : `${deliver}; ${drop}`;
   return new AgentqError(error.code, error.message, {
     cause: error.cause ?? error,
-    hint:
-      `${error.hint} The submission ${submission} is recorded on this machine: agentq submit of the same ` +
-      `commit, or agentq flush, delivers it, once; agentq flush --drop ${submission} takes it back.`,
+    hint: `${error.hint} The submission ${submission} is recorded on this machine: ${ways}.`,
     retryable: error.retryable,
     details: { ...error.details, submission },
   });

@@ -26,6 +26,24 @@ scenario("doctor warns of little space for the state", async () => {
   assert.match(named(checks, "state-space").message, /only 2\.0 MiB/);
 });
 
+scenario("doctor warns of little space at an origin on disk", async () => {
+  const disk = tempDir();
+  const origin = makeOrigin();
+  const mount = 'mount -t tmpfs -o size=2m none "$0" && cp -r "$1"/. "$0" && shift && exec "$@"';
+  const wrapper = contained("sh", "-c", mount, disk, origin.dir);
+  const agent = makeAgent(origin, { env: WITH_GIT });
+  const { checks } = await runJson(agent, ["doctor", "--remote", disk], 0, { wrapper });
+  assert.match(named(checks, "origin-space").message, /only \d\.\d MiB/);
+});
+
+scenario("a FIFO in place of info/attributes is not waited for", async () => {
+  const agent = makeAgent(makeOrigin());
+  agentCommit(agent, { "x.txt": "x" });
+  execFileSync("mkfifo", [join(agent.dir, ".git/info/attributes")]);
+  await doctor(agent);
+  await runJson(agent, ["submit"]);
+});
+
 scenario("doctor warns of few inodes for the state", async () => {
   const disk = tempDir();
   const mount = 'mount -t tmpfs -o size=500m,nr_inodes=40 none "$0" && exec "$@"';

@@ -81,6 +81,7 @@ export function openFileOrigin(
 
   return {
     kind: "file",
+    directory: opened.repository.commonDir,
     url,
     refs(prefixes, signal) {
       return attempt(() => {

@@ -147,7 +147,7 @@ export function run(
     closed.then(() => {
       const output = textOfBytes(Buffer.concat(chunks));
       // Git takes a helper's answer whatever its exit status.
-      const hasAnswered = input !== "" && /^(?:password|credential)=.*\r?\n/m.test(output);
+      const hasAnswered = input !== "" && /^(?:password|credential)=/m.test(output);
       settle(status === 0 || hasAnswered ? output : null);
     });
   });

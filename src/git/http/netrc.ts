@@ -33,12 +33,13 @@ export function parseNetrc(text: string, host: string, user: string): Credential
       ? { username: login, password }
       : null;
   for (let i = 0; i < words.length; i++) {
-    switch (words[i]) {
+    const keyword = words[i]!.toLowerCase();
+    switch (keyword) {
       case "machine":
       case "default": {
         const found = result();
         if (found) return found;
-        fits = words[i] === "default" || unquote(words[++i]).toLowerCase() === host.toLowerCase();
+        fits = keyword === "default" || unquote(words[++i]).toLowerCase() === host.toLowerCase();
         login = "";
         password = null;
         break;
@@ -69,7 +70,8 @@ function wordsOf(text: string): string[] {
     const found = line.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? [];
     // A value may be that word too.
     const macro = found.findIndex((word, at) =>
-      word === "macdef" && !VALUED.test([...words, ...found.slice(0, at)].at(-1) ?? "")
+      word.toLowerCase() === "macdef" &&
+      !VALUED.test([...words, ...found.slice(0, at)].at(-1) ?? "")
     );
     inMacro = macro >= 0;
     words.push(...(inMacro ? found.slice(0, macro) : found));
@@ -78,4 +80,4 @@ function wordsOf(text: string): string[] {
 }
 
 /** Words with a value behind them. */
-const VALUED = /^(machine|login|password|account)$/;
+const VALUED = /^(machine|login|password|account)$/i;

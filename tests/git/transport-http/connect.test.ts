@@ -240,6 +240,8 @@ test("parseNetrc() reads what curl reads", () => {
   assert.deepEqual(parseNetrc(text, "b", "w"), { username: "w", password: "3" });
   assert.deepEqual(parseNetrc(text, "c", ""), { username: "d", password: "4" });
   assert.equal(parseNetrc("machine a login x", "a", ""), null);
+  const capitals = "MACHINE a Login X PASSWORD MACDEF";
+  assert.deepEqual(parseNetrc(capitals, "a", ""), { username: "X", password: "MACDEF" });
 });
 
 test("parseNetrc() passes over macros whole, up to an empty line", () => {

@@ -32,6 +32,7 @@ test("a missing or failing helper is named, without its arguments or code", asyn
 
 test("a helper's answer counts whatever its exit status", async () => {
   await read("!echo username=me; echo password=me; false");
+  await read("!echo username=me; printf password=me; false");
 });
 
 test("the sources of rejected credentials are named", async () => {
