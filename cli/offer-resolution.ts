@@ -43,9 +43,12 @@ export async function offerResolution(
       );
     } else if (left.reason === "clean" && tip === document.tip) {
       // The lander met the very same: a submodule that is checked out here, a merge driver of this clone alone.
+      const declared = left.drops.length === 0
+        ? ""
+        : ` with ${left.drops.join(" ")}, since no lander sees that a submodule was fast-forwarded`;
       context.progress.warn(
         `the merge with ${label} is clean in this clone, by what only this clone has: ` +
-          `${mergeCommands(context, queue.names.branchName)}, submit again`,
+          `${mergeCommands(context, queue.names.branchName)}, submit again${declared}`,
       );
     } else if (left.reason === "clean") {
       context.progress.line(`${left.message} Submitting it again.`);

@@ -191,10 +191,13 @@ function isPrivate(path: string): boolean {
   }
 }
 
+/** procfs and sysfs, as statfs tells them: access(2) lets root write there, and nothing can be made. */
+const PSEUDO = new Set([0x9fa0, 0x62656572]);
+
 function isWritable(directory: string): boolean {
   try {
     fs.accessSync(`${directory}/.`, fs.constants.W_OK | fs.constants.X_OK);
-    return fs.statSync(directory).isDirectory();
+    return fs.statSync(directory).isDirectory() && !PSEUDO.has(fs.statfsSync(directory).type);
   } catch {
     return false;
   }

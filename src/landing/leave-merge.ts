@@ -9,6 +9,7 @@ import { pacer } from "../git/pacer.ts";
 import { supplied } from "../git/supply.ts";
 import type { Repository } from "../git/repository.ts";
 import type { Oid, Origin } from "../git/types.ts";
+import { dropFlag } from "../merge/gate/commands.ts";
 import { mergeSteps } from "../merge/merge-commits.ts";
 import { overlay } from "../merge/overlay.ts";
 import { repositoryMergeOptions } from "../merge/repository-options.ts";
@@ -16,8 +17,14 @@ import { inTurns } from "../merge/steps.ts";
 
 export type LeftMerge =
   | LeaveOutcome
-  /** The branch moved on and the merge passes now. */
-  | { readonly left: false; readonly reason: "clean"; readonly message: string };
+  /** The merge passes here: the branch moved on, or this clone has what the lander lacked. */
+  | {
+    readonly left: false;
+    readonly reason: "clean";
+    readonly message: string;
+    /** `--drop` for each submodule that was fast-forwarded, which the gate can't see; quoted for the shell. */
+    readonly drops: readonly string[];
+  };
 
 export interface RefusedMerge {
   readonly candidate: Oid;
@@ -63,14 +70,21 @@ async function leave(repository: Repository, refused: RefusedMerge): Promise<Lef
   const { candidate, tip, label, signal } = refused;
   const { objects } = repository;
   const scratch = overlay(objects);
+  const options = repositoryMergeOptions(repository, signal);
+  const submodules = new Set<string>();
   const steps = mergeSteps(scratch, candidate, tip, {
-    ...repositoryMergeOptions(repository, signal),
+    ...options,
+    submodule(path) {
+      submodules.add(path);
+      return options.submodule?.(path) ?? null;
+    },
     labels: { ours: "HEAD", theirs: label },
     gated: true,
   });
   const merged = await inTurns(steps, pacer(signal));
   if (merged.clean) {
-    return { left: false, reason: "clean", message: `The merge with ${label} passes by now.` };
+    const message = `The merge with ${label} passes by now.`;
+    return { left: false, reason: "clean", message, drops: [...submodules].map(dropFlag) };
   }
   return await leaveMergeInProgress(repository, merged, {
     objects: scratch,

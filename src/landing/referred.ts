@@ -20,6 +20,7 @@ import { createHash } from "../platform/hash.ts";
 import type { PushTarget } from "./before-push.ts";
 import { leadsTo } from "./leads-to.ts";
 import { uploadLfs } from "./lfs-upload.ts";
+import { CHAIN_WORDS } from "./names.ts";
 import { isInstalled } from "./sandbox.ts";
 import { assertSubmodulePushed } from "./submodule-pushed.ts";
 import { createWorkingObjects } from "./working-objects.ts";
@@ -41,7 +42,8 @@ export async function provideReferred(
   const named = config.subsections("remote").filter(leadsThere);
   // Tracking branches may stem from another url. Earlier tickets prove nothing: their upload may have been skipped.
   const { refs } = await origin.refs(["refs/heads/"], target.signal);
-  const published = [...(tip === null ? [] : [tip]), ...refs.values()];
+  const branches = [...refs].flatMap(([name, oid]) => isChain(name) ? [] : [oid]);
+  const published = [...(tip === null ? [] : [tip]), ...branches];
   const objects = await withTip(repository, origin, tip, target.signal);
   if (shallow.size > 0 && published.some((oid) => !objects.has(oid))) {
     published.push(...await fetchedFrom(origin, repository, named, target.signal));
@@ -96,6 +98,9 @@ export async function provideReferred(
     target,
   );
 }
+
+/** A queue may be kept in branches (`--namespace refs/heads/…`), and those hold every ticket. */
+const isChain = (ref: string): boolean => CHAIN_WORDS.some((word) => ref.endsWith(`/${word}`));
 
 /** @throws `lfs-upload-failed` for damaged content, which git-lfs would upload as it is */
 async function isStored(

@@ -32,6 +32,18 @@ scenario("LFS content of every new commit is uploaded, however the origin is nam
   }
 });
 
+scenario("a refused ticket in a queue of branches is no proof of an upload", async () => {
+  const origin = lfsOrigin();
+  const a = lfsAgent(origin);
+  agentCommit(a, { "x.bin": "x" });
+  rmSync(join(origin.dir, "hooks/pre-receive"));
+  const submit = ["submit", "--namespace", "refs/heads/agentq"];
+  await runJson(a, [...submit, "--verify-cmd", "false"], 1, { env: { GIT_LFS_SKIP_PUSH: "1" } });
+  git(a.dir, "fetch", "-q");
+  await runJson(a, submit);
+  assert.ok(holds(origin, "x"));
+});
+
 scenario("doctor warns of a pre-push hook only if it does more than git-lfs's", async () => {
   const a = lfsAgent(lfsOrigin());
   assert.doesNotMatch((await run(a, ["doctor"])).stdout, /pre-push/);

@@ -128,3 +128,12 @@ scenario("the directory about a bare repository and its worktrees is out of sigh
   write(project, "uncommitted", "");
   await land({ ...makeAgent(origin, { env: env() }), dir: join(project, "main") }, IS_APART);
 });
+
+scenario("checks run in TMPDIR when the state is to be below /proc", async () => {
+  const agent = makeAgent(makeOrigin(), { env: env() });
+  agentCommit(agent, { a: "a\n" });
+  await run(agent, ["submit", "--no-wait", "--verify-cmd", "pwd | grep agentq-checkouts-"]);
+  const { status, stdout } = await run(agent, ["land", "--state", "/proc/x/state"]);
+  assert.equal(status, 0);
+  assert.match(stdout, /landed/);
+});

@@ -118,6 +118,28 @@ scenario(
   },
 );
 
+scenario("the advice for a submodule that both sides moved forward lands it", async () => {
+  const origin = makeOrigin();
+  const [a, b] = [makeAgent(origin), makeAgent(origin)];
+  const sub = join(b.dir, "sub");
+  git(b.dir, "init", "-q", "sub");
+  const [first, second, third] = ["1", "2", "3"].map((n) => commit(sub, n, { n }));
+  const link = ({ dir }: Agent, oid: string) => {
+    git(dir, "update-index", "--add", "--cacheinfo", `160000,${oid},sub`);
+    git(dir, "commit", "-qm", "move the submodule");
+  };
+  link(b, first!);
+  await runJson(b, ["submit"]);
+  git(a.dir, "pull", "-q");
+  link(a, second!);
+  await runJson(a, ["submit"]);
+  link(b, third!);
+  assert.match((await run(b, ["submit"])).stderr, /submit again with --drop=sub,/);
+  git(b.dir, "pull", "-q", "--no-rebase", "--no-edit", "--no-recurse-submodules");
+  await runJson(b, ["submit", "--drop=sub"]);
+  assert.equal(git(origin.dir, "rev-parse", "main:sub"), third);
+});
+
 scenario("from a submodule's checkout", async () => {
   const origin = makeOrigin();
   const outer = tempDir();

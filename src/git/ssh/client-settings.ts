@@ -57,7 +57,10 @@ export function sshSettings(
   const files = options.files ?? [join(home, ".ssh", "config"), "/etc/ssh/ssh_config"];
   const words = sshWords(files, { ...target, localUser });
   const one = (word: string) => words.get(word)?.[0] ?? null;
+  // Of these two the first one counts, `ProxyCommand none` too.
+  const proxy = [...words.keys()].find((word) => word === "proxycommand" || word === "proxyjump");
   for (const word of REFUSED) {
+    if (word === "proxyjump" && proxy === "proxycommand") continue;
     const value = one(word);
     if (value === null || /^(none|no|false)$/i.test(value)) continue;
     throw new AgentqError(

@@ -195,6 +195,8 @@ test("what only the program can follow is refused by name; url and tokens have t
     });
   }
   assert.equal(settings("ProxyJump none\nProxyCommand none\n").port, 22);
+  assert.equal(settings("ProxyCommand none\nProxyJump bastion\n").port, 22);
+  assert.equal(bySsh(file, "a")!.proxyjump, null);
   const text = "HostName real.example\nPort 7\nUser u\nIdentityFile ~/%r@%h-%n:%p\n" +
     "UserKnownHostsFile ~/k1 ${K}/k2\nGlobalKnownHostsFile none\nIdentityAgent $SOCK\nConnectTimeout 3\n";
   const named = settings(text, { user: "me", port: 8 }, {
