@@ -31,3 +31,26 @@ for (
     }
   });
 }
+
+scenario("a waiting commit isn't uploaded again behind somebody else's ticket", async () => {
+  const origin = makeOrigin({ config: { "http.receivepack": "true" } });
+  const [agent, other] = [makeAgent(origin), makeAgent(origin)];
+  const server = await serveGit(dirname(origin.dir));
+  const submit = ["submit", "--no-wait", "--remote", `${server.url}/${basename(origin.dir)}`];
+  try {
+    agentCommit(agent, { noise: randomBytes(200_000).toString("base64") });
+    await runJson(agent, submit);
+    for (const more of [["--again"], []]) {
+      agentCommit(other, { other: `${more}` });
+      await runJson(other, submit);
+      if (more.length === 0) agentCommit(agent, { line: "on top\n" });
+      const before = server.log.length;
+      await runJson(agent, [...submit, ...more]);
+      const sent = server.log.slice(before).reduce((sum, { body }) => sum + body.length, 0);
+      assert.ok(sent < 20_000, `${sent} bytes`);
+    }
+    git(origin.dir, "fsck", "--connectivity-only");
+  } finally {
+    await server.close();
+  }
+});

@@ -51,6 +51,8 @@ export interface PushWire {
 
 /** Requests up to this size are sent with their length known. */
 const WHOLE = 1024 * 1024;
+/** Bytes of a request above which a round trip is spent on finding out what the server has already. */
+const WORTH_ASKING = 32 * 1024;
 /** Branches of the server that are looked for here, so as not to send what they hold. */
 const MAX_TIPS = 1024;
 /** Ancestors of what is pushed that the server is asked about when it lists nothing we know. */
@@ -91,33 +93,42 @@ export async function pushOver(
   );
   const again = new Set([branches, tags, peeled, others].flat().filter((oid) => pushed.has(oid)));
   haves.push(...again);
-  if (hasMovedOn) {
-    // The server has moved on, and without knowing what of ours it has we would send all of history.
-    const near = again.size === 0 ? recent : recentAncestors(objects, wants, haves);
-    const common = near.length > 0 ? await wire.common(near, signal) : [];
-    haves.push(...common);
-    if (near.length >= MAX_NEAR && !near.some((oid) => common.includes(oid))) {
-      const far = recentAncestors(objects, wants, haves, MAX_FAR).filter((oid) =>
-        !near.includes(oid)
-      );
-      if (far.length > 0) haves.push(...await wire.common(far, signal));
-    }
-  }
-  const list = withoutMoved(objects, [...enumerate(objects, wants, haves)]);
-  if (options.partial) refuseUnsendable(list, objects);
   const commands = pushCommands(updates, capabilities, wire.agent);
   const thin = !capabilities.has("no-thin");
 
-  function* body(): Generator<Buffer, void, undefined> {
-    yield commands;
-    // No pack follows where refs are deleted only.
-    if (wants.length > 0) yield* writePack(objects, list, { thin });
+  /** Asks the server which of the commits it has. */
+  async function negotiate(): Promise<Oid[]> {
+    const near = again.size === 0 ? recent : recentAncestors(objects, wants, haves);
+    const common = near.length > 0 ? [...await wire.common(near, signal)] : [];
+    if (near.length < MAX_NEAR || near.some((oid) => common.includes(oid))) return common;
+    const far = recentAncestors(objects, wants, [...haves, ...common], MAX_FAR)
+      .filter((oid) => !near.includes(oid));
+    return far.length > 0 ? [...common, ...await wire.common(far, signal)] : common;
+  }
+
+  function requestWithout(common: readonly Oid[]) {
+    const list = withoutMoved(objects, [...enumerate(objects, wants, [...haves, ...common])]);
+    if (options.partial) refuseUnsendable(list, objects);
+    const body = bounded(function* () {
+      yield commands;
+      // No pack follows where refs are deleted only.
+      if (wants.length > 0) yield* writePack(objects, list, { thin });
+    });
+    return { list, body, isLarge: typeof body === "function" || body.length > WORTH_ASKING };
+  }
+
+  // Where the server has moved on, without knowing what of ours it has we would send all of history.
+  let request = requestWithout(hasMovedOn ? await negotiate() : []);
+  if (!hasMovedOn && request.isLarge) {
+    // Of a ref's history only the newest commits may be here: a queue's older entries hold what was submitted before.
+    const common = new Set(await negotiate());
+    if (request.list.some(({ oid }) => common.has(oid))) request = requestWithout([...common]);
   }
 
   let sent = false;
   let report: PushReport;
   try {
-    const reader = await session.send(bounded(body), { signal, onSent: () => sent = true });
+    const reader = await session.send(request.body, { signal, onSent: () => sent = true });
     let left = false;
     try {
       report = await readPushReport(reader, capabilities, wire.name);
