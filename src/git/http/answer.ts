@@ -19,19 +19,20 @@ export interface Head {
 export async function readHead(connection: Connection, where: string): Promise<Head | null> {
   for (let interim = 0; interim <= MAX_INTERIM; interim++) {
     let data = Buffer.alloc(0);
-    let end = -1;
-    while (end < 0) {
+    let end: RegExpExecArray | null = null;
+    while (end === null) {
       const chunk = await connection.read();
       if (chunk === null) {
         if (data.length === 0) return null;
         throw cutOff(where, "stopped in the middle of its answer");
       }
       data = Buffer.concat([data, chunk]);
-      end = data.indexOf("\r\n\r\n");
-      if (end < 0 && data.length > MAX_HEAD) throw malformed(where, "sent endless headers");
+      // A line may end in a bare LF (RFC 9112, 2.2), as those of hand-written CGI fronts do.
+      end = /\r?\n\r?\n/.exec(data.toString("latin1", 0, MAX_HEAD + 4));
+      if (end === null && data.length > MAX_HEAD) throw malformed(where, "sent endless headers");
     }
-    connection.unread(data.subarray(end + 4));
-    const lines = data.toString("latin1", 0, end).split("\r\n");
+    connection.unread(data.subarray(end.index + end[0].length));
+    const lines = data.toString("latin1", 0, end.index).split(/\r?\n/);
     const first = /^HTTP\/(1\.[01]) (\d{3})(?: |$)/.exec(lines[0]!);
     if (!first) throw malformed(where, "did not answer in HTTP/1.1");
     const status = Number(first[2]);
@@ -43,7 +44,13 @@ export async function readHead(connection: Connection, where: string): Promise<H
       const name = line.slice(0, colon).toLowerCase();
       const value = line.slice(colon + 1).trim();
       const before = headers.get(name);
-      headers.set(name, before === undefined ? value : `${before}, ${value}`);
+      // Proxies repeat headers; said twice, a length or a type is the same one.
+      headers.set(
+        name,
+        before === undefined || before === value && name !== "content-encoding"
+          ? value
+          : `${before}, ${value}`,
+      );
     }
     return { version: first[1]!, status, headers };
   }
@@ -132,7 +139,7 @@ export async function* decoded(
   where: string,
 ): AsyncGenerator<Buffer, void, undefined> {
   const coding = (head.headers.get("content-encoding") ?? "identity").toLowerCase();
-  if (coding === "identity") {
+  if (["identity", "none", ""].includes(coding)) {
     yield* raw;
     return;
   }

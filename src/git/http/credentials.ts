@@ -177,11 +177,13 @@ function expired(found: ReadonlyMap<string, string>): boolean {
   return at * 1000 <= Date.now();
 }
 
+const NO_FIELDS = "printed no line such as password=…";
+
 async function askHelper(
   helper: string,
   place: CredentialPlace,
   context: CredentialContext,
-): Promise<ReadonlyMap<string, string> | "is not installed" | "failed" | null> {
+): Promise<ReadonlyMap<string, string> | "is not installed" | "failed" | typeof NO_FIELDS | null> {
   if (isStore(helper)) {
     const found = lookUp(await storeFiles(helper, context), place);
     return found && new Map(Object.entries(found));
@@ -191,7 +193,8 @@ async function askHelper(
   const input = `${AUTHTYPE}\n${question({ ...place })}`;
   const isWhole = (output: string) => /(?:^|\n)\r?\n/.test(output);
   const output = await runHelper(`${command} get`, input, { ...context, isWhole });
-  return output === null ? "failed" : answerOf(output);
+  if (output === null) return "failed";
+  return output.trim() !== "" && !/^\w+(\[\])?=/m.test(output) ? NO_FIELDS : answerOf(output);
 }
 
 /** A helper's lines; `url=` stands for the fields that it consists of, in place of those before it. */

@@ -29,8 +29,8 @@ export function parseNetrc(text: string, host: string, user: string): Credential
   let login = "";
   let password: string | null = null;
   const result = () =>
-    fits && password !== null && (user === "" || login === user)
-      ? { username: login, password }
+    fits && password !== null && (user === "" || login === "" || login === user)
+      ? { username: login || user, password }
       : null;
   for (let i = 0; i < words.length; i++) {
     const keyword = words[i]!.toLowerCase();

@@ -124,10 +124,10 @@ export function proxyFor(
   const excluded = (env.no_proxy ?? env.NO_PROXY ?? "").split(/[\s,]+/).filter((item) =>
     item !== ""
   );
-  const host = url.hostname.replace(/^\[(.*)\]$/, "$1").toLowerCase();
+  const host = url.hostname.replace(/^\[(.*)\]$/, "$1").toLowerCase().replace(/\.$/, "");
   for (const item of excluded) {
     if (liesIn(host, item)) return null;
-    const [name, port] = splitPort(item.toLowerCase().replace(/^\*?\./, ""));
+    const [name, port] = splitPort(item.toLowerCase().replace(/^\*?\.|\.(?=$|:)/g, ""));
     if (port !== null && port !== portOf(url)) continue;
     if (name === "*" || host === name || host.endsWith(`.${name}`)) return null;
   }

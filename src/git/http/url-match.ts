@@ -23,8 +23,9 @@ export function urlMatchRank(pattern: string, url: URL): number | null {
   return 1 + exact * 1_000_000 + path.length * 2 + (wanted.username === "" ? 0 : 1);
 }
 
-/** The same for credentials, whose patterns may lack the scheme: `credential.host.example.helper`. */
+/** The same for credentials, whose patterns may lack the scheme or the host: `credential.host.example.helper`, `credential.https://.helper`. */
 export function credentialMatches(pattern: string, url: URL): boolean {
+  if (pattern === `${url.protocol}//`) return true;
   if (pattern.includes("://")) return urlMatchRank(pattern, url) !== null;
   return urlMatchRank(`${url.protocol}//${pattern}`, url) !== null;
 }

@@ -206,6 +206,8 @@ test("proxyFor() and httpSettings() choose as git does", () => {
   assert.equal(via("https://h/", { HTTPS_PROXY: "p:1" }), "p:1");
   assert.equal(via("http://h/", { ALL_PROXY: "p:1" }), "p:1");
   assert.equal(via("https://a.b/", { https_proxy: "p:1", no_proxy: ".b" }), null);
+  assert.equal(via("https://a.b/", { https_proxy: "p:1", no_proxy: "b." }), null);
+  assert.equal(via("https://a.b./", { https_proxy: "p:1", no_proxy: "b" }), null);
   assert.equal(via("https://ab/", { https_proxy: "p:1", no_proxy: "b" }), "p:1");
   assert.equal(via("https://a:444/", { https_proxy: "p:1", no_proxy: "a:443" }), "p:1");
   assert.equal(via("https://a/", { https_proxy: "p:1", no_proxy: "*" }), null);
@@ -240,6 +242,7 @@ test("parseNetrc() reads what curl reads", () => {
   assert.deepEqual(parseNetrc(text, "b", "w"), { username: "w", password: "3" });
   assert.deepEqual(parseNetrc(text, "c", ""), { username: "d", password: "4" });
   assert.equal(parseNetrc("machine a login x", "a", ""), null);
+  assert.deepEqual(parseNetrc("machine a password 1", "a", "u"), { username: "u", password: "1" });
   const capitals = "MACHINE a Login X PASSWORD MACDEF";
   assert.deepEqual(parseNetrc(capitals, "a", ""), { username: "X", password: "MACDEF" });
 });

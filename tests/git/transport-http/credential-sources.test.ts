@@ -25,6 +25,9 @@ test("a missing or failing helper is named, without its arguments or code", asyn
   await assert.rejects(read("!false SECRET"), {
     message: /none; the credential helper "false" failed\.$/,
   });
+  await assert.rejects(read("!echo SECRET; :"), {
+    message: /none; the credential helper "echo" printed no line such as password=…\.$/,
+  });
   await assert.rejects(read("!X=SECRET false"), {
     message: /none; credential helper number 1 failed\.$/,
   });
@@ -33,6 +36,13 @@ test("a missing or failing helper is named, without its arguments or code", asyn
 test("a helper's answer counts whatever its exit status", async () => {
   await read("!echo username=me; echo password=me; false");
   await read("!echo username=me; printf password=me; false");
+});
+
+test("a helper may be named for a whole scheme", async () => {
+  const helper = "!echo username=me; echo password=me; :";
+  const under = (key: string) => readFrom(dir, `${guarded.url}/.git`, { [key]: helper }, env);
+  await under("credential.http://.helper");
+  await assert.rejects(under("credential.https://.helper"), { code: "auth-required" });
 });
 
 test("the sources of rejected credentials are named", async () => {

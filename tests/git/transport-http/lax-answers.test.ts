@@ -1,0 +1,40 @@
+/** Answers that aren't quite as HTTP wants them, and that git reads all the same. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import net, { type AddressInfo } from "node:net";
+import { test } from "node:test";
+import { openOrigin } from "../../../src/git/origin.ts";
+
+const TIP = "1".repeat(40);
+const LINE = `${TIP} refs/heads/main\0atomic\n`;
+const BODY = `001e# service=git-upload-pack\n0000${
+  (LINE.length + 4).toString(16).padStart(4, "0")
+}${LINE}0000`;
+const TYPE = "Content-Type: application/x-git-upload-pack-advertisement";
+const LENGTH = `Content-Length: ${BODY.length}`;
+
+async function mainBehind(headers: string[], end = "\r\n"): Promise<string | undefined> {
+  const answer = ["HTTP/1.1 200 OK", "Connection: close", TYPE, ...headers, "", BODY].join(end);
+  const server = net.createServer((socket) => {
+    socket.on("error", () => {}).once("data", () => socket.end(answer));
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const origin = await openOrigin(`http://127.0.0.1:${port}/x`, { env: {} });
+  try {
+    return (await origin.refs(["refs/heads/"])).refs.get("refs/heads/main");
+  } finally {
+    origin.close();
+    server.close();
+  }
+}
+
+test("bare line feeds, repeated headers and the coding none are read", async () => {
+  assert.equal(await mainBehind([LENGTH], "\n"), TIP);
+  assert.equal(await mainBehind([LENGTH, LENGTH, TYPE]), TIP);
+  assert.equal(await mainBehind([LENGTH, "Content-Encoding: none"]), TIP);
+});
+
+test("two lengths that differ are refused", async () => {
+  await assert.rejects(mainBehind([LENGTH, "Content-Length: 3"]), /malformed content length/);
+});
