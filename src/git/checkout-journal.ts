@@ -28,6 +28,10 @@ export function readAdded(gitDir: string): string[] {
 /** The file and its directory are synced when this returns. */
 export function noteAdded(gitDir: string, paths: readonly string[]): void {
   const path = join(gitDir, ADDED);
+  // What a checkout that was killed in here has left. The worktree's lock keeps others out.
+  for (const name of fs.readdirSync(gitDir).filter((name) => name.startsWith(`.${ADDED}.`))) {
+    fs.rmSync(join(gitDir, name), { recursive: true, force: true });
+  }
   if (paths.length === 0 || fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) {
     fs.rmSync(path, { recursive: true, force: true });
   }

@@ -1,7 +1,8 @@
 /** What the origin has under a ref that is no branch isn't sent again. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { basename, dirname } from "node:path";
+import { readdirSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { serveGit } from "../git/transport-http/server.ts";
 import { git } from "../helpers/git.ts";
 import { agentCommit, makeAgent, runJson } from "./harness/agent.ts";
@@ -53,4 +54,24 @@ scenario("a waiting commit isn't uploaded again behind somebody else's ticket", 
   } finally {
     await server.close();
   }
+});
+
+scenario("nor is it written to an origin on disk again", async () => {
+  const origin = makeOrigin();
+  const [agent, other] = [makeAgent(origin), makeAgent(origin)];
+  const objects = join(origin.dir, "objects");
+  const bytes = () =>
+    readdirSync(objects, { recursive: true, encoding: "utf8" })
+      .map((name) => statSync(join(objects, name)))
+      .reduce((sum, stat) => sum + (stat.isFile() ? stat.size : 0), 0);
+  const many = Array.from({ length: 200 }, (_, i) => [`f${i}`, randomBytes(1000).toString("hex")]);
+  agentCommit(agent, Object.fromEntries(many));
+  await runJson(agent, ["submit", "--no-wait"]);
+  agentCommit(other, { other: "x" });
+  await runJson(other, ["submit", "--no-wait"]);
+  agentCommit(agent, { line: "on top\n" });
+  const before = bytes();
+  await runJson(agent, ["submit", "--no-wait"]);
+  assert.ok(bytes() - before < 20_000, `${bytes() - before} bytes`);
+  git(origin.dir, "fsck", "--connectivity-only");
 });

@@ -137,3 +137,15 @@ scenario("checks run in TMPDIR when the state is to be below /proc", async () =>
   assert.equal(status, 0);
   assert.match(stdout, /landed/);
 });
+
+scenario(
+  "what a checkout that was killed has left beside its index goes with the next",
+  async () => {
+    const agent = makeAgent(makeOrigin(), { env: env() });
+    await land(agent);
+    const left = join(agent.dir, ".git/worktrees/verify/.agentq-added.0123456789abcdef.tmp");
+    fs.writeFileSync(left, "");
+    await land(agent);
+    assert.equal(fs.existsSync(left), false);
+  },
+);

@@ -1,6 +1,7 @@
 /** What a push asks for, held against what the origin has and says, before anything is written. */
 import process from "node:process";
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { parseCommitLinks } from "../commit.ts";
 import { type GitConfig, openConfig } from "../config.ts";
 import { parseConfig } from "../config-file.ts";
 import { type Env, readConfigFile } from "../config-sources.ts";
@@ -13,7 +14,13 @@ import { refuseForeignOrigin } from "../ownership.ts";
 import { checkRefName } from "../ref-name.ts";
 import { listRefs } from "../refs.ts";
 import type { Repository } from "../repository.ts";
-import type { ObjectReader, PushOptions, RefUpdate } from "../types.ts";
+import {
+  EMPTY_TREE,
+  type ObjectReader,
+  type Oid,
+  type PushOptions,
+  type RefUpdate,
+} from "../types.ts";
 import type { HeldRepository } from "./hold.ts";
 import { hiddenUpdate, refusedByPolicy, tooLarge } from "./receive-policy.ts";
 import { movedRefs } from "./ref-transaction.ts";
@@ -106,7 +113,44 @@ function newObjects(
   // A shallow origin doesn't have all that lies behind its branches.
   const receiver = origin.shallow.size > 0 ? origin.objects : undefined;
   const wants = updates.map((update) => update.new);
-  return withoutMoved(both, [...enumerate(both, wants, haves, receiver)]);
+  const list = [...enumerate(both, wants, haves, receiver)];
+  const queued = queuedBefore(origin.objects, olds, list);
+  return withoutMoved(
+    both,
+    queued.length === 0 ? list : [...enumerate(both, wants, [...haves, ...queued], receiver)],
+  );
+}
+
+/** Entries of a chain that are looked through for a commit that was pushed before. */
+const MAX_ENTRIES = 4096;
+
+/**
+ * Commits of `list` that earlier entries of the chains at `heads` hold. That a commit is there isn't enough: only behind a ref
+ * is it whole, and safe from `git gc`.
+ */
+function queuedBefore(
+  origin: ObjectReader,
+  heads: readonly Oid[],
+  list: readonly Enumerated[],
+): Oid[] {
+  const there = new Set(
+    list.filter(({ type, oid }) => type === "commit" && origin.has(oid)).map(({ oid }) => oid),
+  );
+  const found: Oid[] = [];
+  const newest = [...there].at(-1);
+  for (const head of newest === undefined ? [] : heads) {
+    let at: Oid | undefined = head;
+    for (let left = MAX_ENTRIES; left > 0 && at !== undefined && origin.has(at); left--) {
+      const { type, data } = origin.read(at);
+      if (type !== "commit") break;
+      const { tree, parents } = parseCommitLinks(data, at);
+      if (tree !== EMPTY_TREE) break;
+      found.push(...parents.filter((oid) => there.has(oid)));
+      if (parents.includes(newest!)) return found;
+      at = parents[0];
+    }
+  }
+  return found;
 }
 
 function union(first: ObjectReader, second: ObjectReader): ObjectReader {
