@@ -107,6 +107,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
   const location = parseRemoteUrl(url, base, env);
   const printable = nameOf(url, location);
   const localHaves = () => repository ? clonesOwnCommits(repository) : [];
+  const localCommit = (oid: Oid) => repository ? commitIn(repository, oid) : undefined;
   const shown = options.timeouts?.shown === undefined ? {} : { shownMs: options.timeouts.shown };
   switch (location.kind) {
     case "file": {
@@ -145,6 +146,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         limits: { ...limits, firstMs },
         ...shown,
         localHaves,
+        localCommit,
       });
     }
     case "git": {
@@ -156,8 +158,19 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         limits: { ...limits, firstMs: limits.idleMs },
         ...shown,
         localHaves,
+        localCommit,
       });
     }
+  }
+}
+
+function commitIn(repository: Pick<Repository, "objects">, oid: Oid): Uint8Array | undefined {
+  try {
+    const { type, data } = repository.objects.read(oid);
+    return type === "commit" ? data : undefined;
+  } catch {
+    // Missing or damaged: the origin has it too.
+    return undefined;
   }
 }
 

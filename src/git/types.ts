@@ -156,6 +156,8 @@ export interface Origin {
   offersFilters?(signal?: AbortSignal): Promise<boolean>;
   /** Whether a server gives `readCommits` several generations at once, and without their trees. */
   filtersCommits?(signal?: AbortSignal): Promise<boolean>;
+  /** Whether `readCommits` has to take files along for what no ref names; for a doctor. */
+  bringsFiles?(signal?: AbortSignal): Promise<boolean>;
   /**
    * The commits at which a shallow origin's history ends; none for a whole one. A server tells those who may
    * push, and isn't asked again after a push.

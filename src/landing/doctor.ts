@@ -44,6 +44,7 @@ export async function examineOrigin(
   const checks = [
     check("origin", "ok", `${origin.url} answers over ${origin.kind}, ${took} ms for one look`),
     ...ownerCheck(origin),
+    ...await protocolCheck(origin, options.signal),
     ...locks,
     ...await branchChecks(queue, snapshot, options),
     await queueCheck(queue, snapshot, options.signal),
@@ -98,6 +99,20 @@ function unopened(origin: Origin | undefined, error: unknown): Check[] {
 function ownerCheck(origin: Origin): Check[] {
   const remark = origin.remark?.() ?? null;
   return remark === null ? [] : [check("origin-owner", "warn", remark.message, remark.hint)];
+}
+
+async function protocolCheck(origin: Origin, signal?: AbortSignal): Promise<Check[]> {
+  // A fault of the connection is told by the checks that follow.
+  if (!await origin.bringsFiles?.(signal).catch(() => false)) return [];
+  const ssh = origin.kind === "ssh"
+    ? "Put AcceptEnv GIT_PROTOCOL into its sshd_config, or set"
+    : "Set";
+  return [check(
+    "origin-protocol",
+    "warn",
+    "it speaks git's protocol 0 and doesn't filter: reading older entries of the queue downloads their tickets' files too",
+    `${ssh} uploadpack.allowReachableSHA1InWant=true in the origin.`,
+  )];
 }
 
 /** Lock files that are left in an origin on this machine; and the refs that can't move because of them. */

@@ -3,10 +3,12 @@ import { AgentqError } from "../../errors.ts";
 import { createBoundedCache } from "../bounded-cache.ts";
 import { scanPack } from "../index-pack.ts";
 import type { Oid, RawObject } from "../types.ts";
+import type { Advertisement } from "./advertisement.ts";
 import { COMMITS_ONLY } from "./filters.ts";
 import { aroundGaps, type Gap } from "./gaps.ts";
-import { canDeepen } from "./upload-pack.ts";
-import { fetchPack, type Listed, scopes, type UploadWire } from "./upload-wire.ts";
+import type { NearRefs } from "./near-refs.ts";
+import { canDeepen, type FetchRequest } from "./upload-pack.ts";
+import { bringsFiles, fetchPack, type Listed, scopes, type UploadWire } from "./upload-wire.ts";
 
 /** Generations that are tried before all history is asked for. */
 const DEPTHS = [64, 512, 4096, 32_768];
@@ -20,7 +22,7 @@ export interface BehindRefs {
   search(oids: readonly Oid[], signal?: AbortSignal): Promise<Map<Oid, Uint8Array>>;
 }
 
-export function behindRefs(wire: UploadWire, listed: Listed): BehindRefs {
+export function behindRefs(wire: UploadWire, listed: Listed, near: NearRefs): BehindRefs {
   const kept = createBoundedCache(KEPT_BYTES).part<Uint8Array, Oid>();
   return {
     kept: (oid) => kept.get(oid),
@@ -28,8 +30,10 @@ export function behindRefs(wire: UploadWire, listed: Listed): BehindRefs {
       const wanted = new Set(oids);
       const found = new Map<Oid, Uint8Array>();
       let beyond = 0;
+      let isNear = false;
       const take = (oid: Oid, { type, data }: RawObject) => {
         if (type !== "commit") return;
+        if (isNear) near.learn(oid, data);
         // A walk goes on near what it has found, which the rest of a long history must not push out.
         if (found.size === wanted.size && (beyond += data.length) > KEPT_BYTES / 4) return;
         // Copied: it may be a view of something much larger.
@@ -37,7 +41,19 @@ export function behindRefs(wire: UploadWire, listed: Listed): BehindRefs {
         kept.set(oid, content, content.length);
         if (wanted.has(oid)) found.set(oid, content);
       };
-      const { version, capabilities } = await wire.describe(signal);
+      async function brings(request: (used: Advertisement) => FetchRequest): Promise<boolean> {
+        await fetchPack(
+          wire,
+          "commits",
+          (used) => ({ ...request(used), filter: COMMITS_ONLY, thin: false }),
+          signal,
+          (pack) => scanPack(pack, { signal, from: wire.name }, take),
+        );
+        return found.size === wanted.size;
+      }
+      const server = await wire.describe(signal);
+      const { version, capabilities } = server;
+      const isCostly = bringsFiles(wire, server);
       const depths = [...canDeepen(version, capabilities) ? DEPTHS : [], undefined];
       let gap: Gap | undefined;
       for (const scope of await scopes(wire, listed, signal)) {
@@ -50,22 +66,17 @@ export function behindRefs(wire: UploadWire, listed: Listed): BehindRefs {
           [gap] = gaps;
           const shallow = gaps.map(({ commit }) => commit);
           // With a depth git walks on past shallow commits.
+          isNear = !isAll && !gap && depths.length > 1 && isCostly;
+          for (const look of isNear ? near.looks() : []) {
+            const finds = await brings((used) => {
+              const narrow = look(used);
+              return { ...narrow, haves: [...haves, ...narrow.haves] };
+            });
+            if (finds) return;
+          }
+          isNear = false;
           for (const depth of gap ? [undefined] : depths) {
-            await fetchPack(
-              wire,
-              "commits",
-              (used) => ({
-                wants: tips(used),
-                haves,
-                shallow,
-                depth,
-                filter: COMMITS_ONLY,
-                thin: false,
-              }),
-              signal,
-              (pack) => scanPack(pack, { signal, from: wire.name }, take),
-            );
-            if (found.size === wanted.size) return;
+            if (await brings((used) => ({ wants: tips(used), haves, shallow, depth }))) return;
           }
         });
         if (found.size === wanted.size) return found;

@@ -13,8 +13,10 @@ import type { Oid, Origin, RefSnapshot } from "../types.ts";
 import type { Advertisement } from "./advertisement.ts";
 import type { BehindRefs } from "./behind-refs.ts";
 import { COMMITS_ONLY, usableFilter } from "./filters.ts";
+import { isEntry, nearRefs } from "./near-refs.ts";
 import { canDeepen, canFilter, lsRefsRequest, readLsRefs } from "./upload-pack.ts";
 import {
+  bringsFiles,
   fetchPack,
   givesAny,
   heldByServer,
@@ -27,12 +29,15 @@ import {
 export interface ReadingOptions {
   /** Commits that the clone being fetched into holds whole. */
   readonly localHaves: () => readonly Oid[];
+  /** The content of a commit in that clone; undefined where it can't be read. */
+  readonly localCommit?: (oid: Oid) => Uint8Array | undefined;
 }
 
 /** What a wire can do for an {@link Origin}. */
 export interface Reading extends Pick<Origin, "refs" | "readCommits" | "fetch"> {
   offersFilters: NonNullable<Origin["offersFilters"]>;
   filtersCommits: NonNullable<Origin["filtersCommits"]>;
+  bringsFiles: NonNullable<Origin["bringsFiles"]>;
   /**
    * Those of the clone's own commits that the server has, `near` asked about besides; none where the
    * server can't be asked.
@@ -60,6 +65,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     again: async (signal?: AbortSignal): Promise<RefSnapshot["refs"]> =>
       (await list([...listed.prefixes], signal)).refs,
   };
+  const near = nearRefs(listed);
   let behind: BehindRefs | undefined;
   let reads = 0;
   const sendsTrees = () => usableFilter(wire, COMMITS_ONLY) !== COMMITS_ONLY;
@@ -154,9 +160,17 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     for (let at = 0; at < named.length; at += BATCH) {
       await readSome(named.slice(at, at + BATCH), along, found, signal);
     }
+    if (bringsFiles(wire, advertisement)) {
+      // From such a server a lander's fetch has brought the chains too.
+      takeFrom((oid) => {
+        const content = options.localCommit?.(oid);
+        return content && isEntry(content) ? content : undefined;
+      });
+      for (const [oid, content] of found) near.learn(oid, content);
+    }
     if (lacking().length === 0) return found;
     const { behindRefs } = await import("./behind-refs.ts");
-    behind ??= behindRefs(wire, listed);
+    behind ??= behindRefs(wire, listed, near);
     const searched = await behind.search(lacking(), signal);
     takeFrom((oid) => searched.get(oid));
     return found;
@@ -184,7 +198,15 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
   const filtersCommits = async (signal?: AbortSignal) =>
     await offersFilters(signal) && !sendsTrees();
 
-  return { refs, readCommits, offersFilters, filtersCommits, fetch, common };
+  return {
+    refs,
+    readCommits,
+    offersFilters,
+    filtersCommits,
+    bringsFiles: async (signal) => bringsFiles(wire, await wire.offer(signal)),
+    fetch,
+    common,
+  };
 }
 
 /** What the refs of an advertisement that lists them hold. */

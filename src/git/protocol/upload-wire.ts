@@ -11,6 +11,7 @@ import type { Oid } from "../types.ts";
 import { type Advertisement, listedBy } from "./advertisement.ts";
 import { noteRejected, usableFilter } from "./filters.ts";
 import {
+  canFilter,
   canNegotiate,
   type FetchRequest,
   fetchRequest,
@@ -68,6 +69,10 @@ export interface Scope {
 /** True when the server says that it gives out more than its refs name. */
 export const givesAny = ({ version, capabilities }: Advertisement) =>
   version === 2 || capabilities.has("allow-reachable-sha1-in-want");
+
+/** True where commits behind the refs can be had only together with files: over a stream, in protocol 0, with git's defaults. */
+export const bringsFiles = (wire: UploadWire, server: Advertisement) =>
+  !wire.isStateless && !givesAny(server) && !canFilter(server.version, server.capabilities);
 
 /** All that may be wanted by name; null for anything. */
 export async function offered(wire: UploadWire, signal?: AbortSignal): Promise<Set<Oid> | null> {

@@ -107,6 +107,7 @@ export function openStreamOrigin(
     readCommits: reading.readCommits,
     offersFilters: reading.offersFilters,
     filtersCommits: reading.filtersCommits,
+    bringsFiles: reading.bringsFiles,
     fetch: reading.fetch,
     shallow: async (signal) => shallow ??= shallowBy(await advertise(signal)),
     objects: () => null,
