@@ -3,7 +3,7 @@
  * machine before something went wrong, and every origin must fail in the same, typed, way under each
  * runtime; the runtimes' own clients differ in both.
  *
- *   request: head ─▶ body, by length or in chunks │ the answer may come at any time and ends the sending
+ *   request: head ─▶ body, by length or in chunks │ the answer may come at any time; any but git's own ends the sending
  *   answer:  1xx skipped ─▶ head ─▶ body: by length, chunked, or to the end of the connection
  *
  * A connection is used again when the answer was read to its end. Servers and proxies close what they
@@ -15,7 +15,7 @@
 import type { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason, throwIfAborted } from "../../platform/clock.ts";
-import { bodyOf, decoded, readHead } from "./answer.ts";
+import { bodyOf, decoded, type Head, readHead } from "./answer.ts";
 import { send } from "./send.ts";
 import type { Connection } from "./socket.ts";
 import { perhapsForACertificate, socketError } from "./socket-error.ts";
@@ -139,7 +139,7 @@ export function createHttpClient(options: ClientOptions): HttpClient {
         if (!isCut(error)) connection.destroy(error);
       });
       const head = await readHead(connection, where);
-      answered = true;
+      answered = head === null || !isGitReading(head);
       if (head === null) throw socketError({ code: "ECONNRESET" }, where);
       const complete = await Promise.race([sending.then(() => true, () => false), later(false)]);
       const keep = complete && head.version === "1.1" &&
@@ -189,6 +189,10 @@ export function createHttpClient(options: ClientOptions): HttpClient {
     },
   };
 }
+
+/** git-http-backend says this before it reads the request, and some web servers pass it on at once. */
+const isGitReading = ({ status, headers }: Head) =>
+  status === 200 && /^application\/x-git-[\w-]+-result\b/i.test(headers.get("content-type") ?? "");
 
 /** The other side is gone. Over TLS that may come as an alert. */
 const isCut = (error: unknown) => isAgentqError(error, "origin-unreachable", "tls-error");

@@ -9,7 +9,7 @@ import { socketError } from "./socket-error.ts";
 export const hasControl = (text: string) => /[\x00-\x08\x0a-\x1f\x7f]/.test(text);
 
 /**
- * Sends `request`, and stops with an error once `answered` says that the answer has come.
+ * Sends `request`, and stops with an error once `answered` says that an answer has come which wants no more of it.
  * @param proxied headers for a proxy, which is told the whole url; null without one
  * @param onSent called right before the last bytes are handed over
  */
