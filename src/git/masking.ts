@@ -82,13 +82,18 @@ function anyEscaping(secret: string): RegExp {
       sign.split("").map((unit) => prefix + unit.charCodeAt(0).toString(16).padStart(4, "0")).join(
         "",
       );
+    const hex = Buffer.from(sign).toString("hex");
     const forms = [
       "&#?\\w{1,8};",
-      Buffer.from(sign).toString("hex").replace(/../g, "%$&"),
+      hex.replace(/../g, "%$&"),
       units("\\\\{1,2}u"),
       // Optional backslashes before a backslash would make the search exponential.
       (sign === "\\" ? "" : "\\\\{0,3}") + units("\\u"),
       ...(sign === " " ? ["\\+"] : []),
+      // Its bytes taken for Latin-1, as many servers take a Basic login, or shown as \xNN.
+      ...(sign > "\x7f"
+        ? ["\\x", "\\\\{1,2}x"].map((prefix) => hex.replace(/../g, `${prefix}$&`))
+        : []),
     ];
     return `(?:${forms.join("|")})`;
   });

@@ -36,7 +36,7 @@ const IN_USE = "agentq runs a check in it\n";
 /** Our mark; null where there is none that can be read. */
 export function readMark(gitDir: string): WorktreeMark | null {
   try {
-    return Mark.parse(JSON.parse(fs.readFileSync(join(gitDir, MARK), "utf8")));
+    return Mark.parse(JSON.parse(readText(join(gitDir, MARK))!));
   } catch {
     return null;
   }
@@ -195,9 +195,20 @@ const LEFTOVERS = [
  * Takes away what the command that ran last left in the administration, and carries the clone's sparse
  * checkout over unless `whole`. The caller holds the worktree's lock, so a lock file here is a dead command's.
  */
-export function resetAdministration(repository: Repository, gitDir: string, whole = false): void {
+export function resetAdministration(
+  repository: Repository,
+  gitDir: string,
+  commit: Oid,
+  whole = false,
+): void {
   makeAccessible(gitDir);
   try {
+    for (const entry of fs.readdirSync(gitDir, { withFileTypes: true })) {
+      if (!entry.isFile() && !entry.isDirectory()) removeFile(join(gitDir, entry.name));
+    }
+    // Without these two it is no repository.
+    writeFile(join(gitDir, "commondir"), "../..\n");
+    if (!fs.existsSync(join(gitDir, "HEAD"))) writeFile(join(gitDir, "HEAD"), commit + "\n");
     for (const name of LEFTOVERS) fs.rmSync(join(gitDir, name), { recursive: true, force: true });
     writeFile(join(gitDir, "locked"), IN_USE);
     carrySettings(repository, gitDir, whole);
@@ -266,7 +277,9 @@ function carrySettings(repository: Repository, gitDir: string, whole: boolean): 
 /** Replaces a file whole, unless it holds that already. */
 function writeFile(path: string, content: string | Uint8Array): void {
   const wanted = typeof content === "string" ? new TextEncoder().encode(content) : content;
-  const before = fs.existsSync(path) ? fs.readFileSync(path) : null;
+  const before = fs.statSync(path, { throwIfNoEntry: false })?.isFile()
+    ? fs.readFileSync(path)
+    : null;
   if (before !== null && before.equals(wanted)) return;
   const temp = `${path}.agentq-new`;
   writingTo(path, () => fs.writeFileSync(temp, wanted));
@@ -275,7 +288,8 @@ function writeFile(path: string, content: string | Uint8Array): void {
 
 function readText(path: string): string | undefined {
   try {
-    return fs.readFileSync(path, "utf8");
+    // A check may have left a FIFO, which would be waited for without end.
+    return fs.statSync(path).isFile() ? fs.readFileSync(path, "utf8") : undefined;
   } catch {
     return undefined;
   }

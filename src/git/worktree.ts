@@ -99,7 +99,7 @@ export async function prepareWorktree(
     lock.release();
   };
   try {
-    resetAdministration(repository, gitDir, options.whole);
+    resetAdministration(repository, gitDir, commit, options.whole);
     share();
     options.configure?.(path);
     const linked = withObjects(openRepository(path), repository);

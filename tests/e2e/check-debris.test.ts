@@ -19,6 +19,9 @@ const DEBRIS = {
     `mkdir deep && for i in $(seq 25); do mv deep ${LONG} && mkdir deep && mv ${LONG} deep; done`,
   "a repository of its own": "rm .git && git init -q",
   "no .git": "rm .git",
+  "a FIFO for .git": "rm .git && mkfifo .git",
+  "FIFOs in its git directory":
+    "cd $(git rev-parse --git-dir) && for f in HEAD commondir locked config.worktree; do rm -f $f; mkfifo $f; done",
   "everything read-only": "chmod -R a-w .",
   "a file that only its owner may read": "chmod 600 a/f",
   "its git directory read-only": "chmod 555 $(git rev-parse --git-dir)",

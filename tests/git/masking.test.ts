@@ -30,3 +30,9 @@ test("backslashes in secret and text make no long search", () => {
   const text = "\\".repeat(10_000);
   assert.equal(masked(text, [`${"\\".repeat(60)}x`]), text);
 });
+
+test("a secret whose bytes come back as Latin-1, or in escapes, is hidden", () => {
+  for (const form of ["Pa\u00c3\u009fwort9", "Pa\\xc3\\x9fwort9"]) {
+    assert.equal(masked(`bad login ${form}!`, ["Paßwort9"]), "bad login …!");
+  }
+});

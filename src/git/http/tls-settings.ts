@@ -1,4 +1,5 @@
 /** Whom to trust and how to show who we are, as `http.ssl*` and the environment say. */
+import { Buffer } from "node:buffer";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
@@ -43,7 +44,10 @@ export function readTlsFile(
   base: string,
 ): TlsFile {
   try {
-    return { setting, path, data: readFileSync(resolve(base, expandHome(path, env))) };
+    const data = readFileSync(resolve(base, expandHome(path, env)));
+    // OpenSSL passes over a byte order mark, as editors on Windows write it; the runtimes' libraries don't.
+    const text = data.toString("latin1").replace(/^\xef\xbb\xbf(?=-----BEGIN )/gm, "");
+    return { setting, path, data: Buffer.from(text, "latin1") };
   } catch (cause) {
     const code = (cause as { code?: string }).code;
     const message = `${setting} names ${path}, which can't be read (${code || cause}).`;

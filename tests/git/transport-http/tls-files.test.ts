@@ -131,6 +131,18 @@ for (const version of ["tls1_2", "tls1_3"] as const) {
   });
 }
 
+test("a byte order mark before an authority is passed over", async () => {
+  const directory = tempDir();
+  write(directory, "ca.pem", `\ufeff${readFileSync(at("ca.pem"))}`);
+  const [url, stop] = await wantsCertificate("tls1_3");
+  try {
+    const config = { ...pair("s.pem", "s.key"), "http.sslCAInfo": `${directory}/ca.pem` };
+    await assert.rejects(read(url, config, {}), (error) => isAgentqError(error, "protocol-error"));
+  } finally {
+    stop();
+  }
+});
+
 test("in a directory of authorities what is no certificate is passed over", async () => {
   const directory = tempDir();
   write(directory, "ca.pem", readFileSync(at("ca.pem")));
