@@ -1,4 +1,5 @@
 /** The one way to an origin: by the name of a remote, or by url. Each transport is loaded when used. */
+import { existsSync } from "node:fs";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { type GitConfig, openConfig } from "./config.ts";
 import { promisorOf } from "./missing-blobs.ts";
@@ -112,6 +113,11 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
   switch (location.kind) {
     case "file": {
       refuseNamespace(env, printable);
+      if (location.path.includes("\ufffd") && !existsSync(location.path)) {
+        throw new AgentqError("path-not-representable", `The path ${printable} is not UTF-8.`, {
+          hint: "Rename the origin's directory, or reach it by a link whose name is UTF-8.",
+        });
+      }
       const { openFileOrigin } = await import("./file/origin.ts");
       return openFileOrigin(location.path, printable, localHaves, options.note);
     }

@@ -83,6 +83,14 @@ function linkedHead(path: string): RefValue | null {
   }
 }
 
+function notUtf8(name: string, target: string): AgentqError {
+  return new AgentqError(
+    "path-not-representable",
+    `${name} leads to ${JSON.stringify(target)}, a name that is not UTF-8.`,
+    { hint: "Rename the branch (git branch -m NEW), or leave it (git switch --detach)." },
+  );
+}
+
 function brokenRef(name: string, path: string): AgentqError {
   return new AgentqError("repository-corrupt", `The ref ${name} is broken (${path}).`, {
     hint:
@@ -109,6 +117,8 @@ export function resolveRef(dirs: RefDirectories, name: string): ResolvedRef | nu
     const value = readRefUncached(dirs, current);
     if (value === null) return depth === 0 ? null : { name: current, oid: null };
     if (value.oid !== undefined) return { name: current, oid: value.oid };
+    // Its bytes are lost, and what is left of the name may be another ref's.
+    if (value.target.includes("\ufffd")) throw notUtf8(current, value.target);
     current = value.target;
   }
   throw new AgentqError(
@@ -154,11 +164,15 @@ function* looseNames(dirs: RefDirectories, directory: string, prefix: string): G
 /**
  * Every ref whose full name starts with one of `prefixes` (all under `refs/`), by name, symbolic ones
  * followed. Broken refs are left out, as git leaves them out of listings; reading one by name throws.
+ * @param broken gets their names
  */
-export function listRefs(dirs: RefDirectories, prefixes: readonly string[]): Ref[] {
+export function listRefs(
+  dirs: RefDirectories,
+  prefixes: readonly string[],
+  broken = new Set<string>(),
+): Ref[] {
   const found = new Map<string, Oid>();
   const symbolic: string[] = [];
-  const broken = new Set<string>();
   for (const prefix of prefixes) {
     const directory = prefix.slice(0, prefix.lastIndexOf("/") + 1);
     const start = directory.startsWith("refs/") ? directory : "refs/";

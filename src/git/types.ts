@@ -121,7 +121,7 @@ export interface Origin {
   readonly url: string;
   /** Where its objects lie, if on a file system of this machine. */
   readonly directory?: string;
-  /** One advertisement of HEAD and of the refs whose full name starts with one of `prefixes`. */
+  /** One advertisement of HEAD and of the refs whose full name starts with one of `prefixes`. A broken one may have the zero id. */
   refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot>;
   /**
    * What opening this origin and {@link refs} rest on, where that is known: on a file system of this

@@ -3,6 +3,7 @@
  * it. Every decision is made on one snapshot; nothing is ever concluded from two readings.
  */
 import { AgentqError } from "../errors.ts";
+import { ZERO_OID } from "../git/oid.ts";
 import type { Oid, Origin } from "../git/types.ts";
 import { shellWord } from "../store/shell-word.ts";
 import {
@@ -133,6 +134,7 @@ async function interpret(
 ): Promise<Snapshot> {
   const { names, chains } = queue;
   assertNoCollision(names, refs);
+  assertNoneBroken(queue, refs);
   const queueHead = refs.get(names.queue) ?? null;
   const doneHead = refs.get(names.done) ?? null;
   const lockHead = refs.get(names.lock) ?? null;
@@ -172,6 +174,19 @@ async function interpret(
     next: numberOf(heads.done) + 1,
     unacked,
   };
+}
+
+/** A ref that the origin can't read is listed with the zero id. @throws `repository-corrupt` */
+function assertNoneBroken({ names, origin }: Queue, refs: ReadonlyMap<string, Oid>): void {
+  const { branch, queue, done, lock } = names;
+  const ref = [branch, queue, done, lock].find((name) => refs.get(name) === ZERO_OID);
+  if (ref === undefined) return;
+  throw new AgentqError("repository-corrupt", `The ref ${ref} is broken in ${origin.url}.`, {
+    hint:
+      "Its file there is empty or garbled, as after a power cut. Write its last id into it: git fsck --dangling there, " +
+      "a backup, or whoever fetched it has that.",
+    details: { ref },
+  });
 }
 
 /**

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { ZERO_OID } from "../oid.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { enterRepository } from "../discovery.ts";
 import { refInputs, repositoryInputs } from "../inputs.ts";
@@ -92,9 +93,12 @@ export function openFileOrigin(
         // A directory that is away for a moment would seem to have no refs.
         const held = holdRepository(repository, place);
         try {
-          for (const { name, oid } of listRefs(held, prefixes)) {
+          const broken = new Set<string>();
+          for (const { name, oid } of listRefs(held, prefixes, broken)) {
             if (hidden(name) === null) refs.set(name, oid);
           }
+          // As git's server lists them.
+          for (const name of broken) if (hidden(name) === null) refs.set(name, ZERO_OID);
           const head = readHead(held.gitDir, held.commonDir).branch;
           held.check();
           return { refs, head };

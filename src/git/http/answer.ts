@@ -1,6 +1,6 @@
 /** Reading an answer over HTTP/1.1: its head, and its body by length, in chunks or to the end. */
 import { Buffer } from "node:buffer";
-import { createGunzip, createInflate } from "node:zlib";
+import { createGunzip, createInflate, createInflateRaw } from "node:zlib";
 import { AgentqError } from "../../errors.ts";
 import { cutOff } from "../pkt-line.ts";
 import type { Connection } from "./socket.ts";
@@ -8,6 +8,9 @@ import type { Connection } from "./socket.ts";
 const MAX_HEAD = 64 * 1024;
 /** More than one a second for as long as a request may take. */
 const MAX_INTERIM = 2000;
+
+/** A header may go on in the next line (RFC 9112, 5.2). */
+const FOLD = /\r?\n[ \t]+/g;
 
 export interface Head {
   readonly version: string;
@@ -32,7 +35,7 @@ export async function readHead(connection: Connection, where: string): Promise<H
       if (end === null && data.length > MAX_HEAD) throw malformed(where, "sent endless headers");
     }
     connection.unread(data.subarray(end.index + end[0].length));
-    const lines = data.toString("latin1", 0, end.index).split(/\r?\n/);
+    const lines = data.toString("latin1", 0, end.index).replace(FOLD, " ").split(/\r?\n/);
     const first = /^HTTP\/(1\.[01]) (\d{3})(?: |$)/.exec(lines[0]!);
     if (!first) throw malformed(where, "did not answer in HTTP/1.1");
     const status = Number(first[2]);
@@ -147,7 +150,15 @@ export async function* decoded(
     await raw.return();
     throw malformed(where, `uses the content coding ${JSON.stringify(coding)}`);
   }
-  const inflater = coding === "deflate" ? createInflate() : createGunzip();
+  const { value: first = Buffer.alloc(0) } = await raw.next() as { value?: Buffer };
+  // Some servers leave zlib's frame out, which begins with the method: 8.
+  const isFramed = (first[0] ?? 8) % 16 === 8;
+  const inflater = coding !== "deflate"
+    ? createGunzip()
+    : isFramed
+    ? createInflate()
+    : createInflateRaw();
+  if (first.length > 0) inflater.write(first);
   let failure: unknown = null;
   const feeding = (async () => {
     try {

@@ -1,8 +1,10 @@
 /** Answers that aren't quite as HTTP wants them, and that git reads all the same. */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import net, { type AddressInfo } from "node:net";
 import { test } from "node:test";
+import { deflateRawSync, deflateSync } from "node:zlib";
 import { openOrigin } from "../../../src/git/origin.ts";
 
 const TIP = "1".repeat(40);
@@ -13,10 +15,17 @@ const BODY = `001e# service=git-upload-pack\n0000${
 const TYPE = "Content-Type: application/x-git-upload-pack-advertisement";
 const LENGTH = `Content-Length: ${BODY.length}`;
 
-async function mainBehind(headers: string[], end = "\r\n"): Promise<string | undefined> {
-  const answer = ["HTTP/1.1 200 OK", "Connection: close", TYPE, ...headers, "", BODY].join(end);
+async function mainBehind(
+  headers: string[],
+  end = "\r\n",
+  body = Buffer.from(BODY),
+): Promise<string | undefined> {
+  const head = ["HTTP/1.1 200 OK", "Connection: close", TYPE, ...headers, "", ""].join(end);
   const server = net.createServer((socket) => {
-    socket.on("error", () => {}).once("data", () => socket.end(answer));
+    socket.on("error", () => {}).once(
+      "data",
+      () => socket.end(Buffer.concat([Buffer.from(head), body])),
+    );
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
@@ -37,4 +46,11 @@ test("bare line feeds, repeated headers and the coding none are read", async () 
 
 test("two lengths that differ are refused", async () => {
   await assert.rejects(mainBehind([LENGTH, "Content-Length: 3"]), /malformed content length/);
+});
+
+test("a folded header is read, and deflate with its frame or without", async () => {
+  assert.equal(await mainBehind(["X-A: b", " c"]), TIP);
+  for (const deflate of [deflateSync, deflateRawSync]) {
+    assert.equal(await mainBehind(["Content-Encoding: deflate"], "\r\n", deflate(BODY)), TIP);
+  }
 });
