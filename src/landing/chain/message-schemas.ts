@@ -43,6 +43,12 @@ export const ticketSchema = z.looseObject({
     accepts: optionalTexts,
     /** The refused ticket from the same clone whose candidate this one rewrites. */
     replaces: z.optional(z.looseObject({ ticket: count, candidate: oid })),
+    /** The ticket goes ahead of ordinary ones. */
+    urgent: z.optional(z.boolean()),
+    /** The ticket may change the paths in `protect`. */
+    allowProtected: z.optional(z.boolean()),
+    /** The number of the pull request whose head is the candidate. */
+    pr: z.optional(count),
     /** The candidate's subject and author, so that a listing needs no other object. */
     subject: z.optional(text),
     author: z.optional(text),
@@ -90,6 +96,11 @@ export const resultSchema = z.looseObject({
     runs: z.optional(count),
     /** Commands that failed and then passed within `retries`. */
     flaky: optionalTexts,
+    /** Required checks whose `paths` did not apply to the ticket. */
+    skipped: optionalTexts,
+    /** Copied from the ticket. */
+    urgent: z.optional(z.boolean()),
+    allowProtected: z.optional(z.boolean()),
     /** The tip before the push, if that push landed several tickets. */
     from: z.optional(oid),
     /** The batch size for the next run, if it is below the configured one. */
@@ -98,7 +109,11 @@ export const resultSchema = z.looseObject({
   })),
 });
 
-const pausedSchema = z.looseObject({ by: text, reason: z.nullable(text) });
+const pausedSchema = z.looseObject({
+  by: text,
+  reason: z.nullable(text),
+  allowUrgent: z.optional(z.boolean()),
+});
 const ticketCounter = z.optional(z.nullable(z.looseObject({ ticket: count, count })));
 const step = { ticket: count, tip: oid, landed: oid };
 

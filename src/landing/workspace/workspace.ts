@@ -8,6 +8,7 @@ import type { BranchConfig } from "../checks/branch-config.ts";
 import type { Runner } from "../runs/types.ts";
 import type { Landing } from "../chain/landings.ts";
 import type { VerifyRecord } from "../chain/messages.ts";
+import type { OpenHost } from "./hosted.ts";
 
 /** Why a ticket was not landed. */
 export interface Refusal {
@@ -86,6 +87,8 @@ export interface Workspace {
   config?(commit: Oid | null, signal: AbortSignal): Promise<BranchConfig>;
   /** Runs checks in the background. Without a runner, the lander calls `verify` for one ticket at a time. */
   readonly runner?: Runner;
+  /** Connects to the origin's host, for hosted checks and pull requests. */
+  readonly openHost?: OpenHost;
   /** The commit that `merge` would make, or null if it refuses the ticket. */
   mergedCommit(
     ticket: TicketEntry,
