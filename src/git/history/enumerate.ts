@@ -55,7 +55,7 @@ export interface NewCommits {
 
 /**
  * Returns the commits reachable from `wants` but not from `haves`, parents first, and the annotated tags among the
- * wants. Haves that `objects` lacks are ignored.
+ * wants. The walk stops at a have even if `objects` lacks it.
  * @param shallow commits that are sent without their parents
  * @throws `object-missing` if a commit to be sent is missing, because the source is shallow or damaged
  */
@@ -115,6 +115,8 @@ export function newCommits(
   }
 
   const given = new Set(haves);
+  const lackedParents = ({ parents }: Node): Oid[] =>
+    parents.filter((oid) => !nodes.has(oid) && !(given.has(oid) && receiver.has(oid)));
   for (const have of haves) add(have, true, true);
   for (const want of wants) add(want, false, false);
   let slop = SLOP;
@@ -137,14 +139,16 @@ export function newCommits(
       interesting--;
       oldest = Math.min(oldest, node.time);
       order.push(node);
-      for (const parent of shallow?.has(node.oid) ? [] : node.parents) {
-        add(parent, false, true);
-        if (!nodes.has(parent)) cut.push(node);
+      if (!shallow?.has(node.oid)) {
+        for (const parent of node.parents) add(parent, false, true);
+        if (lackedParents(node).length > 0) cut.push(node);
       }
     }
     if (interesting > 0) slop = SLOP;
   }
-  for (const node of cut) if (!node.boundary) node.parents.forEach((oid) => objects.read(oid));
+  for (const node of cut) {
+    if (!node.boundary) lackedParents(node).forEach((oid) => objects.read(oid));
+  }
   return {
     commits: parentsFirst(order.filter((node) => !node.boundary)),
     tags,

@@ -690,3 +690,27 @@ test("a clone that lacks the server's tip pushes only its new objects", () =>
     origin.close();
     old.close();
   }));
+
+test("a push appends to a ref whose old commit the pusher cannot read", () =>
+  withServer(async ({ bare, work, push }) => {
+    const ref = "refs/weave/main/spec/0";
+    const tree = git(bare, "hash-object", "-w", "-t", "tree", "/dev/null");
+    const old = git(bare, "commit-tree", "-m", "only at the origin", tree);
+    git(bare, "update-ref", ref, old);
+    const childOf = (parent: string, message: string) => {
+      const who = "A <a@example.com> 1 +0000";
+      const input =
+        `tree ${tree}\nparent ${parent}\nauthor ${who}\ncommitter ${who}\n\n${message}\n`;
+      return tryGit(work, ["hash-object", "-w", "-t", "commit", "--stdin"], { input }).stdout
+        .trim();
+    };
+
+    const head = childOf(childOf(old, "report"), "runs");
+    assert.equal((await push([{ ref, old, new: head }], [])).status, "won");
+    assert.equal((await push([{ ref, old, new: childOf(old, "late") }], [])).status, "lost");
+    await assert.rejects(push([{ ref, old: head, new: childOf("1".repeat(40), "broken") }], []), {
+      code: "object-missing",
+    });
+    assert.equal(git(bare, "rev-parse", ref), head);
+    git(bare, "fsck", "--strict");
+  }));

@@ -109,7 +109,9 @@ export async function pushOver(
   }
 
   function requestWithout(common: readonly Oid[]) {
-    const list = withoutMoved(objects, [...enumerate(objects, wants, [...haves, ...common])]);
+    // The push can win only if the server has the old values, so we need not be able to read them.
+    const boundary = [...haves, ...olds, ...common];
+    const list = withoutMoved(objects, [...enumerate(objects, wants, boundary)]);
     if (options.partial) refuseUnsendable(list, objects);
     const body = bounded(function* () {
       yield commands;
