@@ -54,7 +54,10 @@ export const LANDING_ERRORS = {
     hint: "Restore the branch. If it was rewound on purpose, run agentq resume --accept-tip OID.",
   },
   "tip-moved": { hint: "Run agentq status, then pass the branch's current tip to --accept-tip." },
-  "pins-invalid": { hint: "Push a valid agentq.json to the branch. Nothing lands until then." },
+  "pins-invalid": {
+    hint:
+      "Push a valid agentq.json to the branch, or upgrade agentq if the file is for a newer version. Nothing lands until then.",
+  },
   "submission-busy": {
     hint: "Wait for that process or stop it, then submit again. --again queues a separate ticket.",
     retryable: true,

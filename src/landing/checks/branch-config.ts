@@ -8,7 +8,8 @@ import {
   parseTree as parseJsonTree,
   printParseErrorCode,
 } from "jsonc-parser";
-import * as z from "zod/mini";
+import type * as z from "zod/mini";
+import manifest from "../../../package.json" with { type: "json" };
 import { AgentqError } from "../../errors.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import { isFileMode, parseTree } from "../../git/objects/tree.ts";
@@ -16,81 +17,60 @@ import type { ObjectReader, Oid } from "../../git/types.ts";
 import { closest } from "../../platform/closest.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { schemaProblem } from "../chain/schema-problem.ts";
+import {
+  branchConfigSchema,
+  hostedCheckSchema,
+  localCheckSchema,
+  SETTINGS_SINCE_0_3,
+} from "./config-schema.ts";
+
+export { branchConfigSchema };
 
 export const CONFIG_FILE = "agentq.json";
 const MAX_CONFIG_BYTES = 256 * 1024;
 
-function described<T extends z.ZodMiniType>(schema: T, description: string): z.ZodMiniOptional<T> {
-  const optional = z.optional(schema);
-  z.globalRegistry.add(optional, { description });
-  return optional;
+/** A required check that landers run themselves. */
+export interface LocalCheck {
+  readonly run: string;
+  /** What messages call the check. It is the command unless the file names it. */
+  readonly name: string;
+  /** Null if the check applies to every change. */
+  readonly paths: readonly string[] | null;
+  /** Seconds. */
+  readonly timeout: number;
 }
 
-const command = z.string().check(
-  z.minLength(1, "is empty"),
-  z.refine((text) => !text.includes("\0"), "contains a NUL character"),
-);
-
-function integer(min: number, max: number) {
-  const problem = `is not a whole number from ${min} to ${max}`;
-  return z.int(problem).check(z.gte(min, problem), z.lte(max, problem));
+/** The required checks that the host's CI runs. */
+export interface HostedConfig {
+  readonly host: "github" | "gitlab" | "gitea";
+  readonly checks: readonly string[];
 }
 
-const identityPart = z.string("is not text").check(
-  z.regex(
-    /^[^<>\x00-\x1f]{1,200}$/,
-    "is empty, longer than 200 characters, or contains <, > or a control character",
-  ),
-);
+export interface Setup {
+  readonly run: string;
+  readonly inputs: readonly string[];
+}
 
-/** The schema of `agentq.json`. */
-export const branchConfigSchema = z.looseObject({
-  $schema: described(z.string(), "Where editors find this schema."),
-  verify: described(
-    z.union([command, z.array(command)], "is not a command or a list of commands"),
-    "Required checks: shell commands that every ticket must pass.",
-  ),
-  verifyTimeout: described(
-    z.number("is not a number of seconds").check(z.positive("is not more than 0 seconds")),
-    "Time limit of each required check, in seconds. Default: 1800.",
-  ),
-  ticketCommands: described(
-    z.enum(["run", "refuse"], 'is not "run" or "refuse"'),
-    'Whether a ticket may bring its own check (--verify-cmd). Default: "run".',
-  ),
-  sandbox: described(
-    z.array(command, "is not a list of arguments").check(z.minLength(1, "is empty")),
-    "A program and its arguments that wrap every check.",
-  ),
-  parallel: described(
-    integer(1, 64),
-    "How many runs may be in progress at once, across all machines. Default: 1.",
-  ),
-  batch: described(integer(1, 64), "How many tickets one passing run may cover. Default: 1."),
-  retries: described(
-    integer(0, 10),
-    "How many times a failed run is repeated before it counts. Default: 0.",
-  ),
-  gate: described(
-    z.enum(["strict", "lenient", "off"], 'is not "strict", "lenient" or "off"'),
-    'How the gate treats a merge that drops changes. Default: "strict".',
-  ),
-  method: described(
-    z.enum(["merge", "squash", "rebase"], 'is not "merge", "squash" or "rebase"'),
-    'How a candidate is added to the branch. Default: "merge".',
-  ),
-  committer: described(
-    z.object({ name: identityPart, email: identityPart }, 'is not {"name": …, "email": …}'),
-    "The identity of the commits that agentq makes for the branch.",
-  ),
-  sign: described(
-    z.boolean("is not true or false"),
-    "Sign the commits that agentq makes, with the lander's git signing key. Default: false.",
-  ),
-});
+export interface Regenerate {
+  readonly paths: readonly string[];
+  readonly run: string;
+}
 
 export interface BranchConfig {
+  /** The commands of `checks`. */
   readonly verify: readonly string[];
+  readonly checks: readonly LocalCheck[];
+  readonly hosted: HostedConfig | null;
+  readonly setup: Setup | null;
+  /** Null for the default: `node_modules` and folders that hold a `CACHEDIR.TAG`. */
+  readonly cache: readonly string[] | null;
+  readonly regenerate: readonly Regenerate[];
+  readonly protect: readonly string[];
+  readonly requires: string | null;
+  /** Whether `verify` holds an object, which stops landers before 0.3. */
+  readonly stopsOldLanders: boolean;
+  /** Warnings about settings that do not take full effect. */
+  readonly warnings: readonly string[];
   /** Seconds for each required check. */
   readonly verifyTimeout: number;
   readonly ticketCommands: "run" | "refuse";
@@ -109,6 +89,15 @@ export interface BranchConfig {
 
 export const DEFAULT_CONFIG: BranchConfig = {
   verify: [],
+  checks: [],
+  hosted: null,
+  setup: null,
+  cache: null,
+  regenerate: [],
+  protect: [],
+  requires: null,
+  stopsOldLanders: false,
+  warnings: [],
   verifyTimeout: 1800,
   ticketCommands: "run",
   sandbox: [],
@@ -124,6 +113,12 @@ export const DEFAULT_CONFIG: BranchConfig = {
 
 /** A misspelling of one of these keys would let work land unchecked, so it is an error. */
 const PROTECTIVE_KEYS = ["verify", "verifyTimeout", "ticketCommands", "sandbox"];
+
+/** How to turn on the features that older landers would get wrong. */
+export const STOP_OLD_LANDERS: string =
+  `Write a check in ${CONFIG_FILE} as an object, such as "verify": [{"run": "npm test"}]. That stops landers older than 0.3.`;
+
+const UPGRADE = "Upgrade agentq on this machine. Tickets stay queued.";
 
 /** The tree entry of `agentq.json`, or null if the tree has none. */
 export function branchConfigEntry(
@@ -158,22 +153,48 @@ export function readBranchConfig(objects: ObjectReader, tree: Oid): BranchConfig
 /** Parses the content of an `agentq.json`. @throws `pins-invalid` */
 export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   const value = parseJsonc(decodeSavedText(bytes) ?? new TextDecoder().decode(bytes));
+  if (!isObject(value)) throw invalid("is not valid: it is not an object");
+  demandVersion(value.requires);
+  const stopsOldLanders = [value.verify].flat().some(isObject);
+  const warnings = stopsOldLanders ? [] : dropUnusableSettings(value);
+  validateCheckObjects(value);
   const parsed = branchConfigSchema.safeParse(value);
-  if (!parsed.success) {
-    throw invalid(`is not valid: ${schemaProblem(value, parsed.error.issues[0])}`);
-  }
-  const unknown = Object.keys(value as object).filter((key) =>
-    !Object.hasOwn(branchConfigSchema.shape, key)
-  );
+  if (!parsed.success) throw invalid(problemOf(value, parsed.error));
+  const unknown = Object.keys(value).filter((key) => !Object.hasOwn(branchConfigSchema.shape, key));
   for (const key of unknown) {
-    const intended = closest(key, PROTECTIVE_KEYS);
+    const intended = closest(key, [
+      ...PROTECTIVE_KEYS,
+      ...stopsOldLanders ? ["protect", "requires"] : [],
+    ]);
     if (intended) throw invalid(`has no setting ${quoted(key)}; did you mean "${intended}"?`);
   }
   const { data } = parsed;
   const defaults = DEFAULT_CONFIG;
+  const verifyTimeout = data.verifyTimeout ?? defaults.verifyTimeout;
+  const entries = [data.verify ?? []].flat().map((entry) =>
+    typeof entry === "string" ? { run: entry } : entry
+  );
+  const checks = entries.filter((entry) => "run" in entry).map(
+    ({ run, name = run, paths = null, timeout = verifyTimeout }) => ({ run, name, paths, timeout }),
+  );
+  const hosted = joinHosted(entries.filter((entry) => "host" in entry));
+  if (hosted !== null && data.sign) {
+    throw invalid(
+      'cannot have both "sign" and a hosted check, because signing changes the commit that the host checked',
+    );
+  }
   return {
-    verify: [data.verify ?? []].flat(),
-    verifyTimeout: data.verifyTimeout ?? defaults.verifyTimeout,
+    verify: checks.map(({ run }) => run),
+    checks,
+    hosted,
+    setup: data.setup ? { run: data.setup.run, inputs: data.setup.inputs ?? ["**"] } : null,
+    cache: data.cache ?? defaults.cache,
+    regenerate: data.regenerate ?? defaults.regenerate,
+    protect: data.protect ?? defaults.protect,
+    requires: data.requires ?? defaults.requires,
+    stopsOldLanders,
+    warnings,
+    verifyTimeout,
     ticketCommands: data.ticketCommands ?? defaults.ticketCommands,
     sandbox: data.sandbox ?? defaults.sandbox,
     parallel: data.parallel ?? defaults.parallel,
@@ -185,6 +206,71 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     sign: data.sign ?? defaults.sign,
     unknown: unknown.map(quoted),
   };
+}
+
+type Settings = Record<string, unknown>;
+
+const isObject = (value: unknown): value is Settings =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** This comes before validation, because a file for a newer version need not be valid in this one. */
+function demandVersion(requires: unknown): void {
+  const wanted = SETTINGS_SINCE_0_3.requires.safeParse(requires).data;
+  const own = manifest.version.split(".").map((part) => parseInt(part));
+  const ahead = wanted?.split(".").map((part, i) => Number(part) - own[i]!).find((by) => by !== 0);
+  if ((ahead ?? 0) > 0) {
+    throw invalid(`requires agentq ${wanted} or later, but this is ${manifest.version}`, UPGRADE);
+  }
+}
+
+/**
+ * A file that 0.2 accepts stays valid, and its checks must mean the same to both versions. So this removes
+ * `setup` and malformed newer settings from such a file. Returns the warnings.
+ */
+function dropUnusableSettings(settings: Settings): string[] {
+  return Object.entries(SETTINGS_SINCE_0_3).flatMap(([key, schema]) => {
+    if (settings[key] === undefined) return [];
+    const { error } = schema.safeParse(settings[key]);
+    if (error || key === "setup") {
+      const why = error ? `It ${problemOf(settings, error, [key])}.` : STOP_OLD_LANDERS;
+      delete settings[key];
+      return [`"${key}" in ${CONFIG_FILE} is ignored. ${why}`];
+    }
+    return key === "protect" || key === "requires"
+      ? [`Older landers ignore "${key}". ${STOP_OLD_LANDERS}`]
+      : [];
+  });
+}
+
+/** Names the field that is wrong in a check, which the error of a union does not. */
+function validateCheckObjects(settings: Settings): void {
+  for (const [index, entry] of [settings.verify].flat().entries()) {
+    if (!isObject(entry)) continue;
+    const { error } = ("host" in entry ? hostedCheckSchema : localCheckSchema).safeParse(entry);
+    const path = Array.isArray(settings.verify) ? ["verify", index] : ["verify"];
+    if (error) throw invalid(problemOf(settings, error, path));
+  }
+}
+
+function problemOf(
+  settings: Settings,
+  { issues }: z.core.$ZodError,
+  prefix: PropertyKey[] = [],
+): string {
+  const issue = issues.find(({ code }) => code === "unrecognized_keys") ?? issues[0]!;
+  const path = [...prefix, ...issue.path];
+  return issue.code === "unrecognized_keys"
+    ? `has the unknown field ${quoted(issue.keys[0]!)} in "${
+      path.join(".")
+    }"; correct it or upgrade agentq`
+    : `is not valid: ${schemaProblem(settings, { path, message: issue.message })}`;
+}
+
+function joinHosted(entries: readonly HostedConfig[]): HostedConfig | null {
+  const host = entries[0]?.host;
+  if (host === undefined) return null;
+  if (entries.some((entry) => entry.host !== host)) throw invalid("names more than one host");
+  return { host, checks: [...new Set(entries.flatMap(({ checks }) => checks))] };
 }
 
 function parseJsonc(text: string): unknown {
@@ -213,6 +299,6 @@ const AT_TIP = " at the tip of the branch";
 /** The message of a `pins-invalid` error, for a file that is not on the branch yet. */
 export const configProblem = ({ message }: AgentqError): string => message.replace(AT_TIP, "");
 
-function invalid(problem: string): AgentqError {
-  return new AgentqError("pins-invalid", `${CONFIG_FILE}${AT_TIP} ${problem}`);
+function invalid(problem: string, hint?: string): AgentqError {
+  return new AgentqError("pins-invalid", `${CONFIG_FILE}${AT_TIP} ${problem}`, { hint });
 }

@@ -1,0 +1,144 @@
+/** The schema of `agentq.json`. */
+import * as z from "zod/mini";
+
+function described<T extends z.ZodMiniType>(schema: T, description: string): z.ZodMiniOptional<T> {
+  const optional = z.optional(schema);
+  z.globalRegistry.add(optional, { description });
+  return optional;
+}
+
+const command = z.string().check(
+  z.minLength(1, "is empty"),
+  z.refine((text) => !text.includes("\0"), "contains a NUL character"),
+);
+
+function integer(min: number, max: number) {
+  const problem = `is not a whole number from ${min} to ${max}`;
+  return z.int(problem).check(z.gte(min, problem), z.lte(max, problem));
+}
+
+const identityPart = z.string("is not text").check(
+  z.regex(
+    /^[^<>\x00-\x1f]{1,200}$/,
+    "is empty, longer than 200 characters, or contains <, > or a control character",
+  ),
+);
+
+const seconds = z.number("is not a number of seconds").check(
+  z.positive("is not more than 0 seconds"),
+);
+
+const line = z.string("is not text").check(
+  z.regex(
+    /^[^\x00-\x1f]{1,500}$/,
+    "is empty, longer than 500 characters, or contains a control character",
+  ),
+);
+
+const pattern = line.check(
+  z.refine(
+    (text) => !/^#|^[!/ ]*$|(^!?|\/)\.\.?(\/|$)/.test(text),
+    'matches nothing; write it as in .gitignore, such as "/src"',
+  ),
+);
+
+const patterns = z.array(pattern, "is not a list of path patterns").check(
+  z.maxLength(1000, "has more than 1000 patterns"),
+);
+
+const selection = patterns.check(
+  z.refine(
+    (list) => list.some((text) => !text.startsWith("!")),
+    'matches nothing; begin it with "**"',
+  ),
+);
+
+export const localCheckSchema = z.strictObject({
+  run: command,
+  name: described(line, "What messages call the check. Default: its command."),
+  paths: described(selection, "The check applies only to changes of these paths."),
+  timeout: described(seconds, "Time limit in seconds. Default: verifyTimeout."),
+}, "is not a command or a check");
+
+export const hostedCheckSchema = z.strictObject({
+  host: z.enum(["github", "gitlab", "gitea"], 'is not "github", "gitlab" or "gitea"'),
+  checks: z.array(line, "is not a list of names").check(z.minLength(1, "is empty")),
+});
+
+const check = z.union([command, localCheckSchema, hostedCheckSchema]);
+
+/** The settings that agentq 0.2 ignores. */
+export const SETTINGS_SINCE_0_3 = {
+  requires: described(
+    z.string('is not a version in quotes, such as "0.3"').check(
+      z.regex(/^\d{1,6}(\.\d{1,6}){0,2}$/, 'is not a version such as "0.3"'),
+    ),
+    "The oldest agentq that may land on this branch.",
+  ),
+  setup: described(
+    z.strictObject({
+      run: command,
+      inputs: described(selection, "The files that the command reads. Default: all."),
+    }, 'is not {"run": …, "inputs": […]}'),
+    "A command that installs dependencies before the checks. It runs again when its inputs change.",
+  ),
+  cache: described(
+    patterns,
+    "The ignored paths that survive between runs. Default: node_modules and folders with a CACHEDIR.TAG.",
+  ),
+  regenerate: described(
+    z.array(
+      z.strictObject({ paths: selection, run: command }, 'is not {"paths": […], "run": …}'),
+      "is not a list",
+    ),
+    "Commands that resolve conflicts in generated files, in the submitter's clone.",
+  ),
+  protect: described(patterns, "Paths that a ticket may change only with --allow-protected."),
+};
+
+/** The schema of `agentq.json`. */
+export const branchConfigSchema = z.looseObject({
+  $schema: described(z.string(), "Where editors find this schema."),
+  verify: described(
+    z.union([check, z.array(check)], "is not a command or a list of commands"),
+    "Required checks: shell commands, or checks of the host's CI, that tickets must pass.",
+  ),
+  verifyTimeout: described(
+    seconds,
+    "Time limit of each required check, in seconds. Default: 1800.",
+  ),
+  ticketCommands: described(
+    z.enum(["run", "refuse"], 'is not "run" or "refuse"'),
+    'Whether a ticket may bring its own check (--verify-cmd). Default: "run".',
+  ),
+  sandbox: described(
+    z.array(command, "is not a list of arguments").check(z.minLength(1, "is empty")),
+    "A program and its arguments that wrap every check.",
+  ),
+  parallel: described(
+    integer(1, 64),
+    "How many runs may be in progress at once, across all machines. Default: 1.",
+  ),
+  batch: described(integer(1, 64), "How many tickets one passing run may cover. Default: 1."),
+  retries: described(
+    integer(0, 10),
+    "How many times a failed run is repeated before it counts. Default: 0.",
+  ),
+  gate: described(
+    z.enum(["strict", "lenient", "off"], 'is not "strict", "lenient" or "off"'),
+    'How the gate treats a merge that drops changes. Default: "strict".',
+  ),
+  method: described(
+    z.enum(["merge", "squash", "rebase"], 'is not "merge", "squash" or "rebase"'),
+    'How a candidate is added to the branch. Default: "merge".',
+  ),
+  committer: described(
+    z.object({ name: identityPart, email: identityPart }, 'is not {"name": …, "email": …}'),
+    "The identity of the commits that agentq makes for the branch.",
+  ),
+  sign: described(
+    z.boolean("is not true or false"),
+    "Sign the commits that agentq makes, with the lander's git signing key. Default: false.",
+  ),
+  ...SETTINGS_SINCE_0_3,
+});
