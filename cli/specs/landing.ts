@@ -136,6 +136,18 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
           "accept these findings from a refusal: the lines they list are discarded on purpose",
       },
       {
+        name: "urgent",
+        kind: "boolean",
+        argvOnly: true,
+        description: "go ahead of ordinary tickets; the gate and the checks still apply",
+      },
+      {
+        name: "allow-protected",
+        kind: "boolean",
+        argvOnly: true,
+        description: 'allow changes to the paths that "protect" lists in agentq.json',
+      },
+      {
         name: "no-wait",
         kind: "boolean",
         description: "queue the commit and exit without waiting",

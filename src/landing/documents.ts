@@ -4,12 +4,14 @@ import { numberOf, type ResultEntry, type TicketEntry } from "./chain/chain.ts";
 import type { Control } from "./lease/control.ts";
 import { holderOf } from "./lease/held-lock.ts";
 import { REASONS, tipOfResult } from "./lander/result.ts";
+import { flagsOf } from "./outbox/request.ts";
 import type { ResultDocument, ShowDocument } from "./schemas.ts";
 import type { Snapshot } from "./chain/snapshot.ts";
 
 export function documentOfResult({ message }: ResultEntry): ResultDocument {
   const landed = message.landed ?? null;
-  const { warnings, accepts, blame, flaky, method, run } = message.agentq ?? {};
+  const { warnings, accepts, blame, flaky, method, run, skipped, urgent, allowProtected } =
+    message.agentq ?? {};
   return {
     schema: "agentq.result/1",
     ticket: message.ticket,
@@ -27,6 +29,9 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     ...(accepts && { accepts }),
     ...(blame && { blame }),
     ...(flaky && { flaky }),
+    ...(skipped && { skipped }),
+    ...(urgent && { urgent }),
+    ...(allowProtected && { allowProtected }),
     ...(method && { method }),
     ...(run && { machine: run.machine, verified: run.commit }),
   };
@@ -115,6 +120,7 @@ export function documentOfTicket(
     verifyTimeout: message.verify_timeout ?? null,
     check: message.check ?? null,
     drops: ours?.drops ?? [],
+    ...flagsOf(ours),
     commit: ticket.oid,
     result: result && {
       ...documentOfResult(result),

@@ -4,7 +4,12 @@ import * as z from "zod/mini";
 export const oid = z.string().check(z.regex(/^[0-9a-f]{40}$/));
 export const nullableOid = z.nullable(oid);
 export const count = z.int().check(z.nonnegative());
-export const paused = z.object({ by: z.string(), reason: z.nullable(z.string()) });
+export const paused = z.object({
+  by: z.string(),
+  reason: z.nullable(z.string()),
+  /** Urgent tickets still land. */
+  allowUrgent: z.optional(z.boolean()),
+});
 
 /** A ticket's result, or `queued` if it has none yet. */
 export const resultDocument = z.object({
@@ -31,6 +36,12 @@ export const resultDocument = z.object({
   blame: z.optional(z.string()),
   /** Commands that failed and then passed on a retry. */
   flaky: z.optional(z.array(z.string())),
+  /** Required checks that did not run, because their `paths` do not apply to the ticket. */
+  skipped: z.optional(z.array(z.string())),
+  /** The ticket was submitted with `--urgent`. */
+  urgent: z.optional(z.boolean()),
+  /** The ticket was submitted with `--allow-protected`. */
+  allowProtected: z.optional(z.boolean()),
   /** How the candidate was added, unless it was merged: "squash" or "rebase". */
   method: z.optional(z.string()),
   /** The machine that ran the checks and has their log. */

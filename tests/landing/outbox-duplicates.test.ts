@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import { findDuplicates, mergeDuplicates } from "../../src/landing/outbox/duplicates.ts";
+import { findDuplicates, mergeDuplicates } from "../../src/landing/submit/duplicates.ts";
 import { newRecord } from "../../src/landing/outbox/matching.ts";
-import { deliver } from "../../src/landing/outbox/resume.ts";
-import { save } from "../../src/landing/outbox/save.ts";
+import { deliver } from "../../src/landing/submit/resume.ts";
+import { save } from "../../src/landing/submit/save.ts";
 import { submit } from "../../src/landing/submit/submit.ts";
 import { killedAfterPush, place, setting } from "./submission-setting.ts";
 

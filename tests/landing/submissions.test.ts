@@ -11,8 +11,8 @@ import type { TicketEntry } from "../../src/landing/chain/chain.ts";
 import { openQueue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
 import { newRecord } from "../../src/landing/outbox/matching.ts";
 import { isFree, nameOf, owner } from "../../src/landing/outbox/record.ts";
-import { deliver } from "../../src/landing/outbox/resume.ts";
-import { save } from "../../src/landing/outbox/save.ts";
+import { deliver } from "../../src/landing/submit/resume.ts";
+import { save } from "../../src/landing/submit/save.ts";
 import {
   createOutbox,
   isBeingSent,

@@ -5,7 +5,7 @@ import { originUrl } from "../../git/transport/origin.ts";
 import { resolveRemote } from "../../git/transport/remote.ts";
 import { queueNames } from "../chain/names.ts";
 import { isSameOrigin, mayBeSame } from "../outbox/matching.ts";
-import { recentTicket } from "../outbox/resume.ts";
+import { recentTicket } from "../submit/resume.ts";
 import {
   isBeingSubmitted,
   openOutbox,

@@ -6,6 +6,7 @@ import { numberOf, type ResultEntry } from "../chain/chain.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
 import { documentOfCancelled, documentOfQueued, withWarnings } from "../documents.ts";
 import { createLockReservation } from "../lease/reservation.ts";
+import { flagsOf } from "../outbox/request.ts";
 import { createOutbox, type Outbox, type SubmissionRecord } from "../outbox/submissions.ts";
 import type { WaitBudget } from "../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../schemas.ts";
@@ -51,6 +52,8 @@ export const OPTIONS = z.object({
   again: flag,
   replace: z.optional(integer(0)),
   idempotent: flag,
+  urgent: flag,
+  allowProtected: flag,
 });
 type Options = z.output<typeof OPTIONS>;
 
@@ -78,7 +81,8 @@ export async function run(
 ): Promise<ResultDocument> {
   const warnings: string[] = [];
   const warn = warnInto(context, warnings);
-  const { request: asked, isRepeat } = await prepareRequest(context, options, warn);
+  const { request: prepared, isRepeat } = await prepareRequest(context, options, warn);
+  const asked = { ...prepared, ...flagsOf(options) };
   const me = participantId();
   // Waiting for another process's delivery and waiting for the result share the timeout.
   const budget = { left: options.waitTimeout * 1000 };

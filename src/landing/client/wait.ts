@@ -5,7 +5,7 @@ import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { documentOfCancelled, documentOfQueued } from "../documents.ts";
 import { anothersTicket, waitForTicket } from "../lander/wait-for-ticket.ts";
 import { isForQueue } from "../outbox/matching.ts";
-import { ticketOf } from "../outbox/resume.ts";
+import { ticketOf } from "../submit/resume.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { suggestMerge } from "./conflicts.ts";

@@ -4,9 +4,8 @@
  * one whose delivery fails, because it may always fail.
  */
 import { AgentqError } from "../../errors.ts";
-import type { SubmitOptions } from "../submit/submit-types.ts";
 import { mayBeSame, mayShareOrder, type SubmitPlace } from "./matching.ts";
-import { isBeingSent, type SubmissionRecord } from "./submissions.ts";
+import { isBeingSent, type Outbox, type SubmissionRecord } from "./submissions.ts";
 import { waitForHolder } from "./wait-for-holder.ts";
 
 export interface Order {
@@ -26,7 +25,7 @@ export interface Order {
 
 /** Tracks the order for one pass over the records, oldest first. */
 export function inOrder(
-  options: Pick<SubmitOptions, "clock" | "submissions" | "signal" | "budget" | "onNote">,
+  options: Parameters<typeof waitForHolder>[0] & { readonly submissions: Outbox },
 ): Order {
   const { submissions } = options;
   const leftToOthers: SubmissionRecord[] = [];

@@ -6,8 +6,8 @@ import type { Oid } from "../../git/types.ts";
 import { withoutLinks } from "../../platform/fs/directory.ts";
 import { mountView } from "../../platform/fs/mount.ts";
 import type { Json } from "../../store/types.ts";
-import { submissionId } from "../submit/participant.ts";
-import { type SubmitRequest, termsOf } from "../submit/submit-request.ts";
+import { submissionId } from "./ids.ts";
+import { type SubmitRequest, termsOf } from "./request.ts";
 import type { SubmissionRecord } from "./record.ts";
 
 /** The clone that a submission comes from and the queue that it goes to. */

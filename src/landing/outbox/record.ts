@@ -10,10 +10,9 @@ import {
 import type { Claim, Json } from "../../store/types.ts";
 import { count, oid } from "../chain/message-schemas.ts";
 import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../chain/messages.ts";
-import type { Draft } from "../submit/enqueue.ts";
-import { pushing } from "../submit/in-flight.ts";
-import { type SubmitRequest, termsOf } from "../submit/submit-request.ts";
 import { leaseLeft } from "./foreign-claim.ts";
+import { pushing } from "./in-flight.ts";
+import { type Draft, type SubmitRequest, termsOf } from "./request.ts";
 
 /** Longer than any submission's id. */
 const MAX_NAME_BYTES = 200;
@@ -84,6 +83,9 @@ const recordSchema = z.object({
   kept: flag,
   again: flag,
   createBranch: flag,
+  urgent: flag,
+  allowProtected: flag,
+  pr: z.optional(count),
   clone: z.optional(text),
   view: z.optional(text),
 });

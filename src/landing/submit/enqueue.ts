@@ -10,7 +10,7 @@ import { isAgentqError } from "../../errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import type { BeforePush } from "./before-push.ts";
-import type { SubmitRequest } from "./submit-request.ts";
+import { type Draft, flagsOf } from "../outbox/request.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { chainCommit, genesisOf } from "../chain/chain-commit.ts";
 import { type Lists, listsAfter } from "../chain/lists.ts";
@@ -23,13 +23,7 @@ import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 /** The longest pause after a lost race, in milliseconds. */
 const MAX_BACKOFF_MS = 10_000;
 
-/** The contents of a ticket that is about to be queued. */
-export interface Draft extends Omit<SubmitRequest, "createBranch"> {
-  readonly submitter: string;
-  readonly submission: string;
-  /** Milliseconds since 1970. For display only. */
-  readonly submittedAt: number;
-}
+export type { Draft };
 
 export interface EnqueueOptions {
   readonly clock: Clock;
@@ -170,6 +164,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.replaces && { replaces: { ...draft.replaces } }),
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),
+      ...flagsOf(draft),
       ...lists,
     },
   };

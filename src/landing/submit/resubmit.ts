@@ -4,16 +4,17 @@
  */
 import type { TicketEntry } from "../chain/chain.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
-import { type SubmitRequest, termsOf } from "./submit-request.ts";
+import { flagsOf, type SubmitRequest, termsOf, type TicketFlags } from "../outbox/request.ts";
 
-type Asked = Pick<SubmitRequest, "verifyCmd" | "title" | "drops" | "accepts">;
+type Asked = Pick<SubmitRequest, "verifyCmd" | "title" | "drops" | "accepts"> & TicketFlags;
 
 /** True if the request's options differ from the record's. */
 export function differsFromRequest(record: SubmissionRecord, request: SubmitRequest): boolean {
   return record.verifyCmd !== request.verifyCmd ||
     record.verifyTimeout !== Math.ceil(request.verifyTimeout) ||
     record.title !== request.title || record.drops.join("\0") !== request.drops.join("\0") ||
-    (record.accepts ?? []).join("\0") !== (request.accepts ?? []).join("\0");
+    (record.accepts ?? []).join("\0") !== (request.accepts ?? []).join("\0") ||
+    JSON.stringify(flagsOf(record)) !== JSON.stringify(flagsOf(request));
 }
 
 /** A warning about the requested options that an existing ticket lacks, if there are any. */
@@ -24,7 +25,7 @@ export function ignoredOptions(
   const { title = null, drops = [], accepts } = message.agentq ?? {};
   return ignoredOptionsOf(
     message.ticket,
-    { verifyCmd: message.verify_cmd ?? null, title, drops, accepts },
+    { verifyCmd: message.verify_cmd ?? null, title, drops, accepts, ...flagsOf(message.agentq) },
     asked,
   );
 }
@@ -33,13 +34,16 @@ export function ignoredOptions(
 export function ignoredOptionsOf(
   ticket: number,
   its: Asked,
-  { verifyCmd, title, drops, accepts = [] }: Asked,
+  { verifyCmd, title, drops, accepts = [], urgent, allowProtected, pr }: Asked,
 ): string[] {
   const other = [
     ...(verifyCmd !== null && verifyCmd !== its.verifyCmd ? ["--verify-cmd"] : []),
     ...(title !== null && title !== its.title ? ["--title"] : []),
     ...(drops.some((path) => !its.drops.includes(path)) ? ["--drop"] : []),
     ...(accepts.some((id) => !its.accepts?.includes(id)) ? ["--accept"] : []),
+    ...(urgent && !its.urgent ? ["--urgent"] : []),
+    ...(allowProtected && !its.allowProtected ? ["--allow-protected"] : []),
+    ...(pr !== undefined && pr !== its.pr ? ["--pr"] : []),
   ];
   return other.length === 0 ? [] : [
     `ticket ${ticket} was submitted without this ${other.join(", ")} and cannot be changed. ` +
@@ -65,10 +69,12 @@ export function warnOfLostCheck(
 
 /** Applies a request's options to a record. `at` is the wall time. */
 export function withRequest(
-  { accepts: _accepts, ...record }: SubmissionRecord,
+  earlier: SubmissionRecord,
   request: SubmitRequest,
   { at, me }: { readonly at: number; readonly me?: string | undefined },
 ): SubmissionRecord {
+  const { accepts: _accepts, urgent: _urgent, allowProtected: _allow, pr: _pr, ...record } =
+    earlier;
   return {
     ...record,
     ...(me !== undefined && { submitter: me }),

@@ -1,25 +1,9 @@
-/** A request to land a commit, and its limits. */
+/** The limits of a request to land a commit. */
 import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
 import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../chain/messages.ts";
+import type { SubmitRequest } from "../outbox/request.ts";
 
-export interface SubmitRequest {
-  readonly candidate: Oid;
-  readonly verifyCmd: string | null;
-  /** In seconds. It is rounded up when written, because other clients cannot read fractions. */
-  readonly verifyTimeout: number;
-  readonly title: string | null;
-  readonly drops: readonly string[];
-  /** Ids of the gate findings that the submitter accepts. */
-  readonly accepts?: readonly string[];
-  /** The refused ticket whose candidate this one rewrites. */
-  readonly replaces?: { readonly ticket: number; readonly candidate: Oid };
-  /** The candidate's subject line and author name, for listings. */
-  readonly subject?: string;
-  readonly author?: string;
-  /** Create the branch if the origin does not have it. */
-  readonly createBranch?: boolean;
-}
+export { type SubmitRequest, termsOf } from "../outbox/request.ts";
 
 /** @throws `usage` if a field is too large for a ticket */
 export function checkRequest(request: Omit<SubmitRequest, "candidate">): void {
@@ -39,19 +23,4 @@ export function checkRequest(request: Omit<SubmitRequest, "candidate">): void {
   if (bytes(request.accepts?.join("\n") ?? "") > MAX_LIST_BYTES) {
     refuse(`the accepted findings take more than ${MAX_LIST_BYTES} bytes`);
   }
-}
-
-/** The fields that a request contributes to its record and its ticket. Empty optional ones are left out. */
-export function termsOf(request: SubmitRequest) {
-  const { verifyCmd, title, accepts = [], replaces, subject, author } = request;
-  return {
-    verifyCmd,
-    verifyTimeout: Math.ceil(request.verifyTimeout),
-    title,
-    drops: [...request.drops],
-    ...(accepts.length > 0 && { accepts: [...accepts] }),
-    ...(replaces && { replaces }),
-    ...(subject && { subject }),
-    ...(author && { author }),
-  };
 }

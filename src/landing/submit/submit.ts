@@ -7,13 +7,13 @@ import type { Origin } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
 import { foundAfterStop, isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { mergeDuplicates } from "../outbox/duplicates.ts";
+import { mergeDuplicates } from "./duplicates.ts";
 import { isOwn, isSame, newRecord, type SubmitPlace } from "../outbox/matching.ts";
 import { owner } from "../outbox/record.ts";
-import { resume, withdraw, withRecordHint } from "../outbox/resume.ts";
+import { resume, withdraw, withRecordHint } from "./resume.ts";
 import { draftOf, isBeingSubmitted, isDue, type SubmissionRecord } from "../outbox/submissions.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
-import { pushing } from "./in-flight.ts";
+import { pushing } from "../outbox/in-flight.ts";
 import type { SubmitRequest } from "./submit-request.ts";
 import type { SubmitOptions, Submitted } from "./submit-types.ts";
 

@@ -5,7 +5,7 @@ import { queueNames } from "../../chain/names.ts";
 import { documentOfQueued, withWarnings } from "../../documents.ts";
 import { isOfConnection } from "../../lander/polling.ts";
 import { isForQueue, type SubmitPlace } from "../../outbox/matching.ts";
-import { save } from "../../outbox/save.ts";
+import { save } from "../../submit/save.ts";
 import { createOutbox } from "../../outbox/submissions.ts";
 import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../../schemas.ts";

@@ -15,7 +15,7 @@ import type { Oid } from "../../../git/types.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { isForQueue, isOwn, type SubmitPlace } from "../../outbox/matching.ts";
-import { ticketOf, withdraw } from "../../outbox/resume.ts";
+import { ticketOf, withdraw } from "../../submit/resume.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import { findSubmission } from "../../submit/enqueue.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";

@@ -11,14 +11,14 @@
 import type { Oid } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import { findSubmission } from "../submit/enqueue.ts";
-import { submissionId } from "../submit/participant.ts";
-import { warnOfLostCheck, withRequest } from "../submit/resubmit.ts";
-import type { SubmitRequest } from "../submit/submit-request.ts";
-import type { SubmitOptions } from "../submit/submit-types.ts";
-import { isSame } from "./matching.ts";
+import { findSubmission } from "./enqueue.ts";
+import { submissionId } from "../outbox/ids.ts";
+import { warnOfLostCheck, withRequest } from "./resubmit.ts";
+import type { SubmitRequest } from "./submit-request.ts";
+import type { SubmitOptions } from "./submit-types.ts";
+import { isSame } from "../outbox/matching.ts";
 import { withdraw } from "./resume.ts";
-import { isBeingSubmitted, type SubmissionRecord } from "./submissions.ts";
+import { isBeingSubmitted, type SubmissionRecord } from "../outbox/submissions.ts";
 
 type MergeOptions = Pick<SubmitOptions, "submissions" | "signal" | "onWarning">;
 

@@ -1,11 +1,11 @@
 /** Saves a submission in the outbox without pushing it. */
-import { differsFromRequest, warnOfLostCheck, withRequest } from "../submit/resubmit.ts";
-import type { SubmitRequest } from "../submit/submit-request.ts";
-import type { SubmitOptions, Submitted } from "../submit/submit-types.ts";
-import { isSame, newRecord, type SubmitPlace } from "./matching.ts";
+import { differsFromRequest, warnOfLostCheck, withRequest } from "./resubmit.ts";
+import type { SubmitRequest } from "./submit-request.ts";
+import type { SubmitOptions, Submitted } from "./submit-types.ts";
+import { isSame, newRecord, type SubmitPlace } from "../outbox/matching.ts";
 import { withdraw } from "./resume.ts";
-import { isBeingSubmitted, isDue, type SubmissionRecord } from "./submissions.ts";
-import { waitForHolder } from "./wait-for-holder.ts";
+import { isBeingSubmitted, isDue, type SubmissionRecord } from "../outbox/submissions.ts";
+import { waitForHolder } from "../outbox/wait-for-holder.ts";
 
 type SaveOptions =
   & Pick<

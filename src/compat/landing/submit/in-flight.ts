@@ -1,0 +1,1 @@
+export * from "../../../landing/outbox/in-flight.ts";

@@ -1,0 +1,63 @@
+/** A request to land a commit: what the outbox records and a ticket carries. */
+import type { Oid } from "../../git/types.ts";
+
+/** The options that have the same name in a request, a ticket and a document. */
+export interface TicketFlags {
+  /** The ticket goes ahead of ordinary ones. */
+  readonly urgent?: boolean | undefined;
+  /** The ticket may change the paths in `protect`. */
+  readonly allowProtected?: boolean | undefined;
+  /** The number of the pull request whose head is the candidate. */
+  readonly pr?: number | undefined;
+}
+
+export interface SubmitRequest extends TicketFlags {
+  readonly candidate: Oid;
+  readonly verifyCmd: string | null;
+  /** In seconds. It is rounded up when written, because other clients cannot read fractions. */
+  readonly verifyTimeout: number;
+  readonly title: string | null;
+  readonly drops: readonly string[];
+  /** Ids of the gate findings that the submitter accepts. */
+  readonly accepts?: readonly string[];
+  /** The refused ticket whose candidate this one rewrites. */
+  readonly replaces?: { readonly ticket: number; readonly candidate: Oid };
+  /** The candidate's subject line and author name, for listings. */
+  readonly subject?: string;
+  readonly author?: string;
+  /** Create the branch if the origin does not have it. */
+  readonly createBranch?: boolean;
+}
+
+/** The contents of a ticket that is about to be queued. */
+export interface Draft extends Omit<SubmitRequest, "createBranch"> {
+  readonly submitter: string;
+  readonly submission: string;
+  /** Milliseconds since 1970. For display only. */
+  readonly submittedAt: number;
+}
+
+/** The flags that are set, without any other field. */
+export function flagsOf({ urgent, allowProtected, pr }: TicketFlags = {}): TicketFlags {
+  return {
+    ...(urgent && { urgent }),
+    ...(allowProtected && { allowProtected }),
+    ...(pr !== undefined && { pr }),
+  };
+}
+
+/** The fields that a request contributes to its record and its ticket. Empty optional ones are left out. */
+export function termsOf(request: SubmitRequest) {
+  const { verifyCmd, title, accepts = [], replaces, subject, author } = request;
+  return {
+    verifyCmd,
+    verifyTimeout: Math.ceil(request.verifyTimeout),
+    title,
+    drops: [...request.drops],
+    ...(accepts.length > 0 && { accepts: [...accepts] }),
+    ...(replaces && { replaces }),
+    ...(subject && { subject }),
+    ...(author && { author }),
+    ...flagsOf(request),
+  };
+}

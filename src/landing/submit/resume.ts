@@ -1,0 +1,247 @@
+/**
+ * Continues a submission that was recorded earlier: by a process that died, by one that is still running, or
+ * offline. It gets exactly one ticket, whichever process delivers it.
+ */
+import { AgentqError, isAgentqError } from "../../errors.ts";
+import type { Oid } from "../../git/types.ts";
+import { numberOf, type TicketEntry } from "../chain/chain.ts";
+import { isBehindGap } from "../chain/messages.ts";
+import { isRefusedForGood } from "../chain/push.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { REASONS } from "../lander/result.ts";
+import { readControl } from "../lease/control.ts";
+import { enqueue, findSubmission } from "./enqueue.ts";
+import { delivering } from "../outbox/in-flight.ts";
+import { differsFromRequest, warnOfLostCheck, withRequest } from "./resubmit.ts";
+import type { SubmitRequest } from "./submit-request.ts";
+import type { SubmitOptions, Submitted } from "./submit-types.ts";
+import { draftOf, isBeingSubmitted, type SubmissionRecord } from "../outbox/submissions.ts";
+import { waitForHolder } from "../outbox/wait-for-holder.ts";
+
+/**
+ * Continues an earlier submission, cooperating with any other process that is delivering it. One without a ticket
+ * takes the options of `request`. Returns null if the queue no longer knows it.
+ * @throws `submission-busy`
+ */
+export async function resume(
+  queue: Queue,
+  snapshot: Snapshot,
+  record: SubmissionRecord,
+  options: SubmitOptions,
+  request?: SubmitRequest,
+): Promise<Submitted | null> {
+  const { submissions, signal } = options;
+  for (const pause = waitForHolder(options); record.ticket === null;) {
+    const ticket = await deliver(queue, snapshot, record, options, request)
+      .catch((error) => {
+        throw withRecordHint(error, record);
+      });
+    if (ticket) {
+      record = { ...record, ticket: numberOf(ticket) };
+      // A ticket from an earlier push that succeeded unnoticed may have been cancelled since, so check it below.
+      if (numberOf(ticket) <= numberOf(snapshot.queue)) break;
+      return { ticket, record, fresh: request !== undefined };
+    }
+    // Another process holds the submission. Wait for the ticket that it gets.
+    const { candidate, submission } = record;
+    const now = (await submissions.list({ candidate })).find((one) =>
+      one.submission === submission
+    );
+    if (now === undefined) return null;
+    record = now;
+    if (record.ticket !== null) break;
+    await pause(record);
+  }
+  const number = record.ticket!;
+  // A ticket that is missing from the snapshot may have been created since, by another process or by the delivery of
+  // offline submissions.
+  const { queue: head } = number > numberOf(snapshot.queue)
+    ? await readSnapshot(queue, signal)
+    : snapshot;
+  const ticket = await ticketOf(queue, head, record, number, signal);
+  if (ticket !== null) {
+    const result = number < snapshot.next
+      ? (await queue.chains.find("done", snapshot.done!, number, signal)).message
+      : null;
+    const isCancelled = result
+      ? result.reason === REASONS.cancelled
+      : (await readControl(queue, snapshot.lock, signal)).cancelled.includes(number);
+    // A request that allows more than before is a response to the refusal, so the submitter has already seen it.
+    const isAnswered = result && !result.landed &&
+      (request?.accepts?.some((id) => !record.accepts?.includes(id)) ||
+        (request?.allowProtected && !record.allowProtected));
+    const isUnseen = async () =>
+      (await submissions.list({ candidate: record.candidate, reported: false }))
+        .some(({ submission }) => submission === record.submission);
+    if (isCancelled && !(options.waits && await isUnseen())) {
+      options.onNote?.(`ticket ${number} of this commit is cancelled; queuing a new one`);
+    } else if (!isAnswered) return { ticket, record, fresh: false };
+  }
+  // Either the queue was recreated without this ticket, or the ticket will never land.
+  await submissions.forget([record]);
+  return null;
+}
+
+/** Adds the recorded submission (`details.submission`) to an error, with the commands that deliver or withdraw it. */
+export function withRecordHint(error: unknown, { submission }: SubmissionRecord): unknown {
+  if (!isAgentqError(error) || error.code === "interrupted") return error;
+  const deliver = "submit the same commit again or run agentq flush; it gets only one ticket";
+  const drop = `To withdraw it, run agentq flush --drop ${submission}`;
+  // Sending the same push again is pointless until the size limit is raised.
+  const ways = error.code === "push-too-large"
+    ? `${drop}. If the limit is raised, ${deliver}`
+    : `To deliver it, ${deliver}. ${drop}`;
+  return new AgentqError(error.code, error.message, {
+    cause: error.cause ?? error,
+    hint: `${error.hint} The submission ${submission} is recorded in the outbox. ${ways}.`,
+    retryable: error.retryable,
+    details: { ...error.details, submission },
+  });
+}
+
+/**
+ * The ticket with this number, or null if it does not belong to the submission. An origin that was restored from a
+ * backup reuses numbers.
+ */
+export async function ticketOf(
+  queue: Queue,
+  head: TicketEntry | null,
+  { submission }: Pick<SubmissionRecord, "submission">,
+  ticket: number,
+  signal?: AbortSignal,
+): Promise<TicketEntry | null> {
+  if (ticket > numberOf(head)) return null;
+  const found = await queue.chains.find("queue", head!, ticket, signal);
+  return found.message.agentq?.submission === submission ? found : null;
+}
+
+/** Delivers a submission that has no ticket yet. Returns null if another process is delivering it or has done so. */
+export async function deliver(
+  queue: Queue,
+  snapshot: Snapshot,
+  wanted: SubmissionRecord,
+  options:
+    & Pick<SubmitOptions, "clock" | "objects" | "submissions" | "signal">
+    & Partial<Pick<SubmitOptions, "me" | "again" | "kept" | "beforePush" | "onWarning">>,
+  request?: SubmitRequest,
+): Promise<TicketEntry | null> {
+  return await options.submissions.exclusively(wanted, async (recorded, learn) => {
+    let record = recorded;
+    assertForBranch(queue, record);
+    if (record.ticket !== null) {
+      return record.ticket <= numberOf(snapshot.queue)
+        ? await queue.chains.find("queue", snapshot.queue!, record.ticket, options.signal)
+        : null;
+    }
+    const since = record.since === undefined ? snapshot.queueHead : record.since as Oid | null;
+    if (record.since === undefined) {
+      const known = await recentTicket(queue, snapshot, record, options.signal);
+      if (known) {
+        await learn.ticket(numberOf(known));
+        return known;
+      }
+    } else {
+      // An earlier attempt may have moved the ref without syncing it to disk.
+      await queue.origin.sync?.(queue.names.queue);
+    }
+    if (request && (options.again || differsFromRequest(record, request))) {
+      // If an earlier push succeeded unnoticed, its ticket stands with the old options. Otherwise the record keeps its
+      // id, so that only one of this push and an earlier one still in flight can create a ticket.
+      const got = record.since === undefined
+        ? null
+        : await findSubmission(queue, snapshot, record.submission, since, options.signal);
+      if (got) {
+        await learn.ticket(numberOf(got));
+        return got;
+      }
+      warnOfLostCheck([record], request, options);
+      record = withRequest(record, request, { at: options.clock.wall(), me: options.me });
+    }
+    if (options.kept && !record.kept) record = { ...record, kept: true };
+    let isUntried = record.since === undefined;
+    if (isUntried) {
+      // Bind the record to this branch even if the origin's HEAD changes, because only this queue can show the push.
+      const { names: { branchName: branch }, isDefault = false } = queue;
+      await learn.change({ ...record, branch, isDefault, since, kept: true });
+    } else if (record !== recorded) await learn.change(record);
+    delivering.add(record.submission);
+    const ticket = await enqueue(queue, snapshot, draftOf(record), {
+      clock: options.clock,
+      objects: options.objects,
+      beforePush: options.beforePush,
+      since,
+      onUnknown: () => isUntried = false,
+      ...(options.signal && { signal: options.signal }),
+    }).catch(async (error) => {
+      // No push is in flight, so reset the record to its never-pushed state.
+      if (isUntried && isRefusedForGood(error)) await learn.change(record);
+      throw error;
+    }).finally(() => delivering.delete(record.submission));
+    await learn.ticket(numberOf(ticket));
+    return ticket;
+  });
+}
+
+/**
+ * Another process may have bound a submission for the default branch to a different branch.
+ * @throws `submission-busy`
+ */
+function assertForBranch({ names }: Queue, { branch, submission }: SubmissionRecord): void {
+  if (branch === null || branch === names.branchName) return;
+  throw new AgentqError(
+    "submission-busy",
+    `another process has sent the submission ${submission} to ${branch} meanwhile`,
+    { hint: "Run the same command again." },
+  );
+}
+
+/** How far back to search for the ticket of a submission whose record says that it was never pushed. */
+const RECENT = { tickets: 256, ms: 3_600_000 };
+
+/**
+ * Finds the ticket of a submission that seems never to have been pushed, as happens after the state directory is
+ * restored from a backup. The search stops at tickets that are an hour older than the submission.
+ */
+export async function recentTicket(
+  queue: Queue,
+  snapshot: Snapshot,
+  { submission, submittedAt }: SubmissionRecord,
+  signal?: AbortSignal,
+): Promise<TicketEntry | null> {
+  let at = snapshot.queue;
+  for (let n = 0; at !== null && n < RECENT.tickets; n++) {
+    const its = at.message.agentq;
+    if (its?.submission === submission) return at;
+    if (its && (its.submittedAt ?? Infinity) < submittedAt - RECENT.ms) return null;
+    at = await queue.chains.before("queue", at, signal).catch((error) => {
+      if (isBehindGap(error)) return null;
+      throw error;
+    });
+  }
+  return null;
+}
+
+/**
+ * Deletes a submission that has no ticket. Returns false if it has one, or if another process holds it. `queue` is
+ * needed for a submission that may have been pushed.
+ */
+export async function withdraw(
+  queue: Queue | null,
+  wanted: SubmissionRecord,
+  { submissions, signal }: Pick<SubmitOptions, "submissions" | "signal">,
+): Promise<boolean> {
+  if (isBeingSubmitted(wanted)) return false;
+  const gone = await submissions.exclusively(wanted, async (record, learn) => {
+    if (record.ticket !== null) return false;
+    if (record.since !== undefined) {
+      if (queue === null) return false;
+      assertForBranch(queue, record);
+      const now = await readSnapshot(queue, signal);
+      const since = record.since as Oid | null;
+      if (await findSubmission(queue, now, record.submission, since, signal)) return false;
+    }
+    await learn.nothing();
+    return true;
+  });
+  return gone === true;
+}
