@@ -167,7 +167,10 @@ export async function checkoutTree(
     const indexed = new Set(
       old.entries.filter((entry) => !entry.skipWorktree).map(({ path }) => path),
     );
-    noteAdded(repository.gitDir, keepsIgnored ? [...clean.wanted.difference(indexed)] : []);
+    noteAdded(
+      repository.gitDir,
+      keepsIgnored ? [...clean.wanted].filter((path) => !indexed.has(path)) : [],
+    );
     await writePlainFiles(repository, root, files, plan, leaves, settings, attributes, pause);
     for (const at of plan.writes) {
       if (plan.entries[at] !== null) continue;

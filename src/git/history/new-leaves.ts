@@ -3,6 +3,7 @@ import { newCommits } from "./enumerate.ts";
 import { reachable } from "./reachable.ts";
 import { isTreeMode, parseTree, type TreeEntry } from "../objects/tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { groupBy } from "../../platform/group-by.ts";
 
 /**
  * For each commit reachable from `want` but not from `haves`, yields the entries that no parent has at the same path. A
@@ -17,7 +18,7 @@ export function* newLeaves(
   const read = (tree: Oid) => objects.has(tree) ? parseTree(objects.read(tree).data, tree) : [];
 
   function* below(prefix: string, tree: Oid, before: readonly Oid[]): Generator<TreeEntry> {
-    const old = Map.groupBy(before.flatMap(read), ({ path }) => path);
+    const old = groupBy(before.flatMap(read), ({ path }) => path);
     for (const entry of read(tree)) {
       const was = old.get(entry.path) ?? [];
       if (was.some(({ oid }) => oid === entry.oid)) continue;

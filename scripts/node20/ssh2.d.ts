@@ -1,0 +1,3 @@
+// The tsconfig.json beside this file checks the library against the built-ins that Node 20 has.
+// ssh2 ships no types.
+declare module "ssh2";
