@@ -162,7 +162,7 @@ function isWhole(objects: ObjectReader, oid: Oid, haves: readonly Oid[]): boolea
   if (haves.length === 0) return true;
   let looked = 0;
   try {
-    for (const item of enumerate(objects, [oid], haves)) {
+    for (const item of enumerate(objects, [oid], haves, objects)) {
       // The walk has read the commits and trees, but not the blobs.
       if (item.type === "blob" && !objects.has(item.oid)) return false;
       if (++looked >= MAX_CHECKED) return true;
