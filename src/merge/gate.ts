@@ -82,7 +82,7 @@ export const LANDING_LABELS = { ours: "branch", theirs: "candidate" } as const;
  * import { checkGate, openRepository } from "agentq";
  *
  * const { objects } = openRepository(".");
- * const [tip, candidate] = process.argv.slice(2); // two full commit ids
+ * const [tip, candidate] = process.argv.slice(2) as [string, string]; // two full commit ids
  * const verdict = checkGate(objects, { tip, candidate, mode: "lenient" });
  * console.log(verdict.ok ? verdict.warnings ?? [] : verdict.report);
  * ```

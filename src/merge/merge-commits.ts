@@ -21,7 +21,7 @@ import type { MergeOptions, MergeResult } from "./types.ts";
  * ```ts
  * import { mergeCommits, openRepository, overlay } from "agentq";
  *
- * const [ours, theirs] = process.argv.slice(2); // two full commit ids
+ * const [ours, theirs] = process.argv.slice(2) as [string, string]; // two full commit ids
  * const merge = mergeCommits(overlay(openRepository(".").objects), ours, theirs);
  * console.log(merge.clean ? merge.tree : merge.conflicts);
  * ```

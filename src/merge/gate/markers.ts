@@ -7,6 +7,7 @@ import type { Steps } from "../steps.ts";
 import { needObjects } from "./files.ts";
 import { type DiffHunk, type Finding, findingId, type GateContext } from "./finding.ts";
 import type { Review } from "./merges.ts";
+import { groupBy } from "../../platform/group-by.ts";
 
 /** Every landing reads its changed files for this rule, so larger ones are read only after a conflict. */
 const MAX_BYTES = 32 << 20;
@@ -98,7 +99,7 @@ const isDivider = ({ text }: Marker): boolean => text.startsWith("=");
 
 /** Each of `known` accounts for one marker with the same text. */
 function without(markers: readonly Marker[], known: readonly Marker[]): Marker[] {
-  const byText = Map.groupBy(known, ({ text }) => text);
+  const byText = groupBy(known, ({ text }) => text);
   return markers.filter(({ text }) => byText.get(text)?.pop() === undefined);
 }
 

@@ -11,6 +11,7 @@ import type { File } from "./files.ts";
 import { type DiffHunk, type Finding, findingId, type GateContext, keyOf } from "./finding.ts";
 import { hasWords } from "./lines.ts";
 import { type Loss, lossesIn, type MergedFile } from "./losses.ts";
+import { groupBy } from "../../platform/group-by.ts";
 
 /** What the merges of a candidate did. */
 export interface Review {
@@ -121,7 +122,7 @@ export function* reviewMerge(
         review.superseded.push({ merge: resolved.commit, path });
       }
       const standing = losses.filter(({ state }) => state === "standing");
-      for (const group of Map.groupBy(standing, ({ rule, kind }) => rule + kind).values()) {
+      for (const group of groupBy(standing, ({ rule, kind }) => rule + kind).values()) {
         review.findings.push(toFinding(context, merged, commit, file, group));
       }
     }
@@ -156,7 +157,7 @@ function mergedVersions(
   merged: MergeResult,
   resolved: Resolved,
 ): (path: string) => PairedVersions & { result: File; latest: File } {
-  const stages = Map.groupBy(merged.stages, ({ path }) => path);
+  const stages = groupBy(merged.stages, ({ path }) => path);
   const trees = [merged.baseTree, graph.tree(merged.ours), graph.tree(merged.theirs)] as const;
 
   function inParents(path: string): PairedVersions {

@@ -155,7 +155,7 @@ function* undoneIn(
       const keepsMode = base.mode !== 0 && side.mode !== base.mode && result.mode === side.mode;
       const keepsFile = side.oid !== base.oid && result.oid === side.oid;
       if (keepsMode || keepsFile) return survives;
-      if (!added.isDisjointFrom(addedLines(files, base, result))) return survives;
+      if ([...addedLines(files, base, result)].some((line) => added.has(line))) return survives;
       isExact = false;
     } else restoresFile ||= losses.length > 0;
     addsLines ||= added.size > 0;
@@ -173,5 +173,5 @@ function addedLines(files: Files, before: Version, after: Version): Set<string> 
       counts.set(key, (counts.get(key) ?? 0) + step);
     }
   }
-  return new Set(counts.keys().filter((key) => counts.get(key)! > 0 && hasWords(key)));
+  return new Set([...counts.keys()].filter((key) => counts.get(key)! > 0 && hasWords(key)));
 }
