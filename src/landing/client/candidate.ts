@@ -14,7 +14,7 @@ import { compiledEagerly } from "../../platform/jit.ts";
 import { checkRequest, type SubmitRequest } from "../submit/submit-request.ts";
 import { untrackedWarnings } from "./advice.ts";
 import type { Context } from "./context.ts";
-import { flag, seconds, text } from "./options.ts";
+import { flag, integer, seconds, text } from "./options.ts";
 
 /** The options of `submit` that describe the ticket. */
 export const requestOptions = z.object({
@@ -27,6 +27,9 @@ export const requestOptions = z.object({
   drop: z._default(z.array(text.check(z.minLength(1))), []),
   accept: z._default(z.array(text.check(z.minLength(1))), []),
   createBranch: flag,
+  urgent: z.optional(z.boolean()),
+  allowProtected: z.optional(z.boolean()),
+  pr: z.optional(integer(1)),
 });
 
 /** The command that hints name. */
@@ -48,6 +51,9 @@ export async function prepareRequest(
     drops: options.drop,
     accepts: options.accept,
     createBranch,
+    ...(options.urgent && { urgent: true }),
+    ...(options.allowProtected && { allowProtected: true }),
+    ...(options.pr !== undefined && { pr: options.pr }),
   };
   checkRequest(terms);
   if (message === undefined) {
