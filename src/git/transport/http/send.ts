@@ -5,7 +5,7 @@ import type { Pipe } from "../pipe.ts";
 import { socketError } from "./socket-error.ts";
 
 export interface HttpRequest {
-  readonly method: "GET" | "POST";
+  readonly method: "GET" | "POST" | "PUT" | "PATCH";
   readonly url: URL;
   /** The headers, in the order in which they are sent. A name may be repeated. */
   readonly headers: readonly (readonly [name: string, value: string])[];

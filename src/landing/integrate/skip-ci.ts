@@ -1,0 +1,46 @@
+/** Keeps `[skip ci]` and its variants out of a commit that the host's CI must test. */
+import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
+import { hashObject } from "../../git/objects/oid.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
+import type { TicketEntry } from "../chain/chain.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import { committerLine, landingCommit } from "./merge-commit.ts";
+import { authored, rebasedMessage } from "./messages.ts";
+
+const SERVICE = "(?:ci|actions|azp|azpipelines|azurepipelines|travis(?:[ -]?ci)?|appveyor)";
+const MARKER = new RegExp(`\\[((?:skip|no)[ _-]*${SERVICE}|${SERVICE}[ _-]*skip)\\]`, "gi");
+
+/** Changes the punctuation of each marker, so that people can still read it and CI services cannot. */
+export function withoutSkipMarkers(text: string): string {
+  return text.replace(MARKER, "($1)")
+    .replace(/\*\*\*NO_CI\*\*\*/g, "(NO_CI)")
+    .replace(/^(skip-checks:[ \t]*)(true)/gim, "$1($2)");
+}
+
+/**
+ * A replacement with the same tree for the landing commit `oid`, or null if that commit starts CI as it is.
+ * A candidate that would be a fast-forward gets a merge commit, or is reworded if the branch rebases.
+ */
+export function commitThatStartsCi(
+  objects: ObjectReader,
+  oid: Oid,
+  { ticket, tip, config }: { ticket: TicketEntry; tip: Oid; config: BranchConfig },
+): { readonly oid: Oid; readonly type: "commit"; readonly data: Uint8Array } | null {
+  const original = parseCommit(objects.read(oid).data, oid);
+  const written = authored(original).message;
+  if (withoutSkipMarkers(written) === written) return null;
+  const isCandidate = oid === ticket.message.candidate;
+  const merges = config.method === "merge";
+  const commit = isCandidate && merges
+    ? parseCommit(landingCommit(objects, ticket, tip, original.tree).content, oid)
+    : original;
+  const { author, message } = authored(commit);
+  const data = serializeCommit({
+    tree: commit.tree,
+    parents: commit.parents,
+    author,
+    committer: committerLine(config, ticket),
+    message: withoutSkipMarkers(isCandidate && !merges ? rebasedMessage(ticket, message) : message),
+  });
+  return { oid: hashObject("commit", data), type: "commit", data };
+}
