@@ -131,11 +131,12 @@ export async function repeatsChanges(
   for (const [from, to] of [["before", "after"], ["after", "before"]] as const) {
     let [total, repeated] = [0, 0];
     for (const path of old.paths.slice(0, MAX_FILES)) {
-      const [wanted, made] = [old, now].map((one) =>
-        linesOf(one[to], path).difference(linesOf(one[from], path))
-      );
+      const [wanted, made] = [old, now].map((one) => {
+        const known = linesOf(one[from], path);
+        return new Set([...linesOf(one[to], path)].filter((line) => !known.has(line)));
+      });
       total += wanted!.size;
-      repeated += wanted!.intersection(made!).size;
+      repeated += [...wanted!].filter((line) => made!.has(line)).length;
     }
     if (total > 0) return repeated * 2 >= total;
   }
