@@ -1,10 +1,13 @@
 /** Builds a command from a function that calls the client. */
-import { AgentqError } from "../src/errors.ts";
+import { fstatSync } from "node:fs";
+import { AgentqError, isAgentqError } from "../src/errors.ts";
 import { type Client, createClient } from "../src/landing/client/mod.ts";
 import type { ResultDocument } from "../src/landing/schemas.ts";
+import { whenWaiting } from "../src/platform/waiting.ts";
 import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";
 import type { Context } from "./context.ts";
-import { describeResult } from "./output/landing.ts";
+import { describeResult, type Layout } from "./output/landing.ts";
+import { createShortOutput, excerpt, MAX_LINES } from "./output/short.ts";
 import { isOutputComplete } from "./output/write.ts";
 
 interface Run {
@@ -14,23 +17,40 @@ interface Run {
   readonly flags: Flags;
   /** The command's own flags in camel case. The client validates them. */
   readonly options: Record<never, never>;
-  /** Prints a document. Returns false if the output was incomplete, so that the outbox keeps the record. */
-  print(document: unknown, human: () => string): boolean;
+  /**
+   * Prints a document. `human` receives the number of lines that it may use. Returns false if the output was
+   * incomplete, so that the outbox keeps the record.
+   */
+  print(document: unknown, human: (room: number) => string): boolean;
   /** Describes a result without the warnings that were printed on stderr already. */
-  describe(result: ResultDocument): string;
+  describe(result: ResultDocument, layout?: Layout): string;
 }
 
-export function command(body: (run: Run) => Promise<number>): CommandModule {
+/** What a command prints if stderr is not a terminal and no flag asks for more. */
+type Piped = "everything" | "no check output" | "short";
+
+/** The first test avoids creating `process.stderr`, which is slow. */
+const isTerminal = (): boolean => fstatSync(2).isCharacterDevice() && process.stderr.isTTY === true;
+
+export function command(
+  body: (run: Run) => Promise<number>,
+  piped: Piped = "everything",
+): CommandModule {
   return {
-    run(context, args, flags) {
+    async run(context, args, flags) {
       const { settings, signal, progress } = context;
+      const isFull = piped === "everything" || context.verbose || flags.progress || isTerminal();
+      const short = !isFull && piped === "short" ? createShortOutput(progress) : null;
+      if (short) whenWaiting((text) => text && short.onProgress({ kind: "line", text }));
       const warned = new Set<string>();
       const client = createClient({
         ...settings,
         signal,
-        onProgress({ kind, text }) {
-          if (kind === "warn" && !flags.watch) warned.add(text);
-          progress[kind](text);
+        onProgress(event) {
+          const { kind, text } = event;
+          if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
+          if (short) short.onProgress(event);
+          else if (isFull || kind !== "stream") progress[kind](text);
         },
       }, context.repositoryOrNull);
       const options = Object.fromEntries(
@@ -38,12 +58,29 @@ export function command(body: (run: Run) => Promise<number>): CommandModule {
           .map(([name, value]) => [name.replace(/-(.)/g, (_, next) => next.toUpperCase()), value]),
       );
       const print: Run["print"] = (document, human) => {
-        context.print(document, human);
+        const { outcome } = (document ?? {}) as { outcome?: string };
+        const limit =
+          MAX_LINES[outcome === "refused" || outcome === "unchecked" ? "failure" : "success"];
+        const room = isFull ? Infinity : short?.flush(limit) ?? limit;
+        context.print(document, () => human(room));
         return isOutputComplete();
       };
-      const describe: Run["describe"] = (result) =>
-        describeResult({ ...result, warnings: result.warnings?.filter((one) => !warned.has(one)) });
-      return body({ context, client, args, flags, options, print, describe });
+      const describe: Run["describe"] = (result, layout) =>
+        describeResult(
+          { ...result, warnings: result.warnings?.filter((one) => !warned.has(one)) },
+          layout,
+        );
+      try {
+        return await body({ context, client, args, flags, options, print, describe });
+      } catch (error) {
+        const room = short?.flush(MAX_LINES.failure);
+        if (room && isAgentqError(error, "hook-failed")) {
+          // The hook's output was not streamed. The error and its hint take two more lines.
+          const output = String(error.details?.output ?? "").trimEnd();
+          progress.stream(excerpt(output, room - 2, "--progress shows them").join("\n"));
+        }
+        throw error;
+      }
     },
   };
 }

@@ -112,5 +112,10 @@ export const GLOBAL_FLAGS: readonly FlagSpec[] = [
     kind: "boolean",
     description: "print only warnings and errors on stderr",
   },
-  { name: "verbose", kind: "boolean", description: "print more detail on stderr" },
+  {
+    name: "progress",
+    kind: "boolean",
+    description: "print all progress and the output of checks, even if stderr is not a terminal",
+  },
+  { name: "verbose", kind: "boolean", description: "like --progress, with more detail" },
 ];

@@ -1,6 +1,6 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
 import { stateOption } from "../../src/landing/client/context.ts";
-import type { ResultDetails } from "../../src/landing/client/mod.ts";
+import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
@@ -10,31 +10,43 @@ import { withoutCredentials } from "../output/redact.ts";
 
 const EXIT = { landed: 0, refused: 1, queued: 3 } as const;
 
-export const submit: CommandModule = command(
-  async ({ client, flags, options, print, describe }) => {
-    const { outcome } = await client.submit({
+/** A command that waits for one ticket and prints its result. */
+function waiting(
+  call: (
+    client: Client,
+    options: CallOptions<ResultDocument>,
+    ticket: string | undefined,
+  ) => Promise<ResultDocument>,
+): CommandModule {
+  return command(async ({ client, args, flags, options, print, describe }) => {
+    const { outcome } = await call(client, {
       ...options,
-      onResult: (result, { summary }: ResultDetails) =>
-        print(result, () => summary ?? describe(result)),
-    });
+      onResult: (result, { summary, queueFlags }) =>
+        print(result, (room) => summary ?? describe(result, { room, queueFlags })),
+    }, args[0]);
     return outcome === "queued" && flags["no-wait"] ? 0 : EXIT[outcome];
-  },
-);
+  }, "short");
+}
 
-export const wait: CommandModule = command(async ({ client, args, options, print, describe }) => {
-  const onResult = (result: ResultDocument) => print(result, () => describe(result));
-  return EXIT[(await client.wait(ticketNumber(args[0]), { ...options, onResult })).outcome];
-});
+export const submit: CommandModule = waiting((client, options) => client.submit(options));
+
+export const wait: CommandModule = waiting((client, options, ticket) =>
+  client.wait(ticketNumber(ticket), options)
+);
 
 export const land: CommandModule = command(async ({ client, options, print, describe }) => {
   let code = 0;
   await client.land({
     ...options,
-    onResult: (one) => print(one, () => one.schema === "agentq.result/1" ? describe(one) : ""),
+    onResult: (one, { queueFlags }) =>
+      print(
+        one,
+        (room) => one.schema === "agentq.result/1" ? describe(one, { room, queueFlags }) : "",
+      ),
     onEnd: ({ why }) => code = why === "paused" || why === "left" ? 3 : 0,
   });
   return code;
-});
+}, "no check output");
 
 export const flush: CommandModule = command(async ({ context, client, flags, options, print }) => {
   // Only the command line restricts a flush. Environment and config say where new submissions go.
@@ -60,7 +72,7 @@ export const cancel: CommandModule = command(async ({ client, args, print, descr
     () =>
       cancelled
         ? `ticket ${ticket} is cancelled. Its commit can still land with another ticket that contains it.`
-        : `too late: ticket ${ticket} is already on the branch. The next lander will record its result.`,
+        : `too late: ticket ${ticket} is already on the branch, or is being published. A lander will record its result.`,
   );
   return cancelled ? 0 : 1;
 });

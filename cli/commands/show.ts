@@ -4,7 +4,10 @@ import { command, ticketNumber } from "../client-command.ts";
 import { describeLog, describeTicket } from "../output/log.ts";
 
 export const { run }: CommandModule = command(async ({ client, args, flags, options, print }) => {
-  const document = await client.show(ticketNumber(args[0]), options);
-  print(document, () => (flags.log ? describeLog : describeTicket)(document));
+  await client.show(ticketNumber(args[0]), {
+    ...options,
+    onResult: (document, { queueFlags }) =>
+      print(document, () => (flags.log ? describeLog : describeTicket)(document, queueFlags)),
+  });
   return 0;
 });

@@ -1,21 +1,20 @@
 /** `agentq try` */
-import { shownPath } from "../../src/git/paths/path-quote.ts";
 import type { Client } from "../../src/landing/client/mod.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
-import { short } from "../output/landing.ts";
+import { refusalDetails, short } from "../output/landing.ts";
+import { fold } from "../output/short.ts";
 
 const EXIT = { passed: 0, refused: 1, unchecked: 3 } as const;
-const MAX_LISTED_FILES = 50;
 
 export const tryCandidate: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.try(options);
-  print(document, () => describe(document));
+  print(document, (room) => describe(document, room));
   return EXIT[document.outcome];
-});
+}, "short");
 
-function describe(document: Awaited<ReturnType<Client["try"]>>): string {
+function describe(document: Awaited<ReturnType<Client["try"]>>, room: number): string {
   const { outcome, candidate, branch, tip, reason, checks, files, report, warnings } = document;
   const verdict = {
     passed: checks.length === 0
@@ -24,15 +23,14 @@ function describe(document: Awaited<ReturnType<Client["try"]>>): string {
     refused: `would be refused: ${reason}`,
     unchecked: "cannot be checked on this machine",
   }[outcome];
-  const details = [
-    ...files.slice(0, MAX_LISTED_FILES).map((path) => shownPath(path)),
-    ...files.length > MAX_LISTED_FILES ? ["… --json lists more"] : [],
-    ...outcome === "passed" || report === "" ? [] : report.trimEnd().split("\n"),
-    ...warnings.map(escapeLine),
-  ];
+  const notes = warnings.map(escapeLine);
+  const refusal = { files, regions: [], report: report.trimEnd() };
+  const details = outcome === "passed"
+    ? fold(notes, room - 1)
+    : refusalDetails(refusal, notes, room - 2, "--progress shows them");
   return [
     `${short(candidate)} on ${escapeLine(branch)}${tip ? ` (${short(tip)})` : ""} ${verdict}`,
     ...details.map((line) => `  ${line}`),
     "Nothing was queued or pushed.",
-  ].join("\n");
+  ].slice(0, room).join("\n");
 }

@@ -5,6 +5,7 @@
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import type { DoctorDocument, FlushDocument, ResultDocument } from "../../src/landing/schemas.ts";
 import { escapeLine } from "./escape.ts";
+import { excerpt, fold } from "./short.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
 const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
@@ -15,36 +16,84 @@ function shownRegion(region: string): string {
   return shownPath(region.slice(0, region.length - lines.length)) + lines;
 }
 
+export interface Layout {
+  /** The most lines to print. */
+  readonly room?: number;
+  /** The flags that a suggested command needs to find the queue. */
+  readonly queueFlags?: string | undefined;
+}
+
 /** One result, with everything its submitter needs. */
-export function describeResult(result: ResultDocument): string {
-  const { ticket, candidate, warnings = [], flaky = [], blame } = result;
+export function describeResult(
+  result: ResultDocument,
+  { room = Infinity, queueFlags = "" }: Layout = {},
+): string {
+  const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const notes = [
     ...warnings,
     ...flaky.map((command) => `flaky check (failed, then passed): ${command}`),
+    ...skippedNote(skipped),
     ...blame === "branch" ? ["The check also fails on the branch without this ticket."] : [],
   ].map(escapeLine);
   switch (result.outcome) {
     case "queued":
       return `ticket ${ticket}: ${short(candidate)} is ${result.reason}` +
-        (result.report === "" ? "" : ` (${escapeLine(result.report)})`);
+        (result.report === "" ? "" : ` (${escapeLine(result.report)})`) +
+        (result.reason === "still queued"
+          ? `\n  To keep waiting, run agentq wait ${ticket}${queueFlags}`
+          : "");
     case "landed":
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
         (result.tip === null ? "" : ` on ${short(result.tip)}`) +
-        `\n${indent(notes)}`;
-    case "refused":
+        `${flagsNote(result)}\n${indent(fold(notes, room - 1))}`;
+    case "refused": {
+      const show = `agentq show ${ticket}`;
+      const log = result.machine === undefined
+        ? []
+        : [`For the whole output, run ${show} --log${queueFlags}`];
+      const details = refusalDetails(
+        result,
+        notes,
+        room - 1 - log.length,
+        `${show}${queueFlags} has them`,
+      );
       return `ticket ${ticket}: refused ${short(candidate)}: ${escapeLine(result.reason)}\n` +
-        indent(firstOf(result.files, shownPath)) + indent(firstOf(result.regions, shownRegion)) +
-        (result.report === "" ? "" : indent(result.report.split("\n"))) + indent(notes);
+        indent([...details, ...log]);
+    }
   }
 }
 
-/** How many paths are listed before a report. */
+export const skippedNote = (skipped: readonly string[]): string[] =>
+  skipped.length === 0 ? [] : [`skipped, because no matching path changed: ${skipped.join(", ")}`];
+
+/** Names the flags that gave a ticket special treatment. Empty, or with a leading space. */
+export function flagsNote(
+  { urgent, allowProtected }: Pick<ResultDocument, "urgent" | "allowProtected">,
+): string {
+  const flags = [...urgent ? ["--urgent"] : [], ...allowProtected ? ["--allow-protected"] : []];
+  return flags.length === 0 ? "" : ` with ${flags.join(" ")}`;
+}
+
+/** How many paths are listed before a report, if there is room. */
 const LISTED = 50;
 
-const firstOf = (all: readonly string[], shown: (one: string) => string): string[] => [
-  ...all.slice(0, LISTED).map((one) => shown(one)),
-  ...all.length > LISTED ? ["… --json lists more"] : [],
-];
+/** The paths, report and notes of a refusal in `room` lines. The report gets about half of them or more. */
+export function refusalDetails(
+  { files, regions, report }: Pick<ResultDocument, "files" | "regions" | "report">,
+  notes: readonly string[],
+  room: number,
+  more: string,
+): string[] {
+  const share = Math.floor(room / 6);
+  const listed = Math.min(LISTED, share);
+  const firstOf = (all: readonly string[], shown: (one: string) => string): string[] => [
+    ...all.slice(0, listed).map((one) => shown(one)),
+    ...all.length > listed ? ["… --json lists more"] : [],
+  ];
+  const before = [...firstOf(files, shownPath), ...firstOf(regions, shownRegion)];
+  const after = fold(notes, share);
+  return [...before, ...excerpt(report, room - before.length - after.length, more), ...after];
+}
 
 /** @param state the flag that a suggested command needs to find the state directory */
 export function describeFlush(document: FlushDocument, state: string): string {

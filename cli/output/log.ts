@@ -38,7 +38,7 @@ export function describeResults(
   );
 }
 
-export function describeTicket(shown: ShowDocument): string {
+export function describeTicket(shown: ShowDocument, queueFlags = ""): string {
   const time = (ms: number | null) => {
     const date = new Date(ms ?? NaN);
     return Number.isNaN(date.getTime()) ? null : date.toISOString();
@@ -64,14 +64,20 @@ export function describeTicket(shown: ShowDocument): string {
   const head = fields.flatMap(([name, value]) =>
     value === null ? [] : [`${name}: ${value.replace(/\n/g, "\n  ")}`]
   );
-  return head.join("\n") + (shown.result ? `\n${describeResult(shown.result)}` : "");
+  return head.join("\n") +
+    (shown.result ? `\n${describeResult(shown.result, { queueFlags })}` : "");
 }
 
 /** The output of `show --log`. */
-export function describeLog({ ticket, result, log }: ShowDocument): string {
+export function describeLog({ ticket, result, log }: ShowDocument, queueFlags = ""): string {
   if (typeof log === "string") return log;
-  if (!result) return `ticket ${ticket} has no result yet; run agentq wait ${ticket}`;
+  if (!result) return `ticket ${ticket} has no result yet; run agentq wait ${ticket}${queueFlags}`;
   if (result.machine === undefined) return `no check log was recorded for ticket ${ticket}`;
   return `the log of ticket ${ticket} is not in this state directory: its checks ran on ` +
-    `${escapeLine(result.machine)}. Run agentq show ${ticket} --log there; old logs are deleted.`;
+    `${
+      escapeLine(result.machine)
+    }. Run agentq show ${ticket} --log${queueFlags} there; old logs are deleted.` +
+    (result.outcome === "refused"
+      ? `\nThe result has its last lines:\n${result.report.replace(/^/gm, "  ")}`
+      : "");
 }

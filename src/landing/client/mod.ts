@@ -144,7 +144,8 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
     const signals = [defaults.signal, options.signal].filter((signal) => signal !== undefined);
     const stop = () => abort.abort(interruption(signals.find(({ aborted }) => aborted)!.reason));
     const repository = shared ?? repositoryOpener(settings.repo);
-    const context = createContext(settings, repository, abort.signal, progressTo(settings));
+    const { aside, ...progress } = progressTo(settings);
+    const context = createContext(settings, repository, abort.signal, progress);
     const onResult: OnResult<D> | undefined = options.onResult;
     const report: Call<D>["report"] = async (document, details = {}) =>
       await onResult?.(document, details) !== false;
@@ -154,7 +155,11 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
         signal.addEventListener("abort", stop);
       }
       abort.signal.throwIfAborted();
-      return await method.run(Object.assign(context, { given: options, report }), options, number);
+      return await method.run(
+        Object.assign(context, { given: options, report, aside }),
+        options,
+        number,
+      );
     } catch (error) {
       throw toAgentqError(error);
     } finally {
@@ -215,10 +220,10 @@ function interruption(cause: unknown): AgentqError {
     : new AgentqError("interrupted", "the call was aborted", { cause });
 }
 
-function progressTo({ onProgress }: ClientOptions): Progress {
-  const to = (kind: keyof Progress) => (text: string) => {
+function progressTo({ onProgress }: ClientOptions): Progress & { aside(text: string): void } {
+  const to = (kind: keyof Progress, minor = false) => (text: string) => {
     try {
-      onProgress?.({ kind, text });
+      onProgress?.({ kind, text, ...(minor && { minor }) });
     } catch {
       // A faulty listener must not interrupt a push or fail somebody's check.
     }
@@ -226,6 +231,7 @@ function progressTo({ onProgress }: ClientOptions): Progress {
   return {
     update: to("update"),
     line: to("line"),
+    aside: to("line", true),
     warn: to("warn"),
     remedy: to("remedy"),
     stream: to("stream"),

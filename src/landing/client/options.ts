@@ -9,6 +9,8 @@ export interface ProgressEvent {
   readonly kind: keyof Progress;
   /** May contain text from other people and programs. Escape it before you display it. */
   readonly text: string;
+  /** True for a notice about another ticket than the one that the call waits for. */
+  readonly minor?: boolean;
 }
 
 /** Options of `openClient()`. Every method takes them too, for that call only. */
@@ -40,6 +42,8 @@ export type CallOptions<Document> = ClientOptions & { readonly onResult?: OnResu
 export interface Call<Document> extends Context {
   /** The settings that were passed to the method itself. */
   readonly given: Settings;
+  /** Gives notice of something that happened to another ticket. */
+  readonly aside?: (text: string) => void;
   /** Passes a document to the caller. Returns false if the caller did not receive it. */
   report(document: Document, details?: ResultDetails): Promise<boolean>;
 }

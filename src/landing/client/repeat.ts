@@ -42,7 +42,7 @@ export async function reportEarlier(
   for (const record of reported) rememberResult(context.stateDirectory, record, result);
   const document = withWarnings(await concludeResult(context, session, result), warnings);
   suggestMerge(context, session, document);
-  if (await context.report(document) && reported.length > 0) {
+  if (await context.report(document, { queueFlags: queue.options }) && reported.length > 0) {
     await forget(context, outbox, reported);
   }
   return document;

@@ -35,6 +35,6 @@ export async function run(
     const bytes = id && state ? readRunLog(state, id) : null;
     document.log = bytes && new TextDecoder().decode(bytes);
   }
-  await context.report(document);
+  await context.report(document, { queueFlags: queue.options });
   return document;
 }

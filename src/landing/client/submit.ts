@@ -191,7 +191,9 @@ async function submitAndWait(state: Submit): Promise<ResultDocument> {
         : documentOfQueued(record, ticket, "still queued", waitsFor);
       const document = withWarnings(pending, warnings);
       const isFinal = noWait || pending.outcome === "refused";
-      if (await context.report(document) && isFinal) submissions.setReported(record, true);
+      if (await context.report(document, { queueFlags: queue.options }) && isFinal) {
+        submissions.setReported(record, true);
+      }
       return document;
     }
     rememberResult(context.stateDirectory, record, result);
@@ -202,7 +204,9 @@ async function submitAndWait(state: Submit): Promise<ResultDocument> {
     if (mayRetry && await offerResolution(context, session, document)) {
       continue;
     }
-    if (await context.report(document)) await forgetReported(context, submissions, session, record);
+    if (await context.report(document, { queueFlags: queue.options })) {
+      await forgetReported(context, submissions, session, record);
+    }
     return document;
   }
 }
@@ -288,7 +292,7 @@ async function waitFor(
     timeout: budget.left,
     candidate: record.candidate,
     onWaiting: (text) => waitsFor = text,
-    onNote: context.progress.line,
+    onNote: context.aside ?? context.progress.line,
   });
   return { result, waitsFor };
 }

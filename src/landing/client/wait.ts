@@ -47,7 +47,7 @@ export async function run(
     ...landerOptionsOf(context, options, session),
     timeout: budget.left,
     onWaiting: (text) => waits = text,
-    onNote: (text) => context.progress.line(text),
+    onNote: context.aside ?? context.progress.line,
   });
   if (result === null) {
     const entry = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
@@ -58,14 +58,14 @@ export async function run(
     const document = cancelled
       ? documentOfCancelled(what, ticket)
       : documentOfQueued(what, ticket, "still queued", waits);
-    await context.report(document);
+    await context.report(document, { queueFlags: queue.options });
     return document;
   }
   const reported = submissions ? await ownOf(context, session, submissions, snapshot, ticket) : [];
   for (const record of reported) rememberResult(context.stateDirectory, record, result);
   const document = await concludeResult(context, session, result);
   suggestMerge(context, session, document);
-  if (await context.report(document) && reported.length > 0) {
+  if (await context.report(document, { queueFlags: queue.options }) && reported.length > 0) {
     await forget(context, submissions!, reported);
   }
   return document;

@@ -78,6 +78,7 @@ const recordSchema = z.object({
   replaces: z.optional(z.object({ ticket: count, candidate: oid })),
   subject: z.optional(upTo(MAX_TITLE_BYTES)),
   author: z.optional(upTo(MAX_TITLE_BYTES)),
+  worktree: z.optional(upTo(MAX_TITLE_BYTES)),
   since: z.nullish(oid),
   isDefault: flag,
   kept: flag,

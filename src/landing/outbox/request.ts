@@ -25,6 +25,8 @@ export interface SubmitRequest extends TicketFlags {
   /** The candidate's subject line and author name, for listings. */
   readonly subject?: string;
   readonly author?: string;
+  /** The name of the linked worktree that it was submitted from. */
+  readonly worktree?: string;
   /** Create the branch if the origin does not have it. */
   readonly createBranch?: boolean;
 }
@@ -48,7 +50,7 @@ export function flagsOf({ urgent, allowProtected, pr }: TicketFlags = {}): Ticke
 
 /** The fields that a request contributes to its record and its ticket. Empty optional ones are left out. */
 export function termsOf(request: SubmitRequest) {
-  const { verifyCmd, title, accepts = [], replaces, subject, author } = request;
+  const { verifyCmd, title, accepts = [], replaces, subject, author, worktree } = request;
   return {
     verifyCmd,
     verifyTimeout: Math.ceil(request.verifyTimeout),
@@ -58,6 +60,7 @@ export function termsOf(request: SubmitRequest) {
     ...(replaces && { replaces }),
     ...(subject && { subject }),
     ...(author && { author }),
+    ...(worktree && { worktree }),
     ...flagsOf(request),
   };
 }

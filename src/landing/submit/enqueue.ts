@@ -164,6 +164,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.replaces && { replaces: { ...draft.replaces } }),
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),
+      ...(draft.worktree && { worktree: draft.worktree }),
       ...flagsOf(draft),
       ...lists,
     },

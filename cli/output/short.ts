@@ -1,0 +1,86 @@
+/**
+ * Keeps the output of a command short when a program reads it. The limits cover stdout and stderr together.
+ *
+ * Progress updates and the output of checks are dropped. The first notices and warnings are printed at once. Later ones
+ * are held until the result shows how many lines are left.
+ */
+import type { ProgressEvent } from "../../src/landing/client/mod.ts";
+import type { Progress } from "./progress.ts";
+
+export const MAX_LINES = { success: 10, failure: 60 } as const;
+
+/** A message is printed at once while fewer lines than this have been. */
+const AT_ONCE = { notice: 5, warning: 7 } as const;
+const MAX_HELD = { notice: 3, warning: 50 } as const;
+const MAX_LINE_LENGTH = 2000;
+
+export interface ShortOutput {
+  onProgress(event: ProgressEvent): void;
+  /** Prints the held messages. Returns how many of `limit` lines are left for the result, at least 2. */
+  flush(limit: number): number;
+}
+
+export function createShortOutput(progress: Pick<Progress, "line" | "remedy">): ShortOutput {
+  const printed = new Set<string>();
+  const held = { notice: [] as string[], warning: [] as string[] };
+  // `--quiet` hides a line, but not a remedy.
+  const print = { notice: progress.line, warning: progress.remedy };
+  let hasShownJobLimit = false;
+
+  function add(type: keyof typeof held, text: string): void {
+    if (printed.has(text) || held[type].includes(text)) return;
+    if (printed.size < AT_ONCE[type]) {
+      printed.add(text);
+      print[type](clip(text));
+    } else if (held[type].push(text) > MAX_HELD[type]) held[type].shift();
+  }
+
+  return {
+    onProgress({ kind, text, minor }) {
+      if (kind === "warn") add("warning", `warning: ${text}`);
+      else if (kind === "remedy") add("warning", text);
+      else if (kind === "line" && !minor) add("notice", text);
+      else if (kind === "update" && !hasShownJobLimit && text.includes("--jobs")) {
+        // This is the one wait that the caller can end with a flag.
+        hasShownJobLimit = true;
+        add("notice", text);
+      }
+    },
+    flush(limit) {
+      const room = Math.floor((limit - printed.size) / 3);
+      const warnings = fold(held.warning.splice(0), room);
+      const notices = fold(held.notice.splice(0), room - warnings.length);
+      for (const text of warnings) print.warning(text);
+      for (const text of notices) print.notice(text);
+      return limit - printed.size - warnings.length - notices.length;
+    },
+  };
+}
+
+const clip = (line: string): string =>
+  line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line;
+
+/** Fits messages into `room` lines by joining the last ones. */
+export function fold(messages: readonly string[], room: number): string[] {
+  if (room === Infinity) return [...messages];
+  if (room < 1) return [];
+  const rest = messages.slice(room - 1);
+  return [...messages.slice(0, room - 1), ...rest.length > 0 ? [rest.join(" | ")] : []].map(clip);
+}
+
+/**
+ * Fits a report into `room` lines. It keeps the start, which says what failed, and the end, where tools sum up.
+ * @param more how to see the rest
+ */
+export function excerpt(report: string, room: number, more: string): string[] {
+  const lines = report === "" ? [] : report.split("\n");
+  if (room === Infinity) return lines;
+  if (lines.length <= room) return lines.map(clip);
+  const head = Math.floor(room / 4);
+  const omitted = lines.length - room + 1;
+  return [
+    ...lines.slice(0, head),
+    `… ${omitted} lines are left out; ${more}`,
+    ...lines.slice(head + omitted),
+  ].map(clip);
+}
