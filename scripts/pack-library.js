@@ -32,7 +32,7 @@ fs.rmSync(OUT, { recursive: true, force: true });
 fs.mkdirSync(OUT, { recursive: true });
 const project = join(OUT, "tsconfig.json");
 const compilerOptions = {
-  ...{ rootDir: "../..", outDir: ".", target: "esnext", module: "preserve", types: ["node"] },
+  ...{ rootDir: "../..", outDir: ".", target: "es2023", module: "preserve", types: ["node"] },
   // `npm test` checks the types.
   ...{ declaration: true, noCheck: true, allowJs: true, rewriteRelativeImportExtensions: true },
 };

@@ -5,9 +5,11 @@ import { join, relative } from "node:path";
 /** Format and lint cover all code. Types are checked in the source only. */
 export const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   "types": ["deno", "check", "--quiet", "mod.ts", "cli/", "src/", "scripts/", "bench/"],
+  "built-ins of Node 20": ["tsc", "-p", "scripts/node20"],
   "format": ["deno", "fmt", "--check", "--quiet"],
   "lint": ["deno", "lint", "--quiet"],
   "layers and cycles": ["bun", "scripts/arrows.ts"],
+  "exports": ["bun", "scripts/exports.ts", "--check"],
   "generated docs": ["bun", "scripts/docs.ts", "--check"],
 };
 

@@ -1,11 +1,13 @@
 /** Processes in pid, mount and network namespaces of their own, as containers have them. */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
+import { needs } from "./groups.ts";
 import { readFileSync } from "node:fs";
 import process from "node:process";
 
 /** What makes `command` run in a container: its first process is the namespace's init. */
 export function contained(...command: string[]): [string, ...string[]] {
+  needs("namespaces");
   // Whoever isn't root becomes it in a user namespace: there the rest is his to make.
   const user = process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"];
   const spaces = ["--pid", "--fork", "--kill-child", "--mount", "--mount-proc", "--net"];

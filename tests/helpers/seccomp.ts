@@ -7,6 +7,7 @@ import { constants } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { tempDir } from "./git.ts";
+import { needs } from "./groups.ts";
 
 const AUDIT_ARCH = { x64: 0xc000003e, arm64: 0xc00000b7 } as const;
 const LINK_CALLS = { x64: [86, 265], arm64: [37] } as const;
@@ -46,6 +47,7 @@ export function linkDenyingFilter(errno: string): Buffer {
 
 /** Runs `argv` under bubblewrap with link and linkat answering `errno`; its standard output. */
 export async function runWithoutLinks(errno: string, argv: readonly string[]): Promise<string> {
+  needs("namespaces");
   const path = join(tempDir(), "filter.bpf");
   writeFileSync(path, linkDenyingFilter(errno));
   const fd = openSync(path, "r");

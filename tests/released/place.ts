@@ -8,6 +8,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { tempDir } from "../helpers/git.ts";
+import { needs } from "../helpers/groups.ts";
 
 // The files are copied in and out, because an outbox record also names the mount that its clone is
 // on. A bind mount would show the path of the scratch directory there.
@@ -23,6 +24,7 @@ shift 2
 
 /** `boot` is a digit that stands for the boot id. Fixtures are written in boot 0. */
 export function makePlace(binary: string, boot: number) {
+  needs("namespaces");
   const dir = tempDir();
   const bootId = join(tempDir(), "boot_id");
   writeFileSync(bootId, `00000000-0000-4000-8000-00000000000${boot}\n`);

@@ -1,15 +1,15 @@
-/** Data that version 0.1.0 stored opens whole, and work on it goes on. See write-fixtures.ts. */
+/** Data that released versions stored opens whole, and work on it goes on. See write-fixtures.ts. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { binary } from "../e2e/harness/agent.ts";
-import { git } from "../helpers/git.ts";
+import { commit, git } from "../helpers/git.ts";
 import { startRedis } from "../queuefs/helpers/redis.ts";
 import { FILE_BACKENDS, makePlace, pendingMessages } from "./place.ts";
 
-const fixture = (name: string) => join(import.meta.dirname, "fixtures", name);
+const fixture = (path: string) => join(import.meta.dirname, "fixtures", path);
 const LIMIT = { timeout: 120_000 };
 
 function unpack(name: string) {
@@ -18,54 +18,110 @@ function unpack(name: string) {
   return place;
 }
 
+function forEachVersion(name: string, body: (version: string) => void | Promise<void>): void {
+  for (const version of ["0.1.0", "0.2.0"]) test(`${version} ${name}`, LIMIT, () => body(version));
+}
+
 const filesOfMain = (origin: string) => git(origin, "ls-tree", "--name-only", "main").split("\n");
 
-test("chains: results, the pause and the pending ticket are read, and it lands", LIMIT, () => {
-  const { dir, json, documents } = unpack("chains");
-  const origin = join(dir, "origin.git");
-  git(dir, "clone", "-q", "origin.git", "clone");
-  git(join(dir, "clone"), "remote", "set-url", "origin", "/mnt/origin.git");
-  const clone = { cwd: "clone" };
+forEachVersion(
+  "chains: results, the pause and the pending ticket are read, and it lands",
+  (version) => {
+    const { dir, json, documents } = unpack(`${version}/chains`);
+    const origin = join(dir, "origin.git");
+    git(dir, "clone", "-q", "origin.git", "clone");
+    git(join(dir, "clone"), "remote", "set-url", "origin", "/mnt/origin.git");
+    const clone = { cwd: "clone" };
 
-  const status = json(["status"], clone);
-  assert.deepEqual([status.pending, status.paused.reason], [1, "release day"]);
-  const results = documents(["log"], clone).reverse();
-  assert.deepEqual(results.map(({ ticket, reason, files }) => [ticket, reason, files]), [
-    [0, "landed", []],
-    [1, "landed", []],
-    [2, "verify command failed", []],
-    [3, "cancelled", []],
-    [4, "merge refused", ["a.txt"]],
-  ]);
-  assert.equal(results[1].landed, git(origin, "rev-parse", "main"));
-  assert.match(results[2].report, /^broken\n/);
-  assert.deepEqual(results[4].regions, ["a.txt:1-5"]);
-  assert.match(JSON.stringify(json(["show", "1"], clone)), /"title":"Größe: a merge"/);
+    const status = json(["status"], clone);
+    assert.deepEqual([status.pending, status.paused.reason], [1, "release day"]);
+    const results = documents(["log"], clone).reverse();
+    assert.deepEqual(results.map(({ ticket, reason, files }) => [ticket, reason, files]), [
+      [0, "landed", []],
+      [1, "landed", []],
+      [2, "verify command failed", []],
+      [3, "cancelled", []],
+      [4, "merge refused", ["a.txt"]],
+    ]);
+    assert.equal(results[1].landed, git(origin, "rev-parse", "main"));
+    assert.match(results[2].report, /^broken\n/);
+    assert.deepEqual(results[4].regions, ["a.txt:1-5"]);
+    assert.match(JSON.stringify(json(["show", "1"], clone)), /"title":"Größe: a merge"/);
 
-  const before = git(origin, "rev-parse", "refs/weave/main/done");
-  json(["resume"], clone);
-  const result = json(["wait", "5"], clone);
-  assert.deepEqual([result.outcome, result.drops], ["landed", ["x*"]]);
-  assert.deepEqual(filesOfMain(origin), ["a.txt", "b.txt", "e.txt"]);
-  assert.equal(git(origin, "rev-parse", "refs/weave/main/done^"), before);
-  git(origin, "fsck", "--strict");
+    const before = git(origin, "rev-parse", "refs/weave/main/done");
+    json(["resume"], clone);
+    const result = json(["wait", "5"], clone);
+    assert.deepEqual([result.outcome, result.drops], ["landed", ["x*"]]);
+    assert.deepEqual(filesOfMain(origin), ["a.txt", "b.txt", "e.txt"]);
+    assert.equal(git(origin, "rev-parse", "refs/weave/main/done^"), before);
+    git(origin, "fsck", "--strict");
+  },
+);
+
+forEachVersion(
+  "outbox: kept submissions are delivered once, in order, with their options",
+  (version) => {
+    const { dir, json, documents } = unpack(`${version}/outbox`);
+    const origin = join(dir, "origin.git");
+    const clone = { cwd: "clone" };
+
+    const { pending, submissions } = json(["status"], clone);
+    assert.deepEqual([pending, submissions.map(({ ticket }) => ticket)], [1, [0, null, null]]);
+    json(["flush"], clone);
+    json(["flush"], clone);
+    assert.equal(json(["status"], clone).pending, 3);
+    const kept = JSON.parse(git(origin, "log", "-1", "--format=%B", "refs/weave/main/queue^"));
+    assert.deepEqual([kept.ticket, kept.agentq.title, kept.verify_cmd], [
+      1,
+      "Kept",
+      "test -f b.txt",
+    ]);
+    documents(["land"], clone);
+    assert.deepEqual(filesOfMain(origin), ["a.txt", "b.txt", "c.txt", "d.txt"]);
+    assert.equal(git(join(dir, "clone"), "for-each-ref", "refs/agentq-kept"), "");
+  },
+);
+
+/** Records expire, so their times are moved to the present. */
+function renewRecords(directory: string): void {
+  const names = readdirSync(directory, { recursive: true });
+  for (const name of names.filter((name) => /\.(json|end|log)$/.test(name))) {
+    const text = readFileSync(join(directory, name), "utf8");
+    const renewed = text.replace(/"(at|startedAt|endedAt)":\d+/g, `"$1":${Date.now()}`);
+    writeFileSync(join(directory, name), renewed);
+  }
+}
+
+test("0.2.0 refusal record: a rewrite that drops the other side is recognized", LIMIT, () => {
+  const { dir, json } = unpack("0.2.0/refusal");
+  const clone = join(dir, "clone");
+  renewRecords(join(dir, "state/refusals"));
+  git(clone, "fetch", "-q", "../origin.git", "main");
+  git(clone, "checkout", "-qf", "--detach", "FETCH_HEAD");
+  commit(clone, "Overwrite", { "a.txt": "the work that was refused\n" });
+
+  assert.match(json(["submit"], { cwd: "clone", status: 1 }).report, /the work that landed first/);
+  const ticket = git(join(dir, "origin.git"), "log", "-1", "--format=%B", "refs/weave/main/queue");
+  assert.equal(JSON.parse(ticket).agentq.replaces.ticket, 1);
 });
 
-test("outbox: kept submissions are delivered once, in order, with their options", LIMIT, () => {
-  const { dir, json, documents } = unpack("outbox");
-  const origin = join(dir, "origin.git");
-  const clone = { cwd: "clone" };
+test("0.2.0 lane entry: another machine lands on its verdict", LIMIT, () => {
+  const { dir, json } = unpack("0.2.0/verdict");
+  rmSync(join(dir, "state"), { recursive: true });
 
-  const { pending, submissions } = json(["status"], clone);
-  assert.deepEqual([pending, submissions.map(({ ticket }) => ticket)], [1, [0, null, null]]);
-  json(["flush"], clone);
-  json(["flush"], clone);
-  assert.equal(json(["status"], clone).pending, 3);
-  const kept = JSON.parse(git(origin, "log", "-1", "--format=%B", "refs/weave/main/queue^"));
-  assert.deepEqual([kept.ticket, kept.agentq.title, kept.verify_cmd], [1, "Kept", "test -f b.txt"]);
-  documents(["land"], clone);
-  assert.deepEqual(filesOfMain(origin), ["a.txt", "b.txt", "c.txt", "d.txt"]);
-  assert.equal(git(join(dir, "clone"), "for-each-ref", "refs/agentq-kept"), "");
+  const { outcome, report } = json(["wait", "0"], { cwd: "clone" });
+  assert.deepEqual([outcome, report], ["landed", "checked"]);
+  assert.equal(readFileSync(join(dir, "runs"), "utf8"), "checked\n");
+});
+
+test("0.2.0 run record: its verdict and its log are used", LIMIT, () => {
+  const { dir, json, run } = unpack("0.2.0/verdict");
+  renewRecords(join(dir, "state/runs"));
+  git(join(dir, "origin.git"), "update-ref", "-d", "refs/weave/main/spec/0");
+
+  assert.equal(json(["wait", "0"], { cwd: "clone" }).outcome, "landed");
+  assert.equal(readFileSync(join(dir, "runs"), "utf8"), "checked\n");
+  assert.match(String(run(["show", "0", "--log"], { cwd: "clone" })), /^checked$/m);
 });
 
 function checkJobs({ run, json }, name: string, backend: string): void {
@@ -100,15 +156,15 @@ function checkJobs({ run, json }, name: string, backend: string): void {
 }
 
 for (const [name, backend] of Object.entries(FILE_BACKENDS)) {
-  test(`${name}: pending, taken and dead messages are read and settled`, LIMIT, () => {
-    checkJobs(unpack(name), name, backend);
+  forEachVersion(`${name}: pending, taken and dead messages are read and settled`, (version) => {
+    checkJobs(unpack(`${version}/${name}`), name, backend);
   });
 }
 
-test("redis: pending, taken and dead messages are read and settled", LIMIT, async () => {
+forEachVersion("redis: pending, taken and dead messages are read and settled", async (version) => {
   const server = await startRedis();
   try {
-    for (const line of readFileSync(fixture("redis.jsonl"), "utf8").trim().split("\n")) {
+    for (const line of readFileSync(fixture(`${version}/redis.jsonl`), "utf8").trim().split("\n")) {
       assert.match(server.cli(...JSON.parse(line)), /^(OK|\d+)$/, line);
     }
     checkJobs(makePlace(binary(), 1), "redis", `redis://127.0.0.1:${server.port}`);

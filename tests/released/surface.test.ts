@@ -1,22 +1,32 @@
-/** Whatever version 0.1.0 offered to programs is still offered. Additions pass; removals fail. */
+/** Whatever a released version offered to programs is still offered. Additions pass; removals fail. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { binary } from "../e2e/harness/agent.ts";
-import { lostFacts, parseSurface, surfaceOf } from "./surface.ts";
+import { lostFacts, parseSurface, type Surface, surfaceOf } from "./surface.ts";
 
 const here = import.meta.dirname;
-const released = parseSurface(readFileSync(join(here, "fixtures/surface.txt"), "utf8"));
+const released = (version: string) =>
+  parseSurface(readFileSync(join(here, "fixtures", version, "surface.txt"), "utf8"));
+const subjects = (surface: Surface, kind: string) =>
+  [...surface.keys()].filter((subject) => subject.startsWith(`${kind} `));
+const current = await surfaceOf(join(here, "../.."), binary());
 
-test("every released export, command, flag, error code and JSON field remains", async () => {
-  assert.deepEqual(lostFacts(released, await surfaceOf(join(here, "../.."), binary())), []);
+for (const version of ["0.1.0", "0.2.0"]) {
+  test(`every export, command, flag, error code and JSON field of ${version} remains`, () => {
+    assert.deepEqual(lostFacts(released(version), current), []);
+  });
+}
+
+test("the package exports the paths of 0.2.0 and no others", () => {
+  assert.deepEqual(subjects(current, "exports"), subjects(released("0.2.0"), "exports"));
 });
 
 test("the binary knows every released command", () => {
-  const commands = [...released.keys()].filter((subject) => subject.startsWith("command "));
-  assert.equal(commands.length, 43);
+  const commands = subjects(released("0.2.0"), "command");
+  assert.ok(commands.length > 43);
   for (const words of commands.map((subject) => subject.split(" ").slice(1))) {
     const { status, stdout } = spawnSync(binary(), [...words, "--help"], { encoding: "utf8" });
     assert.equal(status, 0, words.join(" "));

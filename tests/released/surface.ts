@@ -5,7 +5,8 @@
  * adds facts, and an incompatible change loses one.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 
 export type Surface = Map<string, string[]>;
@@ -16,7 +17,9 @@ function exportedNames(file: string): string[] {
   const all = (pattern: RegExp) => [...text.matchAll(pattern)].map((match) => match[1]);
   return [
     ...all(/^export (?:async )?(?:type|interface|class|const|function\*?) (\w+)/gm),
-    ...all(/^export (?:type )?\{([^}]*)\}/gm).flatMap((list) => list.match(/\w+(?=\s*(,|$))/g)),
+    ...all(/^export (?:type )?\{([^}]*)\}/gm).flatMap((list) =>
+      list.match(/\w+(?=\s*(,|$))/g) ?? []
+    ),
     ...all(/^export \* as (\w+)/gm),
     ...all(/^export (?:type )?\* from "(.+)"/gm)
       .flatMap((path) => exportedNames(join(dirname(file), path))),
@@ -24,8 +27,28 @@ function exportedNames(file: string): string[] {
 }
 
 async function exportFacts(file: string): Promise<string[]> {
-  const values = Object.entries(await import(file));
-  return [...exportedNames(file), ...values.map(([name, value]) => `${name}:${typeof value}`)];
+  const names = exportedNames(file);
+  // A file without exports is a program, which must not be started here.
+  const values = names.length > 0 ? await import(file) : {};
+  return [
+    ...names,
+    ...Object.entries(values).map(([name, value]) => `${name}:${typeof value}`),
+  ];
+}
+
+/** Maps each path that the package exports to the file that serves it. */
+function exportedFiles(root: string): [path: string, file: string][] {
+  const manifest = join(root, "package.json");
+  const { exports } = JSON.parse(readFileSync(manifest, "utf8"));
+  const paths = "./src/*.ts" in exports
+    ? [
+      "mod.ts",
+      ...readdirSync(join(root, "src"), { recursive: true }).map((name) => `src/${name}`),
+    ]
+    : Object.keys(exports).map((path) => path.slice("./".length));
+  const require = createRequire(manifest);
+  return paths.filter((path) => path.endsWith(".ts")).sort()
+    .map((path) => [path, require.resolve(`agentq/${path}`)]);
 }
 
 function flagFacts(flags = []): string[] {
@@ -64,21 +87,18 @@ function fieldFacts(schema, path = ""): string[] {
 
 /** Reads the surface of the checkout at `root`, whose binary is `binary`. */
 export async function surfaceOf(root: string, binary: string): Promise<Surface> {
-  // The second path is where the released version kept the file.
-  const load = (...paths: string[]) =>
-    import(paths.map((path) => join(root, path)).find(existsSync));
-  const { COMMANDS } = await load("cli/specs/table.ts", "cli/table.ts");
-  const { GLOBAL_FLAGS } = await load("cli/args/spec.ts", "cli/spec.ts");
-  const { REASONS } = await load("src/landing/lander/result.ts", "src/landing/result.ts");
+  const files = new Map(exportedFiles(root));
+  const load = (path: string) => import(files.get(path) ?? join(root, path));
+  const { COMMANDS } = await load("cli/specs/table.ts");
+  const { GLOBAL_FLAGS } = await load("cli/args/spec.ts");
+  const { REASONS } = await load("src/landing/lander/result.ts");
   const { AgentqError, ERROR_KINDS } = await load("mod.ts");
   const schema = (...args: string[]) =>
     execFileSync(binary, ["schema", ...args], { encoding: "utf8" });
 
   const surface: Surface = new Map();
   const add = (subject, facts) => surface.set(subject, [...new Set<string>(facts)].sort());
-  for (const file of ["mod.ts", "src/store/mod.ts"]) {
-    add(`exports ${file}`, await exportFacts(join(root, file)));
-  }
+  for (const [path, file] of files) add(`exports ${path}`, await exportFacts(file));
   add("global flags", flagFacts(GLOBAL_FLAGS));
   for (const { path, flags, arguments: list } of COMMANDS) {
     add(`command ${path.join(" ")}`, [...argumentFacts(list), ...flagFacts(flags)]);
@@ -95,8 +115,11 @@ export async function surfaceOf(root: string, binary: string): Promise<Surface> 
 
 /** A subject on a line of its own, then its facts, indented. */
 export function formatSurface(surface: Surface): string {
+  // The fact `name:function` implies the fact `name`.
+  const needed = (facts: string[]) =>
+    facts.filter((fact) => !/^\w+$/.test(fact) || !facts.includes(`${fact}:function`));
   return [...surface].map(([subject, facts]) =>
-    `${subject}\n${facts.join(" ").replace(/(.{1,98})(?: |$)/g, "  $1\n")}`
+    `${subject}\n${needed(facts).join(" ").replace(/(.{1,98})(?: |$)/g, "  $1\n")}`
   ).join("");
 }
 
@@ -104,7 +127,7 @@ export function parseSurface(text: string): Surface {
   return new Map(
     text.split(/\n(?=\S)/).map((block) => {
       const [subject, ...lines] = block.split("\n");
-      return [subject, lines.join(" ").match(/\S+/g)];
+      return [subject, lines.join(" ").match(/\S+/g) ?? []];
     }),
   );
 }

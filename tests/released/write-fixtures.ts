@@ -1,12 +1,12 @@
 /**
- * Writes tests/released/fixtures/ with a released version. The committed files come from commit
- * cefbad5 (version 0.1.0). Never write them again with a newer version to make a test pass.
+ * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
+ * commits cefbad5 (0.1.0) and 78513e75 (0.2.0). Never write them again to make a test pass.
  *
- *   git worktree add ../released cefbad5 && ../released/compile.sh
+ *   git worktree add ../released 78513e75 && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { commit, git } from "../helpers/git.ts";
@@ -16,7 +16,8 @@ import { formatSurface, surfaceOf } from "./surface.ts";
 
 const checkout = resolve(process.argv[2]);
 const binary = join(checkout, "dist/agentq");
-const fixture = (name: string) => join(import.meta.dirname, "fixtures", name);
+const { version } = JSON.parse(readFileSync(join(checkout, "package.json"), "utf8"));
+const fixture = (name: string) => join(import.meta.dirname, "fixtures", version, name);
 
 /** An archive keeps the modes, times and empty directories that git would lose. */
 function archive(name: string, dir: string, ...paths: string[]): void {
@@ -25,7 +26,7 @@ function archive(name: string, dir: string, ...paths: string[]): void {
 }
 
 /** An origin with one commit, and a clone that makes each change on top of that commit. */
-function landingPlace() {
+function landingPlace(files: Record<string, string> = {}) {
   const place = makePlace(binary, 0);
   const clone = join(place.dir, "clone");
   git(place.dir, "init", "-q", "--template=", "-b", "main", "--bare", "origin.git");
@@ -34,7 +35,7 @@ function landingPlace() {
   git(clone, "config", "user.name", "Ada");
   git(clone, "config", "user.email", "ada@example.com");
   git(clone, "remote", "add", "origin", "/mnt/origin.git");
-  const first = commit(clone, "First", { "a.txt": "a\n" });
+  const first = commit(clone, "First", { "a.txt": "a\n", ...files });
   git(clone, "push", "-q", "../origin.git", "main");
   const agentq = (args: string[], status = 0) => place.run(args, { cwd: "clone", status });
   const submit = (files: Record<string, string>, flags: string[], status = 0) => {
@@ -70,6 +71,27 @@ function writeOutbox(): void {
   renameSync(join(dir, "away"), join(dir, "origin.git"));
   git(clone, "checkout", "-qf", "--detach", first);
   archive("outbox", dir, "origin.git", "clone", "state");
+}
+
+/** A ticket that was refused for a conflict. Its commit is still the clone's HEAD. */
+function writeRefusal(): void {
+  const { dir, submit } = landingPlace();
+  submit({ "a.txt": "the work that landed first\n" }, []);
+  submit({ "a.txt": "the work that was refused\n" }, [], 1);
+  archive("refusal", dir, "origin.git", "clone", "state");
+}
+
+/** A ticket whose check passed, with the run's record, log and lane entry. The origin refused to publish it. */
+function writeVerdict(): void {
+  const settings = { verify: ["echo checked | tee -a /mnt/runs"], parallel: 4 };
+  const { dir, submit, agentq } = landingPlace({ "agentq.json": JSON.stringify(settings) });
+  submit({ "b.txt": "passed\n" }, ["--no-wait"]);
+  mkdirSync(join(dir, "origin.git/hooks"));
+  const hook = "#!/bin/sh\n! grep -q /done$\n";
+  writeFileSync(join(dir, "origin.git/hooks/pre-receive"), hook, { mode: 0o755 });
+  agentq(["wait", "0"], 2);
+  rmSync(join(dir, "origin.git/hooks"), { recursive: true });
+  archive("verdict", dir, "origin.git", "clone", "state", "runs");
 }
 
 /** A dead letter, a message in progress, the pending messages, and an empty nested queue. */
@@ -111,6 +133,8 @@ mkdirSync(fixture(""));
 writeFileSync(fixture("surface.txt"), formatSurface(await surfaceOf(checkout, binary)));
 writeChains();
 writeOutbox();
+writeRefusal();
+writeVerdict();
 for (const [name, backend] of Object.entries(FILE_BACKENDS)) {
   archive(name, writeJobs(name, backend), ".");
 }

@@ -8,6 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { commit, git, tempDir } from "../../helpers/git.ts";
+import { needs } from "../../helpers/groups.ts";
 import type { TestOrigin } from "./origin.ts";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
@@ -97,6 +98,7 @@ export function makeAgent(origin: TestOrigin, options: AgentOptions = {}): Agent
       PATH: toolPath(),
       HOME: join(base, "home"),
       AGENTQ_STATE: state,
+      AGENTQ_PROGRESS: "1",
       AGENTQ_POLL: "0.1",
       AGENTQ_LEASE_TTL: String(TTL),
       TMPDIR: process.env.TMPDIR ?? "/tmp",
@@ -125,14 +127,17 @@ export interface StartOptions {
   /** Program and arguments in front of the binary (strace). */
   wrapper?: readonly string[];
   input?: string;
+  /** Another binary than the one under test, such as `releasedBinary()`. */
+  binary?: string;
 }
 
 /** Starts the binary. */
 export function start(agent: Agent, args: readonly string[], options: StartOptions = {}): Running {
-  const [program, ...rest] = [...(options.wrapper ?? []), binary(), ...args] as [
+  const [program, ...rest] = [...(options.wrapper ?? []), options.binary ?? binary(), ...args] as [
     string,
     ...string[],
   ];
+  if (/\b(unshare|bwrap)$/.test(program)) needs("namespaces");
   const child = spawn(program, rest, {
     cwd: options.cwd ?? agent.dir,
     env: { ...agent.env, ...options.env },

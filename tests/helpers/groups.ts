@@ -1,0 +1,36 @@
+/**
+ * Groups of tests that not every machine can run. Such a test calls {@link needs} in its body. `npm test`
+ * then names the group as not run, and `npm test -- --all-groups` counts the test as failed.
+ */
+import { spawnSync } from "node:child_process";
+import { tempDir } from "./git.ts";
+
+/** The commit of version 0.2.0. */
+export const RELEASED_COMMIT = "78513e750d88d5c1129c1e4d455697d1afcdc14b";
+
+const GROUPS = {
+  namespaces: {
+    reason: "this machine does not allow unshare",
+    probe: 'unshare -Urpfnu --mount-proc mount -t tmpfs none "$0"',
+  },
+  mounts: {
+    reason: "this user may not mount file systems",
+    probe: 'mount -t tmpfs none "$0" && umount "$0"',
+  },
+  history: {
+    reason: "this checkout lacks the commit of version 0.2.0",
+    probe: `git cat-file -e ${RELEASED_COMMIT}:package.json`,
+  },
+};
+
+const available = new Map<string, boolean>();
+
+/** @throws an error that scripts/test/jobs.ts recognizes, if this machine cannot run the group */
+export function needs(group: keyof typeof GROUPS): void {
+  const { reason, probe } = GROUPS[group];
+  if (!available.has(group)) {
+    const { status } = spawnSync("sh", ["-c", probe, tempDir()], { cwd: import.meta.dirname });
+    available.set(group, status === 0);
+  }
+  if (!available.get(group)) throw new Error(`Cannot run the group ${group} (${reason})`);
+}

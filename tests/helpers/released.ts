@@ -1,0 +1,30 @@
+/** The binary of version 0.2.0, for tests that mix versions in one queue. */
+import { execFileSync } from "node:child_process";
+import fs from "node:fs";
+import { join, resolve } from "node:path";
+import process from "node:process";
+import { git, tempDir } from "./git.ts";
+import { needs, RELEASED_COMMIT } from "./groups.ts";
+
+const root = resolve(import.meta.dirname!, "../..");
+
+/** Builds the binary from git history on first use, and returns its path. Call it inside a test. */
+export function releasedBinary(): string {
+  const cache = join(root, "node_modules/.cache");
+  const binary = join(cache, `agentq-${RELEASED_COMMIT}`);
+  if (fs.existsSync(binary)) return binary;
+  needs("history");
+
+  // Without the lockfile, compile.sh installs nothing and uses this checkout's dependencies.
+  const paths = ["cli", "src", "mod.ts", "package.json", "compile.sh"];
+  const source = tempDir();
+  git(root, "archive", "-o", join(source, "source.tar"), RELEASED_COMMIT, ...paths);
+  fs.symlinkSync(join(root, "node_modules"), join(source, "node_modules"));
+  execFileSync("sh", ["-c", "tar -xf source.tar && sh compile.sh"], { cwd: source, stdio: "pipe" });
+
+  // Test files run side by side, so the binary must appear in one step.
+  fs.mkdirSync(cache, { recursive: true });
+  fs.copyFileSync(join(source, "dist/agentq"), `${binary}.${process.pid}`);
+  fs.renameSync(`${binary}.${process.pid}`, binary);
+  return binary;
+}
