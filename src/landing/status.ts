@@ -2,7 +2,7 @@
 import type { Oid } from "../git/types.ts";
 import { numberOf, type TicketEntry } from "./chain/chain.ts";
 import { type Control, readControl } from "./lease/control.ts";
-import { isRewound, lastLanded, unfinishedPublication } from "./lander/decide.ts";
+import { isRewound, lastLanded, unfinishedPublication } from "./lease/branch-state.ts";
 import { stateOfTicket } from "./documents.ts";
 import { findSubmission } from "./submit/enqueue.ts";
 import { holderOf } from "./lease/held-lock.ts";
@@ -21,6 +21,7 @@ import type { StatusDocument } from "./schemas.ts";
 import { ticketOf } from "./outbox/resume.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./chain/snapshot.ts";
 import { isBeingSent, isDue, type SubmissionRecord } from "./outbox/submissions.ts";
+import { findResult, newestResult } from "./chain/early.ts";
 
 export interface StatusOptions {
   /** Name or url of the remote, without credentials. */
@@ -128,7 +129,7 @@ export async function statusOf(
     refused: refusedOf(control, snapshot),
     rewound,
     ...(unfinishedPublication(snapshot, control) !== null &&
-      { unpublished: numberOf(snapshot.done) }),
+      { unpublished: numberOf(newestResult(snapshot)) }),
     branchFailure: branchFailure(recent, snapshot),
     configError: config?.error ?? null,
     weaveWarning: await weaveWarning(queue, snapshot, signal),
@@ -171,7 +172,7 @@ async function seemsRewound(
   control: Control,
   options: StatusOptions,
 ): Promise<boolean> {
-  const landed = await lastLanded(queue.chains, snapshot.done, options.signal);
+  const landed = await lastLanded(queue.chains, newestResult(snapshot), options.signal);
   return await isRewound(snapshot, control, landed, options.contains);
 }
 
@@ -211,11 +212,11 @@ async function submissionState(
   if (await ticketOf(queue, snapshot.queue, record, ticket, signal) === null) {
     return { submission, candidate, ticket, state: "lost" };
   }
-  if (ticket > numberOf(snapshot.done)) {
+  const result = await findResult(queue, snapshot, ticket, signal);
+  if (result === null) {
     const state = control.cancelled.includes(ticket) ? "cancelled" as const : "queued" as const;
     return { submission, candidate, ticket, state };
   }
-  const result = await queue.chains.find("done", snapshot.done!, ticket, signal);
   const state = result.message.landed ? "landed" as const : "refused" as const;
   return { submission, candidate, ticket, state };
 }

@@ -11,15 +11,37 @@ export interface Landing {
   readonly landed: Oid;
 }
 
-/** The landings up to and including the result `done`, newest first, read as they are needed. */
+/**
+ * The landings up to and including the result `done`, and those in `early`, read as they are needed.
+ * The one that reached the branch last comes first.
+ */
 export async function* landingsBefore(
   chains: ChainReader,
   done: ResultEntry | null,
   signal?: AbortSignal,
+  early: readonly ResultEntry[] = [],
 ): AsyncGenerator<Landing> {
-  for (let at = done; at !== null; at = await chains.before("done", at, signal)) {
-    const { ticket, candidate, tip, landed, agentq } = at.message;
+  for await (const { message } of resultsInTime(chains, done, early, signal)) {
+    const { ticket, candidate, tip, landed, agentq } = message;
     if (landed) yield { ticket, candidate, tip: tip === NO_TIP ? null : tip, landed };
     else if (agentq?.lastLanded === null) return;
+  }
+}
+
+/** Results, newest first. That of an urgent ticket comes where it was decided, not at its number. */
+export async function* resultsInTime(
+  chains: ChainReader,
+  done: ResultEntry | null,
+  early: readonly ResultEntry[] = [],
+  signal?: AbortSignal,
+): AsyncGenerator<ResultEntry> {
+  const overtook = ({ message }: ResultEntry) => message.agentq?.overtook ?? -1;
+  const urgent = early.toReversed();
+  for (let at = done;; at = await chains.before("done", at, signal)) {
+    urgent.sort((a, b) => overtook(b) - overtook(a));
+    while (urgent[0] && overtook(urgent[0]) > (at?.message.ticket ?? -1)) yield urgent.shift()!;
+    if (at === null) return;
+    if (overtook(at) < 0) yield at;
+    else urgent.push(at);
   }
 }

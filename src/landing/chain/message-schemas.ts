@@ -101,6 +101,10 @@ export const resultSchema = z.looseObject({
     /** Copied from the ticket. */
     urgent: z.optional(z.boolean()),
     allowProtected: z.optional(z.boolean()),
+    /** The oldest waiting ticket at the time, if this result was published ahead of it. See early.ts. */
+    overtook: z.optional(count),
+    /** In `early`: the entries before this one that `done` lacked, oldest first, as `[ticket, commit]`. */
+    uncopied: z.optional(z.array(z.tuple([count, oid]))),
     /** The tip before the push, if that push landed several tickets. */
     from: z.optional(oid),
     /** The batch size for the next run, if it is below the configured one. */
@@ -116,6 +120,15 @@ const pausedSchema = z.looseObject({
 });
 const ticketCounter = z.optional(z.nullable(z.looseObject({ ticket: count, count })));
 const step = { ticket: count, tip: oid, landed: oid };
+
+/** A move of the branch from `tip` to `commit`, with the results to record once it has happened. */
+const announcementSchema = z.looseObject({
+  tip: oid,
+  commit: oid,
+  /** The host makes the move, so no lease can stop it any more. */
+  byHost: z.boolean(),
+  results: z.array(resultSchema).check(z.minLength(1)),
+});
 
 export const lockSchema = z.looseObject({
   kind: z.literal("lock"),
@@ -134,6 +147,8 @@ export const lockSchema = z.looseObject({
       ...step,
       /** The landings before this one in the same push. */
       earlier: z.optional(z.array(z.looseObject(step))),
+      /** It is stored here because version 0.2 keeps unknown fields only inside `published`. */
+      announced: z.optional(z.array(announcementSchema)),
     }))),
     /** Where the holder last saw the branch. */
     tip: optionalOid,
@@ -158,3 +173,4 @@ export type Result = z.infer<typeof resultSchema>;
 export type Lock = z.infer<typeof lockSchema>;
 export type Paused = z.infer<typeof pausedSchema>;
 export type VerifyRecord = z.infer<typeof verifySchema>;
+export type Announcement = z.infer<typeof announcementSchema>;

@@ -13,6 +13,10 @@ export const CHAIN_WORDS = ["queue", "done", "lock", "spec"] as const;
 
 export const LANES = 4;
 
+/** The ref with the results of urgent tickets. It is below `spec`, which no other queue can be using. */
+export const earlyRef = ({ namespace, branchName }: QueueNames): string =>
+  `${namespace}/${branchName}/spec/early`;
+
 export interface QueueNames {
   readonly namespace: string;
   /** Short name, `main`. */

@@ -16,7 +16,7 @@ import {
 } from "./chain.ts";
 import type { EntryCache } from "./entry-cache.ts";
 import { corruptChain, isBehindGap } from "./messages.ts";
-import { assertNoCollision, hiddenHint, type QueueNames, queueNames } from "./names.ts";
+import { assertNoCollision, earlyRef, hiddenHint, type QueueNames, queueNames } from "./names.ts";
 
 /** One landing queue: an origin, a branch and the names of its chains. */
 export interface Queue {
@@ -42,6 +42,10 @@ export interface Snapshot {
   readonly lockHead: Oid | null;
   /** The heads of the lanes, if the queue has ever had `parallel` above 1. */
   readonly lanes?: readonly (Oid | null)[];
+  /** Set once an urgent ticket has overtaken another. See early.ts. */
+  readonly earlyHead?: Oid;
+  /** The results in `early` that `done` does not have yet, oldest first. */
+  readonly early?: readonly ResultEntry[];
   /** The decoded heads. Null for a chain that does not exist or has only its genesis commit. */
   readonly queue: TicketEntry | null;
   readonly done: ResultEntry | null;
@@ -190,7 +194,9 @@ async function interpret(
   }
   assertConfirmed(queue, heads);
   const lanes = names.lanes.map((ref) => refs.get(ref) ?? null);
+  const earlyHead = refs.get(earlyRef(names));
   return {
+    ...(earlyHead && { earlyHead, early: await readEarly(chains, earlyHead, heads, signal) }),
     tip: refs.get(names.branch) ?? null,
     queueHead,
     doneHead,
@@ -200,6 +206,27 @@ async function interpret(
     next: numberOf(heads.done) + 1,
     unacked,
   };
+}
+
+async function readEarly(
+  chains: ChainReader,
+  head: Oid,
+  { queue, done }: Pick<Snapshot, "queue" | "done">,
+  signal?: AbortSignal,
+): Promise<ResultEntry[]> {
+  const isWaiting = (ticket: number) => numberOf(done) < ticket && ticket <= numberOf(queue);
+  if (!isWaiting(numberOf(queue))) return [];
+  const [newest] = await chains.read("done", [head], signal);
+  const older = (newest?.message.agentq?.uncopied ?? []).filter(([ticket]) => isWaiting(ticket));
+  const results: ResultEntry[] = [];
+  for (const entry of [...await chains.read("done", older.map(([, oid]) => oid), signal), newest]) {
+    if (!entry || !isWaiting(numberOf(entry))) continue;
+    // The ref may be left over from a queue that was deleted and started again.
+    const { message } = await chains.find("queue", queue!, numberOf(entry), signal);
+    const { candidate, submitter } = entry.message;
+    if (message.candidate === candidate && message.submitter === submitter) results.push(entry);
+  }
+  return results;
 }
 
 /** A ref that the origin can't read is listed with the zero id. @throws `repository-corrupt` */

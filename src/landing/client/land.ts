@@ -3,7 +3,7 @@ import * as z from "zod/mini";
 import { systemClock } from "../../platform/clock.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
 import { documentOfResult } from "../documents.ts";
-import { anchorOf, isRewound, lastLanded } from "../lander/decide.ts";
+import { anchorOf, isRewound, lastLanded } from "../lease/branch-state.ts";
 import { type LandEnd, landQueue } from "../lander/land-queue.ts";
 import { branchRewound } from "../lander/rewound.ts";
 import { readControl } from "../lease/control.ts";
@@ -14,6 +14,7 @@ import { landerOptionsOf } from "./lander-setup.ts";
 import { type Call, callback, flag, integer, landerOptions } from "./options.ts";
 import { deliverOutbox } from "./outbox/deliver.ts";
 import { callerOf, type LandingSession, openSession, outboxOrNull, reaches } from "./session.ts";
+import { newestResult } from "../chain/early.ts";
 
 export const OPTIONS = z.object({
   ...landerOptions.shape,
@@ -80,7 +81,7 @@ async function assertNotRewound(
   const { signal } = context;
   const contains = (commit: string, ancestor: string) => reaches(context, origin, commit, ancestor);
   for (let looks = 1;; looks++) {
-    const landed = await lastLanded(queue.chains, snapshot.done, signal);
+    const landed = await lastLanded(queue.chains, newestResult(snapshot), signal);
     if (landed === null || landed === snapshot.tip) return;
     const control = await readControl(queue, snapshot.lock, signal);
     if (!await isRewound(snapshot, control, landed, contains)) return;

@@ -37,6 +37,8 @@ export interface ElectionOptions extends CommonOptions {
   readonly signs?: LanderLiveness;
   /** The lock that this process may have taken in the push that queued its ticket. */
   readonly reservation?: LockReservation;
+  /** Runs do not survive here, so other machines get some time to take each run first. */
+  readonly deferRuns?: boolean;
   /** Default: `onProgress`. */
   readonly onWarning?: (text: string) => void;
 }

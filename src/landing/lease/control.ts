@@ -8,7 +8,8 @@
 import type { Oid } from "../../git/types.ts";
 import type { LockEntry } from "../chain/chain.ts";
 import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
-import type { Lock, Paused } from "../chain/messages.ts";
+import type { Announcement } from "../chain/message-schemas.ts";
+import { type Lock, NO_TIP, type Paused } from "../chain/messages.ts";
 import type { Queue } from "../chain/snapshot.ts";
 
 /** The lock chain's state, apart from its holder. */
@@ -22,6 +23,8 @@ export interface Control {
   readonly confirmed: number | null;
   /** What the last publishing push published. */
   readonly published: (PublishedStep & { readonly earlier?: PublishedStep[] }) | null;
+  /** Moves of the branch by the host or for an urgent ticket, until they are seen with their results. */
+  readonly announced?: readonly Announcement[];
   /** Where the holder last saw the branch (zeros if missing), before any later publication. */
   readonly tip: Oid | null;
   /** How often the checks of a ticket could not be run. */
@@ -57,6 +60,16 @@ export const NO_CONTROL: Control = {
   deaths: null,
 };
 
+/** Carries announcements in a queue that has published nothing. It matches no commit. */
+const NO_STEP: PublishedStep = { ticket: 0, tip: NO_TIP, landed: NO_TIP };
+
+/** Whether the host has been asked to land the ticket, which cannot be withdrawn. */
+export function isAnnounced({ announced = [] }: Control, ticket: number): boolean {
+  return announced.some(({ byHost, results }) =>
+    byHost && results.some((result) => result.ticket === ticket && result.landed)
+  );
+}
+
 /** How many entries of other clients are searched for the control state. */
 const FOREIGN_ENTRIES = 256;
 
@@ -70,12 +83,15 @@ export async function readControl(
   for (let back = 0; at !== null && back < FOREIGN_ENTRIES; back++) {
     const ours = at.message.agentq;
     if (ours) {
+      const { announced, ...published }: NonNullable<typeof ours.published> = ours.published ??
+        NO_STEP;
       return {
         paused: ours.paused,
         cancelled: ours.cancelled,
         acceptedTip: ours.acceptedTip,
         confirmed: ours.confirmed ?? null,
-        published: ours.published ?? null,
+        published: published.landed === NO_TIP ? null : published,
+        ...(announced && { announced }),
         tip: ours.tip ?? null,
         failures: ours.failures ?? null,
         refusals: ours.refusals ?? null,
@@ -94,6 +110,7 @@ export function lockCommit(
   head: Oid | null,
   entry: { holder: string | null; by: string; at: number; control: Control },
 ): Promise<NewCommit> {
+  const { published, announced } = entry.control;
   const message: Lock = {
     kind: "lock",
     holder: entry.holder,
@@ -105,7 +122,9 @@ export function lockCommit(
       cancelled: [...entry.control.cancelled],
       acceptedTip: entry.control.acceptedTip,
       confirmed: entry.control.confirmed,
-      published: entry.control.published ? { ...entry.control.published } : null,
+      published: announced?.length
+        ? { ...published ?? NO_STEP, announced: [...announced] }
+        : published,
       tip: entry.control.tip,
       failures: entry.control.failures ? { ...entry.control.failures } : null,
       ...(entry.control.refusals && { refusals: { ...entry.control.refusals } }),

@@ -5,11 +5,12 @@ import { AgentqError } from "../../errors.ts";
 import { parseCommitLinks } from "../../git/objects/commit.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
-import { type Control, lockCommit, readControl, settled } from "./control.ts";
+import { type Control, isAnnounced, lockCommit, readControl, settled } from "./control.ts";
 import type { Paused } from "../chain/messages.ts";
 import { afterPush, chainHolds, foundAfterStop, pushOnce, toFindOut } from "../chain/push.ts";
 import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
 import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
+import { findResult, hasResult } from "../chain/early.ts";
 
 export interface ControlOptions {
   readonly clock: Clock;
@@ -73,7 +74,7 @@ async function changeControl(
 
 /**
  * Cancels a ticket, so that it never lands. Returns its result if it already has one.
- * @throws `ticket-unknown`
+ * @throws `ticket-unknown`; `usage` if the host is landing the ticket already
  */
 export async function cancelTicket(
   queue: Queue,
@@ -81,17 +82,36 @@ export async function cancelTicket(
   ticket: number,
   options: ControlOptions,
 ): Promise<ResultEntry | null> {
+  const outcome = await requestCancel(queue, snapshot, ticket, options);
+  if (outcome !== "announced") return outcome === "cancelled" ? null : outcome;
+  throw new AgentqError(
+    "usage",
+    `it is too late to cancel ticket ${ticket}: the host is landing it`,
+    {
+      hint: `Once it has landed, undo it with agentq revert ${ticket}${queue.options ?? ""}.`,
+    },
+  );
+}
+
+/** Like {@link cancelTicket}, but answers `announced` if the host is landing the ticket already. */
+export async function requestCancel(
+  queue: Queue,
+  snapshot: Snapshot,
+  ticket: number,
+  options: ControlOptions,
+): Promise<"cancelled" | "announced" | ResultEntry> {
+  let isLate = false;
   const last = await changeControl(queue, snapshot, options, "cancel", (control, now) => {
     if (ticket > numberOf(now.queue)) throw unknownTicket(ticket, now);
-    if (ticket < now.next || control.cancelled.includes(ticket)) return null;
+    isLate = isAnnounced(control, ticket);
+    if (isLate || hasResult(now, ticket) || control.cancelled.includes(ticket)) return null;
     return { ...control, cancelled: [...control.cancelled, ticket].sort((a, b) => a - b) };
   });
   // A partial ref update may have recorded the result just as we pushed our entry. No later push can land the ticket,
   // so one more read is enough.
   const signal = toFindOut(options.signal);
-  const after = ticket < last.next ? last : await readSnapshot(queue, signal);
-  if (ticket >= after.next) return null;
-  return await queue.chains.find("done", after.done!, ticket, signal);
+  const after = hasResult(last, ticket) ? last : await readSnapshot(queue, signal);
+  return await findResult(queue, after, ticket, signal) ?? (isLate ? "announced" : "cancelled");
 }
 
 /**
@@ -105,10 +125,12 @@ export async function isOnBranch(
   signal?: AbortSignal,
 ): Promise<boolean> {
   const { tip } = snapshot;
-  if (ticket < snapshot.next || snapshot.unacked === 0 || tip === null) return false;
+  if (hasResult(snapshot, ticket) || snapshot.unacked === 0 || tip === null) return false;
   const control = await readControl(queue, snapshot.lock, signal);
   if (control.cancelled.includes(ticket)) return false;
-  const { published } = control;
+  const { published, announced = [] } = control;
+  const moved = announced.find(({ commit }) => commit === tip);
+  if (moved?.results.some((result) => result.ticket === ticket && result.landed)) return true;
   const steps = published?.landed === tip ? [...published.earlier ?? [], published] : [];
   if (steps.some((step) => step.ticket === ticket)) return true;
   if (ticket !== snapshot.next) return false;
@@ -116,7 +138,10 @@ export async function isOnBranch(
   const { candidate, agentq } = entry.message;
   if (tip === candidate) return agentq?.tip !== tip && snapshot.done?.message.landed !== tip;
   const commit = (await queue.origin.readCommits([tip], signal)).get(tip);
-  return commit !== undefined && parseCommitLinks(commit, tip).parents[1] === candidate;
+  if (commit === undefined) return false;
+  const trailers = `\nAgentq-Ticket: ${ticket}\nAgentq-Candidate: ${candidate}\n`;
+  return parseCommitLinks(commit, tip).parents[1] === candidate ||
+    Buffer.from(commit).includes(trailers);
 }
 
 const MAX_REASON_BYTES = 4096;
@@ -126,7 +151,7 @@ export async function pauseQueue(
   queue: Queue,
   snapshot: Snapshot,
   reason: string | null,
-  options: ControlOptions,
+  options: ControlOptions & { readonly allowUrgent?: boolean },
 ): Promise<Paused> {
   // Every lock entry repeats the reason.
   if (Buffer.byteLength(reason ?? "") > MAX_REASON_BYTES) {
@@ -134,7 +159,11 @@ export async function pauseQueue(
       hint: "Use a shorter reason.",
     });
   }
-  const paused: Paused = { by: options.by, reason };
+  const paused: Paused = {
+    by: options.by,
+    reason,
+    ...(options.allowUrgent && { allowUrgent: true }),
+  };
   await changeControl(queue, snapshot, options, "pause", (control) => ({ ...control, paused }));
   return paused;
 }
@@ -169,8 +198,12 @@ export async function resumeQueue(
     if (acceptTip === null) return control.paused === null ? null : { ...control, paused: null };
     // Confirm every result so far: none is rolled forward, and any later one postdates the acceptance.
     const confirmed = now.next === 0 ? null : now.next - 1;
-    const known = control.acceptedTip === acceptTip && control.confirmed === confirmed;
+    const announced = control.announced?.filter(({ results }) =>
+      !hasResult(now, results.at(-1)!.ticket)
+    );
+    const known = control.acceptedTip === acceptTip && control.confirmed === confirmed &&
+      announced?.length === control.announced?.length;
     if (known && control.paused === null) return null;
-    return { ...control, paused: null, acceptedTip: acceptTip, confirmed };
+    return { ...control, paused: null, acceptedTip: acceptTip, confirmed, announced };
   });
 }

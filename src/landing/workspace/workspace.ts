@@ -98,6 +98,8 @@ export interface Workspace {
   ): Promise<Oid | null>;
   /** Returns a reader for `commit` and everything that it reaches, fetching from the origin if necessary. */
   reading(commit: Oid, signal: AbortSignal): Promise<ObjectReader>;
+  /** Fetches the commits that are missing in one request, ahead of the merges that need them. */
+  prefetch?(commits: readonly Oid[], signal: AbortSignal): Promise<void>;
   /** Parents of a commit of the branch. */
   parents(commit: Oid, signal: AbortSignal): Promise<readonly Oid[]>;
   /**

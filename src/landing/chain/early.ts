@@ -1,0 +1,52 @@
+/**
+ * Reads results that may be out of order. `done` is in ticket order, so the result of an urgent ticket
+ * goes to the ref `early` first, and `done` copies it when its number comes.
+ *
+ *     done    3 ──────── 4 ── 5 ── 6 (a copy)
+ *     early        6                             `overtook: 4` places it between 3 and 4
+ */
+import { type ChainReader, numberOf, type ResultEntry } from "./chain.ts";
+import { type Landing, landingsBefore } from "./landings.ts";
+import type { Queue, Snapshot } from "./snapshot.ts";
+
+/** The ticket's result in `early`, if `done` does not have it yet. */
+export function earlyResult(
+  { early }: Pick<Snapshot, "early">,
+  ticket: number,
+): ResultEntry | null {
+  return early?.find((entry) => numberOf(entry) === ticket) ?? null;
+}
+
+export function hasResult(snapshot: Pick<Snapshot, "early" | "next">, ticket: number): boolean {
+  return ticket < snapshot.next || earlyResult(snapshot, ticket) !== null;
+}
+
+/** The ticket's result, or null while it waits. */
+export async function findResult(
+  { chains }: Pick<Queue, "chains">,
+  snapshot: Snapshot,
+  ticket: number,
+  signal?: AbortSignal,
+): Promise<ResultEntry | null> {
+  if (ticket >= snapshot.next) return earlyResult(snapshot, ticket);
+  return await chains.find("done", snapshot.done!, ticket, signal);
+}
+
+/** The results that were published since `done` last moved, oldest first. */
+export function overtakes({ done, early = [] }: Pick<Snapshot, "done" | "early">): ResultEntry[] {
+  return early.filter(({ message }) => message.agentq?.overtook === numberOf(done) + 1);
+}
+
+/** The entry that was written last, to either ref. */
+export function newestResult(snapshot: Pick<Snapshot, "done" | "early">): ResultEntry | null {
+  return overtakes(snapshot).at(-1) ?? snapshot.done;
+}
+
+/** All landings, starting with the one that reached the branch last. */
+export function landingsOf(
+  chains: ChainReader,
+  { done, early }: Pick<Snapshot, "done" | "early">,
+  signal?: AbortSignal,
+): AsyncGenerator<Landing> {
+  return landingsBefore(chains, done, signal, early);
+}
