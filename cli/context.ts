@@ -44,7 +44,8 @@ export function createContext(
   const settings = { repo, remote, branch, namespace, state };
   const json = flags.json === true;
   const progress = createProgress(flags.quiet === true, escapeTerminal);
-  const context = createClientContext(settings, repositoryOf, signal, progress);
+  // Job queues use this context. Their messages must not go to a substitute directory that no worker reads.
+  const context = createClientContext(settings, repositoryOf, signal, progress, (usual) => usual);
   let printed: string | undefined;
   return Object.assign(context, {
     json,

@@ -13,9 +13,10 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
     summary: "Set up a project: write agentq.json and instructions for agents",
     details:
       "Detects the test command (npm, pnpm, yarn, bun, cargo, go, pytest or make) and makes it a required\n" +
-      "check in agentq.json. Adds a section to AGENTS.md and a skill in .agents/skills/agentq, and in\n" +
-      ".claude/skills/agentq if the project has .claude or CLAUDE.md. It never overwrites a file and\n" +
-      "commits nothing, so you can run it again.",
+      "check in agentq.json, which also gets the method squash. Adds instructions to AGENTS.md and CLAUDE.md,\n" +
+      "and a skill in .agents/skills/agentq, and in .claude/skills/agentq if the project uses Claude Code.\n" +
+      "In a repository without a remote, it creates a bare origin inside .git and adds it as the remote.\n" +
+      "It never overwrites a file and commits nothing, so you can run it again.",
     flags: [{
       name: "verify-cmd",
       kind: "text",
@@ -47,7 +48,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
         value: "CMD",
         description: "also run this shell command on the merged tree",
       },
-      ...submitFlags("verify-timeout", "drop", "accept"),
+      ...submitFlags("verify-timeout", "drop", "accept", "allow-protected"),
     ],
     examples: ["agentq try", 'agentq try --candidate feat/login --verify-cmd "npm run lint"'],
     load: async () => (await import("../commands/try.ts")).tryCandidate,

@@ -60,7 +60,7 @@ export function resolveRemote(
     throw new AgentqError("remote-unknown", `There is no remote ${JSON.stringify(nameOrUrl)}.`, {
       hint: known.length > 0
         ? `Remotes here: ${known.map((name) => JSON.stringify(name)).join(", ")}. A url works too.`
-        : "This clone has no remotes: pass --remote URL, or add one with git remote add.",
+        : "This clone has no remotes: pass --remote URL, add one with git remote add, or run agentq init to create a local one.",
       details: { remote: nameOrUrl },
     });
   }

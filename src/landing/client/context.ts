@@ -18,9 +18,10 @@ import {
 } from "../../platform/fs/directory.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { systemError } from "../../platform/system-error.ts";
+import { writableStateDirectory } from "../setup/state-directory.ts";
 import { reportingWaits } from "./slow-origin.ts";
 
-export { submissionInDoubt } from "../submit/in-flight.ts";
+export { submissionInDoubt } from "../outbox/in-flight.ts";
 
 /** Receives the messages of a call. */
 export interface Progress {
@@ -76,11 +77,17 @@ export interface Context {
   close(): void;
 }
 
+/** @param chooseState replaces the default state directory. By default, a read-only one is replaced. */
 export function createContext(
   settings: Settings,
   repositoryOf: RepositoryOpener,
   signal: AbortSignal,
   progress: Progress,
+  chooseState = (usual: string): string =>
+    writableStateDirectory(
+      usual,
+      () => cloneOrConfig(repositoryOf, settings.repo).repository?.commonDir,
+    ),
 ): Context {
   const { remote = "origin", branch = null, namespace = "refs/weave" } = settings;
   const cleanups: (() => void)[] = [];
@@ -121,7 +128,7 @@ export function createContext(
     // Resolved on demand, so that a call that needs no state works without a home directory.
     get stateDirectory() {
       return state ??= absolutePath(
-        settings.state || process.env.AGENTQ_STATE || defaultStateDirectory(),
+        settings.state || process.env.AGENTQ_STATE || chooseState(defaultStateDirectory()),
       );
     },
     origin: () => origin ??= open(),

@@ -11,7 +11,8 @@ import { ioError } from "../../platform/fs/durable.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { CONFIG_FILE, configProblem, parseBranchConfig } from "../checks/branch-config.ts";
 import { detectChecks, type Project } from "../setup/detect.ts";
-import { AGENTS_SECTION, SECTION_MARKER, SKILL } from "../setup/instructions.ts";
+import { AGENTS_SECTION, CLAUDE_IMPORT, SECTION_MARKER, SKILL } from "../setup/instructions.ts";
+import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
 import type { InitDocument } from "../setup/schemas.ts";
 import { type Call, text } from "./options.ts";
 
@@ -36,14 +37,12 @@ export async function run(
   }
   const isIgnored = ignoredPaths(repository, top);
   const wanted = verifyCmd ? [verifyCmd] : detectChecks(projectIn(top, isIgnored));
-  const config = `${JSON.stringify({ verify: wanted, parallel: 4, batch: 8 }, null, 2)}\n`;
-  // Claude Code looks for skills only in its own directory.
-  const usesClaude = [".claude", "CLAUDE.md"].some((name) => fs.existsSync(join(top, name)));
-  const skills = [".agents", ...usesClaude ? [".claude"] : []]
-    .map((directory) => [`${directory}/skills/agentq/SKILL.md`, SKILL] as const);
-
+  const config = `${
+    JSON.stringify({ verify: wanted, method: "squash", parallel: 4, batch: 8 }, null, 2)
+  }\n`;
   const warnings: string[] = [];
-  const contents = [[CONFIG_FILE, config], [AGENTS_FILE, AGENTS_SECTION], ...skills] as const;
+  const origin = await ensureOrigin(context, warnings);
+  const contents = [[CONFIG_FILE, config] as const, ...instructionFiles(top)];
   const files = contents.map(([path, content]) => {
     const action = write(top, path, content);
     if (action === "skipped") {
@@ -60,12 +59,49 @@ export async function run(
     schema: "agentq.init/1",
     directory: top,
     checks,
+    ...(origin && { origin }),
     files,
     warnings,
   };
   for (const warning of warnings) context.progress.warn(warning);
   await context.report(document);
   return document;
+}
+
+/** Creates an origin if the repository has no remote and the call names none. */
+async function ensureOrigin(
+  context: Call<InitDocument>,
+  warnings: string[],
+): Promise<LocalOrigin | null> {
+  const repository = context.repository();
+  const { config } = repository;
+  const hasRemote = config.subsections("remote").some((name) => config.get(`remote.${name}.url`));
+  if (hasRemote || context.remote !== "origin") return null;
+  try {
+    return await createLocalOrigin(repository, context.branch, context.signal);
+  } catch (error) {
+    if (!isAgentqError(error) || error.code === "usage" || context.signal.aborted) throw error;
+    warnings.push(
+      `This repository has no remote. Fix this error and run agentq init again to create one: ${error.message}`,
+    );
+    return null;
+  }
+}
+
+/** Paths and their contents. Claude Code reads CLAUDE.md, and looks for skills only in its own directory. */
+function instructionFiles(top: string): (readonly [string, string])[] {
+  const has = (path: string) => fs.existsSync(join(top, path));
+  const claudeFile = ["CLAUDE.md", ".claude/CLAUDE.md"].find(has);
+  const claudeText = claudeFile && readText(join(top, claudeFile));
+  const usesClaude = has(".claude") || (claudeText ?? CLAUDE_IMPORT) !== CLAUDE_IMPORT;
+  const importsAgents = /(?:^|\s)@(?:\.\.?\/)?AGENTS\.md\b/.test(claudeText ?? CLAUDE_IMPORT);
+  return [
+    [AGENTS_FILE, AGENTS_SECTION],
+    // A new import in the user's own file would also bring in the rest of AGENTS.md.
+    [claudeFile ?? "CLAUDE.md", importsAgents ? CLAUDE_IMPORT : AGENTS_SECTION],
+    ...[".agents", ...usesClaude ? [".claude"] : []]
+      .map((directory) => [`${directory}/skills/agentq/SKILL.md`, SKILL] as const),
+  ];
 }
 
 /** The checks that the file has now. Warns if they are not what the user would expect. */
@@ -91,7 +127,9 @@ function write(top: string, path: string, content: string): Action {
   const full = join(top, path);
   try {
     if (!isInside(top, full)) return "skipped";
-    if (fs.existsSync(full)) return path === AGENTS_FILE ? appendSection(full, content) : "kept";
+    if (fs.existsSync(full)) {
+      return content === AGENTS_SECTION ? appendSection(full, content) : "kept";
+    }
     fs.mkdirSync(dirname(full), { recursive: true });
     fs.writeFileSync(full, content, { flag: "wx" });
     return "created";
@@ -129,6 +167,14 @@ function readFile(path: string): Buffer | null {
   return stat?.isFile() && stat.size <= MAX_FILE_BYTES ? fs.readFileSync(path) : null;
 }
 
+function readText(path: string): string {
+  const bytes = readFile(path);
+  return (bytes && (decodeSavedText(bytes) ?? bytes.toString("latin1")))?.replaceAll(
+    "\r\n",
+    "\n",
+  ) ?? "";
+}
+
 /** Tells whether a path would be left out of a commit. */
 function ignoredPaths(repository: Repository, top: string): (path: string) => boolean {
   const rules = repositoryIgnores(repository, workTreeFiles(top, ".gitignore"));
@@ -143,11 +189,7 @@ function projectIn(top: string, isIgnored: (path: string) => boolean): Project {
   const has = (path: string) => fs.existsSync(join(top, path)) && !isIgnored(path);
   return {
     has,
-    read(path) {
-      const bytes = has(path) ? readFile(join(top, path)) : null;
-      return (bytes && (decodeSavedText(bytes) ?? bytes.toString("latin1")))
-        ?.replaceAll("\r\n", "\n") ?? "";
-    },
+    read: (path) => has(path) ? readText(join(top, path)) : "",
     list(directory) {
       const path = join(top, directory);
       return fs.existsSync(path) && fs.statSync(path).isDirectory() ? fs.readdirSync(path) : [];

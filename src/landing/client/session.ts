@@ -1,5 +1,6 @@
 /** What the client's methods share: the queue that the settings name, the outbox, and a repository to work in. */
-import { join } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { basename, join } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { GitConfig } from "../../git/config/config.ts";
 import type { Repository } from "../../git/repository/repository.ts";
@@ -68,7 +69,50 @@ export async function openSession(
     signal: context.signal,
   });
   if (cache) context.defer(cache.save);
+  const clone = context.repositoryOrNull();
+  if (clone?.workTree && isSameDirectory(origin.directory, clone.commonDir)) {
+    (await import("../setup/local-origin.ts")).assertNotCheckedOut(clone, queue.names.branch);
+  }
   return { origin, queue, snapshot, lastTip: () => tipOf(queue.names.branch) };
+}
+
+function isSameDirectory(a: string | undefined, b: string): boolean {
+  try {
+    return a !== undefined && realpathSync(a) === realpathSync(b);
+  } catch {
+    return false;
+  }
+}
+
+/** Names the linked worktree of this call, as git does below `.git/worktrees`. Empty for the main one. */
+export function worktreeOf(context: Context): { worktree?: string } {
+  const clone = context.repositoryOrNull();
+  return clone && clone.gitDir !== clone.commonDir ? { worktree: basename(clone.gitDir) } : {};
+}
+
+/**
+ * The lander's options for a call that finds a killed run. A waiter restarts such a run at once, so this one
+ * died between calls, and the next would probably die too.
+ */
+export async function afterInterruptedRun(
+  context: Context,
+  { origin, queue, snapshot }: LandingSession,
+  warn: (text: string) => void,
+): Promise<{ deferRuns?: boolean }> {
+  const state = stateOrNull(context);
+  if (snapshot.unacked === 0 || state === null || !existsSync(join(state, "runs"))) return {};
+  const { openRunStore, queueKey } = await import("../runs/run-store.ts");
+  const killed = openRunStore(state, queueKey(origin.url, queue.names.lock))?.list()
+    .find(({ subject, outcome }) =>
+      String(outcome?.kind) === "interrupted" && subject.last >= snapshot.next
+    );
+  if (!killed) return {};
+  warn(
+    `the checks of ticket ${killed.subject.last} were killed and must start again. If a sandbox ends ` +
+      "background processes with each call, pass a --wait-timeout longer than the checks take, use the " +
+      "MCP server (agentq mcp), or ask the user to keep agentq land --watch running.",
+  );
+  return { deferRuns: true };
 }
 
 /** Wraps an origin so that it remembers where it last saw each branch. */

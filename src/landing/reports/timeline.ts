@@ -9,6 +9,7 @@ import type { TicketEntry } from "../chain/chain.ts";
 import type { RunInProgress } from "./activity.ts";
 import { between, type Finished, type TicketFacts, validTime } from "./history.ts";
 import { formatTime, type Markup, markup, percent } from "./html.ts";
+import { groupBy } from "../../platform/group-by.ts";
 
 const SECTION_TICKETS = 25;
 const OPEN_SECTIONS = 2;
@@ -178,7 +179,7 @@ function axisRow(axis: Axis): Markup {
 /** The runs of these tickets. Runs that overlap on one machine get rows of their own. */
 function machineRows(rows: readonly Row[], axis: Axis): Markup[] {
   const timed = rows.filter((row) => row.run && row.startedAt !== null && row.endedAt !== null);
-  const runs = [...Map.groupBy(timed, ({ run }) => `${run!.id} ${run!.machine}`).values()]
+  const runs = [...groupBy(timed, ({ run }) => `${run!.id} ${run!.machine}`).values()]
     .map((tickets) => {
       const oldest = tickets.at(-1)!;
       return {

@@ -3,6 +3,9 @@
 /** Marks the section in AGENTS.md, so that `init` adds it only once. */
 export const SECTION_MARKER = "<!-- agentq -->";
 
+/** The whole of a new CLAUDE.md. */
+export const CLAUDE_IMPORT = "@AGENTS.md\n";
+
 export const AGENTS_SECTION: string = `${SECTION_MARKER}
 ## Landing changes
 

@@ -9,13 +9,14 @@ import type { Oid } from "../../git/types.ts";
 import { infoRules } from "../../git/worktree/work-tree-settings.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { createHash } from "../../platform/hash.ts";
+import { isReadOnly } from "../../platform/fs/read-only.ts";
 import { removeFile } from "../../platform/fs/remove-file.ts";
 import { ensurePrivateRepository } from "./private-repository.ts";
 
 const FILTER = "blob:none";
 
 /**
- * The repository a lander works in: the clone, unless there is none, it is shallow or it uses reftable.
+ * The repository a lander works in: the clone, unless there is none, it is shallow or read-only, or it uses reftable.
  * Then it is a bare repository below `directory`, which is kept for the next time.
  * @param shallow the origin's shallow boundary, if known. It is recorded in the private repository, never in a clone.
  * @param filtering the origin's remote name, if the origin supports partial clone filters
@@ -28,7 +29,7 @@ export function landingRepository(
 ): Repository {
   if (
     clone?.refStorage === "files" && clone.shallow.size === 0 &&
-    (shallow ?? []).every((oid) => clone.objects.has(oid))
+    (shallow ?? []).every((oid) => clone.objects.has(oid)) && !isReadOnly(clone.commonDir)
   ) {
     // A later `git fetch --depth` in the clone would otherwise move merge bases and bring reverted changes back.
     clone.objects.pinHistory(new Set());

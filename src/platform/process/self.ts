@@ -1,4 +1,4 @@
-/** How this program starts itself again: as the compiled binary, or from source under Bun or Deno. */
+/** How this program starts itself again: as the compiled binary, or from source under Bun, Deno or Node. */
 
 /** The hidden argument with which the agentq command becomes the process of a detached run. */
 export const RUN_ARGUMENT = "--internal-run";
@@ -13,12 +13,37 @@ export function declareCommand(): void {
 /** A compiled binary's scripts lie in its embedded file system. */
 const isEmbedded = (script: string): boolean => /[\\/](?:\$bunfs|~BUN|%7EBUN)[\\/]/.test(script);
 
+/**
+ * The words that start this executable. Termux starts programs through the dynamic loader, and `execPath` is
+ * then the loader. The kernel's command line still has the loader's options and the program.
+ */
+function executable(): string[] {
+  const { execPath, argv, execArgv } = process;
+  if (!/\/(?:ld(?:-[^/]*)?\.so[.\d]*|linker(?:64)?)$/.test(execPath)) return [execPath];
+  try {
+    const words = process.getBuiltinModule("node:fs").readFileSync("/proc/self/cmdline", "utf8")
+      .split("\0").slice(1, -1);
+    const own = isEmbedded(argv[1] ?? "") ? argv.length - 2 : argv.length - 1 + execArgv.length;
+    const program = words.length - own - 1;
+    return [
+      execPath,
+      ...words.slice(0, program),
+      process.getBuiltinModule("node:path").resolve(words[program]!),
+    ];
+  } catch {
+    // The helper will fail to start, and its work is then done in this process.
+    return [execPath];
+  }
+}
+
 const interpret = (script: string): string[] =>
   "deno" in process.versions
     ? [process.execPath, "run", "-A", "--no-lock", script]
+    : !("bun" in process.versions)
+    ? [process.execPath, script]
     // Bun must not load a .env or bunfig.toml from the current directory.
     : [
-      process.execPath,
+      ...executable(),
       "--no-env-file",
       `--config=${process.getBuiltinModule("node:os").devNull}`,
       "--no-install",
@@ -28,7 +53,7 @@ const interpret = (script: string): string[] =>
 /** The program and its leading arguments. */
 export function selfCommand(): readonly string[] {
   const script = process.argv[1] ?? "";
-  return isEmbedded(script) ? [process.execPath] : interpret(script);
+  return isEmbedded(script) ? executable() : interpret(script);
 }
 
 /**

@@ -1,0 +1,129 @@
+/**
+ * The origin of a repository that has no remote. The repository cannot be its own origin, because a landing
+ * must not move a branch that is checked out. So `init` creates a bare one inside `.git`.
+ */
+import { Buffer } from "node:buffer";
+import fs from "node:fs";
+import { join } from "node:path";
+import { AgentqError } from "../../errors.ts";
+import { quoteConfig } from "../../git/config/config-file.ts";
+import { isRefName } from "../../git/refs/ref-name.ts";
+import { setSymbolicRef, updateRef, withLock } from "../../git/refs/ref-update.ts";
+import { initRepository } from "../../git/repository/init.ts";
+import { readHead, type Repository } from "../../git/repository/repository.ts";
+import { userWorktrees } from "../../git/repository/user-worktrees.ts";
+import { openOrigin } from "../../git/transport/origin.ts";
+import type { Oid } from "../../git/types.ts";
+import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
+import { temporaryDirectory } from "../../platform/fs/temporary.ts";
+
+const HEADS = "refs/heads/";
+const TRACKING = "refs/remotes/origin/";
+
+export interface LocalOrigin {
+  readonly path: string;
+  readonly branch: string;
+}
+
+/**
+ * Creates the origin, copies the shared branch to it, and adds it as the remote `origin`. The remote comes
+ * last, so repeating an interrupted call completes it. An origin that exists keeps its branch and its queue.
+ * @param wanted the shared branch; null to choose one
+ * @throws `usage`, `io-error`, `push-refused`
+ */
+export async function createLocalOrigin(
+  repository: Repository,
+  wanted: string | null,
+  signal: AbortSignal,
+): Promise<LocalOrigin> {
+  const { commonDir, refs } = repository;
+  if (wanted !== null && !isRefName(HEADS + wanted)) {
+    throw new AgentqError("usage", `${JSON.stringify(wanted)} is not a valid branch name`);
+  }
+  const path = join(commonDir, "agentq-origin.git");
+  if (!fs.existsSync(path)) {
+    writingTo(path, () => {
+      const made = temporaryDirectory(commonDir, "agentq-origin-", 0o777);
+      initRepository(made, { bare: true, branch: wanted ?? sharedBranch(repository) });
+      if (repository.shallow.size > 0) {
+        fs.copyFileSync(join(commonDir, "shallow"), join(made, "shallow"));
+      }
+      fs.renameSync(made, path);
+    });
+  }
+  const head = readHead(path, path);
+  const branch = head.branch?.slice(HEADS.length) ?? "main";
+  const tip = refs.get(HEADS + branch) ?? repository.head().oid;
+  if (head.oid === null && tip !== null) {
+    await pushBranch(repository, path, HEADS + branch, tip, signal);
+    const ref = TRACKING + branch;
+    updateRef(repository, { ref, old: refs.get(ref), new: tip, message: "agentq init" });
+    setSymbolicRef(repository, `${TRACKING}HEAD`, ref);
+  }
+  addRemote(repository, { path, branch });
+  return { path, branch };
+}
+
+/** A branch with a usual name if there is one, since `init` may run on a task's branch. */
+function sharedBranch({ config, refs, commonDir, refStorage }: Repository): string {
+  const usual = [config.get("init.defaultBranch"), "main", "master"]
+    .find((name) => name && isRefName(HEADS + name) && refs.get(HEADS + name) !== null);
+  return usual ?? readHead(commonDir, commonDir, refStorage).branch?.slice(HEADS.length) ?? "main";
+}
+
+async function pushBranch(
+  repository: Repository,
+  path: string,
+  ref: string,
+  tip: Oid,
+  signal: AbortSignal,
+): Promise<void> {
+  const origin = await openOrigin(path, { repository });
+  try {
+    const outcome = await origin.push([{ ref, old: null, new: tip }], repository.objects, {
+      signal,
+    });
+    if (outcome.status === "won") return;
+    throw new AgentqError("push-refused", `could not copy ${ref} to ${path}: ${outcome.message}`);
+  } finally {
+    origin.close();
+  }
+}
+
+/** The URL is absolute, because each worktree would resolve a relative one from its own directory. */
+function addRemote({ commonDir, config }: Repository, { path, branch }: LocalOrigin): void {
+  const lines = [
+    '[remote "origin"]',
+    `\turl = ${quoteConfig(path)}`,
+    `\tfetch = +${HEADS}*:${TRACKING}*`,
+  ];
+  if (!config.get(`branch.${branch}.merge`)) {
+    const merge = `\tmerge = ${quoteConfig(HEADS + branch)}`;
+    lines.push(`[branch ${quoteConfig(branch)}]`, "\tremote = origin", merge);
+  }
+  const file = fs.realpathSync(join(commonDir, "config"));
+  withLock(`${file}.lock`, "config", commonDir, () => {
+    const old = fs.readFileSync(file);
+    const added = Buffer.from(`${old.at(-1) === 0x0a ? "" : "\n"}${lines.join("\n")}\n`);
+    replaceFileDurable(file, Buffer.concat([old, added]), { mode: fs.statSync(file).mode & 0o777 });
+  });
+}
+
+/** For a repository that is named as its own origin. @throws `usage` if nothing could land on `ref` */
+export function assertNotCheckedOut(repository: Repository, ref: string): void {
+  const { commonDir, refStorage, config } = repository;
+  // This setting can allow a push to another worktree's branch.
+  const worktrees = config.get("receive.denyCurrentBranch")
+    ? [repository.gitDir]
+    : userWorktrees(repository);
+  if (worktrees.every((gitDir) => readHead(gitDir, commonDir, refStorage).branch !== ref)) return;
+  throw new AgentqError(
+    "usage",
+    `the remote is this repository itself, where ${ref.slice(HEADS.length)} is checked out, ` +
+      "so nothing can land on that branch",
+    {
+      hint: "Worktrees need a separate origin. Leave out --remote. " +
+        "If the repository has no remote, agentq init creates one.",
+    },
+  );
+}
