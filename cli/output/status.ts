@@ -133,6 +133,7 @@ export function describeTickets(status: StatusDocument, now: number, without?: s
     status.typicalDurationMs ?? 0,
     Math.max(0, ...runs.map(({ startedAt }) => now - startedAt)),
   );
+  const hasWorktrees = status.tickets.some(({ worktree }) => worktree !== undefined);
   const rows = status.tickets.map((ticket) => {
     const run = runs.find(({ first, last }) => first <= ticket.ticket && ticket.ticket <= last);
     const isCancelled = ticket.state === "cancelled";
@@ -148,13 +149,24 @@ export function describeTickets(status: StatusDocument, now: number, without?: s
       run && !isCancelled ? formatDuration(now - run.startedAt) : "-",
       left === null ? "-" : left < 1000 ? "soon" : `~${formatDuration(left)}`,
       ticket.author ?? ticket.submitter,
+      ...hasWorktrees ? [ticket.worktree ?? "-"] : [],
       (ticket.title || ticket.subject)?.replace(/\s+/g, " ") ?? "-",
     ];
   });
   const unlisted = status.unacked - rows.length;
   return [
     ...table(
-      ["TICKET", "COMMIT", "STATE", "AGE", "DURATION", "ETA", "AUTHOR", "SUBJECT"],
+      [
+        "TICKET",
+        "COMMIT",
+        "STATE",
+        "AGE",
+        "DURATION",
+        "ETA",
+        "AUTHOR",
+        ...hasWorktrees ? ["WORKTREE"] : [],
+        "SUBJECT",
+      ],
       rows,
       without,
     ),

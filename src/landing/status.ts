@@ -18,7 +18,7 @@ import {
   typicalDuration,
 } from "./reports/activity.ts";
 import type { StatusDocument } from "./schemas.ts";
-import { ticketOf } from "./outbox/resume.ts";
+import { ticketOf } from "./submit/resume.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./chain/snapshot.ts";
 import { isBeingSent, isDue, type SubmissionRecord } from "./outbox/submissions.ts";
 import { findResult, newestResult } from "./chain/early.ts";
@@ -144,6 +144,7 @@ export async function statusOf(
       title: message.agentq?.title ?? null,
       subject: message.agentq?.subject ?? null,
       author: message.agentq?.author ?? null,
+      ...(message.agentq?.worktree && { worktree: message.agentq.worktree }),
       estimatedWaitMs: waitOf(message.ticket),
     })),
     submissions: await Promise.all(

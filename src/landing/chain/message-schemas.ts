@@ -52,6 +52,8 @@ export const ticketSchema = z.looseObject({
     /** The candidate's subject and author, so that a listing needs no other object. */
     subject: z.optional(text),
     author: z.optional(text),
+    /** Git's name for the linked worktree that the ticket came from. */
+    worktree: z.optional(text),
     ...lists,
   })),
 });
@@ -84,6 +86,8 @@ export const resultSchema = z.looseObject({
     /** Copied from the ticket, so that `log` and `stats` read this chain only. */
     subject: z.optional(text),
     author: z.optional(text),
+    /** Git's name for the linked worktree that the ticket came from. */
+    worktree: z.optional(text),
     submittedAt: z.optional(number),
     /** How the candidate was added, unless it was merged: "squash" or "rebase". */
     method: z.optional(text),

@@ -70,7 +70,9 @@ export function pushRefused(
   const hidden = outcome.refs.filter(({ reason }) => /hidden ref|hideRefs/.test(reason));
   // Another namespace does not help if the branch is hidden.
   const hint = outcome.hint ??
-    (hidden.some(({ ref }) => ref !== names.branch) ? hiddenHint(names) : undefined);
+    (hidden.some(({ ref }) => ref !== names.branch)
+      ? hiddenHint(names)
+      : namespaceHint(names, outcome));
   const reasons = outcome.refs.map(({ ref, reason }) => `${ref}: ${reason}`);
   const output = outcome.remoteOutput.trim();
   return new AgentqError(
@@ -88,6 +90,19 @@ export function pushRefused(
       },
     },
   );
+}
+
+/** The hint for a refusal that may be about where the queue's refs are. */
+function namespaceHint(
+  { namespace, branch }: Queue["names"],
+  { refs, httpStatus, remoteOutput }: Extract<PushOutcome, { status: "refused" }>,
+): string | undefined {
+  if (namespace.startsWith("refs/heads/") || refs.some(({ ref }) => ref === branch)) return;
+  const isAboutRefs = httpStatus === 403 || remoteOutput.includes(namespace) ||
+    refs.some(({ reason }) => /\bbranch|refs\/heads/.test(reason));
+  if (!isAboutRefs) return;
+  return "Check that you may push. If the origin or a proxy accepts only branches, run every agent " +
+    "with --namespace refs/heads/agentq (git config agentq.namespace).";
 }
 
 /** Whether the push can never succeed. A push that only got an HTTP error status may still be applied. */

@@ -126,8 +126,9 @@ export async function openQueue(
  *
  * @example
  * ```ts
- * import { readSnapshot } from "agentq";
+ * import { type Queue, readSnapshot } from "agentq";
  *
+ * declare const queue: Queue;
  * const { unacked, next } = await readSnapshot(queue); // `queue` comes from openQueue
  * console.log(`${unacked} queued, ticket ${next} is next`);
  * ```

@@ -74,7 +74,9 @@ export async function run(
         { number: RECENT, long: true },
         signal,
       );
-      return { ...document, recent: await Array.fromAsync(results) };
+      const recent = [];
+      for await (const result of results) recent.push(result);
+      return { ...document, recent };
     },
     report: (document, summary) =>
       context.report(document, { queueFlags: queue.options, ...(summary && { summary }) }),

@@ -35,6 +35,7 @@ export type LandEnd =
  * ```ts
  * import { createCloneWorkspace, landQueue, openOrigin, openQueue, openRepository } from "agentq";
  *
+ * declare const options: Parameters<typeof landQueue>[2];
  * const repository = openRepository(".");
  * const origin = await openOrigin("origin", { repository });
  * const { queue, snapshot } = await openQueue(origin, { namespace: "refs/weave", branch: null });

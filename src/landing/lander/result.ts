@@ -5,20 +5,9 @@ import type { TicketEntry } from "../chain/chain.ts";
 import type { Lists } from "../chain/lists.ts";
 import { boundedList, NO_TIP, reportTail, type Result } from "../chain/messages.ts";
 import type { ReadyMerge, Refusal, Verified } from "../workspace/workspace.ts";
+import { REASONS } from "../chain/reasons.ts";
 
-/** The reasons a result can have; other clients may write others. */
-export const REASONS = {
-  landed: "landed",
-  nothing: "nothing to land",
-  merge: "merge refused",
-  branchMerge: "a merge on the branch was refused",
-  verify: "verify command failed",
-  timeout: "verify timed out",
-  sem: "sem not installed",
-  command: "ticket command not allowed",
-  cancelled: "cancelled",
-  failed: "land failed",
-} as const;
+export { REASONS };
 
 export type Verdict =
   | { readonly kind: "landed"; readonly merge: ReadyMerge; readonly verified: Verified }
@@ -61,6 +50,8 @@ export interface Evaluated {
   /** The wall time at which work on it began. */
   readonly startedAt: number;
   readonly run?: RunInfo;
+  /** The required checks that did not apply to it. */
+  readonly skipped?: readonly string[];
 }
 
 export interface ResultFacts extends Evaluated {
@@ -82,6 +73,7 @@ export function resultMessage(facts: ResultFacts): Result {
   const outcome = outcomeOf(verdict);
   const { drops = [], accepts = [], title, subject, author, submittedAt } = ticket.message.agentq ??
     {};
+  const { worktree, urgent, allowProtected } = ticket.message.agentq ?? {};
   const merge = verdict.kind === "landed"
     ? verdict.merge
     : verdict.kind === "recovered"
@@ -115,6 +107,10 @@ export function resultMessage(facts: ResultFacts): Result {
       ...(run?.flaky.length && { flaky: boundedList(run.flaky) }),
       ...((title || subject) && { subject: (title || subject)!.slice(0, MAX_LABEL) }),
       ...(author && { author: author.slice(0, MAX_LABEL) }),
+      ...(worktree && { worktree: worktree.slice(0, MAX_LABEL) }),
+      ...(urgent && { urgent }),
+      ...(allowProtected && { allowProtected }),
+      ...(facts.skipped?.length && { skipped: boundedList(facts.skipped) }),
       ...(submittedAt !== undefined && { submittedAt }),
       ...(from && { from }),
       ...(batch && { batch }),

@@ -18,8 +18,10 @@ const MISSING_MS = 10_000;
  *
  * @example
  * ```ts
- * import { waitForTicket } from "agentq";
+ * import { type Queue, waitForTicket } from "agentq";
  *
+ * declare const queue: Queue;
+ * declare const options: Parameters<typeof waitForTicket>[3];
  * const result = await waitForTicket(queue, null, 7, { ...options, timeout: 60_000 });
  * console.log(result?.message.reason ?? "still queued");
  * ```

@@ -62,6 +62,7 @@ export const statusDocument = z.object({
     title: z.nullable(z.string()),
     subject: z.nullable(z.string()),
     author: z.nullable(z.string()),
+    worktree: z.optional(z.string()),
     /** The expected time until its result, counted from the start of the runs in progress. */
     estimatedWaitMs: z.nullable(z.number()),
   })),
@@ -104,6 +105,9 @@ export const showDocument = z.object({
   title: z.nullable(z.string()),
   subject: z.optional(z.string()),
   author: z.optional(z.string()),
+  urgent: z.optional(z.boolean()),
+  allowProtected: z.optional(z.boolean()),
+  pr: z.optional(count),
   verifyCmd: z.nullable(z.string()),
   verifyTimeout: z.nullable(z.number()),
   check: z.nullable(z.string()),

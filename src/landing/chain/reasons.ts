@@ -1,0 +1,13 @@
+/** The reasons a result can have; other clients may write others. */
+export const REASONS = {
+  landed: "landed",
+  nothing: "nothing to land",
+  merge: "merge refused",
+  branchMerge: "a merge on the branch was refused",
+  verify: "verify command failed",
+  timeout: "verify timed out",
+  sem: "sem not installed",
+  command: "ticket command not allowed",
+  cancelled: "cancelled",
+  failed: "land failed",
+} as const;
