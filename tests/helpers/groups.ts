@@ -8,6 +8,8 @@ import { tempDir } from "./git.ts";
 /** The commit of version 0.2.0. */
 export const RELEASED_COMMIT = "78513e750d88d5c1129c1e4d455697d1afcdc14b";
 
+const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';
+
 const GROUPS = {
   namespaces: {
     reason: "this machine does not allow unshare",
@@ -15,7 +17,11 @@ const GROUPS = {
   },
   mounts: {
     reason: "this user may not mount file systems",
-    probe: 'mount -t tmpfs none "$0" && umount "$0"',
+    probe: MOUNT,
+  },
+  fuse: {
+    reason: "this user may not use FUSE on a loop device",
+    probe: `test -w /dev/fuse && test -w "$(losetup -f)" && ${MOUNT}`,
   },
   history: {
     reason: "this checkout lacks the commit of version 0.2.0",

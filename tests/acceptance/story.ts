@@ -1,0 +1,76 @@
+/** A working day of three agents who follow AGENTS.md: thirteen tickets, three of them refused. */
+import assert from "node:assert/strict";
+import { appendFileSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { git, write } from "../helpers/git.ts";
+import type { Project } from "./projects.ts";
+import { type Member, type Setting, type Team, TTL, withTeam } from "./team.ts";
+
+const notesIn = (dir: string) => readFileSync(join(dir, "NOTES.md"), "utf8");
+
+function landTest(agent: Member, name: string) {
+  agent.addTest(name);
+  return agent.land(`Test ${name}`);
+}
+
+async function resolveConflict({ agents: [ada, ben] }: Team): Promise<void> {
+  appendFileSync(join(ada.dir, "NOTES.md"), "Ada was here.\n");
+  appendFileSync(join(ben.dir, "NOTES.md"), "Ben was here.\n");
+  await ada.land("Add Ada's note");
+  assert.match((await ben.fail("Add Ben's note")).text, /NOTES\.md/);
+  assert.match(notesIn(ben.dir), /^<{7} /m);
+  write(ben.dir, "NOTES.md", "# Notes\nAda was here.\nBen was here.\n");
+  await ben.land("Keep both notes");
+}
+
+/** The rename would pass on an earlier run's build output. */
+async function refuseBrokenRename({ agents: [ada] }: Team, { module }: Project): Promise<void> {
+  const [from, to] = [module, module.replace("twice", "doubled")].map((to) => join(ada.dir, to));
+  renameSync(from, to);
+  assert.match((await ada.fail("Rename the module")).text, /verify command failed/);
+  renameSync(to, from);
+}
+
+/** The failing test would stay in the build output, and fail the tickets after it. */
+async function refuseFailingTest({ agents: [, ben, cy] }: Team): Promise<void> {
+  const path = cy.addTest("mistaken", 5);
+  const [refusal, bystander] = await Promise.all([cy.fail("Expect 5"), landTest(ben, "four")]);
+  assert.match(refusal.text, /mistaken/);
+  assert.doesNotMatch(bystander.text, /mistaken/);
+  rmSync(join(cy.dir, path));
+  await landTest(cy, "five");
+}
+
+/** Ada's first call ends before her check does. */
+async function outlastLease({ agents: [ada, ben] }: Team): Promise<void> {
+  ada.addTest("slow", 4, TTL + 1);
+  const answers = await Promise.all([ada.land("Test slowly", 2), landTest(ben, "six")]);
+  assert.deepEqual(answers.map(({ ticket }) => ticket).sort(), [11, 12]);
+}
+
+export function runStory(setting: Setting): Promise<void> {
+  const { project } = setting;
+  return withTeam(setting, async (team) => {
+    await Promise.all(["one", "two", "three"].map((name, i) => landTest(team.agents[i], name)));
+    await resolveConflict(team);
+    await refuseBrokenRename(team, project);
+    await team.pushDirectly(Object.fromEntries([project.test("direct", 4, 0)]));
+    await refuseFailingTest(team);
+    await outlastLease(team);
+
+    const clone = await team.testFreshClone();
+    const pathOf = (name: string) => project.test(name, 4, 0)[0];
+    assert.deepEqual(
+      git(clone, "ls-files", pathOf("*")).split("\n"),
+      "first one two three direct four five slow six".split(" ").map(pathOf).sort(),
+    );
+    assert.equal(notesIn(clone), "# Notes\nAda was here.\nBen was here.\n");
+    // The history has the first commit, the direct push and ten landings, but no refused attempt.
+    assert.equal(git(clone, "rev-list", "--count", "HEAD"), "12");
+  });
+}
+
+export function story(name: string, setting: Setting): void {
+  test(name, { timeout: 480_000 }, () => runStory(setting));
+}
