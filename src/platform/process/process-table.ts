@@ -4,6 +4,8 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 export interface ListedProcess {
   readonly pid: number;
   readonly parent: number;
+  readonly group?: number;
+  readonly session?: number;
   readonly isZombie: boolean;
 }
 
@@ -21,8 +23,14 @@ function listed(name: string): ListedProcess[] {
   try {
     const stat = readFileSync(`/proc/${name}/stat`, "latin1");
     // Parse after the program's name, which may contain any character.
-    const [, state, parent] = stat.slice(stat.lastIndexOf(")")).split(" ");
-    return [{ pid: Number(name), parent: Number(parent), isZombie: state === "Z" }];
+    const [, state, parent, group, session] = stat.slice(stat.lastIndexOf(")")).split(" ");
+    return [{
+      pid: Number(name),
+      parent: Number(parent),
+      group: Number(group),
+      session: Number(session),
+      isZombie: state === "Z",
+    }];
   } catch {
     // The process has exited.
     return [];
@@ -34,9 +42,9 @@ function listed(name: string): ListedProcess[] {
  * no process group of their own because they may need the terminal.
  */
 export function killDescendants(pid: number): void {
-  const children = Map.groupBy(listProcesses(), ({ parent }) => parent);
+  const all = listProcesses();
   const found = new Set([pid]);
-  for (const one of found) for (const child of children.get(one) ?? []) found.add(child.pid);
+  for (const one of found) for (const child of all) if (child.parent === one) found.add(child.pid);
   found.delete(pid);
   for (const one of found) {
     try {

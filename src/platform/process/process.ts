@@ -1,15 +1,18 @@
 /**
- * Runs one command in its own process group, so that nothing it starts outlives it.
+ * Runs one command in its own session and process group, so that nothing it starts outlives it.
  *
  *   the command exits           ─▶ SIGKILL to the rest of the group
  *   timeout or abort            ─▶ SIGTERM to the group ─▶ SIGKILL after the grace period
  *   this process dies (SIGKILL) ─▶ a watcher in the group sees its socket close and kills the group
+ *
+ * Programs such as timeout(1) make further groups in the session. Where /proc lists them, they are stopped too.
  */
 import { Buffer } from "node:buffer";
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason, systemClock } from "../clock.ts";
+import { listProcesses } from "./process-table.ts";
 import { restoreVariables } from "./raw-environment.ts";
 import { shell } from "./shell.ts";
 import { type Piped, spawnPiped } from "./spawn-piped.ts";
@@ -33,6 +36,8 @@ export interface CommandOptions {
    * settles or the command ends.
    */
   readonly onOutput?: OnOutput;
+  /** Kills the session's other groups also after a normal exit, which costs a scan of /proc. */
+  readonly endsSession?: boolean;
   /** Bytes for its standard input; without them it is closed. */
   readonly input?: Uint8Array;
 }
@@ -56,6 +61,11 @@ const GRACE_POLL_MS = 25;
 /** How long output that is still in the pipes may take to arrive after the command is gone. */
 const DRAIN_MS = 2000;
 
+/** Kills the other groups of the session that `$$` leads. After the name, a stat file has state, parent, group, session. */
+const KILL_OTHER_GROUPS =
+  'ours() { read -r s <"$1" && set -- ${s##*) } && g=$3 && [ "$4" = $$ ]; }; ' +
+  'ours /proc/self/stat && for f in /proc/[0-9]*/stat; do ours "$f" && [ "$g" != $$ ] && kill -9 "-$g"; done';
+
 /**
  * `$$` is the group, because the shell is its leader. Descriptor 3 is a socket that only this process holds
  * open, so end of file means that this process is gone. The watcher closes the command's output, outlives
@@ -63,7 +73,7 @@ const DRAIN_MS = 2000;
  * has begun: a shell that cannot fork exits earlier, with a status that a command could have too.
  */
 const WATCHED =
-  `(trap '' TERM; exec >/dev/null 2>&1 </dev/null; true <&3 || exit; read -r _ <&3; kill -9 -$$) & ` +
+  `(trap '' TERM; exec >/dev/null 2>&1 </dev/null; true <&3 || exit; read -r _ <&3; ${KILL_OTHER_GROUPS}; kill -9 -$$) & ` +
   `echo >&3; exec 3<&- && exec "$0" -c "$1"`;
 
 const WHY_NOT_STARTED: Readonly<Record<string, string>> = {
@@ -160,10 +170,17 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
     let settled = false;
     let aborted = false;
     const send = (name: NodeJS.Signals) => {
-      try {
-        if (child.pid !== undefined) process.kill(-child.pid, name);
-      } catch {
-        // The group is gone.
+      if (child.pid === undefined) return;
+      const listed = deadline !== null || options.endsSession ? listProcesses() : [];
+      const groups = listed.filter(({ session }) => session === child.pid).map(({ group }) =>
+        group || child.pid!
+      );
+      for (const group of new Set([child.pid, ...groups])) {
+        try {
+          process.kill(-group, name);
+        } catch {
+          // The group is gone.
+        }
       }
     };
     /** When the grace period ends; null until the group is asked to stop. */
@@ -253,24 +270,17 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
   });
 }
 
-/** Whether a group has a live process other than its watcher. Null where /proc cannot tell. */
-function hasMembers(group: number): boolean | null {
-  const isMember = (pid: string) => {
+/** Whether a session has a live process other than its watcher. Null where /proc cannot tell. */
+function hasMembers(leader: number): boolean | null {
+  const all = listProcesses();
+  return all.length === 0 ? null : all.some(({ pid, session, isZombie }) => {
     try {
-      const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
-      const [, state, , pgrp] = stat.slice(stat.lastIndexOf(")")).split(" ");
-      return Number(pgrp) === group && state !== "Z" &&
+      return session === leader && !isZombie &&
         !readFileSync(`/proc/${pid}/cmdline`, "latin1").includes(WATCHED);
     } catch {
       return false;
     }
-  };
-  try {
-    if (readlinkSync("/proc/self") !== String(process.pid)) return null;
-    return readdirSync("/proc").some((name) => /^\d+$/.test(name) && isMember(name));
-  } catch {
-    return null;
-  }
+  });
 }
 
 /** Keeps the last {@link MAX_TAIL_BYTES} of what is added. */
