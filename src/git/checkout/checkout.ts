@@ -15,7 +15,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { AttributeLookup } from "../paths/attributes.ts";
-import { removeDebris } from "./clean.ts";
+import { type KeepRule, removeDebris } from "./clean.ts";
 import { convertedAlike, unfilteredPaths } from "./checkout-attributes.ts";
 import {
   lastModified,
@@ -54,6 +54,8 @@ export interface CheckoutOptions {
   ignoreCase?: boolean;
   /** If ignored files are kept, waits so that each new file's mtime is in a later second than the old file's. */
   forCaches?: boolean;
+  /** Which untracked paths stay. Default: the ignored ones. */
+  keeps?: KeepRule | undefined;
   /** Aborting stops between two files; the next checkout repairs what is half done. */
   signal?: AbortSignal;
 }
@@ -158,7 +160,9 @@ export async function checkoutTree(
     let hasCaches = false;
     const onKept = () => void (hasCaches = true);
     const shrunk = directoriesAbove(gone);
-    for (const path of removeDebris({ ...clean, keepsIgnored, shrunk, onKept })) {
+    for (
+      const path of removeDebris({ ...clean, keepsIgnored, shrunk, onKept, keeps: options.keeps })
+    ) {
       if (path !== null) debris.push(path);
       const waiting = pause();
       if (waiting) await waiting;

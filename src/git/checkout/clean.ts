@@ -1,17 +1,26 @@
 /**
  * Removes the untracked files that the last command left in a work tree, like `git clean -ffd`.
  *
- * Ignored files stay, because a persistent worktree exists to keep build caches. All others are removed, so
+ * By default ignored files stay, because a persistent worktree exists to keep build caches. All others are removed, so
  * that one candidate's leftovers cannot make the next pass or fail. Unlike git, this removes a whole
  * directory once it has no tracked file: Python treats a directory with only `__pycache__` as a package.
  */
+import { isAgentqError } from "../../errors.ts";
 import type { IgnoreLookup } from "../paths/ignore.ts";
 import type { WorkTree } from "../worktree/work-tree.ts";
+
+/** Whether an untracked path stays whole. If a directory does not, the rule is asked about its contents. */
+export type KeepRule = (
+  entry: { readonly path: string; readonly isDirectory: boolean; readonly isIgnored: boolean },
+  files: WorkTree,
+) => boolean;
 
 export interface CleanPlan {
   readonly files: WorkTree;
   readonly ignores: IgnoreLookup;
   readonly keepsIgnored: boolean;
+  /** Default: all ignored paths stay. */
+  readonly keeps?: KeepRule | undefined;
   /** Called for each ignored path that is kept. */
   readonly onKept: () => void;
   /** Directories from which this checkout removed tracked files. */
@@ -41,6 +50,7 @@ function* cleanDirectory(plan: CleanPlan, directory: string): Generator<string |
     const path = directory === "" ? name : `${directory}/${name}`;
     if (gitlinks.has(path)) {
       if (isDirectory && files.list(path).length === 0) continue;
+      if (plan.keeps?.({ path, isDirectory, isIgnored: false }, files)) continue;
       files.remove(path);
       yield path;
     } else if (wanted.has(path)) continue;
@@ -61,15 +71,20 @@ function* cleanDirectory(plan: CleanPlan, directory: string): Generator<string |
   }
 }
 
-/** Removes an untracked path unless it is ignored, or something ignored is in it. */
+/** Removes an untracked path except for what the plan keeps. */
 function* cleanUntracked(
   plan: CleanPlan,
   path: string,
   isDirectory: boolean,
 ): Generator<string | null, void> {
   const { files, ignores, outside } = plan;
-  if (plan.keepsIgnored && !outside.has(path) && ignores.ignores(path, isDirectory)) {
-    return plan.onKept();
+  if (plan.keepsIgnored && !outside.has(path)) {
+    const isIgnored = ignores.ignores(path, isDirectory);
+    if (plan.keeps?.({ path, isDirectory, isIgnored }, files) ?? isIgnored) return plan.onKept();
+    if (isIgnored && isDirectory) {
+      if (isMountPoint(files, path)) return plan.onKept();
+      plan = { ...plan, ignores: { ignores: () => true } };
+    }
   }
   if (isDirectory) {
     if (files.removeIfEmpty(path)) return;
@@ -86,4 +101,15 @@ function* cleanUntracked(
   }
   files.remove(path);
   yield path;
+}
+
+/** Only an attempt to remove it reveals a bind mount, so an ordinary empty directory is gone afterwards. */
+function isMountPoint(files: WorkTree, directory: string): boolean {
+  try {
+    files.removeIfEmpty(directory);
+    return false;
+  } catch (error) {
+    if (isAgentqError(error) && error.details?.errno === "EBUSY") return true;
+    throw error;
+  }
 }

@@ -5,7 +5,8 @@ import type { TicketEntry } from "../chain/chain.ts";
 import { REASONS } from "../lander/result.ts";
 import type { Check } from "../runs/types.ts";
 import type { Left, Refusal } from "../workspace/workspace.ts";
-import type { BranchConfig } from "./branch-config.ts";
+import { type BranchConfig, CONFIG_FILE, type LocalCheck } from "./branch-config.ts";
+import { pathMatcher } from "./path-patterns.ts";
 import { isInstalled, missingSandbox } from "./sandbox.ts";
 
 const DEFAULT_TIMEOUT_S = 1800;
@@ -15,39 +16,102 @@ const MAX_TIMEOUT_MS = 0x7fffffff;
 const SEM_EXTRA_S = 60;
 const NAMES_TICKET = /\b(AGENTQ|WEAVE_QUEUE)_(TICKET|CANDIDATE)\b/;
 
+/** Such a command's verdict may differ from one ticket to the next, even on the same files. */
+export const namesTicket = (command: string): boolean => NAMES_TICKET.test(command);
+
+/** What a ticket does to the commit that it is merged onto. */
+export interface Change {
+  readonly config: BranchConfig;
+  readonly proposed: BranchConfig;
+  /** The changed paths as byte strings. Null if no rule of `config` depends on them. */
+  readonly paths: readonly string[] | null;
+}
+
 /**
  * The checks of a ticket, in order.
  * @param config the configuration that the ticket is merged onto
  * @param proposed the configuration after the merge
+ * @param paths the paths that the merge changes; without them no check is skipped
  */
 export function listChecks(
-  { message }: TicketEntry,
+  entry: TicketEntry,
   config: BranchConfig,
   proposed: BranchConfig = config,
+  paths: Change["paths"] = null,
 ): Check[] {
+  const { message } = entry;
   const ticket = { number: message.ticket, candidate: message.candidate };
-  function check(by: Check["by"], command: string, seconds: number): Check {
+  const changesSetup =
+    JSON.stringify(setupIdentity(config)) !== JSON.stringify(setupIdentity(proposed));
+
+  function check(by: Check["by"], command: string, seconds: number, entry?: LocalCheck): Check {
     const { sandbox } = by === "proposed" ? proposed : config;
-    const timeoutMs = Math.max(1, Math.min(MAX_TIMEOUT_MS, Math.round(seconds * 1000)));
-    // A batch runs identical commands once, unless a ticket's command refers to the ticket or its candidate.
-    const subject = by === "ticket" && NAMES_TICKET.test(command) ? [ticket] : [];
-    const id = hash("sha256", JSON.stringify([command, sandbox, timeoutMs, ...subject])).slice(
-      0,
-      16,
-    );
-    return { id, command, timeoutMs, sandbox, by, ticket };
+    const rules = by === "proposed" && changesSetup ? proposed : config;
+    const { setup, cache } = rules;
+    const timeoutMs = milliseconds(seconds);
+    // A batch runs checks with one id once. A check that all tickets share keeps its id and is repeated instead.
+    const isShared = by !== "ticket" && !entry?.paths;
+    const subject = namesTicket(command) && !isShared ? [ticket] : [];
+    const identity = [command, sandbox, timeoutMs, ...subject, ...setupIdentity(rules)];
+    return {
+      id: hash("sha256", JSON.stringify(identity)).slice(0, 16),
+      ...{ command, timeoutMs, sandbox, by, ticket },
+      ...(entry && entry.name !== entry.run && { name: entry.name }),
+      ...(by === "branch" && isShared && namesTicket(command) && { forEachTicket: true }),
+      ...(setup &&
+        {
+          setup: {
+            command: setup.run,
+            inputs: setup.inputs,
+            timeoutMs: milliseconds(rules.verifyTimeout),
+          },
+        }),
+      ...(cache && { cache }),
+    };
   }
+
+  // A configuration that was written for 0.2's interface has only `verify`.
+  const listed = (by: Check["by"], { verify, checks = [], verifyTimeout }: BranchConfig) =>
+    verify.map((command, i) => check(by, command, checks[i]?.timeout ?? verifyTimeout, checks[i]));
+
+  const required = listed("branch", config).map((one, position) => ({ ...one, position }));
   const seconds = message.verify_timeout ?? DEFAULT_TIMEOUT_S;
-  const checks = config.verify.map((command) => check("branch", command, config.verifyTimeout));
-  const own = ownCommand(message, config);
-  if (own !== null) checks.push(check("ticket", own, seconds));
+  const command = ownCommand(message, config);
+  const own = command === null ? [] : [check("ticket", command, seconds)];
   if (message.check === "sem") {
-    checks.push(check("ticket", semCommand(message.checkers, seconds), seconds + SEM_EXTRA_S));
+    own.push(check("ticket", semCommand(message.checkers, seconds), seconds + SEM_EXTRA_S));
   }
-  const added = proposed.verify.map((command) => check("proposed", command, proposed.verifyTimeout))
-    .filter(({ id }) => !checks.some((old) => old.id === id));
-  return [...checks, ...added];
+  const known = new Set([...required, ...own].map(({ id }) => id));
+  const skipped = skippedChecks(entry, { config, paths }).map((one) => config.checks.indexOf(one));
+  return [
+    ...required.filter(({ position }) => !skipped.includes(position)),
+    ...own,
+    ...listed("proposed", proposed).filter(({ id }) => !known.has(id)),
+  ];
 }
+
+/** The required checks whose `paths` the ticket does not change, unless it asks for them with its own command. */
+export function skippedChecks(
+  { message }: TicketEntry,
+  { config, paths }: Omit<Change, "proposed">,
+): LocalCheck[] {
+  if (paths === null) return [];
+  function changes(patterns: readonly string[]): boolean {
+    const matches = pathMatcher(patterns);
+    return paths!.some((path) => matches(path));
+  }
+  if (paths.includes(CONFIG_FILE) || changes(config.setup?.inputs ?? [])) return [];
+  return config.checks.filter((one) =>
+    one.paths !== null && one.run !== message.verify_cmd && !changes(one.paths)
+  );
+}
+
+/** What `setup` and `cache` add to a check's id. It is nothing where 0.2 can land, so that both versions agree. */
+const setupIdentity = ({ stopsOldLanders, setup, cache, verifyTimeout }: BranchConfig): unknown[] =>
+  stopsOldLanders && (setup || cache) ? [setup && [setup, verifyTimeout], cache] : [];
+
+const milliseconds = (seconds: number): number =>
+  Math.max(1, Math.min(MAX_TIMEOUT_MS, Math.round(seconds * 1000)));
 
 const ownCommand = ({ verify_cmd }: TicketEntry["message"], config: BranchConfig): string | null =>
   typeof verify_cmd === "string" && !config.verify.includes(verify_cmd) ? verify_cmd : null;

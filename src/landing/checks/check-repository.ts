@@ -4,12 +4,13 @@
  *
  *   <worktree>/.git ─▶ <git directory of the worktree>/agentq-git ─alternates─▶ the lander's objects
  *
- * Its refs are the same on every machine. Nothing that a check fetches, commits or configures reaches the
+ * The target branch is the same on every machine. Nothing that a check fetches, commits or configures reaches the
  * user's clone or another run. The worktree stays registered, so `git gc` in the clone keeps its commit.
  */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { dirname, join } from "node:path";
+import type { KeepRule } from "../../git/checkout/clean.ts";
 import type { Oid } from "../../git/types.ts";
 import { takeWorktreeLock } from "../../git/worktree/worktree-lock.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
@@ -99,10 +100,11 @@ export function recoverCheckouts(directory: string, commonDir: string): void {
   }
 }
 
-/** Restores the tracked files and removes untracked ones before a retry. False if that is not possible. */
+/** Restores the tracked files and removes untracked ones during a run. False if that is not possible. */
 export async function resetCheckout(
   { path, gitDir, commit, tree }: { path: string; gitDir: string; commit: Oid; tree: Oid },
   signal: AbortSignal,
+  keeps?: KeepRule,
 ): Promise<boolean> {
   if (attachedTo(path) !== gitDir) return false;
   const { checkoutTree } = await import("../../git/checkout/checkout.ts");
@@ -114,7 +116,7 @@ export async function resetCheckout(
     fs.writeFileSync(join(gitDir, NAME, "HEAD"), `${commit}\n`);
     copyIndex(gitDir);
     const repository = openRepository(path);
-    await checkoutTree(repository, tree, { signal, distrust: true, forCaches: true })
+    await checkoutTree(repository, tree, { signal, distrust: true, forCaches: true, keeps })
       .finally(repository.close);
     return true;
   } catch (error) {

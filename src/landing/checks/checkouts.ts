@@ -214,7 +214,7 @@ export function nearest(path: string): string {
 }
 
 /** Also resolves a path that does not exist yet. */
-function realPath(path: string): string {
+export function realPath(path: string): string {
   try {
     return fs.realpathSync(path);
   } catch {

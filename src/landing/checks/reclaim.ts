@@ -71,7 +71,7 @@ export async function withRoom<T>(
   }
 }
 
-function isFull(error: unknown): boolean {
+export function isFull(error: unknown): boolean {
   const errno = isAgentqError(error) ? error.details?.errno : errnoOf(error);
   return errno === "ENOSPC" || errno === "EDQUOT";
 }

@@ -86,8 +86,9 @@ export async function configWarnings(
     }
   }
   // A candidate's own file replaces the branch's, so a submit that removes a key is not warned about it.
-  const { unknown = [] } = proposed || current || {};
-  return unknown.length === 0 ? [] : [
+  const { unknown = [], warnings = [] } = proposed || current || {};
+  return unknown.length === 0 ? [...warnings] : [
+    ...warnings,
     `agentq.json has unknown keys, which are ignored: ${listed(unknown)}. ` +
     "Run agentq schema agentq.json to see the settings.",
   ];

@@ -1,7 +1,7 @@
 /** `try`: merges, gates and checks a commit as a lander would, without writing to the origin. */
 import * as z from "zod/mini";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { landingsBefore } from "../chain/landings.ts";
+import { landingsOf } from "../chain/early.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import type { TryDocument } from "../setup/schemas.ts";
 import { copyUnpushed } from "../setup/unpushed.ts";
@@ -10,17 +10,20 @@ import { type SubmitRequest, termsOf } from "../submit/submit-request.ts";
 import type { Left, Refusal, Verified } from "../workspace/workspace.ts";
 import { prepareRequest, requestOptions } from "./candidate.ts";
 import { landerOptionsOf } from "./lander-setup.ts";
-import { type Call, landerOptions } from "./options.ts";
+import { type Call, flag, landerOptions } from "./options.ts";
 import { findReplaced } from "./rewrites/mod.ts";
 import { openSession, workingRepository } from "./session.ts";
 
-export const OPTIONS = z.pick(requestOptions, {
-  candidate: true,
-  verifyCmd: true,
-  verifyTimeout: true,
-  drop: true,
-  accept: true,
-});
+export const OPTIONS = z.extend(
+  z.pick(requestOptions, {
+    candidate: true,
+    verifyCmd: true,
+    verifyTimeout: true,
+    drop: true,
+    accept: true,
+  }),
+  { allowProtected: flag, jobs: landerOptions.shape.jobs },
+);
 
 export async function run(
   context: Call<TryDocument>,
@@ -33,19 +36,23 @@ export async function run(
   const { candidate } = request;
   const session = await openSession(context, { cached: true });
   const { queue, snapshot } = session;
-  const { tip, done } = snapshot;
+  const { tip } = snapshot;
   await assertBranchExists(queue, snapshot, signal);
   let { origin } = session;
   const repository = await workingRepository(context, origin, await origin.shallow?.(signal));
   if (repository !== clone) {
     origin = await copyUnpushed(origin, repository, { clone, candidate, tip }, signal);
   }
-  const defaults = { ...landerOptions.parse({}), noDetach: true };
+  const defaults = { ...landerOptions.parse({ jobs: options.jobs }), noDetach: true };
   const lander = landerOptionsOf(context, defaults, { ...session, origin });
   const workspace = await lander.workshop();
   const replaces = await findReplaced(context, session, candidate);
   const number = numberOf(snapshot.queue) + 1;
-  const ticket = unqueuedTicket({ ...request, replaces }, number, lander.me);
+  const ticket = unqueuedTicket(
+    { ...request, replaces, allowProtected: options.allowProtected },
+    number,
+    lander.me,
+  );
 
   async function report(end: Verified | Refusal | Left, facts: Partial<TryDocument> = {}) {
     const outcome =
@@ -73,15 +80,24 @@ export async function run(
   const notAdmitted = await workspace.admit(ticket, tip, signal);
   if (notAdmitted) return await report(notAdmitted);
   progress.update("merging");
-  const landings = () => landingsBefore(queue.chains, done, signal);
+  const landings = () => landingsOf(queue.chains, snapshot, signal);
   const merge = await workspace.merge(ticket, tip, signal, landings);
   if (merge.verdict === "refused") return await report(merge);
   const checks = await workspace.runner!.checksOf(ticket, tip, merge.tree, signal);
+  const skipped = await workspace.runner!.skippedOf!(ticket, tip, merge.tree, signal);
+  const { hosted } = await workspace.config!(tip, signal);
+  const warnings = [...merge.warnings ?? []];
+  if (skipped.length > 0) {
+    warnings.push(`These checks do not apply to the changed paths: ${skipped.join(", ")}`);
+  }
+  if (hosted !== null) {
+    warnings.push(`try cannot run hosted checks. They run on ${hosted.host} after agentq submit.`);
+  }
   const begin = () => progress.update("running the checks");
   return await report(await workspace.verify(ticket, tip, merge, signal, begin), {
     tree: merge.tree,
     checks: checks.map(({ command }) => command),
-    warnings: [...merge.warnings ?? []],
+    warnings,
   });
 }
 

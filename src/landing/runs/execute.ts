@@ -2,18 +2,24 @@
  * Executes the checks of one run in a prepared checkout. Detached runs, tied runs and `Workspace.verify`
  * all come here. A job is plain JSON, so that it can be sent to another process.
  */
+import { existsSync } from "node:fs";
 import { isAgentqError } from "../../errors.ts";
+import type { KeepRule } from "../../git/checkout/clean.ts";
 import { redact } from "../../git/transport/redaction.ts";
 import type { Oid } from "../../git/types.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { type CommandResult, runCommand } from "../../platform/process/process.ts";
-import { diskNotes, emptyIfFull } from "../checks/reclaim.ts";
+import { cacheRule } from "../checks/cache.ts";
+import { namesTicket } from "../checks/check-list.ts";
+import { diskNotes, emptyIfFull, isFull } from "../checks/reclaim.ts";
 import { assertSandboxWorks, unstartableSandbox } from "../checks/sandbox.ts";
 import { detachCheckRepository, resetCheckout } from "../checks/check-repository.ts";
 import { assertIntact, type RepositoryStamp } from "../workspace/own-damage.ts";
+import { beginSetup, forgetSetup, listUntracked } from "./checkout-state.ts";
 import { openLog } from "./logs.ts";
 import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";
-import type { Check, RunLeft, RunVerdict } from "./types.ts";
+import { hasSameSetup, ticketIsolation } from "./sequence.ts";
+import type { Check, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
 
 export interface Job {
   readonly checks: readonly Check[];
@@ -31,6 +37,10 @@ export interface Job {
   readonly secrets: readonly string[];
   /** How the checkout differs from a user's. The report of a failure repeats this. */
   readonly caveats: readonly string[];
+  /** The checkout holds caches of an earlier run. */
+  readonly usedCache?: boolean;
+  /** The checks passed in `agentq try`, so only those that name the ticket need to run. */
+  readonly wasTried?: boolean;
 }
 
 export interface ExecuteOptions {
@@ -48,6 +58,22 @@ const NOT_RUNNABLE = [126, 127];
 /** A shutdown signals the check and this process in any order. Wait this long before a killed check counts. */
 const SHUTDOWN_MS = 200;
 
+/** The exit code with which a shell says that a program got SIGKILL. */
+const KILLED = 137;
+
+const REUSED = "agentq: reused the pass of agentq try on the same tree and base";
+
+/** A check, or the setup before it, which has the check's id. */
+type Step = Check & { readonly isSetup?: boolean };
+
+interface Failure {
+  readonly step: Step;
+  readonly result: CommandResult;
+}
+
+/** Ends a run without a verdict. */
+class Interruption extends Error {}
+
 const KINDS: Readonly<Record<Check["by"], string>> = {
   branch: "a required check in agentq.json",
   ticket: "the verify command",
@@ -58,7 +84,10 @@ const KINDS: Readonly<Record<Check["by"], string>> = {
  * Runs the checks in order until one fails, and repeats a failed run `retries` times.
  * @throws `command-not-started`, `sandbox-failed`, `io-error`; the signal's reason once aborted
  */
-export async function execute(job: Job, options: ExecuteOptions): Promise<RunVerdict | RunLeft> {
+export async function execute(
+  job: Job,
+  options: ExecuteOptions,
+): Promise<RunVerdict | RunLeft | RunInterrupted> {
   const { signal } = options;
   const hide = (text: string) => redact(text, job.secrets);
   const log = options.log === undefined ? null : openLog(options.log, hide);
@@ -69,13 +98,14 @@ export async function execute(job: Job, options: ExecuteOptions): Promise<RunVer
     excerpt.add(block);
   });
 
-  async function runCheck(check: Check): Promise<CommandResult> {
+  async function runCheck(check: Step): Promise<CommandResult> {
     const result = await runCommand(check.command, {
       cwd: job.path,
       env: environmentOf(job, check),
       timeoutMs: check.timeoutMs,
       signal,
       wrapper: check.sandbox,
+      endsSession: true,
       onOutput(chunk, from) {
         blocks.add(chunk, from);
         options.onOutput?.(chunk);
@@ -99,47 +129,124 @@ export async function execute(job: Job, options: ExecuteOptions): Promise<RunVer
     return { exit, killedBy: null, timedOut: false, ms: 0, tail: new Uint8Array() };
   }
 
-  const flaky = new Set<string>();
-  let current: Check | undefined;
-  try {
-    for (let attempt = 0;; attempt++) {
-      excerpt = createExcerpt(hide);
-      let result: CommandResult | undefined;
-      let ms = 0;
-      for (const check of job.checks) {
-        current = check;
-        result = await runCheck(check).catch((error) => blameProposal(check, error));
-        ms += result.ms;
-        if (result.exit !== 0) break;
-        excerpt.passed();
-        options.onPass?.(check);
-      }
-      assertIntact(job.repository);
-      const verify = current && result ? { cmd: current.command, exit: result.exit, ms } : null;
-      const verdict = { kind: "verdict", endedAt: Date.now(), verify } as const;
-      if (!current || !result || result.exit === 0) {
-        return { ...verdict, failed: null, flaky: [...flaky], report: excerpt.report() };
-      }
-      const { exit, timedOut } = result;
-      const summary = describeFailure(current, result);
-      const notes = diskNotes(job.path, warn);
-      const mayRetry = attempt < job.retries && !NOT_RUNNABLE.includes(exit ?? 0);
-      // A check that fixes files and fails, as formatters do, must not pass on its own changes.
-      if (mayRetry && await resetCheckout(job, signal)) {
-        flaky.add(current.command);
-        const line = `agentq: ${summary}\nagentq: retry ${attempt + 1} of ${job.retries}\n`;
-        log?.write(line);
-        options.onOutput?.(new TextEncoder().encode(line));
-        continue;
-      }
-      const closing = [summary, ...[...job.caveats, ...notes].map((text) => `agentq: ${text}`)];
-      const report = excerpt.report(closing.map(hide));
-      return { ...verdict, failed: { check: current.id, exit, timedOut }, flaky: [], report };
+  let current: Step | undefined;
+  let ms = 0;
+  let usedCache = job.usedCache ?? false;
+
+  function say(text: string): void {
+    log?.write(`agentq: ${text}\n`);
+    options.onOutput?.(new TextEncoder().encode(`agentq: ${text}\n`));
+  }
+
+  async function runStep(step: Step): Promise<Failure | null> {
+    current = step;
+    const result = await runCheck(step).catch((error) => blameProposal(step, error));
+    ms += result.ms;
+    if (result.exit !== 0) return { step, result };
+    excerpt.passed();
+    return null;
+  }
+
+  async function runSetup(check: Check): Promise<Failure | null> {
+    const pending = beginSetup(job, check);
+    if (pending === null) {
+      usedCache ||= check.setup !== undefined && current === undefined;
+      return null;
     }
+    if (pending.note !== null) say(pending.note);
+    const failure = await runStep({ ...check, ...check.setup, isSetup: true });
+    if (failure === null) pending.succeeded();
+    return failure;
+  }
+
+  async function reset(keeps: KeepRule): Promise<void> {
+    if (await resetCheckout(job, signal, keeps)) return;
+    throw new Interruption(`the checkout could not be restored after: ${current?.command}`);
+  }
+
+  async function runAll(checks: readonly Check[]): Promise<Failure | null> {
+    excerpt = createExcerpt(hide);
+    ms = 0;
+    const isolate = ticketIsolation(checks, (cache) => listUntracked(job, cache));
+    for (const [index, check] of checks.entries()) {
+      // A proposed setup must work without what the branch's setup installed.
+      const changesSetup = current !== undefined && !hasSameSetup(current, check);
+      if (changesSetup) {
+        forgetSetup(job.gitDir);
+        await reset(cacheRule([]));
+      }
+      const setupFailure = index === 0 || changesSetup ? await runSetup(check) : null;
+      if (setupFailure !== null) return setupFailure;
+      const keeps = isolate(index);
+      if (keeps !== null) await reset(keeps);
+      const failure = await runStep(check);
+      if (failure !== null) return failure;
+      options.onPass?.(check);
+    }
+    return null;
+  }
+
+  function assertNotInterrupted(failure: Failure): void {
+    const { timedOut, exit, killedBy } = failure.result;
+    const [full] = diskNotes(job.path, warn);
+    if (full !== undefined) throw new Interruption(full);
+    if (!existsSync(job.path)) throw new Interruption("the checkout was removed during the run");
+    if (!timedOut && (exit === KILLED || killedBy === "SIGKILL")) {
+      throw new Interruption(describeFailure(failure));
+    }
+  }
+
+  async function reachVerdict(): Promise<RunVerdict> {
+    const flaky = new Set<string>();
+    const caches = cacheRule(job.checks[0]?.cache);
+    let checks = job.checks.filter(({ command }) => !job.wasTried || namesTicket(command));
+    for (let retries = 0;;) {
+      const reused = checks.length < job.checks.length;
+      const failure = await runAll(checks);
+      assertIntact(job.repository);
+      const last = failure?.step ?? job.checks.at(-1);
+      const verify = last
+        ? { cmd: last.command, exit: failure ? failure.result.exit : 0, ms }
+        : null;
+      const verdict = { kind: "verdict", endedAt: Date.now(), verify, usedCache } as const;
+      if (failure === null) {
+        if (reused) {
+          log?.write(`${REUSED}\n`);
+          job.checks.forEach((check) => options.onPass?.(check));
+        }
+        const report = excerpt.report(reused ? [REUSED] : []);
+        return { ...verdict, failed: null, flaky: [...flaky], report, reused };
+      }
+      assertNotInterrupted(failure);
+      const { step, result: { exit, timedOut } } = failure;
+      const summary = describeFailure(failure);
+      const mayRetry = retries < job.retries && !NOT_RUNNABLE.includes(exit ?? 0);
+      // A check that fixes files and fails, as formatters do, must not pass on its own changes.
+      if (!(reused || mayRetry) || !await resetCheckout(job, signal, caches)) {
+        const report = excerpt.report(
+          [summary, ...job.caveats.map((text) => `agentq: ${text}`)].map(hide),
+        );
+        return { ...verdict, failed: { check: step.id, exit, timedOut }, flaky: [], report };
+      }
+      say(summary);
+      if (reused) {
+        say("running all checks, because this one may need what the others build");
+        checks = [...job.checks];
+      } else {
+        say(`retry ${++retries} of ${job.retries}`);
+        flaky.add(step.command);
+      }
+    }
+  }
+
+  try {
+    return await reachVerdict();
   } catch (error) {
+    if (signal.aborted) throw error;
+    const interruption = interruptionOf(job, error);
+    if (interruption !== null) return { kind: "interrupted", why: hide(interruption) };
     const why = unstartableSandbox(current?.sandbox ?? [], error);
     if (why !== null) return { kind: "left", why };
-    if (!signal.aborted) assertIntact(job.repository);
     throw error;
   } finally {
     emptyIfFull(job.path, warn);
@@ -148,13 +255,27 @@ export async function execute(job: Job, options: ExecuteOptions): Promise<RunVer
   }
 }
 
-function describeFailure(check: Check, { timedOut, exit, killedBy }: CommandResult): string {
+/** Why the run was interrupted, or null if `error` has another cause. */
+function interruptionOf({ repository }: Job, error: unknown): string | null {
+  try {
+    assertIntact(repository);
+  } catch {
+    return "the lander's clone or worktree was removed during the run";
+  }
+  if (isFull(error)) return "the lander's disk is full";
+  return error instanceof Interruption ? error.message : null;
+}
+
+function describeFailure({ step, result: { timedOut, exit, killedBy } }: Failure): string {
   const how = timedOut
-    ? `timed out after ${check.timeoutMs / 1000} s`
+    ? `timed out after ${step.timeoutMs / 1000} s`
     : exit === null
     ? `was killed by ${killedBy}`
     : `exited ${exit}`;
-  return `${KINDS[check.by]} ${how}: ${check.command}`;
+  const what = step.isSetup
+    ? `the setup in ${step.by === "proposed" ? "this ticket's " : ""}agentq.json`
+    : KINDS[step.by] + (step.name ? ` (${step.name})` : "");
+  return `${what} ${how}: ${step.command}`;
 }
 
 function environmentOf({ env }: Job, { ticket }: Check): Record<string, string | undefined> {

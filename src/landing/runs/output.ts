@@ -43,7 +43,7 @@ export function splitBlocks(
   return {
     add(chunk, from) {
       const stream = streams[from];
-      let text = stream.pending + stream.decoder.decode(chunk, { stream: true });
+      let text = stripColour(stream.pending + stream.decoder.decode(chunk, { stream: true }));
       for (const secret of multiline) text = text.replaceAll(secret, "…");
       let end = safeEnd(text);
       if (text.length - end > MAX_PENDING) {
@@ -80,10 +80,14 @@ const FAILURE =
   /\bnot ok\b|\bfail(?:ed|ures?|ing)?\b|\berrors?\b|[a-z](?:error|exception):|\bpanic(?:ked)?\b|\bfatal\b|\btraceback\b|segmentation fault|[✗✘✖×]|^E {3}/im;
 const SUCCESS = /^\W*(?:ok|pass(?:ed)?)\b|^\s*[✓✔]|\.\.\. ok$|\bPASSED\b/i;
 const NO_FAILURES = /\b(?:0|no) (?:fail\w*|errors?)\b|\b(?:fail\w*|errors?):? 0\b/gi;
-const COLOUR = /\x1b\[[0-9;]*m/g;
+/** Control sequences (colours and cursor movement), hyperlinks, and the character set reset of `tput sgr0`. */
+const COLOUR = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\(B)/g;
+
+/** Redact afterwards: a colour code may have split a secret. */
+export const stripColour = (text: string): string => text.replace(COLOUR, "");
 
 function looksLikeFailure(line: string): boolean {
-  const plain = line.slice(0, MAX_LINE_BYTES).replace(COLOUR, "");
+  const plain = line.slice(0, MAX_LINE_BYTES);
   return FAILURE.test(plain.replace(NO_FAILURES, "")) && !SUCCESS.test(plain);
 }
 
@@ -127,14 +131,15 @@ export function createExcerpt(redact: Redact): Excerpt {
   function skip(block: string): void {
     const isWanted = count < START.lines ||
       failures.length < FAILURES.lines &&
-        (context > 0 || FAILURE.test(block.replace(COLOUR, "")));
+        (context > 0 || FAILURE.test(block));
     if (isWanted) return void scan(block);
     blocks.scanned++;
     count += linesOf(block).length;
   }
 
   return {
-    add(block) {
+    add(coloured) {
+      const block = stripColour(coloured);
       blocks.added++;
       recent.push(block);
       recentSize += block.length;

@@ -21,4 +21,5 @@ export async function runDetached(): Promise<number> {
   return outcome === null || isStored ? 0 : 1;
 }
 
-if (import.meta.main) process.exit(await runDetached());
+// Node 20 has no `import.meta.main`.
+if (import.meta.main ?? process.argv[1] === import.meta.filename) process.exit(await runDetached());

@@ -52,7 +52,10 @@ const outcomeSchema = z.union([
     flaky: z.array(z.string()),
     verify: z.nullable(z.object({ cmd: z.string(), exit, ms: z.number() })),
     report: z.string(),
+    usedCache: z.optional(z.boolean()),
+    reused: z.optional(z.boolean()),
   }),
+  z.object({ kind: z.literal("interrupted"), why: z.string() }),
   z.object({ kind: z.literal("left"), why: z.string() }),
   z.object({
     kind: z.literal("error"),
@@ -65,6 +68,8 @@ const outcomeSchema = z.union([
     }),
   }),
 ]);
+
+const KILLED: Outcome = { kind: "interrupted", why: "the process that ran the checks was killed" };
 
 export type RunRecord = Omit<LocalRun, "outcome">;
 
@@ -80,9 +85,11 @@ export interface RunStore {
   /** Distinguishes this state directory from one at the same path in a copy of the same image. */
   readonly identity: string;
   list(): LocalRun[];
-  /** Null if the run is unknown, forgotten or interrupted. */
+  /** Null if the run is unknown or forgotten. */
   read(id: string): LocalRun | null;
   busySlots(): number;
+  /** Takes a job slot for a run that has no record. Null if none is free. @throws if nothing can be written */
+  takeSlot(jobs: number): Lock | null;
   /** Takes a job slot and the run's key. Null if either is in use. @throws if nothing can be written */
   reserve(record: RunRecord, jobs: number): Reservation | null;
   /** Removes the run, which stops it. Returns a test of whether it is still stopping. */
@@ -129,7 +136,9 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     const stored = readJson(outcomePath(id), outcomeSchema);
     const outcome: Outcome | null = stored && revive(stored);
     if (outcome !== null) finished.set(id, { ...record, outcome });
-    return outcome !== null || isRunning ? { ...record, outcome } : null;
+    if (outcome !== null || isRunning) return { ...record, outcome };
+    // A run that is stopped on purpose loses its record before its lock.
+    return fs.existsSync(recordPath(id)) ? { ...record, outcome: KILLED } : null;
   }
 
   function remove(id: string): () => boolean {
@@ -147,7 +156,12 @@ export function openRunStore(state: string, queue: string): RunStore | null {
       const run = read(id);
       const isOld = run !== null &&
         (all.length - index >= MAX_RECORDS || Date.now() - run.startedAt > RECORD_AGE_MS);
-      if (run === null || (run.outcome === null ? run.subject.key === key : isOld)) remove(id);
+      if (run === null || run.outcome !== null && isOld) remove(id);
+      else if (run.outcome === null && run.subject.key === key) {
+        const write = () =>
+          fs.writeFileSync(outcomePath(id), JSON.stringify(KILLED), { mode: 0o600 });
+        if (!quietly(write)) remove(id);
+      }
     }
     for (const name of namesIn(directory)) {
       const [path, stem] = [join(directory, name), name.split(".")[0]!];
@@ -187,6 +201,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     read,
     remove,
     busySlots,
+    takeSlot,
     logOf: (id) => logPath(state, id),
     hasPassed: (machine, check) => fs.existsSync(passedPrefix(machine) + check),
     list() {

@@ -12,13 +12,16 @@ import { hash } from "../../platform/hash.ts";
 import { GRACE_MS } from "../../platform/process/process.ts";
 import type { CheckoutRequest, PreparedRun } from "../workspace/prepare-run.ts";
 import { detach } from "./detach.ts";
-import { quietly } from "./locks.ts";
+import { execute } from "./execute.ts";
+import { type Lock, quietly } from "./locks.ts";
 import { newRunId, readLogFrom } from "./logs.ts";
 import { openRunStore, type Reservation, type RunRecord, type RunStore } from "./run-store.ts";
 import { type Outcome, settle, supervise } from "./supervise.ts";
+import { triedPasses } from "./tried.ts";
 import type { LocalRun, Runner } from "./types.ts";
 
-export interface RunnerOptions extends Pick<Runner, "jobs" | "checksOf" | "isSubmittedHere"> {
+export interface RunnerOptions
+  extends Pick<Runner, "jobs" | "checksOf" | "skippedOf" | "isSubmittedHere"> {
   readonly detach: boolean;
   readonly state: string | null;
   /** Identifies the queue among those that share the state directory. */
@@ -28,6 +31,18 @@ export interface RunnerOptions extends Pick<Runner, "jobs" | "checksOf" | "isSub
   readonly prepare: (request: CheckoutRequest, signal: AbortSignal) => Promise<PreparedRun>;
   readonly onOutput: ((chunk: Uint8Array) => void) | undefined;
   readonly onWarning: ((text: string) => void) | undefined;
+}
+
+export interface LocalRunner extends Runner {
+  /**
+   * Waits for a job slot and runs the checks in this process, outside the queue. `start` may reuse a pass.
+   * @param onWait called once if no slot is free
+   */
+  tryOut(
+    request: CheckoutRequest,
+    signal: AbortSignal,
+    onWait: () => void,
+  ): ReturnType<typeof execute>;
 }
 
 interface TiedRun {
@@ -43,7 +58,7 @@ const STOP_POLL_MS = 20;
 /** How long `forget` waits for a run to stop. */
 const STOP_MS = GRACE_MS + 5000;
 
-export function createRunner(options: RunnerOptions): Runner {
+export function createRunner(options: RunnerOptions): LocalRunner {
   const { jobs, state, onOutput, onWarning } = options;
   let opened: RunStore | null | undefined;
   const store = () =>
@@ -52,6 +67,7 @@ export function createRunner(options: RunnerOptions): Runner {
       : opened;
   let name: string | undefined;
   const machine = () => name ??= machineName([state, store()?.identity, options.clone]);
+  const tried = () => state === null ? null : triedPasses(state, machine() + options.queue);
   let canDetach = options.detach;
   /** Keys of runs that are being prepared without a reservation. */
   const preparing = new Set<string>();
@@ -112,6 +128,7 @@ export function createRunner(options: RunnerOptions): Runner {
   }
 
   function stopTied(id: string): Promise<void> | undefined {
+    if (tied.has(id)) store()?.remove(id);
     tied.get(id)?.stop.abort();
     return tied.get(id)?.ended;
   }
@@ -128,6 +145,32 @@ export function createRunner(options: RunnerOptions): Runner {
     unstored.delete(id);
   }
 
+  /** Returns no lock where the state directory cannot be written. */
+  async function waitForSlot(signal: AbortSignal, onWait: () => void): Promise<Lock | undefined> {
+    for (let polls = 0;; polls++) {
+      let slot: Lock | null | undefined;
+      quietly(() => slot = store()?.takeSlot(Math.max(jobs, 1)));
+      if (slot !== null) return slot;
+      if (polls === 0) onWait();
+      await systemClock.sleep(POLL_MS, signal);
+    }
+  }
+
+  const tryOut: LocalRunner["tryOut"] = async (request, signal, onWait) => {
+    const slot = await waitForSlot(signal, onWait);
+    try {
+      tried()?.remove(request);
+      const { job, release } = await options.prepare(request, signal);
+      const outcome = await execute(job, { signal, onOutput, onWarning }).finally(release);
+      if (outcome.kind === "verdict" && !outcome.failed && outcome.flaky.length === 0) {
+        tried()?.add(request);
+      }
+      return outcome;
+    } finally {
+      quietly(() => slot?.release());
+    }
+  };
+
   const isRunning = (id: string) => tied.has(id) || store()?.read(id)?.outcome === null;
 
   return {
@@ -135,10 +178,15 @@ export function createRunner(options: RunnerOptions): Runner {
     get machine() {
       return machine();
     },
+    get site() {
+      return machineName([state, store()?.identity]);
+    },
     get detached() {
       return canDetach && store() !== null;
     },
     checksOf: options.checksOf,
+    ...(options.skippedOf && { skippedOf: options.skippedOf }),
+    tryOut,
     isSubmittedHere: options.isSubmittedHere,
     hasFreeSlot,
     forget,
@@ -169,7 +217,8 @@ export function createRunner(options: RunnerOptions): Runner {
       if (reservation === undefined) preparing.add(key);
       let run: PreparedRun;
       try {
-        run = await options.prepare({ ...request, commit }, signal);
+        const wasTried = !subject.control && !request.fresh && tried()?.covers(request) === true;
+        run = await options.prepare({ ...request, commit, wasTried }, signal);
       } catch (error) {
         reservation?.release();
         throw error;

@@ -7,7 +7,7 @@ import { errnoOf } from "../../platform/fs/durable.ts";
 import { systemError } from "../../platform/system-error.ts";
 import { execute, type ExecuteOptions, type Job } from "./execute.ts";
 import { adopt, quietly } from "./locks.ts";
-import type { LocalRun, RunLeft, RunVerdict } from "./types.ts";
+import type { LocalRun, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
 
 export type Outcome = NonNullable<LocalRun["outcome"]>;
 
@@ -41,7 +41,7 @@ export interface StoredError {
 
 const WATCH_MS = 100;
 
-/** @returns the outcome, which is null if the run was interrupted, and whether it could be stored */
+/** @returns the outcome, which is null if the run was stopped, and whether it could be stored */
 export async function supervise(
   { job, files, worktreeLocks }: Assignment,
   options: ExecuteOptions,
@@ -73,7 +73,7 @@ export async function supervise(
   }
 }
 
-/** The outcome of a job, or null if it was interrupted. */
+/** The outcome of a job, or null if it was stopped. */
 export function settle(job: Job, options: ExecuteOptions): Promise<Outcome | null> {
   return execute(job, options).catch((error) =>
     options.signal.aborted ? null : { kind: "error", error }
@@ -93,7 +93,7 @@ function serialize(outcome: Outcome, { secrets }: Job): string {
 }
 
 export function revive(
-  stored: RunVerdict | RunLeft | { kind: "error"; error: StoredError },
+  stored: RunVerdict | RunLeft | RunInterrupted | { kind: "error"; error: StoredError },
 ): Outcome {
   if (stored.kind !== "error") return stored;
   const { code, message, ...options } = stored.error;

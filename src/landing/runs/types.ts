@@ -8,7 +8,7 @@ import type { VerifyRecord } from "../chain/messages.ts";
 
 /** One shell command that must exit 0. */
 export interface Check {
-  /** A hash of the command, the sandbox and the time limit. It is the same on every machine. */
+  /** A hash of the command, sandbox, time limit, setup and cache. It is the same on every machine. */
   readonly id: string;
   readonly command: string;
   readonly timeoutMs: number;
@@ -18,6 +18,20 @@ export interface Check {
   readonly by: "branch" | "ticket" | "proposed";
   /** The ticket that the command sees in `AGENTQ_TICKET` and `AGENTQ_CANDIDATE`. */
   readonly ticket: { readonly number: number; readonly candidate: Oid };
+  /** What messages call it, if not its command. */
+  readonly name?: string;
+  /** The place of a required check in `verify`. */
+  readonly position?: number;
+  /** The runner repeats the command for each ticket of the run. */
+  readonly forEachTicket?: boolean;
+  /** Runs first, unless its work is still there. Its failure counts as a failure of this check. */
+  readonly setup?: {
+    readonly command: string;
+    readonly inputs: readonly string[];
+    readonly timeoutMs: number;
+  };
+  /** The ignored paths that may remain from earlier runs, if not the default. */
+  readonly cache?: readonly string[];
 }
 
 /** What a run verifies. The runner stores this and gives it back unchanged. */
@@ -44,10 +58,12 @@ export interface RunRequest {
   /** The commit that the tickets were merged onto. Checks see it as `origin/<branch>`. */
   readonly base: Oid | null;
   readonly tickets: readonly TicketEntry[];
-  /** Run in this order until one fails. */
+  /** Run in this order until one fails, except that `position` orders the required checks. */
   readonly checks: readonly Check[];
   /** How many times a failed run is repeated. Exit codes 126 and 127 are not retried. */
   readonly retries: number;
+  /** Drops the caches first, and reuses no pass. */
+  readonly fresh?: boolean;
 }
 
 /** How a run ended, if its checks could be run. */
@@ -65,6 +81,16 @@ export interface RunVerdict {
   readonly verify: VerifyRecord | null;
   /** An excerpt of the output without secrets. After a failure it says which check failed and how. */
   readonly report: string;
+  /** The run began with caches or the setup of an earlier run. */
+  readonly usedCache?: boolean;
+  /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */
+  readonly reused?: boolean;
+}
+
+/** The run has no verdict: a check or the run's process was killed, the disk was full, or the clone vanished. */
+export interface RunInterrupted {
+  readonly kind: "interrupted";
+  readonly why: string;
 }
 
 /** The checks could not be run. `error` is what `Workspace.verify` would have thrown. */
@@ -88,24 +114,33 @@ export interface LocalRun {
   /** Wall time in milliseconds. */
   readonly startedAt: number;
   /** Null while the run is in progress. */
-  readonly outcome: RunVerdict | RunError | RunLeft | null;
+  readonly outcome: RunVerdict | RunError | RunLeft | RunInterrupted | null;
 }
 
 export interface Runner {
   /** A stable name for this host, state directory and clone. It is readable and holds no path. */
   readonly machine: string;
+  /** Like `machine`, but the same for all clones that use this host and state directory. */
+  readonly site?: string;
   /** How many runs may be in progress in one state directory. 0 means that nothing is run here. */
   readonly jobs: number;
   /** True if runs outlive the process that started them. */
   readonly detached: boolean;
   /**
-   * The checks of one ticket that was merged onto `base` and produced `tree`: the required checks, the
+   * The checks of one ticket that was merged onto `base` and produced `tree`: the required checks that apply, the
    * ticket's own, and last those of its `agentq.json` if it changes that file.
    */
   checksOf(ticket: TicketEntry, base: Oid | null, tree: Oid, signal: AbortSignal): Promise<Check[]>;
+  /** The names of the required checks that `checksOf` leaves out because of their `paths`. */
+  skippedOf?(
+    ticket: TicketEntry,
+    base: Oid | null,
+    tree: Oid,
+    signal: AbortSignal,
+  ): Promise<string[]>;
   /**
    * This queue's runs in the state directory, whichever process started them: those in progress and
-   * those that ended and were not forgotten. An interrupted run has no outcome and is not listed.
+   * those that ended and were not forgotten. A run that `leave` stopped is not listed.
    */
   list(): LocalRun[];
   /** True if `start` would find a free job slot now. */

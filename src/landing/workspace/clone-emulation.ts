@@ -1,6 +1,6 @@
 /**
- * Describes the repository that a check sees (check-repository.ts). It looks like a fresh clone of the
- * origin, whichever clone the lander has: the branch is at the run's base, and the origin's tags are there.
+ * Describes the repository that a check sees (check-repository.ts). Whichever clone the lander has, the
+ * branch is at the run's base and the origin's tags are there. Other branches and tags are the clone's.
  *
  * The clone's settings are included by path and never copied, so no secret is written anywhere.
  */
@@ -83,7 +83,11 @@ export function emulateClone(gitDir: string, emulation: Emulation): CheckReposit
     config,
     refs: new Map(
       place
-        ? [...tags, ...base ? branches.map((at) => [`${at}/${branch}`, base] as const) : []]
+        ? [
+          ...cloneRefs(repository, place, branches),
+          ...tags,
+          ...base ? branches.map((at) => [`${at}/${branch}`, base] as const) : [],
+        ]
         : repository.refs.list("refs/").map(({ name, oid }) => [name, oid]),
     ),
     files: {
@@ -94,6 +98,21 @@ export function emulateClone(gitDir: string, emulation: Emulation): CheckReposit
       "info/sparse-checkout": sparse,
     },
   };
+}
+
+/** The clone's branches and tags, apart from the target branch. A private repository lacks their history. */
+function cloneRefs(
+  repository: Repository,
+  { clone, branch, isDefault }: LanderPlace,
+  prefixes: readonly string[],
+): [string, Oid][] {
+  if (clone?.commonDir !== repository.commonDir) return [];
+  const replaced = prefixes.flatMap((
+    at,
+  ) => [`${at}/${branch}`, ...isDefault ? [`${at}/HEAD`] : []]);
+  return ["refs/heads/", "refs/remotes/", "refs/tags/"].flatMap((prefix) => clone.refs.list(prefix))
+    .filter(({ name, oid }) => !replaced.includes(name) && repository.objects.has(oid))
+    .map(({ name, oid }) => [name, oid]);
 }
 
 function section(name: string, subsection: string, values: Record<string, string>): string {

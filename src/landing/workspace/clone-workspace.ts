@@ -3,21 +3,23 @@ import { parseCommit } from "../../git/objects/commit.ts";
 import { isAncestor } from "../../git/history/history.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../git/types.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
 import { pipesPrepared, preparePipes } from "../../platform/process/pipes.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { branchConfigAt, readBranchConfig } from "../checks/branch-config.ts";
-import { admitChecks, listChecks } from "../checks/check-list.ts";
+import { admitChecks, type Change, listChecks, skippedChecks } from "../checks/check-list.ts";
 import { checkoutsOf, checkoutsPlace } from "../checks/checkouts.ts";
 import { withRoom } from "../checks/reclaim.ts";
 import { createIntegrator } from "../integrate/integrator.ts";
 import { REASONS } from "../lander/result.ts";
-import { execute } from "../runs/execute.ts";
 import { queueKey } from "../runs/run-store.ts";
 import { createRunner } from "../runs/runner.ts";
 import type { Runner } from "../runs/types.ts";
 import type { LanderPlace } from "./clone-emulation.ts";
-import { damageGuard } from "./own-damage.ts";
+import type { OpenHost } from "./hosted.ts";
+import { assertIntact, damageGuard } from "./own-damage.ts";
 import { createPreparer } from "./prepare-run.ts";
+import { applyProtection } from "./protect.ts";
 import { createWorkingObjects } from "./working-objects.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -35,12 +37,14 @@ export interface CloneWorkspaceOptions {
   readonly state?: string | null;
   /** The lander's clone and branch. Without it, checks see the refs of the repository as they are. */
   readonly place?: LanderPlace;
-  /** How many runs may be in progress in the state directory. The workspace has a `runner` only if this is given. */
+  /** How many runs may be in progress in the state directory. Default: 1. */
   readonly jobs?: number;
   /** Whether runs outlive this process. This needs `state`. Default: false. */
   readonly detach?: boolean;
   /** The queue's lock ref, which tells queues of one origin apart. Default: the branch of `place`. */
   readonly queue?: string;
+  /** Connects to the origin's host, for hosted checks and pull requests. */
+  readonly openHost?: OpenHost | undefined;
 }
 
 /** Worktrees beyond the job limit, for processes that share the clone but not the state directory. */
@@ -68,7 +72,7 @@ export function createCloneWorkspace(
   repository: Repository,
   options: CloneWorkspaceOptions,
 ): Workspace {
-  const { place } = options;
+  const { place, jobs = 1, openHost } = options;
   const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
   const nearby = isPrivate ? place.clone?.objects : undefined;
   const objects = createWorkingObjects(origin, repository.objects, nearby);
@@ -83,7 +87,7 @@ export function createCloneWorkspace(
   const isSubmittedHere = options.isSubmittedHere ?? (() => Promise.resolve(false));
   const prepare = createPreparer({
     ...{ origin, repository, stamp, objects, place, state, findCheckouts, isSubmittedHere },
-    worktrees: (options.jobs ?? 1) + SPARE_WORKTREES,
+    worktrees: jobs + SPARE_WORKTREES,
     warn: (text) => warn?.(text),
   });
   /** The last positive answer of `contains`, which is asked again for every refused ticket. */
@@ -107,12 +111,33 @@ export function createCloneWorkspace(
     return await objects.withLazyFetch(() => branchConfigAt(objects, commit), signal);
   }
 
-  const checksOf: Runner["checksOf"] = async (ticket, base, tree, signal) =>
-    listChecks(
-      ticket,
-      await config(base, signal),
-      await objects.withLazyFetch(() => readBranchConfig(objects, tree), signal),
-    );
+  async function changeOf(base: Oid | null, tree: Oid, signal: AbortSignal): Promise<Change> {
+    const before = await config(base, signal);
+    const needsPaths = before.protect.length > 0 || before.checks.some(({ paths }) => paths);
+    const pathsSince = (commit: Oid) =>
+      treePaths(objects).differences(parseCommit(objects.read(commit).data, commit).tree, tree).map(
+        ({ path }) => path,
+      );
+    return await objects.withLazyFetch(() => ({
+      config: before,
+      proposed: readBranchConfig(objects, tree),
+      paths: base !== null && needsPaths ? pathsSince(base) : null,
+    }), signal);
+  }
+
+  const checksOf: Runner["checksOf"] = async (ticket, base, tree, signal) => {
+    const { config, proposed, paths } = await changeOf(base, tree, signal);
+    return listChecks(ticket, config, proposed, paths);
+  };
+
+  const skippedOf: Runner["skippedOf"] = async (ticket, base, tree, signal) =>
+    skippedChecks(ticket, await changeOf(base, tree, signal)).map(({ name }) => name);
+
+  const merge: Workspace["merge"] = async (ticket, tip, signal, landings) => {
+    const merged = await integrator.merge(ticket, tip, signal, landings);
+    if (merged.verdict === "refused") return merged;
+    return applyProtection(ticket, merged, await changeOf(tip, merged.tree, signal));
+  };
 
   const verify: Workspace["verify"] = async (ticket, base, { commit, tree }, signal, begin) => {
     const checks = await checksOf(ticket, base, tree, signal);
@@ -121,25 +146,27 @@ export function createCloneWorkspace(
     const { retries } = await config(base, signal);
     preparePipes();
     const request = { commit, tree, base, tickets: [ticket], checks, retries };
+    const onWait = () =>
+      options.onNote?.("waiting for another run on this machine to end (--jobs)");
     // Wait for the pipes: a process that exits while they are being created would leave their files behind.
-    const { job, release } = await prepare(request, signal).finally(pipesPrepared);
-    const outcome = await execute(job, { signal, onOutput: options.onOutput, onWarning: warn })
-      .finally(release);
-    if (outcome.kind === "left") return { verdict: "left", why: outcome.why };
+    const outcome = await runner.tryOut(request, signal, onWait).finally(pipesPrepared);
+    assertIntact(stamp);
+    if (outcome.kind !== "verdict") return { verdict: "left", why: outcome.why };
     const { failed, report, verify } = outcome;
     if (failed === null) return { verdict: "verified", report, verify };
     const reason = failed.timedOut ? REASONS.timeout : REASONS.verify;
     return { verdict: "refused", reason, files: [], regions: [], report, verify };
   };
 
-  const runner = options.jobs === undefined ? undefined : createRunner({
-    jobs: options.jobs,
+  const runner = createRunner({
+    jobs,
     detach: options.detach ?? false,
     state,
     queue: queueKey(origin.url, options.queue ?? place?.branch),
     clone: clone?.commonDir ?? null,
     prepare: guard(prepare),
     checksOf: guard(checksOf),
+    skippedOf: guard(skippedOf),
     isSubmittedHere,
     onOutput: options.onOutput,
     onWarning: warn,
@@ -148,7 +175,8 @@ export function createCloneWorkspace(
   const integrator = createIntegrator({ objects, repository, clone, isPrivate });
   return {
     contains: guard(contains),
-    merge: guard(integrator.merge),
+    merge: guard(merge),
+    prefetch: guard(objects.ensure),
     reading: guard(reading),
     parents: guard(async (commit: Oid, signal: AbortSignal) =>
       parseCommit((await reading(commit, signal)).read(commit).data, commit).parents
@@ -160,8 +188,9 @@ export function createCloneWorkspace(
     admit: guard(async (ticket: TicketEntry, tip: Oid | null, signal: AbortSignal) =>
       admitChecks(ticket, await config(tip, signal), options.noTicketCommands)
     ),
-    verify: guard(verify),
-    ...(runner && { runner }),
+    verify: damage(verify),
+    runner,
+    ...(openHost && { openHost }),
     closeFiles: () => repository.close(),
   };
 }

@@ -15,6 +15,7 @@ import { pathText } from "../../merge/state.ts";
 import { withoutRunSettings } from "../../platform/process/run-settings.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { NO_TIP } from "../chain/messages.ts";
+import { cacheRule } from "../checks/cache.ts";
 import { checkEnvironment } from "../checks/check-environment.ts";
 import {
   attachCheckRepository,
@@ -29,9 +30,12 @@ import {
   removeCheckout,
   worktreesOf,
 } from "../checks/checkouts.ts";
+import { environmentWarnings } from "../checks/environment-warnings.ts";
 import { secretsIn } from "../checks/published-secrets.ts";
+import { forgetSetup } from "../runs/checkout-state.ts";
 import type { Job } from "../runs/execute.ts";
 import { breakDeadLocks, livesIn } from "../runs/locks.ts";
+import { sequenceOf } from "../runs/sequence.ts";
 import type { RunRequest } from "../runs/types.ts";
 import {
   configureCheckout,
@@ -42,7 +46,7 @@ import {
 import type { RepositoryStamp } from "./own-damage.ts";
 import type { WorkingObjects } from "./working-objects.ts";
 
-export type CheckoutRequest = Omit<RunRequest, "subject"> & { readonly commit: Oid };
+export type CheckoutRequest = Omit<RunRequest, "subject"> & Pick<Job, "commit" | "wasTried">;
 
 export interface PreparedRun {
   readonly job: Job;
@@ -134,7 +138,7 @@ export function createPreparer(
 
   /** Required checks, and other people's commands, were not written for this clone's part of the tree. */
   async function mayBeSparse({ checks, tickets }: CheckoutRequest): Promise<boolean> {
-    return tickets.length > 0 && checks.every(({ by }) => by === "ticket") &&
+    return tickets.length > 0 && checks.every(({ by, setup }) => by === "ticket" && !setup) &&
       sparseMatcher(repository) !== null &&
       (await Promise.all(tickets.map(options.isSubmittedHere))).every(Boolean);
   }
@@ -147,7 +151,8 @@ export function createPreparer(
   }
 
   return async (request, signal) => {
-    const { commit, tree, base, checks, retries } = request;
+    const { commit, tree, base, retries, fresh, wasTried = false } = request;
+    const checks = sequenceOf(request);
     const tags = await fetchObjects(request, signal);
     const where = options.findCheckouts();
     const [directory, home] = [checkoutsOf(where, repository, origin.url), worktreesOf(repository)];
@@ -157,11 +162,21 @@ export function createPreparer(
     recoverCheckouts(directory, repository.commonDir);
     const clone = isPrivate ? place?.clone : null;
     const whole = !await mayBeSparse(request);
+    const isCache = cacheRule(fresh ? [] : checks[0]?.cache);
+    let usedCache = false;
     const worktree = await objects.withLazyFetch(
       () =>
         prepareWorktree(repository, directory, "verify", commit, {
           signal,
-          configure: clone ? (path) => configureCheckout(openRepository(path), clone) : undefined,
+          configure(path) {
+            if (clone) configureCheckout(openRepository(path), clone);
+            if (fresh) forgetSetup(openRepository(path).gitDir);
+          },
+          keeps(entry, files) {
+            const isKept = isCache(entry, files);
+            usedCache ||= isKept;
+            return isKept;
+          },
           whole,
           home,
           max: options.worktrees,
@@ -177,6 +192,7 @@ export function createPreparer(
       if (where.isShared) removeCheckout(join(home, name));
       const caveats = [...caveatsOf(checkout), ...where.isExposed ? [exposedWarning(where)] : []];
       caveats.forEach(warnOnce);
+      environmentWarnings(place ? place.clone : repository).forEach(warnOnce);
       if (checkout.outsideSparse > 0) warnOnce(SPARSE_WARNING);
       const emulation = { repository, place, url: origin.url, commit, base, tags, shallow };
       attachCheckRepository(path, gitDir, emulateClone(gitDir, emulation));
@@ -188,6 +204,7 @@ export function createPreparer(
       const env = Object.entries({
         ...checkEnvironment(process.env, settings),
         ...withoutRunSettings(),
+        CI: process.env.CI ?? "true",
         AGENTQ_TIP: base ?? NO_TIP,
         AGENTQ_REPO: landerDirectory,
         WEAVE_LAND_REPO: place?.clone?.workTree ?? landerDirectory,
@@ -198,7 +215,7 @@ export function createPreparer(
         { key: "agentq.remote", value: place?.remote ?? null },
       ]);
       const job: Job = {
-        ...{ checks, retries, path, commit, tree, gitDir, caveats },
+        ...{ checks, retries, path, commit, tree, gitDir, caveats, usedCache, wasTried },
         repository: stamp,
         env: Object.fromEntries(env),
         secrets: [...secrets, ...sentSecrets()],

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
+import { stripVTControlCharacters } from "node:util";
 import { redact } from "../../../src/git/transport/redaction.ts";
 import {
   LOG_LIMITS,
@@ -59,7 +60,8 @@ test("a failure in the middle is kept with its explanation", () => {
     const report = reportOf(
       `${passing(0, 5000)}${failure}\n  got ${SECRET}\n${passing(5000, 5000)}`,
     );
-    assert.ok(report.includes(`[agentq: 4980 lines omitted]\n${failure}\n  got …\n`), failure);
+    const plain = stripVTControlCharacters(failure);
+    assert.ok(report.includes(`[agentq: 4980 lines omitted]\n${plain}\n  got …\n`), failure);
     assert.match(report, /^ok 0 [^]*ok 9999 [^\n]*$/);
   }
 });

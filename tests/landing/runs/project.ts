@@ -4,7 +4,11 @@ import { commit, git, makeRepo, tempDir } from "../../helpers/git.ts";
 /** An origin, a clone of it, a state directory, and a directory in which checks leave marks. */
 export function project(files = {}) {
   const seed = makeRepo();
-  const base = commit(seed, "base", { README: "hello\n", ".gitignore": "cache\n", ...files });
+  const base = commit(seed, "base", {
+    README: "hello\n",
+    ".gitignore": "cache\nnode_modules\ndist\n",
+    ...files,
+  });
   const [origin, clone] = [join(tempDir(), "origin.git"), join(tempDir(), "clone")];
   git("/", "clone", "-q", "--bare", seed, origin);
   git("/", "clone", "-q", origin, clone);

@@ -13,6 +13,7 @@ import { isAlive, numbersIn, openRunner, signal, ticketFor, until } from "./sett
 
 const CALLER = new URL("./caller.ts", import.meta.url).pathname;
 const waitFor = (path) => `until test -e ${path}; do sleep 0.02; done`;
+const kindsIn = (runner) => runner.list().map(({ outcome }) => outcome?.kind);
 const interrupted = (name) => new AgentqError("interrupted", "", { details: { signal: name } });
 
 /** Starts a run from another process, which has its own process group. */
@@ -65,17 +66,17 @@ describe("a detached run", () => {
         detach: true,
       });
       const command =
-        `test -e cache && exit; touch cache; sleep 600 & echo $PPID $! >${marks}/p; wait`;
+        `test -e node_modules && exit; mkdir node_modules; timeout 600 sleep 600 & sleep 0.1; echo $PPID $! >${marks}/p; wait`;
       const wanted = await request(base, [candidate()], command);
       const id = await start(wanted);
       const [owner, sleeper] = await numbersIn(`${marks}/p`);
       assert.notEqual(owner, process.pid);
       assert.equal(runner.hasFreeSlot(), false);
       process.kill(owner, name);
-      assert.equal(await finish(id), undefined);
+      assert.equal((await finish(id)).outcome.kind, "interrupted");
       await until(() => !isAlive(sleeper));
       assert.equal((await run(wanted)).outcome.failed, null);
-      assert.equal(runner.list().length, 1);
+      assert.deepEqual(kindsIn(runner), ["interrupted", "verdict"]);
     });
   }
 
@@ -136,7 +137,7 @@ describe("a tied run", () => {
     process.kill(pid, "SIGKILL");
     await closed;
     await until(() => !isAlive(sleeper));
-    assert.deepEqual([runner.list(), runner.hasFreeSlot()], [[], true]);
+    assert.deepEqual([kindsIn(runner), runner.hasFreeSlot()], [["interrupted"], true]);
   });
 
   test("takes the place of a detached one where the state directory is unusable", async () => {
@@ -171,6 +172,7 @@ test("job slots are shared by queues, and lists are not", async () => {
   assert.equal(one.runner.hasFreeSlot(), true);
   assert.equal((await openRunner(machine)).runner.hasFreeSlot(), false);
   await two.runner.leave(undefined);
+  assert.deepEqual(two.runner.list(), []);
 });
 
 test("a slot from before a reboot is free once its heartbeat is old", async () => {
@@ -185,7 +187,7 @@ test("a slot from before a reboot is free once its heartbeat is old", async () =
   assert.equal((await run(await request(base, [candidate()], ":"))).outcome.failed, null);
 });
 
-test("finished records are bounded in number and age, and damaged ones are ignored", async () => {
+test("finished records are bounded in number and age, and damaged ones count as interrupted", async () => {
   const { machine, base, candidate } = project();
   const { runner, request, run } = await openRunner(machine);
   const wanted = await request(base, [candidate()], ":");
@@ -199,9 +201,9 @@ test("finished records are bounded in number and age, and damaged ones are ignor
   };
   add(1, { startedAt: 1 });
   add(2, {}, '{"kind":"verdict"');
-  assert.equal(runner.list().length, 2);
+  assert.deepEqual(kindsIn(runner), ["verdict", "interrupted", "verdict"]);
   const again = await run(wanted);
-  assert.deepEqual(runner.list().map(({ id }) => id), [record.id, again.id]);
+  assert.deepEqual(runner.list().map(({ id }) => id), ["2".padStart(20, "0"), record.id, again.id]);
   for (let n = 0; n < MAX_RECORDS; n++) add(n);
   await run(wanted);
   assert.equal(runner.list().length, MAX_RECORDS);

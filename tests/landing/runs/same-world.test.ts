@@ -1,4 +1,4 @@
-/** A check sees the same refs on every machine, and changes nothing in the lander's clone. */
+/** A check sees the same target branch on every machine, and changes nothing in the lander's clone. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -24,7 +24,8 @@ for (const transport of ["file", "http"]) {
       if (clone) {
         git("/", "clone", "-q", ...depth, `file://${machine.origin}`, clone);
         git(clone, "remote", "set-url", "origin", origin);
-        git(clone, "tag", "-a", "-m", "local", "only-here");
+        git(clone, "tag", "only-here");
+        git(clone, "tag", "v1.0");
       }
       // The shallow clone must lack some history, or it would serve as a full one.
       if (kind === "shallow") write(clone, ".git/shallow", `${base}\n`);
@@ -36,7 +37,8 @@ for (const transport of ["file", "http"]) {
         const ahead = await request(base, [candidate(), candidate()], ":");
         const onto = ahead.subject.commit;
         const { outcome } = await run(await request(onto, [candidate(), candidate()], LOOK));
-        const expected = [onto, onto, onto, "f3", "f4", "v1.0", "aside", "v1.0", "2"];
+        const local = kind === "full" ? ["only-here"] : [];
+        const expected = [onto, onto, onto, "f3", "f4", "v1.0", "aside", ...local, "v1.0", "2"];
         assert.equal(outcome.report, expected.join("\n"));
         if (clone) assert.equal(git(clone, "rev-parse", "origin/main"), base);
       } finally {

@@ -1,0 +1,117 @@
+/** What commands have left in a run's checkout, and whether the work of its last `setup` is still there. */
+import fs from "node:fs";
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { readSparseIndex } from "../../git/index/index-file.ts";
+import { hashObject } from "../../git/objects/oid.ts";
+import { quotePath } from "../../git/paths/path-quote.ts";
+import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import { hash } from "../../platform/hash.ts";
+import { cacheRule } from "../checks/cache.ts";
+import { pathMatcher } from "../checks/path-patterns.ts";
+import { quietly } from "./locks.ts";
+import type { Check } from "./types.ts";
+
+interface Checkout {
+  readonly path: string;
+  readonly gitDir: string;
+}
+
+const stampSchema = z.object({ key: z.string(), outputs: z.array(z.string()) });
+
+const stampPath = (gitDir: string): string => join(gitDir, "agentq-setup");
+
+const trackedIn = ({ gitDir }: Checkout) => readSparseIndex(join(gitDir, "index")).entries;
+
+/** Lists untracked files, ignored or not. A cache, an empty folder or a nested repository is not entered. */
+export function listUntracked(checkout: Checkout, cache: Check["cache"]): string[] {
+  const files = openWorkTree(checkout.path);
+  const tracked = new Set(trackedIn(checkout).map(({ path }) => path));
+  const isCache = cacheRule(cache);
+  const found: string[] = [];
+  const folders = [""];
+  for (const folder of folders) {
+    let entries: ReturnType<typeof files.list> = [];
+    quietly(() => entries = files.list(folder));
+    if (folder !== "" && entries.some(({ name }) => name === ".git")) {
+      // An emptied submodule keeps its folder, so only `.git` shows that it is still there.
+      found.push(folder, `${folder}/.git`);
+      continue;
+    }
+    if (entries.length === 0) found.push(folder);
+    for (const { name, isDirectory } of entries) {
+      const path = folder === "" ? name : `${folder}/${name}`;
+      if (isDirectory && !isCache({ path, isDirectory, isIgnored: true }, files)) {
+        folders.push(path);
+      } else if (!tracked.has(path)) found.push(path);
+    }
+  }
+  return found;
+}
+
+/** Call this before anything that may undo the last setup. */
+export function forgetSetup(gitDir: string): void {
+  fs.rmSync(stampPath(gitDir), { force: true, recursive: true });
+}
+
+export interface PendingSetup {
+  /** Why the setup runs although its inputs are unchanged, or null. */
+  readonly note: string | null;
+  succeeded(): void;
+}
+
+/**
+ * Returns null if the check needs no setup now. A setup is skipped only if all that it made is still there.
+ * Otherwise a commit could pass in the run that installs, and fail in the next.
+ */
+export function beginSetup(
+  checkout: Checkout,
+  { setup, cache, sandbox }: Check,
+): PendingSetup | null {
+  if (setup === undefined) {
+    forgetSetup(checkout.gitDir);
+    return null;
+  }
+  const tracked = trackedIn(checkout);
+  const isInput = pathMatcher(setup.inputs);
+  const inputs = tracked.filter(({ path }) => isInput(path)).map((
+    { path, mode, oid },
+  ) => [path, mode, oid]);
+  // Containers that share a clone also share `gitDir`, but each may have its own checkout.
+  const place = [checkout.path, fs.statSync(checkout.path).ino];
+  const key = hash("sha256", JSON.stringify([setup.command, sandbox, cache, inputs, place]));
+  const before = openWorkTree(checkout.path);
+  const last = readStamp(checkout.gitDir);
+  let note: string | null = null;
+  if (last?.key === key) {
+    const lost = last.outputs.find((path) => before.glance(path) === null);
+    if (lost === undefined) return null;
+    note = `setup runs again because ${
+      quotePath(lost)
+    } is gone. To keep it, list it in .gitignore and in "cache".`;
+  }
+  forgetSetup(checkout.gitDir);
+  const changeTimes = tracked.map(({ path }) => before.glance(path)?.ctimeMs);
+
+  function writeStamp(): void {
+    const after = openWorkTree(checkout.path);
+    const hasEdits = tracked.some(({ path, oid }, i) => {
+      const stat = after.glance(path);
+      return stat?.ctimeMs !== changeTimes[i] &&
+        !(stat?.isFile() && hashObject("blob", after.readFile(path)) === oid);
+    });
+    // The next checkout undoes edits of tracked files.
+    if (hasEdits) return;
+    const outputs = listUntracked(checkout, cache);
+    fs.writeFileSync(stampPath(checkout.gitDir), JSON.stringify({ key, outputs }));
+  }
+  return { note, succeeded: () => quietly(writeStamp) };
+}
+
+function readStamp(gitDir: string): z.output<typeof stampSchema> | null {
+  try {
+    return stampSchema.parse(JSON.parse(fs.readFileSync(stampPath(gitDir), "utf8")));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,49 @@
+/** Remembers for an hour what passed in `agentq try`, with one file in `<state>/runs/tried` for each tree and base. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { hash } from "../../platform/hash.ts";
+import { quietly } from "./locks.ts";
+import type { RunRequest } from "./types.ts";
+
+const VALID_MS = 3600_000;
+
+type Tried = Pick<RunRequest, "tree" | "base" | "checks">;
+
+export interface TriedPasses {
+  add(request: Tried): void;
+  remove(request: Tried): void;
+  /** Whether all these checks passed, in this order. A further check might depend on what they build. */
+  covers(request: Tried): boolean;
+}
+
+/** @param scope identifies the machine and the queue */
+export function triedPasses(state: string, scope: string): TriedPasses {
+  const directory = join(state, "runs", "tried");
+  const pathOf = ({ tree, base }: Tried) =>
+    join(directory, hash("sha256", `${scope} ${tree} ${base}`));
+  // A check's id may depend on the ticket's number, which `try` can only guess.
+  const linesOf = ({ checks }: Tried) =>
+    checks.map(({ command, sandbox, timeoutMs, setup, cache }) =>
+      hash("sha256", JSON.stringify([command, sandbox, timeoutMs, setup, cache])) + "\n"
+    ).join("");
+  const isRecent = (path: string) => Math.abs(Date.now() - fs.statSync(path).mtimeMs) < VALID_MS;
+  return {
+    add: (request) =>
+      quietly(() => {
+        fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+        fs.writeFileSync(pathOf(request), linesOf(request), { mode: 0o600 });
+        for (const path of fs.readdirSync(directory).map((name) => join(directory, name))) {
+          if (!isRecent(path)) fs.unlinkSync(path);
+        }
+      }),
+    remove: (request) => quietly(() => fs.unlinkSync(pathOf(request))),
+    covers(request) {
+      const path = pathOf(request);
+      try {
+        return isRecent(path) && fs.readFileSync(path, "utf8").startsWith(linesOf(request));
+      } catch {
+        return false;
+      }
+    },
+  };
+}
