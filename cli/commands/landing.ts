@@ -34,6 +34,10 @@ export const wait: CommandModule = waiting((client, options, ticket) =>
   client.wait(ticketNumber(ticket), options)
 );
 
+export const revert: CommandModule = waiting((client, options, ticket) =>
+  client.revert(ticketNumber(ticket), options)
+);
+
 export const land: CommandModule = command(async ({ client, options, print, describe }) => {
   let code = 0;
   await client.land({
@@ -84,7 +88,9 @@ export const pause: CommandModule = command(async ({ client, options, print }) =
       print(
         document,
         () =>
-          `landing on ${document.branch} is paused. To continue, run agentq resume${queueFlags}`,
+          `landing on ${document.branch} is paused` +
+          (document.paused?.allowUrgent ? ", except for urgent tickets" : "") +
+          `. To continue, run agentq resume${queueFlags}`,
       ),
   });
   return 0;

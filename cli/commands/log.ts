@@ -1,20 +1,27 @@
 /** `agentq log` */
-import type { CommandModule } from "../args/spec.ts";
+import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { describeLine, describeResults } from "../output/log.ts";
 
 export const { run }: CommandModule = command(
   async ({ context, client, flags, options, print }) => {
     // The table's columns are aligned, so it is printed when all results have arrived.
-    const isTable = flags.long && !context.json;
+    const isTable = flags.long && !context.json && !flags.follow;
+    let all = 0;
     const results = await client.log({
       ...options,
-      onResult: (result) => isTable || print(result, () => describeLine(result)),
+      onResult: (result, { total = 0 }) => {
+        all = total;
+        return isTable || print(result, () => describeLine(result));
+      },
+    }).catch((error) => {
+      // A signal is the usual way to stop following.
+      if (flags.follow && context.signal.aborted) return null;
+      throw error;
     });
+    if (results === null) return STOPPED;
     if (isTable) print(null, () => describeResults(results, Date.now()).join("\n"));
-    const older = results.at(-1)?.ticket ?? 0;
-    if (older > 0) {
-      const all = results.length + older;
+    if (all > results.length) {
       context.progress.line(
         `Showing ${results.length} of ${all} results. Pass -n ${all} to see all.`,
       );

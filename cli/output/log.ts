@@ -11,7 +11,8 @@ export function describeLine(result: ResultDocument): string {
   const what = result.outcome === "landed"
     ? `landed ${short(result.landed!)}`
     : `refused: ${escapeLine(result.reason)}`;
-  return `${result.ticket}\t${short(result.candidate)}\t${what}`;
+  const long = result.subject === undefined ? [] : [result.author ?? "-", result.subject ?? "-"];
+  return [result.ticket, short(result.candidate), what, ...long.map(escapeLine)].join("\t");
 }
 
 /** The lines of `log --long`. */

@@ -69,8 +69,23 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
         kind: "boolean",
         description: "add the age, wait, duration, author and subject",
       },
+      {
+        name: "follow",
+        kind: "boolean",
+        argvOnly: true,
+        description:
+          "print each new result as it arrives, until Ctrl-C; earlier results are not listed",
+      },
+      {
+        name: "poll",
+        kind: "seconds",
+        value: "S",
+        min: 0.01,
+        description:
+          "with --follow, read the origin every S seconds (default: 1, up to 8 while a network origin is idle)",
+      },
     ],
-    examples: ["agentq log -n 5", "agentq log --long"],
+    examples: ["agentq log -n 5", "agentq log --long", "agentq log --follow --json"],
     load: () => import("../commands/log.ts"),
   },
   {

@@ -12,6 +12,7 @@ export const GENERAL_ERRORS = {
     exit: "signal",
   },
   "config-invalid": { hint: "Correct the setting that the message names." },
+  "nothing-to-revert": { hint: "Run agentq log --long to find the ticket that landed the change." },
 
   "current-directory-gone": {
     hint: "Change to a directory that exists, or use absolute paths (--repo DIR, --remote URL).",

@@ -9,7 +9,7 @@ export { type ResultDocument, resultDocument } from "./result-schema.ts";
 export const cancelDocument = z.object({
   schema: z.literal("agentq.cancel/1"),
   ticket: count,
-  /** True if the ticket will get the result `cancelled`. False if it is too late: it is already on the branch. */
+  /** True if the ticket will get the result `cancelled`. False if it is too late: it is being published. */
   cancelled: z.boolean(),
   /** Warnings about other known submissions that contain the ticket's commit. */
   warnings: z.optional(z.array(z.string())),

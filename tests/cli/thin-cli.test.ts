@@ -9,8 +9,9 @@ import { COMMANDS } from "../../cli/specs/table.ts";
 import { documentOfResult, withWarnings } from "../../src/landing/documents.ts";
 import { resultDocument } from "../../src/landing/schemas.ts";
 
-const METHODS = "submit wait land flush status log show stats report cancel pause resume doctor"
-  .split(" ");
+const METHODS =
+  "submit revert wait land flush status log show stats report cancel pause resume doctor"
+    .split(" ");
 
 test("cli/ imports at most 10 files of src/landing", () => {
   const cli = join(import.meta.dirname, "../../cli");

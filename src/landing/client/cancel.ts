@@ -3,7 +3,7 @@ import * as z from "zod/mini";
 import { systemClock } from "../../platform/clock.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import { documentOfResult, withWarnings } from "../documents.ts";
-import { cancelTicket, isOnBranch } from "../lease/operator.ts";
+import { isOnBranch, requestCancel } from "../lease/operator.ts";
 import type { CancelDocument, ResultDocument } from "../schemas.ts";
 import { participantId } from "../submit/participant.ts";
 import { isSame } from "../outbox/matching.ts";
@@ -11,13 +11,8 @@ import type { Context } from "./context.ts";
 import type { Call } from "./options.ts";
 import { dependentsOfCancelled } from "./outbox/dependents.ts";
 import { stopRuns } from "./results.ts";
-import {
-  type LandingSession,
-  openSession,
-  outboxOrNull,
-  placeOfQueue,
-  warnOfWeave,
-} from "./session.ts";
+import { type LandingSession, outboxOrNull, placeOfQueue, warnOfWeave } from "./session.ts";
+import { openSessionOfTicket } from "./tickets/branch.ts";
 
 export const OPTIONS = z.object({});
 
@@ -28,7 +23,7 @@ export async function run(
   _options: unknown,
   ticket: number,
 ): Promise<Document> {
-  const session = await openSession(context);
+  const session = await openSessionOfTicket(context, ticket);
   const outcome = await cancelIn(context, session, ticket);
   let document: Document = typeof outcome === "string"
     ? { schema: "agentq.cancel/1", ticket, cancelled: outcome === "cancelled" }
@@ -47,7 +42,7 @@ export async function run(
 
 /**
  * Cancels a ticket and stops its checks on this machine.
- * @returns its result if it has one; `on-branch` if it has landed and only its result is missing
+ * @returns its result if it has one; `on-branch` if it has landed without a result so far, or the host is landing it
  */
 export async function cancelIn(
   context: Context,
@@ -58,14 +53,15 @@ export async function cancelIn(
   const { queue, snapshot } = session;
   if (await isOnBranch(queue, snapshot, ticket, signal)) return "on-branch";
   const options = { clock: systemClock, by: participantId(), signal };
-  const result = await cancelTicket(queue, snapshot, ticket, options);
+  const result = await requestCancel(queue, snapshot, ticket, options);
+  if (result === "announced") return "on-branch";
   await stopRuns(
     context,
     session,
     ({ first, last }) =>
-      last < snapshot.next || (result === null && first <= ticket && ticket <= last),
+      last < snapshot.next || (result === "cancelled" && first <= ticket && ticket <= last),
   );
-  if (result === null) {
+  if (result === "cancelled") {
     // The user knows of the cancellation. Mark it as reported, so that the next submit queues a new ticket.
     const outbox = await outboxOrNull(context);
     const place = placeOfQueue(context, queue);
@@ -73,5 +69,5 @@ export async function cancelIn(
       if (record.ticket === ticket && isSame(record, place)) outbox!.setReported(record, true);
     }
   }
-  return result ?? "cancelled";
+  return result;
 }

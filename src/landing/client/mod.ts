@@ -64,13 +64,15 @@ export interface Client {
   readonly init: QueueMethod<typeof import("./init.ts")>;
   /** Waits for a ticket's result, landing tickets meanwhile. */
   readonly wait: TicketMethod<typeof import("./wait.ts")>;
+  /** Queues a commit that undoes a landed ticket, and returns the new ticket's result. */
+  readonly revert: TicketMethod<typeof import("./revert.ts")>;
   /** Lands the queued tickets and returns their results, oldest first. */
   readonly land: QueueMethod<typeof import("./land.ts")>;
   /** Delivers the submissions in the outbox, or drops one. */
   readonly flush: QueueMethod<typeof import("./flush.ts")>;
   /** Reads the queue and this machine's submissions. */
   readonly status: QueueMethod<typeof import("./status.ts")>;
-  /** Returns results, newest first. */
+  /** Returns results, newest first. With `follow`, passes each new one to `onResult` until `signal` aborts. */
   readonly log: QueueMethod<typeof import("./log.ts")>;
   /** Returns a ticket and its result. */
   readonly show: TicketMethod<typeof import("./show.ts")>;
@@ -194,6 +196,7 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
     try: (options) => call(() => import("./try.ts"), 0, options),
     init: (options) => call(() => import("./init.ts"), 0, options),
     wait: (ticket, options) => call(() => import("./wait.ts"), ticket, options),
+    revert: (ticket, options) => call(() => import("./revert.ts"), ticket, options),
     land: (options) => call(() => import("./land.ts"), 0, options),
     flush: (options) => call(() => import("./flush.ts"), 0, options),
     status: (options) => call(() => import("./status.ts"), 0, options),

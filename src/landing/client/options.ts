@@ -26,6 +26,8 @@ export interface ResultDetails {
   readonly summary?: string;
   /** The flags that a suggested command needs to find this queue, with a leading space. */
   readonly queueFlags?: string | undefined;
+  /** For `log`: how many results the queue has. */
+  readonly total?: number;
   /** Everything that the document was computed from, or null if that is unknown. */
   readonly inputs?: () => readonly Input[] | null;
 }

@@ -4,24 +4,32 @@ import { systemClock } from "../../platform/clock.ts";
 import { pauseQueue } from "../lease/operator.ts";
 import type { ControlDocument } from "../schemas.ts";
 import { participantId } from "../submit/participant.ts";
-import { type Call, text } from "./options.ts";
-import { openSession, warnOfWeave } from "./session.ts";
+import { toAgentqError } from "./context.ts";
+import { type Call, flag, text } from "./options.ts";
+import { openSession, warnInto, warnOfWeave } from "./session.ts";
 
-export const OPTIONS = z.object({ reason: z.optional(text) });
+export const OPTIONS = z.object({ reason: z.optional(text), allowUrgent: flag });
 
 export async function run(
   context: Call<ControlDocument>,
-  { reason }: z.output<typeof OPTIONS>,
+  { reason, allowUrgent = false }: z.input<typeof OPTIONS>,
 ): Promise<ControlDocument> {
   const session = await openSession(context);
   const { queue, snapshot } = session;
   const paused = await pauseQueue(queue, snapshot, reason ?? null, {
     clock: systemClock,
+    allowUrgent,
     by: participantId(),
     signal: context.signal,
   });
   const branch = queue.names.branchName;
   const warnings = await warnOfWeave(context, session);
+  if (allowUrgent) {
+    const { whyNotUrgent } = await import("./tickets/urgent.ts");
+    // The pause is in force, so a failure here is only a warning too.
+    const problem = await whyNotUrgent(context, session).catch(toAgentqError);
+    if (problem) warnInto(context, warnings)(`${problem.message}. ${problem.hint}`);
+  }
   const document: ControlDocument = {
     schema: "agentq.control/1",
     branch,

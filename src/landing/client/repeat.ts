@@ -1,6 +1,6 @@
 /** Answers a repeated `submit` with the commit's earlier result instead of a new ticket. */
 import { withWarnings } from "../documents.ts";
-import { REASONS } from "../lander/result.ts";
+import { REASONS, tipOfResult } from "../lander/result.ts";
 import { isSame } from "../outbox/matching.ts";
 import type { Outbox } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
@@ -13,7 +13,7 @@ import { concludeResult, earlierResult } from "./results.ts";
 import { rememberResult } from "./rewrites/refusals.ts";
 import { type LandingSession, placeOfQueue } from "./session.ts";
 
-/** Reports the commit's landing or, with `includeRefusal`, its refusal under the same options. Null if there is none. */
+/** Reports the commit's landing or, with `includeRefusal`, its refusal on this tip with these options. Null if there is none. */
 export async function reportEarlier(
   context: Call<ResultDocument>,
   session: LandingSession,
@@ -31,6 +31,8 @@ export async function reportEarlier(
   if (!landed) {
     // A submission that is still recorded is resumed in the usual way.
     if (!includeRefusal || records.length > 0 || reason === REASONS.cancelled) return null;
+    // The verdict may be different on another tip.
+    if (tipOfResult(result.message) !== snapshot.tip) return null;
     const entry = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
     if (ignoredOptions(entry, request).length > 0) return null;
   }

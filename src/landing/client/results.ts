@@ -15,13 +15,21 @@ import { type Context, toAgentqError } from "./context.ts";
 import { isMergeRefusal } from "./rewrites/refusals.ts";
 import { type LandingSession, reaches, stateOrNull } from "./session.ts";
 
+const hasOvertaken = ({ message }: ResultEntry): boolean => message.agentq?.overtook !== undefined;
+
 /** Brings the clone and the local runs up to date with a result, and returns its document. */
 export async function concludeResult(
   context: Context,
   session: LandingSession,
   result: ResultEntry,
 ): Promise<ResultDocument> {
-  await stopRuns(context, session, ({ last }) => last <= result.message.ticket);
+  const { ticket } = result.message;
+  // The tickets that an urgent one overtook still need their runs.
+  await stopRuns(
+    context,
+    session,
+    ({ last }) => hasOvertaken(result) ? last === ticket : last <= ticket,
+  );
   await trackBranch(context, session);
   const warnings = await broughtAlong(context, session, result).catch((error) => {
     // The result must be reported even if its history cannot be read.
@@ -63,17 +71,19 @@ export async function stopRuns(
 /** How far the clocks of two machines may differ. */
 const CLOCK_SKEW_MS = 15 * 60_000;
 
-/** At most `limit` results, from `first` back to those that are older than a commit made at `seconds`. */
+/** The early results, then at most `limit` from `first` back to those older than a commit made at `seconds`. */
 async function* resultsSince(
   { signal }: Context,
-  { queue }: LandingSession,
+  { queue, snapshot: { early = [] } }: LandingSession,
   first: ResultEntry | null,
   seconds: number,
   limit: number,
 ): AsyncGenerator<ResultEntry> {
+  yield* early.toReversed();
   for (let at = first; at !== null && limit-- > 0;) {
     yield at;
-    if ((at.message.agentq?.endedAt ?? Infinity) < seconds * 1000 - CLOCK_SKEW_MS) return;
+    const isOlder = (at.message.agentq?.endedAt ?? Infinity) < seconds * 1000 - CLOCK_SKEW_MS;
+    if (isOlder && !hasOvertaken(at)) return;
     at = await queue.chains.before("done", at, signal, Math.min(limit + 1, 32)).catch((error) => {
       if (!isBehindGap(error)) throw error;
       return null;
@@ -97,7 +107,8 @@ async function broughtAlong(
     Infinity,
   );
   const warnings: string[] = [];
-  for await (const { message } of resultsSince(context, session, result, oldest, 33)) {
+  const newest = hasOvertaken(result) ? session.snapshot.done : result;
+  for await (const { message } of resultsSince(context, session, newest, oldest, 33)) {
     if (message.ticket === ticket || !brought.includes(message.candidate)) continue;
     if (message.landed) {
       // It was squashed or rebased, so the branch has these changes under other ids.
@@ -108,6 +119,7 @@ async function broughtAlong(
         ? "cancelled"
         : `refused (${message.reason})`;
       const commit = message.candidate.slice(0, 12);
+      brought = brought.filter((oid) => oid !== message.candidate);
       warnings.push(`this also landed ${commit} of ticket ${message.ticket}, which was ${fate}`);
     }
     if (brought.length === 0) break;

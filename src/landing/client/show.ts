@@ -1,12 +1,14 @@
 /** `show`: one ticket, its result and, on request, the log of its checks. */
 import * as z from "zod/mini";
 import { numberOf } from "../chain/chain.ts";
+import { findResult } from "../chain/early.ts";
 import { unknownTicket } from "../chain/snapshot.ts";
 import { documentOfTicket } from "../documents.ts";
 import { readControl } from "../lease/control.ts";
 import type { ShowDocument } from "../schemas.ts";
 import { type Call, flag } from "./options.ts";
-import { openSession, stateOrNull } from "./session.ts";
+import { stateOrNull } from "./session.ts";
+import { openSessionOfTicket } from "./tickets/branch.ts";
 
 export const OPTIONS = z.object({ log: flag });
 
@@ -15,13 +17,11 @@ export async function run(
   options: z.output<typeof OPTIONS>,
   number: number,
 ): Promise<ShowDocument> {
-  const { queue, snapshot } = await openSession(context, { cached: true });
+  const { queue, snapshot } = await openSessionOfTicket(context, number, { cached: true });
   if (number > numberOf(snapshot.queue)) throw unknownTicket(number, snapshot);
   const [ticket, result, control] = await Promise.all([
     queue.chains.find("queue", snapshot.queue!, number, context.signal),
-    number < snapshot.next
-      ? queue.chains.find("done", snapshot.done!, number, context.signal)
-      : null,
+    findResult(queue, snapshot, number, context.signal),
     readControl(queue, snapshot.lock, context.signal),
   ]);
   const document = documentOfTicket(ticket, result, snapshot, control);

@@ -2,7 +2,7 @@
 import type * as z from "zod/mini";
 import { numberOf } from "../chain/chain.ts";
 import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { documentOfCancelled, documentOfQueued } from "../documents.ts";
+import { documentOfCancelled, documentOfQueued, withWarnings } from "../documents.ts";
 import { anothersTicket, waitForTicket } from "../lander/wait-for-ticket.ts";
 import { isForQueue } from "../outbox/matching.ts";
 import { ticketOf } from "../submit/resume.ts";
@@ -17,12 +17,14 @@ import { deliverOutbox } from "./outbox/deliver.ts";
 import { concludeResult, stopRuns } from "./results.ts";
 import { rememberResult } from "./rewrites/refusals.ts";
 import {
+  afterInterruptedRun,
   isToBeCancelled,
   type LandingSession,
-  openSession,
   outboxOrNull,
   placeOfQueue,
+  warnInto,
 } from "./session.ts";
+import { openSessionOfTicket } from "./tickets/branch.ts";
 
 export const OPTIONS = waitOptions;
 
@@ -34,7 +36,7 @@ export async function run(
   context.rateLimitWaitMs = options.waitTimeout * 1000;
   const submissions = await outboxOrNull(context);
   const listed = await submissions?.list({ undelivered: true });
-  const session = await openSession(context, { cached: true });
+  const session = await openSessionOfTicket(context, ticket, { cached: true });
   const { queue } = session;
   const budget = { left: options.waitTimeout * 1000 };
   const { snapshot } = submissions
@@ -42,9 +44,12 @@ export async function run(
     : session;
   // Fail before waiting if the ticket number now belongs to another submission.
   if (submissions) await ownOf(context, session, submissions, snapshot, ticket);
+  const warnings: string[] = [];
+  const warn = warnInto(context, warnings);
   let waits = "";
   const result = await waitForTicket(queue, snapshot, ticket, {
     ...landerOptionsOf(context, options, session),
+    ...await afterInterruptedRun(context, session, warn),
     timeout: budget.left,
     onWaiting: (text) => waits = text,
     onNote: context.aside ?? context.progress.line,
@@ -55,15 +60,16 @@ export async function run(
     const what = { candidate, drops: agentq?.drops ?? [] };
     const cancelled = await isToBeCancelled(context, queue, ticket);
     if (cancelled) await stopRuns(context, session, ({ last }) => last === ticket);
-    const document = cancelled
+    const pending = cancelled
       ? documentOfCancelled(what, ticket)
       : documentOfQueued(what, ticket, "still queued", waits);
+    const document = withWarnings(pending, warnings);
     await context.report(document, { queueFlags: queue.options });
     return document;
   }
   const reported = submissions ? await ownOf(context, session, submissions, snapshot, ticket) : [];
   for (const record of reported) rememberResult(context.stateDirectory, record, result);
-  const document = await concludeResult(context, session, result);
+  const document = withWarnings(await concludeResult(context, session, result), warnings);
   suggestMerge(context, session, document);
   if (await context.report(document, { queueFlags: queue.options }) && reported.length > 0) {
     await forget(context, submissions!, reported);

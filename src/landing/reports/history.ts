@@ -60,15 +60,27 @@ export async function* pagesFrom<C extends NumberedChain>(
   }
 }
 
+/** The `count` results with the highest numbers, in pages. They include those of urgent tickets that `done` lacks. */
+export async function* resultPages(
+  chains: ChainReader,
+  { done, early = [] }: Snapshot,
+  count: number,
+  signal?: AbortSignal,
+): AsyncGenerator<ResultEntry[]> {
+  const ahead = early.toSorted((a, b) => numberOf(b) - numberOf(a)).slice(0, count);
+  if (ahead.length > 0) yield ahead;
+  yield* pagesFrom(chains, "done", done, count - ahead.length, signal);
+}
+
 /** The newest `count` finished tickets, newest first. */
 export async function* finishedTickets(
   chains: ChainReader,
-  { queue, done }: Snapshot,
+  snapshot: Snapshot,
   count: number,
   signal?: AbortSignal,
 ): AsyncGenerator<Finished> {
-  let lastRead = queue;
-  for await (const results of pagesFrom(chains, "done", done, count, signal)) {
+  let lastRead = snapshot.queue;
+  for await (const results of resultPages(chains, snapshot, count, signal)) {
     const old = results.filter(({ message }) => message.agentq?.submittedAt === undefined);
     const tickets = new Map<number, TicketEntry>();
     if (old.length > 0) {
@@ -82,7 +94,8 @@ export async function* finishedTickets(
   }
 }
 
-function finished(result: ResultEntry, ticket: TicketEntry | undefined): Finished {
+/** The facts of a result. Its ticket supplies those that an old result lacks. */
+export function finished(result: ResultEntry, ticket?: TicketEntry): Finished {
   const [own, asked] = [result.message.agentq, ticket?.message.agentq];
   return {
     result,

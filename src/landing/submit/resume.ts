@@ -5,6 +5,7 @@
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
+import { findResult } from "../chain/early.ts";
 import { isBehindGap } from "../chain/messages.ts";
 import { isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
@@ -60,9 +61,7 @@ export async function resume(
     : snapshot;
   const ticket = await ticketOf(queue, head, record, number, signal);
   if (ticket !== null) {
-    const result = number < snapshot.next
-      ? (await queue.chains.find("done", snapshot.done!, number, signal)).message
-      : null;
+    const result = (await findResult(queue, snapshot, number, signal))?.message;
     const isCancelled = result
       ? result.reason === REASONS.cancelled
       : (await readControl(queue, snapshot.lock, signal)).cancelled.includes(number);

@@ -5,6 +5,7 @@
 import { isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
+import { hasResult } from "../chain/early.ts";
 import { foundAfterStop, isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { mergeDuplicates } from "./duplicates.ts";
@@ -84,7 +85,7 @@ export async function submit(
     // Try offline records first, then outstanding ones (oldest first), then those with an unreported result (newest
     // first). Records from a clone that no longer exists come after all of this clone's own.
     const outstanding = (record: SubmissionRecord) =>
-      record.ticket === null || record.ticket >= snapshot.next;
+      record.ticket === null || !hasResult(snapshot, record.ticket);
     const ordered = (records: readonly SubmissionRecord[]) => [
       ...records.filter(isDue),
       ...records.filter((record) => outstanding(record) && !isDue(record)),

@@ -5,6 +5,7 @@ import { ticketOf } from "../../submit/resume.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import type { Context } from "../context.ts";
 import { type LandingSession, placeOfQueue } from "../session.ts";
+import { rememberBranch } from "../tickets/branch.ts";
 
 /** Finished records are deleted in one store commit once there are this many. */
 const FORGET_AFTER = 16;
@@ -36,6 +37,7 @@ export async function forget(
   records: readonly SubmissionRecord[],
 ): Promise<void> {
   try {
+    for (const record of records) rememberBranch(context.stateDirectory, record);
     await submissions.forget(records);
   } catch (error) {
     const message = error instanceof AgentqError ? error.message : String(error);

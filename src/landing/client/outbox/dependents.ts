@@ -5,6 +5,7 @@
 import { isAncestor } from "../../../git/history/history.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
+import { hasResult } from "../../chain/early.ts";
 import { readControl } from "../../lease/control.ts";
 import { isForQueue, mayBeSame } from "../../outbox/matching.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
@@ -30,6 +31,7 @@ export async function dependentsOfCancelled(
     const { cancelled } = await readControl(queue, snapshot.lock, signal);
     for (const { message: other } of await oldestTickets(queue, snapshot, MAX_TICKETS, signal)) {
       if (other.ticket === ticket || cancelled.includes(other.ticket)) continue;
+      if (hasResult(snapshot, other.ticket)) continue;
       if (!contains(context.repositoryOrNull(), other.candidate, candidate)) continue;
       const cancel = `agentq cancel ${other.ticket}${queue.options ?? ""}`;
       warnings.push(

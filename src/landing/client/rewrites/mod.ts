@@ -4,6 +4,7 @@
  *   the earlier commit is…                    `submit`…
  *   in the outbox                             drops that submission
  *   waiting in the queue                      cancels its ticket
+ *   either, and rebased without a change      also queues its copy, ahead of the candidate
  *   landed                                    says so
  *   refused for a conflict or by the gate     names it in `replaces`, so that the gate judges the rewrite as a merge
  *
@@ -13,6 +14,7 @@ import { isAgentqError } from "../../../errors.ts";
 import { isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import { numberOf } from "../../chain/chain.ts";
+import { findResult, hasResult } from "../../chain/early.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { isForQueue, isOwn, type SubmitPlace } from "../../outbox/matching.ts";
 import { ticketOf, withdraw } from "../../submit/resume.ts";
@@ -45,6 +47,7 @@ export interface Rewriting extends Search {
 
 /** How many finished submissions are examined whose results this clone has not read. */
 const MAX_UNREAD = 8;
+const REPLACED = "this commit replaces it";
 const HAS_LANDED = "but that has already landed. Its changes stay on the branch. " +
   "To undo any of them, run agentq sync and submit a new commit.";
 
@@ -55,12 +58,17 @@ export async function replaceEarlier(
   const { context, candidate, again, replace } = given;
   const upstream = upstreamOf(given);
   const rewritten = rewrittenBy(context, candidate, upstream);
-  const tickets = new Set(replace === undefined ? [] : [replace]);
+  const tickets = new Map(replace === undefined ? [] : [[replace, REPLACED]]);
   const unreported = new Set<Oid>();
   for (const record of again ? [] : await superseded(given, rewritten, upstream)) {
-    const ticket = await dropOrFindTicket(given, record);
+    const { requeueRebased } = await import("./requeue.ts");
+    // The copy is saved first, so that a crash cannot lose both.
+    const copy = upstream !== null && record.ticket !== replace &&
+      await requeueRebased(given, record, upstream).catch(ifMissing);
+    const why = copy ? `it was rebased; ${copy.slice(0, 12)} is queued in its place` : REPLACED;
+    const ticket = await dropOrFindTicket(given, record, why);
     if (ticket === null) continue;
-    tickets.add(ticket);
+    tickets.set(ticket, why);
     unreported.add(record.candidate);
   }
   if (upstream !== null) await warnOfLandedAmend(given, upstream, rewritten, unreported);
@@ -161,11 +169,12 @@ async function superseded(
 async function dropOrFindTicket(
   { context, outbox, session, warn }: Rewriting,
   record: SubmissionRecord,
+  why: string,
 ): Promise<number | null> {
   const { signal } = context;
   const commit = record.candidate.slice(0, 12);
   if (await withdraw(session?.queue ?? null, record, { submissions: outbox, signal })) {
-    warn(`dropped ${commit} from the outbox, because this commit replaces it`);
+    warn(`dropped ${commit} from the outbox, because ${why}`);
     return null;
   }
   let { ticket } = record;
@@ -185,12 +194,13 @@ async function dropOrFindTicket(
   return ticket;
 }
 
+/** @param tickets maps each ticket to the reason for cancelling it */
 async function cancelAll(
   { context, session, warn }: Rewriting,
-  tickets: ReadonlySet<number>,
+  tickets: ReadonlyMap<number, string>,
 ): Promise<LandingSession | null> {
   if (session === null) {
-    for (const ticket of tickets) {
+    for (const ticket of tickets.keys()) {
       warn(
         `this commit replaces ticket ${ticket}, which can still land. ` +
           `When the origin is reachable, run agentq cancel ${ticket}`,
@@ -201,11 +211,11 @@ async function cancelAll(
   const { cancelIn } = await import("../cancel.ts");
   const { dependentsOfCancelled } = await import("../outbox/dependents.ts");
   const cancelled: number[] = [];
-  for (const ticket of tickets) {
+  for (const [ticket, why] of tickets) {
     const outcome = await cancelIn(context, session, ticket);
     if (outcome === "cancelled") {
       cancelled.push(ticket);
-      warn(`cancelled ticket ${ticket}, because this commit replaces it`);
+      warn(`cancelled ticket ${ticket}, because ${why}`);
     } else if (outcome === "on-branch" || outcome.message.landed) {
       warn(`this commit replaces ticket ${ticket}, ${HAS_LANDED}`);
     }
@@ -231,8 +241,11 @@ async function refusedOriginal(
       await repeatsChanges(repository, candidate, earlier, tip));
 
   // After `--no-wait`, nobody may have asked for the result.
-  const next = session?.snapshot.next ?? 0;
-  const finished = next === 0 ? [] : await outbox?.list({ before: next }) ?? [];
+  const isFinished = ({ ticket }: SubmissionRecord): boolean =>
+    ticket !== null && session !== null && hasResult(session.snapshot, ticket);
+  const { next = 0, early = [] } = session?.snapshot ?? {};
+  const before = Math.max(next, ...early.map((entry) => numberOf(entry) + 1));
+  const finished = before === 0 ? [] : (await outbox?.list({ before }) ?? []).filter(isFinished);
   for (const record of finished.filter((one) => isOurs(one, place)).slice(-MAX_UNREAD)) {
     const isRelevant = record.replaces
       ? recentRefusals(state, place).some(({ original }) =>
@@ -242,8 +255,8 @@ async function refusedOriginal(
         await isRewritten(record.candidate, record.ticket!);
     if (!isRelevant) continue;
     const { queue, snapshot } = session!;
-    const result = await queue.chains.find("done", snapshot.done!, record.ticket!, signal);
-    if (result.message.candidate === record.candidate) rememberResult(state, record, result);
+    const result = await findResult(queue, snapshot, record.ticket!, signal);
+    if (result?.message.candidate === record.candidate) rememberResult(state, record, result);
   }
 
   for (const { ticket, candidate: refused, original, tip } of recentRefusals(state, place)) {
@@ -255,7 +268,7 @@ async function refusedOriginal(
     // Work that is stacked on a waiting replacement is not another replacement.
     const isStacked = (await outbox?.list() ?? []).some((one) =>
       isOurs(one, place) && one.replaces?.ticket === original.ticket &&
-      (one.ticket ?? next) >= next && one.candidate !== candidate &&
+      !isFinished(one) && one.candidate !== candidate &&
       contains(context, candidate, one.candidate)
     );
     if (!isStacked) return original;

@@ -1,0 +1,165 @@
+/** The flags that several landing commands share. */
+import type { FlagSpec } from "../args/spec.ts";
+
+export const WAIT_FLAGS: readonly FlagSpec[] = [
+  {
+    name: "wait-timeout",
+    kind: "seconds",
+    value: "S",
+    default: "3600",
+    description: "stop waiting after S seconds and exit 3; the ticket stays queued",
+  },
+  {
+    name: "no-detach",
+    kind: "boolean",
+    description: "stop running checks when this command ends, instead of letting them finish",
+  },
+];
+
+export const LANDER_FLAGS: readonly FlagSpec[] = [
+  {
+    name: "lease-ttl",
+    kind: "seconds",
+    value: "S",
+    default: "120",
+    min: 0.1,
+    description: "take over the lock if its holder has not renewed it for S seconds",
+  },
+  {
+    name: "poll",
+    kind: "seconds",
+    value: "S",
+    min: 0.01,
+    description:
+      "read the origin every S seconds while waiting (default: 1, less often while a network origin is idle)",
+  },
+  {
+    name: "jobs",
+    kind: "integer",
+    value: "N",
+    default: "1",
+    min: 0,
+    description: "run at most N checks at once for this state directory; 0 runs none",
+  },
+  {
+    name: "no-ticket-commands",
+    kind: "boolean",
+    description: "do not run tickets' --verify-cmd on this machine; leave those tickets to others",
+  },
+];
+
+export const SUBMIT_FLAGS: readonly FlagSpec[] = [
+  {
+    name: "message",
+    short: "m",
+    kind: "text",
+    value: "MSG",
+    argvOnly: true,
+    description: "commit all changes with this message first, as agentq commit does",
+  },
+  {
+    name: "no-verify",
+    kind: "boolean",
+    argvOnly: true,
+    description: "with -m, skip the commit hooks",
+  },
+  {
+    name: "candidate",
+    kind: "text",
+    value: "REV",
+    description: "the commit to land (default: HEAD)",
+  },
+  {
+    name: "verify-cmd",
+    kind: "text",
+    value: "CMD",
+    description: "a shell command to run on the merged files; the commit lands only if it exits 0",
+  },
+  {
+    name: "verify-timeout",
+    kind: "seconds",
+    value: "S",
+    default: "1800",
+    min: 0.001,
+    description: "stop the verify command after S seconds",
+  },
+  ...WAIT_FLAGS,
+  ...LANDER_FLAGS,
+  {
+    name: "attempts",
+    kind: "integer",
+    value: "N",
+    default: "3",
+    min: 1,
+    description: "how many times to try a step that fails with a transient error",
+  },
+  {
+    name: "title",
+    kind: "text",
+    value: "T",
+    description: "the subject of the merge or squash commit",
+  },
+  {
+    name: "drop",
+    kind: "text",
+    value: "PATH…",
+    multiple: true,
+    description: "discard other people's changes to these paths on purpose (globs allowed)",
+  },
+  {
+    name: "accept",
+    kind: "text",
+    value: "ID…",
+    multiple: true,
+    argvOnly: true,
+    description:
+      "accept these findings from a refusal: the lines they list are discarded on purpose",
+  },
+  {
+    name: "urgent",
+    kind: "boolean",
+    argvOnly: true,
+    description: "go ahead of ordinary tickets; the gate and the checks still apply",
+  },
+  {
+    name: "allow-protected",
+    kind: "boolean",
+    argvOnly: true,
+    description: 'allow changes to the paths that "protect" lists in agentq.json',
+  },
+  {
+    name: "no-wait",
+    kind: "boolean",
+    description: "queue the commit and exit without waiting",
+  },
+  {
+    name: "offline",
+    kind: "boolean",
+    description:
+      "if the origin is unreachable, save the submission in the outbox (exit 3 unless --no-wait)",
+  },
+  {
+    name: "create-branch",
+    kind: "boolean",
+    description: "create the branch from this commit if the origin does not have it",
+  },
+  {
+    name: "again",
+    kind: "boolean",
+    description:
+      "queue a new ticket, and keep any waiting ticket of this commit or of one that it amends or rebases",
+  },
+  {
+    name: "replace",
+    kind: "integer",
+    value: "N",
+    min: 0,
+    argvOnly: true,
+    description: "cancel ticket N, which this commit replaces",
+  },
+  {
+    name: "idempotent",
+    kind: "boolean",
+    description: "if the commit has already landed, print that result and exit 0",
+  },
+];

@@ -1,0 +1,80 @@
+/** `revert`: queues a commit that undoes a landed ticket, then goes on like `submit`. */
+import * as z from "zod/mini";
+import { AgentqError } from "../../errors.ts";
+import { numberOf } from "../chain/chain.ts";
+import { findResult } from "../chain/early.ts";
+import { NO_TIP } from "../chain/messages.ts";
+import { unknownTicket } from "../chain/snapshot.ts";
+import type { ResultDocument } from "../schemas.ts";
+import { prepareRequest } from "./candidate.ts";
+import type { Call } from "./options.ts";
+import { type LandingSession, openSession, warnInto } from "./session.ts";
+import { OPTIONS as SUBMIT_OPTIONS, submitPrepared } from "./submit.ts";
+import { assertBranchIsClear, ownBranches, whichBranch } from "./tickets/branch.ts";
+import { revertCommit, type Reverted } from "./tickets/revert-commit.ts";
+
+export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
+  candidate: true,
+  pr: true,
+  noVerify: true,
+  offline: true,
+  createBranch: true,
+});
+
+export async function run(
+  context: Call<ResultDocument>,
+  { message, ...given }: z.output<typeof OPTIONS>,
+  ticket: number,
+): Promise<ResultDocument> {
+  context.repository();
+  context.rateLimitWaitMs = given.noWait ? 0 : given.waitTimeout * 1000;
+  const session = await openSession(context);
+  const { queue } = session;
+  const { branchName } = queue.names;
+  await assertBranchIsClear(context, queue);
+  // People also revert the tickets of others, so this clone's own ticket does not settle which one is meant.
+  const other = (await ownBranches(context, ticket)).find((one) => one && one !== branchName);
+  if (other) {
+    throw whichBranch(`this clone's ticket ${ticket} is for the branch ${other}`, [
+      other,
+      branchName,
+    ]);
+  }
+
+  const reverted = await landingOf(session, ticket, context.signal);
+  const { commit, isRepeat } = await revertCommit(context, session, reverted, message);
+  const options = SUBMIT_OPTIONS.parse({ ...given, candidate: commit });
+  const warnings: string[] = [];
+  const { request } = await prepareRequest(context, options, warnInto(context, warnings));
+  const conflictAdvice =
+    `later changes conflict with the revert of ticket ${ticket}, and no merge was started here. ` +
+    "Revert those tickets first, or run agentq sync, undo the change by hand and submit that.";
+  return await submitPrepared(context, options, {
+    request,
+    isRepeat,
+    warnings,
+    session,
+    conflictAdvice,
+  });
+}
+
+/** @throws `ticket-unknown`, `nothing-to-revert` */
+async function landingOf(
+  { queue, snapshot }: LandingSession,
+  ticket: number,
+  signal: AbortSignal,
+): Promise<Reverted> {
+  if (ticket > numberOf(snapshot.queue)) throw unknownTicket(ticket, snapshot);
+  const result = await findResult(queue, snapshot, ticket, signal);
+  if (result === null) {
+    throw new AgentqError("nothing-to-revert", `ticket ${ticket} has not landed yet`, {
+      hint: `To keep it from landing, run agentq cancel ${ticket}${queue.options ?? ""}.`,
+    });
+  }
+  const { landed, tip, reason, agentq } = result.message;
+  if (!landed || tip === NO_TIP) {
+    const why = landed ? "created the branch" : `did not land: ${reason}`;
+    throw new AgentqError("nothing-to-revert", `ticket ${ticket} ${why}`);
+  }
+  return { ticket, before: tip, landed, subject: agentq?.subject };
+}

@@ -1,1 +1,0 @@
-export * from "../outbox/in-flight.ts";
