@@ -12,6 +12,11 @@ import { scenario } from "../harness/scenario.ts";
 const agentOf = (files: Record<string, string>) =>
   makeAgent(makeOrigin({ files }), { env: { PATH: "/usr/bin:/bin" } });
 
+const cached = (pattern) => ({
+  ".gitignore": pattern,
+  "agentq.json": JSON.stringify({ cache: [pattern] }),
+});
+
 let commits = 0;
 async function submit(agent: Agent, check: string, status = 0): Promise<void> {
   agentCommit(agent, { note: `${commits++}` });
@@ -19,7 +24,7 @@ async function submit(agent: Agent, check: string, status = 0): Promise<void> {
 }
 
 scenario("each version of a file gets a different mtime in whole seconds", async () => {
-  const origin = makeOrigin({ files: { ".gitignore": "seen\n" } });
+  const origin = makeOrigin({ files: cached("seen") });
   const agent = makeAgent(origin, { env: { PATH: "/usr/bin:/bin" } });
   const check = 'now=$(stat -c %Y limit) && test "$now" != "$(cat seen)" && echo $now >seen';
   for (let i = 0; i < 5; i++) {
@@ -31,7 +36,7 @@ scenario("each version of a file gets a different mtime in whole seconds", async
 });
 
 scenario("a deleted directory's ignored files are removed, and other caches stay", async () => {
-  const agent = agentOf({ ".gitignore": "cache/\n", "p/a/x": "", "p/b/x": "", "p/b/y": "" });
+  const agent = agentOf({ ...cached("cache/"), "p/a/x": "", "p/b/x": "", "p/b/y": "" });
   await submit(agent, "for d in . p/a p/b; do mkdir $d/cache && touch $d/cache/c; done");
   git(agent.dir, "rm", "-q", "p/a/x", "p/b/x");
   await submit(agent, "test ! -e p/a && test -e p/b/cache/c && test -e cache/c");
@@ -114,7 +119,7 @@ scenario(
 );
 
 scenario("an ignored directory keeps its cache though a file in it is tracked", async () => {
-  const agent = agentOf({ ".gitignore": "build/\n" });
+  const agent = agentOf(cached("build/"));
   write(agent.dir, "build/.gitkeep", "");
   git(agent.dir, "add", "-f", "build");
   await submit(agent, "mkdir build/sub && touch build/a.o build/sub/b.o stray");

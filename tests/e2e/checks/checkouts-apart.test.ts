@@ -86,13 +86,13 @@ scenario("landers of one clone with different states don't share a worktree", as
 });
 
 scenario("a new clone at the same path does not inherit the old clone's check caches", async () => {
-  const origin = makeOrigin({ files: { ".gitignore": "cache\n" } });
+  const origin = makeOrigin({ files: { ".gitignore": "node_modules\n" } });
   const agent = makeAgent(origin);
-  await land(agent, "touch cache");
-  await land(agent, "test -e cache");
+  await land(agent, "touch node_modules");
+  await land(agent, "test -e node_modules");
   fs.rmSync(agent.dir, { recursive: true });
   git(dirname(agent.dir), "clone", "-q", origin.dir, agent.dir);
-  await land(agent, "test ! -e cache");
+  await land(agent, "test ! -e node_modules");
   assert.equal(pools(agent.state).length, 1);
 });
 

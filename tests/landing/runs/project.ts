@@ -13,10 +13,13 @@ export function project(files = {}) {
   git("/", "clone", "-q", "--bare", seed, origin);
   git("/", "clone", "-q", origin, clone);
   let count = 0;
-  /** Pushes a commit on `base` that the clone does not have. */
+  /** Pushes a commit on `base` that the clone does not have. Null removes a file. */
   function candidate(changed = { [`f${count}`]: `${count}\n` }) {
     git(seed, "reset", "-q", "--hard", base);
-    const oid = commit(seed, `candidate ${count}`, changed);
+    const entries = Object.entries(changed);
+    for (const [path, text] of entries) if (text === null) git(seed, "rm", "-q", path);
+    const written = Object.fromEntries(entries.filter(([, text]) => text !== null));
+    const oid = commit(seed, `candidate ${count}`, written);
     git(seed, "push", "-q", origin, `HEAD:refs/candidates/${count++}`);
     return oid;
   }

@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseBranchConfig } from "../../../src/landing/checks/branch-config.ts";
+import { listChecks } from "../../../src/landing/checks/check-list.ts";
+import { environmentWarnings } from "../../../src/landing/checks/environment-warnings.ts";
+import { pathMatcher } from "../../../src/landing/checks/path-patterns.ts";
+import { tempDir, write } from "../../helpers/git.ts";
+import { ticketFor } from "./setting.ts";
+
+const parse = (settings) => parseBranchConfig(Buffer.from(JSON.stringify(settings)));
+const idsOf = (settings) =>
+  listChecks(ticketFor(1, "c", "b $AGENTQ_TICKET"), parse(settings)).map(({ id }) => id);
+const verify = [{ run: "a" }];
+
+test("a file that 0.2.0 accepts stays valid, and its checks keep their ids", () => {
+  const settings = {
+    verify: ["a", "a $AGENTQ_TICKET"],
+    setup: { run: "x" },
+    cache: ["x"],
+    protect: true,
+  };
+  assert.deepEqual(idsOf(settings), ["7507c07d26659be5", "9435a07eaa8ffff1", "239a3d5edf1a3f9a"]);
+  const [setup, protect] = parse(settings).warnings;
+  assert.match(setup, /^"setup" in agentq.json is ignored.*as an object/);
+  assert.match(protect, /^"protect" in agentq.json is ignored.*not a list/);
+});
+
+test("a check's id covers its setup, cache and time limit", () => {
+  const variants = [{}, { cache: [] }, { setup: { run: "x" } }, { setup: { run: "y" } }, {
+    verify: { run: "a", timeout: 1 },
+  }];
+  assert.equal(
+    new Set(variants.map((more) => idsOf({ verify, ...more })[0])).size,
+    variants.length,
+  );
+});
+
+test("a wrong or newer setting is named", () => {
+  const hosted = { host: "gitea", checks: [] };
+  for (
+    const [settings, message] of [
+      [{ requires: "0.100", method: "later" }, /requires agentq 0.100 or later/],
+      [{ verify: ["a", { later: 1 }] }, /unknown field "later" in "verify.1".*upgrade/],
+      [{ verify: [{ run: "a", paths: ["!docs"] }] }, /"verify.0.paths".*matches nothing/],
+      [{ verify: [{ run: "a", paths: ["./src"] }] }, /"verify.0.paths.0".*matches nothing/],
+      [{ verify, protected: [] }, /did you mean "protect"/],
+      [{ verify, setup: "npm ci" }, /"setup" is "npm ci", which is not \{"run"/],
+      [{ verify: [hosted], sign: true }, /both "sign" and a hosted check/],
+      [{ verify: [hosted, { ...hosted, host: "github" }] }, /more than one host/],
+    ]
+  ) assert.throws(() => parse(settings), { code: "pins-invalid", message });
+  assert.equal(parse({ verify, requires: "0.2.9" }).requires, "0.2.9");
+});
+
+test("the last matching pattern wins, also below a matched folder", () => {
+  const matches = pathMatcher(["src/", "!*.md", "/src/keep"]);
+  const paths = ["src", "src/a", "x/src/a", "src/a.md", "src/keep/a.md", "a"];
+  assert.deepEqual(paths.filter((path) => matches(path)), ["src/a", "x/src/a", "src/keep/a.md"]);
+});
+
+test("an environment that loads the clone's sources gives a warning", () => {
+  const top = tempDir();
+  const warnings = (env) =>
+    environmentWarnings({ workTree: top, commonDir: `${top}/.git` }, env).join();
+  const VIRTUAL_ENV = `${top}/.venv`;
+  const packages = `${VIRTUAL_ENV}/lib/python3.12/site-packages`;
+  write(packages, "other.pth", `${top}-other\n${packages}/a.egg\n`);
+  assert.equal(warnings({ VIRTUAL_ENV, PYTHONPATH: "src", NODE_PATH: `${top}/node_modules` }), "");
+  assert.match(warnings({ PYTHONPATH: `/opt:${top}/src` }), /^PYTHONPATH points into this clone/);
+  write(packages, "__editable___shop_finder.py", `MAPPING = {'shop': '${top}/shop'}\n`);
+  assert.match(warnings({ VIRTUAL_ENV }), /editable install of this clone/);
+});
