@@ -74,6 +74,11 @@ export const REPOSITORY_ERRORS = {
       "Edit those files to keep both sides' changes and remove the markers, or run agentq sync --abort.",
     exit: 1,
   },
+  "conflict-unresolved": {
+    hint:
+      "Put the right version of each file in place, or regenerate it. Then run agentq commit and agentq submit.",
+    exit: 1,
+  },
   "hook-failed": {
     hint: "Fix what the hook reports, or skip the hooks with --no-verify.",
     exit: 1,

@@ -10,6 +10,8 @@ import type { Repository } from "../repository/repository.ts";
 import type { Oid } from "../types.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
 
+const REGENERATING = "agentq-regenerating";
+
 export interface MergeState {
   /** The commit at HEAD, which does not move. */
   readonly ours: Oid;
@@ -58,6 +60,18 @@ export function readMergeMessage(gitDir: string, config: GitConfig): string {
     .join("\n");
 }
 
+/** Records that the conflicted files of the merge with `theirs` are being regenerated. Null removes the record. */
+export function setRegenerating({ gitDir }: Repository, theirs: Oid | null): void {
+  const path = join(gitDir, REGENERATING);
+  if (theirs === null) writingTo(path, () => fs.rmSync(path, { force: true }));
+  else writeSynced(path, theirs);
+}
+
+/** True if regenerating has begun and not ended. The conflicted files then only look resolved. */
+export function isRegenerating({ gitDir }: Repository, theirs: Oid): boolean {
+  return readStateFile(gitDir, REGENERATING) === theirs;
+}
+
 function readStateFile(gitDir: string, name: string): string {
   try {
     return fs.readFileSync(join(gitDir, name), "utf8");
@@ -69,7 +83,7 @@ function readStateFile(gitDir: string, name: string): string {
 
 /** Ends the merge in progress. MERGE_HEAD goes first, because the other files mean nothing without it. */
 export function clearMergeState(repository: Repository): void {
-  for (const name of ["MERGE_HEAD", "MERGE_MSG", "MERGE_MODE", "MERGE_RR"]) {
+  for (const name of ["MERGE_HEAD", "MERGE_MSG", "MERGE_MODE", "MERGE_RR", REGENERATING]) {
     const path = join(repository.gitDir, name);
     writingTo(path, () => fs.rmSync(path, { force: true }));
   }

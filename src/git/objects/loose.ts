@@ -9,6 +9,7 @@ import {
   accessSync,
   chmodSync,
   closeSync,
+  fstatSync,
   fsyncSync,
   openSync,
   readdirSync,
@@ -24,11 +25,16 @@ import { AgentqError } from "../../errors.ts";
 import { nodeZlib } from "../../platform/builtins.ts";
 import { deflate, inflateWholeQuickly } from "../../platform/compress.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
-import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "./object-size.ts";
+import { type ChunkedBlob, deflateBlob } from "./chunked-blob.ts";
+import { MAX_OBJECT, objectTooLarge } from "./object-size.ts";
 import type { ObjectType, Oid, RawObject } from "../types.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
 
 const HEADER = /^(commit|tree|blob|tag) (0|[1-9][0-9]*)$/;
+
+const MAX_HEADER_BYTES = 32;
+/** A file up to this size inflates to 64 MiB at most. The header of a larger one is checked before it is read. */
+const UNCHECKED_BYTES = 64 * 1024;
 
 function looseObjectPath(objectsDir: string, oid: Oid): string {
   return `${objectsDir}/${oid.slice(0, 2)}/${oid.slice(2)}`;
@@ -53,7 +59,7 @@ const isMissing = (cause: unknown) =>
   ["ENOENT", "ENOTDIR"].includes((cause as { code?: string }).code ?? "");
 
 function parseHeader(data: Buffer, oid: Oid, path: string) {
-  const nul = data.subarray(0, 32).indexOf(0);
+  const nul = data.subarray(0, MAX_HEADER_BYTES).indexOf(0);
   const match = nul < 0 ? null : HEADER.exec(data.toString("latin1", 0, nul));
   if (!match) throw corrupt(oid, path, "has a malformed header");
   return { type: match[1] as ObjectType, size: Number(match[2]), start: nul + 1 };
@@ -63,20 +69,36 @@ function parseHeader(data: Buffer, oid: Oid, path: string) {
 export function readLoose(objectsDir: string, oid: Oid): RawObject | null {
   const path = looseObjectPath(objectsDir, oid);
   let file: Buffer;
+  let limits = {};
   try {
-    file = readFileSync(path);
+    const fd = openSync(path, "r");
+    try {
+      const stored = fstatSync(fd).size;
+      if (stored > UNCHECKED_BYTES) {
+        const size = statLoose(objectsDir, oid)?.size;
+        if (size === undefined) return null;
+        if (size > MAX_OBJECT) throw objectTooLarge(size, { oid });
+        if (stored > 2 * size + UNCHECKED_BYTES) throw corrupt(oid, path, "has the wrong size");
+        // One output buffer for the whole object also saves joining the pieces.
+        limits = {
+          maxOutputLength: size + MAX_HEADER_BYTES,
+          chunkSize: size + 2 * MAX_HEADER_BYTES,
+        };
+      }
+      file = readFileSync(fd);
+    } finally {
+      closeSync(fd);
+    }
   } catch (cause) {
     if (isMissing(cause)) return null;
-    refuseTooLarge(objectsDir, oid);
-    throw ioError(path, cause);
+    throw cause instanceof AgentqError ? cause : ioError(path, cause);
   }
-  if (file.length * MAX_INFLATION > MAX_OBJECT) refuseTooLarge(objectsDir, oid);
   let data = inflateWholeQuickly(file);
   if (data === null) {
     let consumed: number;
     try {
       // The types of `info` are missing from @types/node: it returns the engine beside the buffer.
-      const result = nodeZlib().inflateSync(file, { info: true }) as unknown as {
+      const result = nodeZlib().inflateSync(file, { info: true, ...limits }) as unknown as {
         buffer: Buffer;
         engine: { bytesWritten: number };
       };
@@ -90,11 +112,6 @@ export function readLoose(objectsDir: string, oid: Oid): RawObject | null {
   const { type, size, start } = parseHeader(data, oid, path);
   if (data.length - start !== size) throw corrupt(oid, path, "has the wrong size");
   return { type, data: data.subarray(start) };
-}
-
-function refuseTooLarge(objectsDir: string, oid: Oid): void {
-  const size = statLoose(objectsDir, oid)?.size ?? 0;
-  if (size > MAX_OBJECT) throw objectTooLarge(size, { oid });
 }
 
 /** Reads the type and size from a loose object's header. Returns null if the file does not exist. */
@@ -193,6 +210,13 @@ function openBelow(directory: string, path: string, made: () => void): number {
   }
 }
 
+function deflateObject({ type, data }: RawObject): Buffer {
+  return deflate(
+    Buffer.concat([Buffer.from(`${type} ${data.length}\0`), data]),
+    data.length > 1024 * 1024 ? 1 : 6,
+  );
+}
+
 /**
  * Writes objects as a batch. It writes all temporary files, syncs them, renames them, and then syncs each directory
  * once. `sharedMode` holds the permission bits that `core.sharedRepository` adds.
@@ -200,14 +224,14 @@ function openBelow(directory: string, path: string, made: () => void): number {
  */
 export function writeLoose(
   objectsDir: string,
-  objects: readonly LooseObject[],
+  objects: readonly (LooseObject | ChunkedBlob)[],
   sharedMode = 0,
 ): void {
   const pending: { temp: string; path: string; fd: number }[] = [];
   const directories = new Set<string>();
   try {
-    for (const { oid, type, data } of objects) {
-      const path = looseObjectPath(objectsDir, oid);
+    for (const object of objects) {
+      const path = looseObjectPath(objectsDir, object.oid);
       const directory = path.slice(0, objectsDir.length + 3);
       if (!directories.has(directory)) removeAbandoned(directory, ["tmp_obj_"]);
       const temp = temporaryPath(directory, "tmp_obj_");
@@ -218,11 +242,9 @@ export function writeLoose(
       pending.push({ temp, path, fd });
       directories.add(directory);
       if (sharedMode) chmodSync(temp, 0o400 | (sharedMode & 0o444));
-      const file = deflate(
-        Buffer.concat([Buffer.from(`${type} ${data.length}\0`), data]),
-        data.length > 1024 * 1024 ? 1 : 6,
-      );
-      for (let done = 0; done < file.length;) done += writeSync(fd, file, done);
+      for (const piece of "chunks" in object ? deflateBlob(object) : [deflateObject(object)]) {
+        for (let done = 0; done < piece.length;) done += writeSync(fd, piece, done);
+      }
     }
     for (const { fd } of pending) fsyncSync(fd);
     for (const entry of pending) {

@@ -18,6 +18,7 @@ import {
 } from "./loose.ts";
 import { createBoundedCache } from "./bounded-cache.ts";
 import { type CommitGraph, type CommitInfo, openCommitGraph } from "../history/commit-graph.ts";
+import type { ChunkedBlob } from "./chunked-blob.ts";
 import { parseCommitLinks } from "./commit.ts";
 import { namingObject } from "./object-size.ts";
 import { hashObject } from "./oid.ts";
@@ -69,6 +70,8 @@ export interface ObjectStore extends FetchTarget {
    * unreferenced objects on disk. Nothing may refer to the objects until the outermost batch has returned.
    */
   batch<T>(work: () => T): T;
+  /** Stores a large blob at once, even inside a batch. @throws `work-tree-dirty` if its content has changed */
+  writeChunked(blob: ChunkedBlob): void;
   /** Closes descriptors and drops caches; the next read opens them again. */
   close(): void;
 }
@@ -258,6 +261,9 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
         if (pendingBytes > BATCH_BYTES) flush();
       } else writeLoose(objectsDir, [{ oid, type, data }], options.sharedMode?.() ?? 0);
       return oid;
+    },
+    writeChunked(blob) {
+      if (!freshen(blob.oid)) writeLoose(objectsDir, [blob], options.sharedMode?.() ?? 0);
     },
     batch<T>(work: () => T): T {
       if (pending) return work();

@@ -18,6 +18,7 @@ import { lfsPointer } from "../objects/lfs-pointer.ts";
 import { hashObject } from "../objects/oid.ts";
 import { isGitlinkMode, isSymlinkMode, MODE } from "../objects/tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { chunkedFile, LARGE_FILE_BYTES } from "./large-file.ts";
 import type { WorkTree } from "./work-tree.ts";
 import type { WorkTreeSettings } from "./work-tree-settings.ts";
 
@@ -113,6 +114,13 @@ function compareContent(
   if (stat.isSymbolicLink()) {
     const target = files.readLink(entry.path);
     return hashObject("blob", target) === entry.oid ? same : { state: "modified" };
+  }
+  if (stat.size > LARGE_FILE_BYTES) {
+    const conversion = conversionFor(attributes.of(entry.path), settings.eol);
+    const blob = context.exact && !convertsNothing(conversion)
+      ? null
+      : chunkedFile(files, entry.path, Number(stat.size), conversion);
+    if (blob !== null) return blob.oid === entry.oid ? same : { state: "modified" };
   }
   const content = files.readFile(entry.path);
   const identical = hashObject("blob", content) === entry.oid;

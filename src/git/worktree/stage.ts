@@ -1,27 +1,37 @@
 /** Computes the index that `git add -A` would produce, and stores the new blobs. */
 import type { BigIntStats } from "node:fs";
 import { AgentqError } from "../../errors.ts";
+import { releaseBuffers } from "../../platform/memory.ts";
 import { newEntry } from "../checkout/checkout-plan.ts";
 import { isRacy, statData, type Timestamp, UNKNOWN_STAT } from "../index/file-stat.ts";
 import type { IndexFile } from "../index/index-file.ts";
 import { compareEntries, type IndexEntry } from "../index/index-format.ts";
+import type { TreeLeaf } from "../index/tree-leaves.ts";
+import type { ChunkedBlob } from "../objects/chunked-blob.ts";
 import { lfsPointer } from "../objects/lfs-pointer.ts";
 import { MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
-import { hashObject } from "../objects/oid.ts";
+import type { ObjectStore } from "../objects/odb.ts";
+import { asBuffer, hashObject } from "../objects/oid.ts";
 import { isFileMode, isGitlinkMode, isSymlinkMode, MODE } from "../objects/tree.ts";
 import { conversionFor, toRepository } from "../paths/eol.ts";
-import { quotePath } from "../paths/path-quote.ts";
+import { listPaths, quotePath } from "../paths/path-quote.ts";
 import { unsafePath, unsafePathError } from "../paths/path-safety.ts";
 import { pathFromBytes } from "../paths/quote.ts";
 import type { Repository } from "../repository/repository.ts";
-import type { ObjectDatabase } from "../types.ts";
-import { compareFile, type FileComparison } from "./file-compare.ts";
+import type { ObjectDatabase, Oid } from "../types.ts";
+import type { FileComparison } from "./file-compare.ts";
+import { chunkedFile, LARGE_FILE_BYTES } from "./large-file.ts";
 import { fileComparison } from "./status.ts";
+import { compareReadable, unreadableIn } from "./unreadable.ts";
 import { nestedHead, untrackedPaths } from "./untracked.ts";
 
 export interface StageOptions {
   /** Receives the new blobs. */
-  readonly objects: ObjectDatabase;
+  readonly objects: ObjectDatabase & Partial<Pick<ObjectStore, "writeChunked">>;
+  /** Receives the new blobs in place of `objects`. They hold no content, but read their files again. */
+  readonly onBlob?: ((blob: ChunkedBlob) => void) | undefined;
+  /** Decides whether to record a submodule that is at another commit than its entry. Default: yes. */
+  readonly takesSubmodule?: (checkedOut: TreeLeaf) => boolean;
   /** Limits the operation to these paths (byte strings). Other entries are kept as they are. */
   readonly selects?: ((path: string) => boolean) | undefined;
 }
@@ -40,25 +50,64 @@ export function stageWorkTree(
   repository: Repository,
   workTree: string,
   index: IndexFile,
-  { objects, selects }: StageOptions,
+  { objects, selects, onBlob, takesSubmodule }: StageOptions,
 ): Staged {
   const context = fileComparison(repository, workTree, index);
   const { files } = context;
   const sparse = repository.config.getBoolean("core.sparseCheckout") ?? false;
   const entries: IndexEntry[] = [];
   const warnings: string[] = [];
+  const isUnreadable = unreadableIn(files);
+  const unreadable: string[] = [];
+
+  function storeBlob(path: string, stat: BigIntStats, mode: number, old: IndexEntry | null): Oid {
+    const storeChunked = onBlob ?? objects.writeChunked;
+    if (storeChunked && stat.size > LARGE_FILE_BYTES) {
+      const conversion = conversionFor(context.attributes.of(path), context.settings.eol);
+      const blob = chunkedFile(files, path, Number(stat.size), conversion);
+      if (blob !== null) {
+        storeChunked(blob);
+        return blob.oid;
+      }
+    }
+    function read(): Uint8Array {
+      const content = stat.isSymbolicLink() ? files.readLink(path) : files.readFile(path);
+      return isSymlinkMode(mode) ? content : toBlob(repository, context, path, content, old);
+    }
+    if (!onBlob) return objects.write("blob", read());
+    const data = read();
+    const oid = hashObject("blob", data);
+    onBlob({ oid, size: data.length, name: quotePath(path), chunks: () => [asBuffer(read())] });
+    return oid;
+  }
+
+  function keepUnreadable(path: string, old: IndexEntry | null): void {
+    if (old !== null && old.stage > 0) {
+      const message = `${quotePath(path)} has a conflict, but cannot be read as a file.`;
+      throw new AgentqError("conflict-unresolved", message, {
+        hint: "Resolve it where the file is readable, or run agentq sync --abort.",
+      });
+    }
+    unreadable.push(path);
+    if (old !== null && !old.intentToAdd) entries.push(withoutRacyStat(old, index.timestamp));
+  }
 
   function add(path: string, old: IndexEntry | null): void {
+    if (isUnreadable(path)) return keepUnreadable(path, old);
     const stat = files.lstat(path);
     if (stat === null) return;
     if (stat.isDirectory()) {
       if (old !== null && !isGitlinkMode(old.mode)) return;
       const oid = nestedHead(files, path)?.oid ?? old?.oid;
-      if (old === null) {
-        const result = oid ? "only its commit id is recorded" : "it has no commit and is left out";
-        warnings.push(`${quotePath(path)} is another git repository: ${result}`);
+      if (oid === undefined) {
+        warnings.push(
+          `${quotePath(path)} is another git repository: it has no commit and is left out`,
+        );
+        return;
       }
-      if (oid) entries.push(newEntry({ path, mode: MODE.gitlink, oid }, UNKNOWN_STAT));
+      const leaf = { path, mode: MODE.gitlink, oid };
+      const isKept = old?.stage === 0 && oid !== old.oid && takesSubmodule?.(leaf) === false;
+      entries.push(isKept ? old : newEntry(leaf, UNKNOWN_STAT));
     } else if (stat.isFile() || stat.isSymbolicLink()) {
       const isSettled = Date.now() - Number(stat.mtimeMs) > TIMESTAMP_TICK_MS;
       const mode = modeOf(context, stat, old);
@@ -67,9 +116,8 @@ export function stageWorkTree(
       if (stat.size > MAX_OBJECT) {
         throw objectTooLarge(Number(stat.size), { path: quotePath(path) });
       }
-      const content = stat.isSymbolicLink() ? files.readLink(path) : files.readFile(path);
-      const blob = isSymlinkMode(mode) ? content : toBlob(repository, context, path, content, old);
-      const oid = objects.write("blob", blob);
+      const oid = storeBlob(path, stat, mode, old);
+      releaseBuffers(Number(stat.size));
       entries.push(newEntry({ path, mode, oid }, isSettled ? statData(stat) : UNKNOWN_STAT));
     }
   }
@@ -91,16 +139,24 @@ export function stageWorkTree(
       add(path, entry);
     } else if (entry.intentToAdd || isGitlinkMode(entry.mode)) add(path, entry);
     else {
-      const file = compareFile(context, entry);
-      if (file.state !== "same") add(path, entry);
+      const file = compareReadable(context, entry, isUnreadable);
+      if (file === null) keepUnreadable(path, entry);
+      else if (file.state !== "same") add(path, entry);
       else entries.push(file.stat === null ? entry : { ...entry, stat: file.stat });
     }
   }
   const tracked = entries.length;
-  for (const path of untrackedPaths(repository, files, entries, allExist)) {
+  allExist &&= unreadable.length === 0;
+  const onDenied = (directory: string): void => {
+    if (selects?.(directory) !== false) unreadable.push(`${directory}/`);
+  };
+  for (const path of untrackedPaths(repository, files, entries, allExist, onDenied)) {
     if (selects?.(path) !== false) add(path, null);
   }
   if (entries.length > tracked) entries.sort(compareEntries);
+  if (unreadable.length > 0) {
+    warnings.push(`treated as unchanged, because it cannot be read here: ${listPaths(unreadable)}`);
+  }
   return { entries, warnings };
 }
 

@@ -12,7 +12,7 @@ import { AgentqError } from "../../errors.ts";
 import type { AttributeLookup } from "../paths/attributes.ts";
 import { cleanFilter } from "../paths/clean-filter.ts";
 import { parseCommit } from "../objects/commit.ts";
-import { compareFile, type FileComparison } from "./file-compare.ts";
+import type { FileComparison } from "./file-compare.ts";
 import { type IndexFile, readSparseIndex } from "../index/index-file.ts";
 import type { IndexEntry } from "../index/index-format.ts";
 import { scanIndex } from "../index/index-scan.ts";
@@ -21,6 +21,7 @@ import type { Repository } from "../repository/repository.ts";
 import { expandIndex, isDirectoryEntry } from "../index/sparse-index.ts";
 import { expandTree } from "../index/tree-leaves.ts";
 import { EMPTY_TREE, type Oid } from "../types.ts";
+import { compareReadable, unreadableIn } from "./unreadable.ts";
 import { openWorkTree } from "./work-tree.ts";
 import {
   eitherFiles,
@@ -58,7 +59,7 @@ export interface StatusOptions {
 /**
  * The uncommitted changes of a repository's work tree, in path order within each comparison;
  * `filtered` files, which may be unchanged, come last.
- * Submodules and what lies outside a sparse checkout are not looked at.
+ * Submodules, unreadable paths and what lies outside a sparse checkout are not looked at.
  * @throws `index-corrupt`, `index-unsupported`, `object-missing`, `io-error`
  */
 export function uncommittedChanges(repository: Repository, options: StatusOptions = {}): Change[] {
@@ -163,6 +164,7 @@ function* unstagedChanges(
     ({ path }) => sparse && files.lstat(path.slice(0, -1)) !== null,
   );
   const context = fileComparison(repository, workTree, index);
+  const isUnreadable = unreadableIn(files);
   const uncertain: Change[] = [];
   for (const entry of index.entries) {
     if (isDirectoryEntry(entry) || entry.stage > 0 || entry.intentToAdd || entry.assumeValid) {
@@ -170,7 +172,8 @@ function* unstagedChanges(
     }
     // Like git, treat a file that exists as part of the sparse checkout, even if it is marked skip-worktree.
     if (entry.skipWorktree && !(sparse && context.files.lstat(entry.path) !== null)) continue;
-    const file = compareFile(context, entry);
+    const file = compareReadable(context, entry, isUnreadable);
+    if (file === null) continue;
     if (file.state === "filtered") {
       uncertain.push({ path: entry.path, kind: file.state, filter: file.filter });
     } else if (file.state !== "same") yield { path: entry.path, kind: file.state };

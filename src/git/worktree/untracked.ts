@@ -5,19 +5,22 @@ import { isGitlinkMode } from "../objects/tree.ts";
 import { pathFromBytes } from "../paths/quote.ts";
 import { enterRepository } from "../repository/discovery.ts";
 import { type Head, openRepository, type Repository } from "../repository/repository.ts";
-import { parentOf, type WorkTree } from "./work-tree.ts";
+import { isDenied } from "./unreadable.ts";
+import { type Listed, parentOf, type WorkTree } from "./work-tree.ts";
 import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
 
 /**
  * Lists the paths (byte strings) that are neither tracked nor ignored, in no particular order. A nested repository is
  * listed as its directory.
  * @param allExist every entry is known to be on disk, so a directory with that many files has no others
+ * @param onDenied is told of each directory that may not be listed
  */
 export function untrackedPaths(
   repository: Repository,
   files: WorkTree,
   entries: readonly TreeLeaf[],
   allExist = false,
+  onDenied?: (directory: string) => void,
 ): string[] {
   const ignoreCase = repository.config.getBoolean("core.ignoreCase") ?? false;
   const fold = (path: string): string =>
@@ -47,7 +50,14 @@ export function untrackedPaths(
   for (let directory = pending.pop(); directory !== undefined; directory = pending.pop()) {
     const prefix = directory === "" ? "" : `${directory}/`;
     let leaves = directories.get(fold(directory))?.leaves ?? [];
-    let listed = files.list(directory);
+    let listed: readonly Listed[];
+    try {
+      listed = files.list(directory);
+    } catch (error) {
+      if (directory === "" || !isDenied(error)) throw error;
+      onDenied?.(directory);
+      continue;
+    }
     if (allExist && !ignoreCase) {
       const subdirectories = listed.filter(({ isDirectory }) => isDirectory);
       const gitlinks = leaves.filter(({ mode }) => isGitlinkMode(mode));
@@ -76,7 +86,7 @@ export function untrackedPaths(
 
 /** HEAD of the repository whose work tree is the directory `path`, or null if it is an ordinary directory. */
 export function nestedHead(files: WorkTree, path: string): Head | null {
-  if (files.lstat(`${path}/.git`) === null) return null;
+  if (files.glance(`${path}/.git`) === null) return null;
   try {
     const directory = `${files.root}/${pathFromBytes(path)}`;
     const { found } = enterRepository(`${directory}/.git`);

@@ -11,6 +11,7 @@ import { Buffer } from "node:buffer";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { byteString, fsBytes, type FsPath, fsPath } from "../../platform/fs/path-bytes.ts";
 import { type StatData, statData } from "../index/file-stat.ts";
+import { MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
 import { quotePath } from "../paths/path-quote.ts";
 
 export interface WorkTree {
@@ -22,8 +23,10 @@ export interface WorkTree {
   glance(path: string): Stats | null;
   /** Whether the path and all of its parents are real directories, not symbolic links. */
   isDirectory(path: string): boolean;
-  /** A file's content, read without following links. */
+  /** A file's content, read without following links. @throws `object-too-large` before reading */
   readFile(path: string): Buffer;
+  /** Reads a part of a file into `buffer`, and returns the number of bytes read. */
+  readAt(path: string, buffer: Uint8Array, position: number): number;
   readLink(path: string): Buffer;
   /** Lists a directory ("" is the root). Names are byte strings. */
   list(directory: string): readonly Listed[];
@@ -125,6 +128,16 @@ export function openWorkTree(root: string): WorkTree {
     }
   };
 
+  const reading = <T>(path: string, read: (fd: number) => T): T =>
+    guarded("read", path, () => {
+      const fd = fs.openSync(at(path), READ);
+      try {
+        return read(fd);
+      } finally {
+        fs.closeSync(fd);
+      }
+    });
+
   const list = (directory: string): Listed[] => {
     if (!isReal(directory)) return [];
     const entries = fs.readdirSync(at(directory), { withFileTypes: true });
@@ -198,14 +211,13 @@ export function openWorkTree(root: string): WorkTree {
     },
     lstat: (path) => isReal(parentOf(path)) ? lookAt(path) : null,
     readFile: (path) =>
-      guarded("read", path, () => {
-        const fd = fs.openSync(at(path), READ);
-        try {
-          return fs.readFileSync(fd);
-        } finally {
-          fs.closeSync(fd);
-        }
+      reading(path, (fd) => {
+        const { size } = fs.fstatSync(fd);
+        if (size > MAX_OBJECT) throw objectTooLarge(size, { path: quotePath(path) });
+        return fs.readFileSync(fd);
       }),
+    readAt: (path, buffer, position) =>
+      reading(path, (fd) => fs.readSync(fd, buffer, 0, buffer.length, position)),
     readLink: (path) =>
       guarded("read", path, () => {
         const target: string | Buffer = fs.readlinkSync(at(path), { encoding: "buffer" });

@@ -1,0 +1,76 @@
+/** Hashes and compresses a blob piece by piece, so that memory does not grow with its size. */
+import { Buffer } from "node:buffer";
+import { AgentqError } from "../../errors.ts";
+import { nodeZlib } from "../../platform/builtins.ts";
+import { createHash, type Hasher } from "../../platform/hash.ts";
+import { expectMuchWork } from "../../platform/jit.ts";
+import { releaseBuffers } from "../../platform/memory.ts";
+import type { Oid } from "../types.ts";
+
+export interface ChunkedBlob {
+  readonly oid: Oid;
+  readonly size: number;
+  /** The file's name, for messages. */
+  readonly name: string;
+  /** Reads the content from its start. A chunk is valid until the next one is read. */
+  chunks(): Iterable<Buffer>;
+}
+
+const header = (size: number): Buffer => Buffer.from(`blob ${size}\0`);
+
+/** Gives a blob's id once it has been fed the content. */
+export const blobHasher = (size: number): Hasher => createHash("sha1").update(header(size));
+
+export function changedWhileRead(name: string): AgentqError {
+  return new AgentqError("work-tree-dirty", `${name} changed while it was being read.`, {
+    hint: "Stop the program that writes it, or list it in .gitignore. Then run the command again.",
+  });
+}
+
+const ZLIB_HEADER = Uint8Array.of(0x78, 0x01);
+const EMPTY_FINAL_BLOCK = Uint8Array.of(0x03, 0x00);
+
+/**
+ * The bytes of the blob's loose object. node:zlib has no synchronous stream, so each chunk is deflated by itself and
+ * flushed to a byte boundary. Such pieces join into one valid stream.
+ * @throws `work-tree-dirty` before the end if the content no longer has the blob's id
+ */
+export function* deflateBlob(blob: ChunkedBlob): Generator<Uint8Array> {
+  expectMuchWork();
+  const { deflateRawSync, constants } = nodeZlib();
+  const hasher = blobHasher(blob.size);
+  let checksum = 1;
+  function deflated(data: Uint8Array): Uint8Array {
+    checksum = adler32(data, checksum);
+    releaseBuffers(data.length);
+    return deflateRawSync(data, { level: 1, finishFlush: constants.Z_SYNC_FLUSH });
+  }
+  yield ZLIB_HEADER;
+  yield deflated(header(blob.size));
+  for (const chunk of blob.chunks()) {
+    hasher.update(chunk);
+    yield deflated(chunk);
+  }
+  if (hasher.digest("hex") !== blob.oid) throw changedWhileRead(blob.name);
+  yield EMPTY_FINAL_BLOCK;
+  yield Uint8Array.of(checksum >>> 24, checksum >>> 16, checksum >>> 8, checksum);
+}
+
+const ADLER_MODULUS = 65521;
+/** The sums of this many bytes fit in a signed 32-bit integer. */
+const ADLER_RUN = 3800;
+
+/** Continues the checksum that ends a zlib stream. */
+function adler32(data: Uint8Array, before: number): number {
+  let low = before & 0xffff;
+  let high = before >>> 16;
+  for (let at = 0; at < data.length;) {
+    for (const end = Math.min(at + ADLER_RUN, data.length); at < end; at++) {
+      low += data[at]!;
+      high += low;
+    }
+    low %= ADLER_MODULUS;
+    high %= ADLER_MODULUS;
+  }
+  return high << 16 | low;
+}
