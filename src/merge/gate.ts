@@ -17,12 +17,13 @@ import { shellPath } from "../git/paths/path-quote.ts";
 import type { Oid } from "../git/types.ts";
 import { treeFiles } from "../git/worktree/work-tree-settings.ts";
 import { dropMatcher } from "./gate/drops.ts";
+import type { GeneratorLookup } from "./gate/exemptions.ts";
 import { needObjects, openFiles } from "./gate/files.ts";
 import type { Finding, GateContext } from "./gate/finding.ts";
 import { findMarkers } from "./gate/markers.ts";
 import { remerge, type Review, reviewMerge, reviewMergeCommit } from "./gate/merges.ts";
 import { conflictReport, findingsReport, findingWarnings, type Flags } from "./gate/report.ts";
-import { findUndone } from "./gate/undone.ts";
+import { findUndone, type RecordedLanding } from "./gate/undone.ts";
 import { commitGraph, isAncestor, mergeBases } from "./graph.ts";
 import { mergeSteps } from "./merge-commits.ts";
 import { overlay } from "./overlay.ts";
@@ -50,6 +51,10 @@ export interface GateRequest {
   readonly accepts?: readonly string[];
   /** A refused commit that the candidate rewrites. The candidate is judged as a merge of it and the branch. */
   readonly replaces?: Oid;
+  /** The queue's recent landings, newest first. Without them, each first-parent step counts as a landing. */
+  readonly landings?: readonly RecordedLanding[];
+  /** Names the command that regenerates a path. Such a file is treated like a lock file. */
+  readonly generatorOf?: GeneratorLookup;
   readonly options?: MergeOptions;
   /** Called for each file in which a merge dropped a change, and a later commit changed the same place. */
   readonly onSuperseded?: (merge: Oid, path: string) => void;
@@ -100,7 +105,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
     (isAncestor(graph, tip, candidate)
       ? fastForward(context, tip, candidate)
       : yield* mergeSteps(context.db, tip, candidate, context.options));
-  if (mode === "off") return merge.clean ? { ok: true } : refuseConflicts(merge);
+  if (mode === "off") return merge.clean ? { ok: true } : refuseConflicts(merge, context);
 
   const brought = request.brought ?? commitsBetween(db, tip, candidate);
   const review: Review = {
@@ -122,7 +127,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
     const published = request.tree ?? merge.tree;
     const resolved = { commit: candidate, tree: published, latest: published };
     yield* reviewMerge(context, review, merge, resolved);
-    undone = yield* findUndone(context, review, tip, published, brought);
+    undone = yield* findUndone(context, review, tip, published, brought, request.landings);
   }
 
   const all = [...markers, ...review.findings, ...undone];
@@ -143,17 +148,21 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
       report: findingsReport(db, refused, flags),
     };
   }
-  if (!merge.clean) return refuseConflicts(merge);
+  if (!merge.clean) return refuseConflicts(merge, context);
   for (const { merge, path } of review.superseded) request.onSuperseded?.(merge, pathText(path));
   return open.length === 0 ? { ok: true } : { ok: true, warnings: findingWarnings(db, open) };
 }
 
-function createContext(reader: CommitReader, { tip, options = {} }: GateRequest): GateContext {
+function createContext(
+  reader: CommitReader,
+  { tip, options = {}, generatorOf }: GateRequest,
+): GateContext {
   const db = overlay(reader);
   const graph = options.graph ?? commitGraph(reader, options.shallow);
   return {
     db,
     graph,
+    generatorOf,
     files: openFiles(db),
     options: { labels: LANDING_LABELS, ...options, graph, gated: true },
     attributes: options.attributes ?? attributeLookup({ files: treeFiles(db, graph.tree(tip)) }).of,
@@ -239,7 +248,7 @@ function applyFlags(
   return { open, flags: { used: [...used], unused: given.filter((flag) => !used.has(flag)) } };
 }
 
-function refuseConflicts(merge: MergeResult): GateVerdict {
+function refuseConflicts(merge: MergeResult, { generatorOf }: GateContext): GateVerdict {
   return {
     ok: false,
     reason: "merge refused",
@@ -247,6 +256,6 @@ function refuseConflicts(merge: MergeResult): GateVerdict {
     regions: merge.conflicts.flatMap(({ path, regions }) =>
       regions.map((region) => `${pathText(path)}:${region}`)
     ),
-    report: conflictReport(merge),
+    report: conflictReport(merge, generatorOf),
   };
 }

@@ -14,12 +14,14 @@ import type { Oid } from "../../git/types.ts";
 import { inTurns, type Steps } from "../../merge/steps.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
-import type { WorkingObjects } from "../workspace/working-objects.ts";
+import { inFront, type WorkingObjects } from "../workspace/working-objects.ts";
 import type { Landings, ReadyMerge, Refusal, Workspace } from "../workspace/workspace.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { linearize } from "./linear.ts";
+import { needsRecords, recentLandings } from "./recent-landings.ts";
 import { findRewrites, withRewrites } from "./rewritten.ts";
 import { createSealer } from "./seal.ts";
+import { commitThatStartsCi } from "./skip-ci.ts";
 
 export interface IntegratorOptions {
   readonly objects: WorkingObjects;
@@ -52,12 +54,25 @@ export function createIntegrator(
     const run = <T>(steps: () => Steps<T>): Promise<T> =>
       objects.withLazyFetch(() => inTurns(steps(), pacer(signal)), signal);
 
-    const gated = await run(() => landingMerge(history, ticket, tip));
+    const isRecorded = tip !== null && landings !== undefined && await objects.withLazyFetch(
+      () => needsRecords(objects, tip, branchConfigAt(objects, tip)),
+      signal,
+    );
+    const recent = isRecorded ? await recentLandings(landings()) : [];
+    const gated = await run(() => landingMerge(history, ticket, tip, recent));
     if (gated.verdict === "refused" || tip === null) return gated;
     const config = await configAt(tip);
-    const made = config.method === "merge"
+    let made = config.method === "merge"
       ? gated
       : await run(() => linearize(history, ticket, tip, gated, config));
+    if (made.verdict === "ready" && config.hosted !== null) {
+      const commit = commitThatStartsCi(made.objects, made.commit, { ticket, tip, config });
+      if (commit !== null) {
+        objects.keep([commit]);
+        const method = made.method ?? (config.method === "merge" ? undefined : config.method);
+        made = { ...made, commit: commit.oid, objects: inFront([commit], made.objects), method };
+      }
+    }
     if (made.verdict === "ready" && isPrivate && repository.objects.isPartial) {
       // A merge may move blobs without reading them. The push reads them, and can fetch only into the clone.
       const sent = [...enumerate(made.objects, [made.commit], [tip, candidate])];

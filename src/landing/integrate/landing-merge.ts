@@ -10,6 +10,7 @@ import type { ObjectReader, Oid } from "../../git/types.ts";
 import { treeFiles } from "../../git/worktree/work-tree-settings.ts";
 import { gateSteps, LANDING_LABELS } from "../../merge/gate.ts";
 import { limitWarnings } from "../../merge/gate/report.ts";
+import type { RecordedLanding } from "../../merge/gate/undone.ts";
 import { mergeSteps } from "../../merge/merge-commits.ts";
 import { overlay } from "../../merge/overlay.ts";
 import { pathText } from "../../merge/state.ts";
@@ -25,6 +26,7 @@ import {
 import { REASONS } from "../lander/result.ts";
 import { inFront, type WorkingObjects } from "../workspace/working-objects.ts";
 import type { ReadyMerge, Refusal } from "../workspace/workspace.ts";
+import { generatorLookup } from "./generators.ts";
 import { landingCommit } from "./merge-commit.ts";
 
 const TREE_BOMB = refusal(
@@ -42,6 +44,7 @@ export function* landingMerge(
   objects: WorkingObjects,
   ticket: TicketEntry,
   tip: Oid | null,
+  landings: readonly RecordedLanding[] = [],
 ): Steps<ReadyMerge | Refusal> {
   const { candidate, agentq } = ticket.message;
   const tree = treeOf(objects, candidate);
@@ -76,7 +79,8 @@ export function* landingMerge(
   const scratch = overlay(objects);
   const options = mergeOptions(objects, tip);
   const merge = base === tip ? undefined : yield* mergeSteps(scratch, tip, candidate, options);
-  const mode = branchConfigAt(objects, tip).gate;
+  const config = branchConfigAt(objects, tip);
+  const mode = config.gate;
   const superseded: { merge: Oid; path: string }[] = [];
   const gate = yield* gateSteps(scratch, {
     tip,
@@ -85,6 +89,8 @@ export function* landingMerge(
     brought,
     merge,
     options,
+    landings,
+    generatorOf: generatorLookup(config),
     drops: agentq?.drops,
     accepts: agentq?.accepts,
     replaces: mode === "off" ? undefined : replacedCandidate(objects, ticket, tip),
@@ -100,6 +106,7 @@ export function* landingMerge(
         "edited the same place. Check that the file now has the changes of both sides.",
     ),
   ];
+  if ((merge?.tree ?? tree) === treeOf(objects, tip)) warnings.push("this ticket changes no file");
   if (merge === undefined) return guarded(objects, { ...asItIs, warnings }, tip);
 
   const commit = landingCommit(objects, ticket, tip, merge.tree);

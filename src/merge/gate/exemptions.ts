@@ -12,6 +12,9 @@ const LOCK_FILES = new Set(
 
 export const isLockFile = (path: string): boolean => LOCK_FILES.has(baseName(path));
 
+/** Returns the command that regenerates a path (a byte string), if there is one. */
+export type GeneratorLookup = (path: string) => string | undefined;
+
 export function isGenerated(attributes: Attributes): boolean {
   const value = attributes.get("linguist-generated");
   return value === true || value === "true";

@@ -5,6 +5,7 @@ import { hash } from "../../platform/hash.ts";
 import type { CommitGraph } from "../graph.ts";
 import type { Overlay } from "../overlay.ts";
 import type { MergeOptions } from "../types.ts";
+import type { GeneratorLookup } from "./exemptions.ts";
 import type { Files } from "./files.ts";
 
 export interface GateContext {
@@ -15,6 +16,7 @@ export interface GateContext {
   readonly options: MergeOptions;
   /** The attributes of a path on the branch. A candidate cannot exempt its own files. */
   attributes(path: string): Attributes;
+  readonly generatorOf?: GeneratorLookup | undefined;
 }
 
 /** A line that differs from what the candidate should have. */
@@ -43,6 +45,8 @@ export interface Finding {
   readonly hunks: readonly DiffHunk[];
   /** Looks up the commit that brought the dropped change. This reads history, so only reports ask. */
   readonly source?: () => Oid;
+  /** For a landing that is more than one first-parent step: the commit before it. */
+  readonly since?: Oid;
   /** `--drop` does not cover this finding. */
   readonly needsAccept?: boolean;
   /** No mode refuses this finding. */

@@ -89,9 +89,10 @@ export function* reviewMerge(
     const file = versionsAt(path);
     const { ours, theirs, result, latest } = file;
     if (conflicted.has(path)) review.conflicts.set(latest.path, { sides: [ours, theirs], result });
-    if (isLockFile(path)) review.decided.add(path);
+    const isExempt = isLockFile(path) || context.generatorOf?.(path) !== undefined;
+    if (isExempt) review.decided.add(path);
     const isUnchanged = sameVersion(ours, file.base) && sameVersion(theirs, file.base);
-    return isLockFile(path) || isUnchanged ? [] : [{ ...file, path }];
+    return isExempt || isUnchanged ? [] : [{ ...file, path }];
   });
   files.need(examined.flatMap((v) => [v.base, v.ours, v.theirs, v.result, v.latest]));
 

@@ -5,6 +5,7 @@ import { shownPath, shownSentence } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { pathText } from "../state.ts";
 import type { MergeResult } from "../types.ts";
+import { type GeneratorLookup, isLockFile } from "./exemptions.ts";
 import type { Finding } from "./finding.ts";
 
 const MAX_FINDINGS = 6;
@@ -17,7 +18,10 @@ const CHANGELOG =
   /(?:^|\/)(?:change_?log|changes|history|news|release[-_]?notes)(?:\.(?:md|rst|txt|adoc))?$/i;
 
 /** The merge of the candidate with the branch has conflicts. */
-export function conflictReport({ conflicts, messages, ours, theirs }: MergeResult): string {
+export function conflictReport(
+  { conflicts, messages, ours, theirs }: MergeResult,
+  generatorOf?: GeneratorLookup,
+): string {
   const paths = conflicts.map(({ path }) => path);
   // A directory that was renamed to two places is a conflict without an unmerged file.
   const items = conflicts.length === 0
@@ -29,8 +33,11 @@ export function conflictReport({ conflicts, messages, ours, theirs }: MergeResul
       return `${shown(path)} (${type}${lines})${detail.replace(/^: CONFLICT \([^)]*\)/, "")}`;
     });
   const more = Math.max(conflicts.length, items.length) - MAX_CONFLICTS;
+  const advice = regenerationAdvice(paths, generatorOf);
   const resolve = conflicts.length === 0
     ? "Move the new files to where they belong"
+    : paths.every((path) => isLockFile(path) || generatorOf?.(path))
+    ? "Regenerate the files that still have conflicts"
     : conflicts.some(({ type }) => type.includes("delete"))
     ? "Keep or delete each file that one side deleted, combine both sides' changes in any others"
     : "Edit the files to keep both sides' changes";
@@ -39,9 +46,25 @@ export function conflictReport({ conflicts, messages, ours, theirs }: MergeResul
     ...items.slice(0, MAX_CONFLICTS).map((item) => `  ${item}`),
     ...more > 0 ? [`  and ${more} more`] : [],
     "Run `agentq sync`, unless the merge is already in progress in your clone.",
-    `${resolve}, then run \`agentq commit\` and \`agentq submit\`.`,
+    `${resolve}, then run \`agentq commit\` and \`agentq submit\`.${advice ? ` ${advice}` : ""}`,
     ...unionHint(conflicts.filter(({ type }) => type === "content").map(({ path }) => path)),
   ]);
+}
+
+/** How to resolve the generated files among the conflicted `paths`. Null if there are none. */
+export function regenerationAdvice(
+  paths: readonly string[],
+  generatorOf?: GeneratorLookup,
+): string | null {
+  const generated = paths.filter((path) => isLockFile(path) || generatorOf?.(path));
+  if (generated.length === 0) return null;
+  const commands = [...new Set(generated.map((path) => generatorOf?.(path)))];
+  const how = commands.includes(undefined)
+    ? 'your package manager. The setting "regenerate" in agentq.json automates that'
+    : abridged(commands.map((run) => `\`${printable(Buffer.from(run!).toString("latin1"))}\``));
+  return `Do not merge ${
+    abridged(generated.map(shown))
+  } by hand: keep the branch's side, and regenerate it with ${how}.`;
 }
 
 /** The flags of the refused ticket. */
@@ -62,10 +85,8 @@ export function findingsReport(
   const hasLosses = listed.some(({ rule }) => rule !== 1);
   const repair = [hasMarkers && "remove the markers", hasLosses && "restore the changes"];
   const accepts = listed.map(({ id }) => `--accept ${id}`);
-  // Oldest first. `-m 1` is needed for a merge commit, and harmless for any other.
-  const undone = listed.filter(({ rule }) => rule === 5).map((one) => short(one.source!()))
-    .reverse();
-  const pick = `To get the undone work back, run \`git cherry-pick -m 1 ${undone.join(" ")}\`.`;
+  const undone = listed.filter(({ rule }) => rule === 5).reverse();
+  const pick = `To get the undone work back, run \`${restoringCommand(undone)}\`.`;
   return text([
     hasLosses
       ? "The candidate drops committed changes (-: this line is missing, +: this line should be gone)."
@@ -86,6 +107,18 @@ export function findingsReport(
     ],
     ...unionHint(findings.filter(({ rule }) => [1, 3, 4].includes(rule)).flatMap((f) => f.paths)),
   ]);
+}
+
+/** The command that applies undone landings again, in the given order. */
+function restoringCommand(undone: readonly Finding[]): string {
+  const landings = undone.map(({ since, source }) => ({ since, commit: short(source!()) }));
+  if (landings.every(({ since }) => since === undefined)) {
+    // `-m 1` is needed for a merge commit, and harmless for any other.
+    return `git cherry-pick -m 1 ${landings.map(({ commit }) => commit).join(" ")}`;
+  }
+  return landings.map(({ since, commit }) =>
+    `git diff --binary ${since ? short(since) : `${commit}~`} ${commit} | git apply --3way`
+  ).join(" && ");
 }
 
 /** One sentence for each finding that the gate lets through. */

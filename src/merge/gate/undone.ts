@@ -5,6 +5,7 @@
  * Every landing pays for this rule, so it compares tree ids first. It reads files only for a landing of which
  * the candidate changes every path.
  */
+import { commitsBetween } from "../../git/history/history.ts";
 import { createBoundedCache } from "../../git/objects/bounded-cache.ts";
 import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
 import type { Oid } from "../../git/types.ts";
@@ -17,17 +18,26 @@ import { hasWords, keysOf } from "./lines.ts";
 import { type Loss, lossesIn } from "./losses.ts";
 import { isMoved, type Review } from "./merges.ts";
 
-/** A landing is one first-parent step of the branch. */
-const RECENT_LANDINGS = 20;
+export const RECENT_LANDINGS = 20;
 
-/** "Revert" as a verb: at the start of a line, after a prefix such as "fix:" or "[ui]", or inflected. */
-const SAYS_REVERT = /^(?:\S+: +|\[\S+\] +|[*-] +)?revert(?![\w-])|\brevert(?:s|ed|ing)\b/im;
+/** The record that a landing moved the branch from `tip` to `landed`. */
+export interface RecordedLanding {
+  readonly tip: Oid;
+  readonly landed: Oid;
+}
+
+/** "Revert" at the start of a line, or after a prefix such as "fix:" or "[ui]". */
+const SAYS_REVERT = /^(?:\S+: +|\[\S+\] +|[*-] +)?revert(?![\w-])/im;
+/** These words may also describe something else, as in "the theme reverts to light". */
+const MENTIONS_REVERT = /\brevert(?:s|ed|ing)\b/i;
 
 /** One path that differs between two trees. It clears a landing for the next candidates without reading its trees. */
 const changedPath = createBoundedCache(1024).part<string, string>();
 
 interface Landing {
   readonly commit: Oid;
+  /** The commit before it. */
+  readonly since: Oid;
   /** The tree before it. */
   readonly before: Oid;
   readonly changes: readonly Difference[];
@@ -36,6 +46,7 @@ interface Landing {
 /**
  * @param tree what the branch would have after this landing
  * @param commits the candidate's commits
+ * @param recorded the queue's recent landings, newest first
  */
 export function* findUndone(
   context: GateContext,
@@ -43,18 +54,17 @@ export function* findUndone(
   tip: Oid,
   tree: Oid,
   commits: readonly Oid[],
+  recorded: readonly RecordedLanding[] = [],
 ): Steps<Finding[]> {
   const { db, files, graph } = context;
   const tipTree = graph.tree(tip);
   const changed = new Map(files.trees.differences(tipTree, tree).map((one) => [one.path, one]));
   const suspects = recentLandings(
     context,
-    tip,
+    recentMoves(context, tip, recorded),
     (path) => changed.has(path) && !review.decided.has(path),
   );
-  const saysRevert = (oid: Oid): boolean =>
-    SAYS_REVERT.test(commitMessage(parseCommit(db.read(oid).data, oid)));
-  if (suspects.length === 0 || commits.some(saysRevert)) return [];
+  if (suspects.length === 0) return [];
   files.need(
     suspects.flatMap(({ changes }) => changes).flatMap((one) => [one, changed.get(one.path)!])
       .flatMap(({ left, right }) => [left, right]),
@@ -63,7 +73,7 @@ export function* findUndone(
   const findings: Finding[] = [];
   /** The files as they were before the undone landings. */
   const restored = new Map<string, Version>();
-  for (const { commit, before, changes } of suspects) {
+  for (const { commit, since, before, changes } of suspects) {
     const paths = changes.map(({ path }) => path);
     if (paths.some((path) => review.decided.has(files.follow(tipTree, tree, path).path))) continue;
     // A new directory in the place of the landing's file is a further change.
@@ -91,32 +101,64 @@ export function* findUndone(
       isWarning: !isExact,
       hunks: losses.flatMap(({ hunk }) => hunk ?? []),
       source: () => commit,
+      ...(since !== graph.get(commit).parentOids[0] && { since }),
     });
   }
   // A candidate that does nothing but undo landings is a revert. It may still be an accident.
   const isRevert = [...changed.values()].every(({ path, right }) =>
     restored.has(path) && sameVersion(restored.get(path)!, right)
   );
-  const summary = "no commit message says so, but the candidate reverts";
-  return isRevert ? findings.map((one) => ({ ...one, summary, isWarning: true })) : findings;
+  const messages = commits.map((oid) => commitMessage(parseCommit(db.read(oid).data, oid))).join(
+    "\n",
+  );
+  const saysRevert = SAYS_REVERT.test(messages);
+  if (isRevert && saysRevert) return [];
+  const isExcused = saysRevert || MENTIONS_REVERT.test(messages);
+  if (!isRevert && !isExcused) return findings;
+  return findings.map((one) => ({
+    ...one,
+    summary: isExcused
+      ? `allowed because a commit message mentions a revert, but ${one.summary}`
+      : "no commit message says so, but the candidate reverts",
+    isWarning: true,
+  }));
 }
 
-/** The recent landings whose paths all pass `isSuspect`, newest first. */
+/** How the branch came to `tip`, newest first. Where no landing is recorded, each first-parent step counts as one. */
+function recentMoves(
+  { db, graph }: GateContext,
+  tip: Oid,
+  recorded: readonly RecordedLanding[],
+): RecordedLanding[] {
+  const unvisited = new Map(
+    recorded.filter((one) => db.has(one.tip)).map((one) => [one.landed, one]),
+  );
+  const moves: RecordedLanding[] = [];
+  let hasPushedMerge = false;
+  let at = tip;
+  while (moves.length < RECENT_LANDINGS) {
+    const { parentOids } = graph.get(at);
+    const before = unvisited.get(at)?.tip ?? parentOids[0];
+    if (before === undefined) break;
+    if (!unvisited.delete(at) && parentOids.length > 1) hasPushedMerge = true;
+    moves.push({ tip: before, landed: at });
+    at = before;
+  }
+  if (!hasPushedMerge || unvisited.size === 0) return moves;
+  // After `git pull && git push`, earlier landings are behind a second parent.
+  const recent = new Set(commitsBetween(db, at, tip));
+  return [...moves, ...[...unvisited.values()].filter(({ landed }) => recent.has(landed))];
+}
+
+/** The moves whose paths all pass `isSuspect`. */
 function recentLandings(
   { db, files, graph }: GateContext,
-  tip: Oid,
+  moves: readonly RecordedLanding[],
   isSuspect: (path: string) => boolean,
 ): Landing[] {
-  const commits = [tip];
-  while (commits.length <= RECENT_LANDINGS) {
-    const [parent] = graph.get(commits.at(-1)!).parentOids;
-    if (parent === undefined) break;
-    commits.push(parent);
-  }
-  const trees = commits.map(graph.tree);
-  needObjects(db, trees);
-  return commits.slice(0, -1).flatMap((commit, i) => {
-    const [before, after] = [trees[i + 1]!, trees[i]!];
+  needObjects(db, [...new Set(moves.flatMap(({ tip, landed }) => [landed, tip]))].map(graph.tree));
+  return moves.flatMap(({ tip: since, landed: commit }) => {
+    const [before, after] = [graph.tree(since), graph.tree(commit)];
     const known = changedPath.get(before + after);
     if (known !== undefined && !isSuspect(known)) return [];
     for (const { path } of files.trees.walk(before, after)) {
@@ -124,7 +166,7 @@ function recentLandings(
       changedPath.set(before + after, path, 1);
       return [];
     }
-    return [{ commit, before, changes: files.trees.differences(before, after) }];
+    return [{ commit, since, before, changes: files.trees.differences(before, after) }];
   });
 }
 
