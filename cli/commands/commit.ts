@@ -1,5 +1,6 @@
 /** `agentq commit -m MSG [--amend] [PATH…]` */
 import { isAbsolute, relative, resolve } from "node:path";
+import { addedAndDeleted } from "../../src/landing/working-copy/summary.ts";
 import { currentDirectory } from "../../src/platform/fs/directory.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
@@ -16,9 +17,9 @@ export const { run }: CommandModule = command(async ({ client, context, args, op
   const document = await client.commit({ ...options, paths: args.map(fromHere) });
   const { amended, commit, files, subject } = document;
   const count = `${files.length} ${files.length === 1 ? "file" : "files"} changed`;
-  print(
-    document,
-    () => `${amended ? "amended as" : "committed"} ${commit.slice(0, 12)}: ${subject} (${count})`,
-  );
+  const made = `${amended ? "amended as" : "committed"} ${
+    commit.slice(0, 12)
+  }: ${subject} (${count})`;
+  print(document, () => [made, ...addedAndDeleted(document)].join("\n"));
   return 0;
 });

@@ -1,4 +1,4 @@
-/** `agentq diff [--stat]` */
+/** `agentq diff [--stat] [--outgoing]` */
 import type { DiffDocument } from "../../src/landing/working-copy/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
@@ -7,10 +7,21 @@ import { writeOut } from "../output/write.ts";
 
 export const { run }: CommandModule = command(async ({ client, context, flags, print }) => {
   const showsPatch = !context.json && flags.stat !== true;
-  const document = await client.diff(showsPatch ? { onPatch: printPatch } : {});
+  const document = await client.diff({
+    outgoing: flags.outgoing === true,
+    ...(showsPatch && { onPatch: printPatch }),
+    ...(!context.json && { onCommits: printCommits }),
+  });
   print(document, () => showsPatch ? "" : statOf(document));
   return 0;
 });
+
+function printCommits(commits: NonNullable<DiffDocument["commits"]>): void {
+  const lines = commits.map(({ commit, subject }) =>
+    `${commit.slice(0, 12)} ${escapeLine(subject)}\n`
+  );
+  if (lines.length > 0) writeOut(`${lines.join("")}\n`);
+}
 
 /** A pipe or a file gets the exact bytes, so that the patch can be applied. */
 function printPatch(patch: Uint8Array): void {

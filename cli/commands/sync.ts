@@ -1,4 +1,4 @@
-/** `agentq sync [--abort]` */
+/** `agentq sync [--abort | --discard]` */
 import type { SyncDocument } from "../../src/landing/working-copy/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
@@ -10,7 +10,7 @@ export const { run }: CommandModule = command(async ({ client, options, print })
   return document.outcome === "conflict" ? 1 : 0;
 });
 
-function describe({ outcome, upstream, head, conflicts, hint }: SyncDocument): string {
+function describe({ outcome, upstream, head, conflicts, hint, saved }: SyncDocument): string {
   const at = head?.slice(0, 12);
   switch (outcome) {
     case "up-to-date":
@@ -20,14 +20,17 @@ function describe({ outcome, upstream, head, conflicts, hint }: SyncDocument): s
     case "moved":
       return `your commits have landed; moved to ${upstream} (${at})`;
     case "merged":
-      return `merged ${upstream} as ${at}`;
+      return `merged ${upstream ?? "the branch"} as ${at}`;
     case "aborted":
       return `aborted the merge; back at ${at}`;
+    case "discarded":
+      return `started again from ${upstream} (${at}); ` +
+        (saved ? `your work is saved as ${saved}` : "there was no work to save");
     case "conflict":
       return [
         upstream === null ? "a merge is still in progress" : `merging ${upstream} has conflicts`,
         ...conflicts.map(({ path, message }) => escapeLine(`  ${path}: ${message}`)),
-        `hint: ${hint}`,
+        escapeLine(`hint: ${hint}`),
       ].join("\n");
   }
 }

@@ -40,8 +40,13 @@ export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
       kind: "boolean",
       argvOnly: true,
       description: "show only the number of changed lines in each file",
+    }, {
+      name: "outgoing",
+      kind: "boolean",
+      argvOnly: true,
+      description: "fetch the branch, and show the commits that have not landed",
     }],
-    examples: ["agentq diff", "agentq diff --stat"],
+    examples: ["agentq diff", "agentq diff --stat", "agentq diff --outgoing"],
     load: () => import("../commands/diff.ts"),
   },
   {
@@ -81,14 +86,20 @@ export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
     summary: "Fetch the branch, then fast-forward or merge",
     details:
       "Never overwrites uncommitted work. On a conflict it leaves the merge in progress and exits 1:\n" +
-      "edit the conflicted files and run agentq commit, or run agentq sync --abort.",
+      "edit the conflicted files and run agentq commit, or run agentq sync --abort. Conflicts in\n" +
+      'generated files are resolved by the "regenerate" commands of agentq.json.',
     flags: [{
       name: "abort",
       kind: "boolean",
       argvOnly: true,
       description: "abandon the merge in progress",
+    }, {
+      name: "discard",
+      kind: "boolean",
+      argvOnly: true,
+      description: "save all commits and edits under a ref, then start again from the branch",
     }],
-    examples: ["agentq sync", "agentq sync --abort"],
+    examples: ["agentq sync", "agentq sync --abort", "agentq sync --discard"],
     load: () => import("../commands/sync.ts"),
   },
 ];

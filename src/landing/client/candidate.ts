@@ -9,12 +9,17 @@ import { parseCommit } from "../../git/objects/commit.ts";
 import { parseIdentity } from "../../git/objects/identity.ts";
 import { resolveCommit } from "../../git/refs/revision.ts";
 import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
 import { type Change, filterDoubt, uncommittedChanges } from "../../git/worktree/status.ts";
+import { isReadOnly } from "../../platform/fs/read-only.ts";
 import { compiledEagerly } from "../../platform/jit.ts";
 import { checkRequest, type SubmitRequest } from "../submit/submit-request.ts";
+import type { CommitDocument } from "../working-copy/schemas.ts";
+import { addedAndDeleted } from "../working-copy/summary.ts";
 import { untrackedWarnings } from "./advice.ts";
 import type { Context } from "./context.ts";
 import { flag, integer, seconds, text } from "./options.ts";
+import { openSession } from "./session.ts";
 
 /** The options of `submit` that describe the ticket. */
 export const requestOptions = z.object({
@@ -57,6 +62,7 @@ export async function prepareRequest(
   };
   checkRequest(terms);
   if (message === undefined) {
+    if (command === "try" && candidate !== undefined) await fetchSubmitted(context, candidate);
     const request = { ...resolveCandidate(repository, candidate, command), ...terms };
     if (candidate === undefined) {
       untrackedWarnings(repository, options.noWait === true).forEach(warn);
@@ -68,20 +74,78 @@ export async function prepareRequest(
       hint: "-m commits the working copy and submits that commit. Leave out one of the two.",
     });
   }
-  const { commit } = await import("../working-copy/commit.ts");
-  const { signal, progress } = context;
-  const made = await commit(repository, { message, noVerify, signal, onOutput: progress.stream })
-    .catch((error) => {
-      if (!isAgentqError(error, "nothing-to-commit") || repository.head().oid === null) throw error;
-      return null;
-    });
-  if (made) progress.line(`committed ${made.commit.slice(0, 12)}: ${made.subject}`);
-  made?.warnings.forEach(warn);
+  const made = await commitChanges(context, { message, noVerify }, warn);
   const request = { ...resolveCandidate(repository, made?.commit ?? "HEAD", command), ...terms };
   // Without this test, an agent that forgot to save its edits would get somebody else's result.
   // A commit hook may have added to the subject.
   const subject = shorten(message.trim().split("\n", 1)[0]!.trimEnd());
-  return { request, isRepeat: made === null && request.subject!.includes(subject) };
+  return { request, isRepeat: made === null && hasSubject(repository, request.candidate, subject) };
+}
+
+/** Commits the working copy for publication. Returns null if it has no changes. */
+async function commitChanges(
+  context: Context,
+  options: { message: string; noVerify: boolean },
+  warn: (text: string) => void,
+): Promise<CommitDocument | null> {
+  const { signal, progress } = context;
+  const repository = context.repository();
+  if (isReadOnly(repository.gitDir) && operationInProgress(repository) === null) {
+    const { diff } = await import("../working-copy/diff.ts");
+    const { files, warnings } = await diff(repository, { signal, cautious: true });
+    for (const warning of warnings) warn(warning);
+    if (files.length === 0) return null;
+  }
+  const { commit } = await import("../working-copy/commit.ts");
+  const output = { onOutput: progress.stream, onWarning: warn };
+  try {
+    const made = await commit(repository, { ...options, ...output, signal, cautious: true });
+    progress.line(`committed ${made.commit.slice(0, 12)}: ${made.subject}`);
+    // A merge's list would name the branch's files.
+    for (const line of made.parents.length < 2 ? addedAndDeleted(made) : []) progress.line(line);
+    for (const warning of made.warnings) warn(warning);
+    return made;
+  } catch (error) {
+    if (!isAgentqError(error, "nothing-to-commit") || repository.head().oid === null) throw error;
+    return null;
+  }
+}
+
+/** Looks past the merges with which `submit` and `sync` catch up with the branch. */
+function hasSubject(repository: Repository, head: Oid, wanted: string): boolean {
+  for (let commit = head;;) {
+    const subject = resolveCandidate(repository, commit, "submit").subject!;
+    if (subject.includes(wanted)) return true;
+    const { parents } = repository.objects.commitInfo(commit);
+    if (parents.length < 2 || !subject.startsWith("Merge remote-tracking branch ")) return false;
+    commit = parents[0]!;
+  }
+}
+
+/** How many tickets are searched for a commit that this clone lacks. */
+const SEARCHED_TICKETS = 1024;
+
+/** Fetches a commit that another clone submitted, if `revision` is the start of its id. */
+async function fetchSubmitted(context: Context, revision: string): Promise<void> {
+  const repository = context.repository();
+  if (!/^[0-9a-f]{7,40}$/i.test(revision)) return;
+  try {
+    resolveCommit(repository, revision);
+    return;
+  } catch (error) {
+    if (!isAgentqError(error, "revision-unknown", "object-missing")) throw error;
+  }
+  const { signal } = context;
+  const { origin, queue, snapshot } = await openSession(context, { cached: true });
+  let ticket = snapshot.queue;
+  for (let searched = 0; ticket !== null && searched < SEARCHED_TICKETS; searched++) {
+    const { candidate } = ticket.message;
+    if (candidate.startsWith(revision.toLowerCase())) {
+      await origin.fetch([candidate], repository.objects, { signal });
+      return;
+    }
+    ticket = await queue.chains.before("queue", ticket, signal);
+  }
 }
 
 /** The part of a request that comes from the commit. @throws `work-tree-dirty`, `operation-in-progress`, `revision-unknown` */

@@ -1,23 +1,135 @@
-/** Helps a submitter after a refused merge: leaves the merge in progress in the work tree, or names the commands. */
+/** Helps a submitter with conflicts: predicts them, regenerates files, leaves the merge in progress, or names the commands. */
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { isAncestor } from "../../git/history/history.ts";
 import { hasHalfWrittenMerge } from "../../git/merge-state/in-progress-journal.ts";
+import { listPaths } from "../../git/paths/path-quote.ts";
+import type { Oid } from "../../git/types.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
-import { landingsBefore } from "../chain/landings.ts";
+import { findResult, landingsOf } from "../chain/early.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
+import { readControl } from "../lease/control.ts";
 import type { ResultDocument } from "../schemas.ts";
+import type { SubmitRequest } from "../submit/submit-request.ts";
 import { isManagedByJj } from "../working-copy/state.ts";
 import type { Context } from "./context.ts";
 import { trackBranch } from "./results.ts";
 import { type LandingSession, printableRemote } from "./session.ts";
 
+export interface WaitingTicket {
+  readonly ticket: number;
+  /** Default: the candidate that the queue records. */
+  readonly candidate?: Oid | undefined;
+  /** This call is going to land tickets. */
+  readonly willLand: boolean;
+  /** This call resolves conflicts in generated files by itself. */
+  readonly regenerates?: boolean | undefined;
+}
+
+/** Warns if a ticket that has to wait already conflicts with the branch. It is only advice, so errors are ignored. */
+export async function warnOfConflict(
+  context: Context,
+  session: LandingSession,
+  { ticket, candidate, willLand, regenerates }: WaitingTicket,
+  warn: (text: string) => void,
+): Promise<void> {
+  const { signal } = context;
+  const { origin, queue, snapshot } = session;
+  const { tip, next } = snapshot;
+  try {
+    const repository = context.repositoryOrNull();
+    if (repository === null || tip === null || ticket < next) return;
+    if (await findResult(queue, snapshot, ticket, signal)) return;
+    const isNext = willLand && ticket === next;
+    if (isNext && (await readControl(queue, snapshot.lock, signal)).paused === null) return;
+    if (candidate === undefined) {
+      if (snapshot.queue === null) return;
+      ({ candidate } = (await queue.chains.find("queue", snapshot.queue, ticket, signal)).message);
+    }
+    const { objects } = repository;
+    if (!objects.has(candidate) || objects.has(tip) && isAncestor(objects, tip, candidate)) return;
+    const { previewConflicts } = await import("../working-copy/preview.ts");
+    const landings = () => landingsOf(queue.chains, snapshot, signal);
+    const merge = { tip, candidate, landings };
+    const { paths, areGenerated } = await previewConflicts(repository, origin, merge, signal);
+    if (paths.length === 0) return;
+    const conflict = `ticket ${ticket} conflicts with ${queue.names.branchName} in ${
+      listPaths(paths)
+    }`;
+    if (areGenerated && regenerates) {
+      return context.progress.line(`${conflict}, which will be regenerated when its turn comes`);
+    }
+    const resolve = areGenerated
+      ? "which regenerates the files"
+      : "resolve the conflicts, run agentq commit";
+    warn(
+      `${conflict}. You need not wait for its refusal: run ${
+        syncCommand(context, session)
+      }, ${resolve}, then submit again.`,
+    );
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!isAgentqError(error)) throw error;
+  }
+}
+
+const MAX_REGENERATIONS = 3;
+
+export interface Retry {
+  readonly request: SubmitRequest;
+  /** How often this submit has queued again, for each reason. It is updated in place. */
+  readonly tries: { merges: number; regenerations: number };
+  readonly attempts: number;
+  readonly warn: (text: string) => void;
+}
+
+/**
+ * The request to queue after a result: the same one if a refused merge has become clean, or a new one if its
+ * conflicts could be regenerated. Null if the result stands.
+ */
+export async function requestAfterRefusal(
+  context: Context,
+  session: LandingSession,
+  document: ResultDocument,
+  { request, tries, attempts, warn }: Retry,
+): Promise<SubmitRequest | null> {
+  if (tries.merges + 1 >= attempts) return null;
+  let next = request;
+  async function resolve(tip: Oid): Promise<boolean> {
+    if (tries.regenerations >= MAX_REGENERATIONS) {
+      warn(
+        `the branch changed again after each of ${MAX_REGENERATIONS} regenerations, so this conflict is left to you`,
+      );
+      return false;
+    }
+    const { regenerate } = await import("../working-copy/regenerate.ts");
+    const options = { signal: context.signal, onNote: context.progress.line };
+    const { commit, warnings } = await regenerate(
+      context.repository(),
+      session.origin,
+      tip,
+      options,
+    );
+    warnings.forEach((text) => warn(text));
+    if (commit === null) return false;
+    const refused = { ticket: document.ticket!, candidate: request.candidate };
+    next = { ...request, candidate: commit, replaces: request.replaces ?? refused };
+    return true;
+  }
+  if (!await offerResolution(context, session, document, resolve)) return null;
+  tries[next === request ? "merges" : "regenerations"]++;
+  return next;
+}
+
 /**
  * Repeats a refused merge in the work tree and leaves it in progress.
- * @returns true if the branch has moved and the merge is now clean, so that another ticket is worthwhile
+ * @param resolve tries to conclude that merge
+ * @returns true if the merge is now clean or was concluded, so that another ticket is worthwhile
  */
 export async function offerResolution(
   context: Context,
   session: LandingSession,
   document: ResultDocument,
+  resolve?: (tip: Oid) => Promise<boolean>,
 ): Promise<boolean> {
   const { progress, remote, signal } = context;
   const repository = context.repository();
@@ -28,7 +140,8 @@ export async function offerResolution(
   }
   const { leaveRefusedMerge } = await import("../submit/leave-merge.ts");
   const { queue, origin } = session;
-  const { tip, done } = await readSnapshot(queue, signal);
+  const snapshot = await readSnapshot(queue, signal);
+  const { tip } = snapshot;
   if (tip === null) return false;
   await trackBranch(context, session);
   const label = `${/[/:]/.test(remote) ? "origin" : remote}/${queue.names.branchName}`;
@@ -37,10 +150,11 @@ export async function offerResolution(
       candidate: document.candidate,
       tip,
       label,
-      landings: () => landingsBefore(queue.chains, done, signal),
+      landings: () => landingsOf(queue.chains, snapshot, signal),
       signal,
     });
     if (left.left) {
+      if (await resolve?.(tip)) return true;
       progress.line(
         `the merge with ${label} is left in progress in ${repository.workTree}. ` +
           "To abandon it, run agentq sync --abort.",

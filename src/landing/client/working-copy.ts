@@ -1,6 +1,8 @@
 /** `clone`, `diff`, `commit` and `sync`: the client's methods for the files of a clone. */
 import * as z from "zod/mini";
+import { AgentqError } from "../../errors.ts";
 import * as workingCopy from "../working-copy/mod.ts";
+import type { OutgoingOptions } from "../working-copy/outgoing.ts";
 import { type Call, callback, flag, integer, text } from "./options.ts";
 
 /** Builds a method that passes its document's warnings to `onProgress` and the document to `onResult`. */
@@ -27,8 +29,19 @@ export const diff = method(
   z.object({
     /** Receives the unified diff of each changed file. */
     onPatch: callback<(patch: Uint8Array) => void>(),
+    outgoing: flag,
+    /** With `outgoing`, receives the commits before the first patch. */
+    onCommits: callback<OutgoingOptions["onCommits"]>(),
   }),
-  ({ repository, signal }, { onPatch }) => workingCopy.diff(repository(), { signal, onPatch }),
+  async (
+    { repository, origin, remote, branch, namespace, signal },
+    { outgoing, onPatch, onCommits },
+  ) => {
+    if (!outgoing) return await workingCopy.diff(repository(), { signal, onPatch });
+    const { diffOutgoing } = await import("../working-copy/outgoing.ts");
+    const options = { remote, branch, namespace, signal, onPatch, onCommits };
+    return await diffOutgoing(repository(), await origin(), options);
+  },
 );
 
 export const commit = method(
@@ -46,13 +59,30 @@ export const commit = method(
       branch,
       signal,
       onOutput: progress.stream,
+      onWarning: progress.warn,
     }),
 );
 
-export const sync = method(z.object({ abort: flag }), async (context, { abort }) => {
-  const { remote, branch, namespace, signal, progress } = context;
-  const repository = context.repository();
-  if (abort) return await workingCopy.abortSync(repository);
-  const options = { remote, branch, namespace, signal, onProgress: progress.update };
-  return await workingCopy.sync(repository, await context.origin(), options);
-});
+export const sync = method(
+  z.object({ abort: flag, discard: flag }),
+  async (context, { abort, discard }) => {
+    if (abort && discard) {
+      throw new AgentqError("usage", "--abort cannot be combined with --discard", {
+        hint: "--abort abandons only the merge. --discard also sets your commits and edits aside.",
+      });
+    }
+    const { remote, branch, namespace, signal, progress } = context;
+    const repository = context.repository();
+    if (abort) return await workingCopy.abortSync(repository);
+    const options = {
+      remote,
+      branch,
+      namespace,
+      signal,
+      discard,
+      onProgress: progress.update,
+      onNote: progress.line,
+    };
+    return await workingCopy.sync(repository, await context.origin(), options);
+  },
+);

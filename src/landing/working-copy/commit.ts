@@ -18,13 +18,13 @@ import { isRefName } from "../../git/refs/ref-name.ts";
 import { updateRef } from "../../git/refs/ref-update.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { EMPTY_TREE, type Oid } from "../../git/types.ts";
-import { stageWorkTree } from "../../git/worktree/stage.ts";
+import { collectChanges } from "./changes.ts";
 import { commitHooks, type Draft, type HookOptions } from "./hooks.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
-import { refuseConflictMarkers } from "./markers.ts";
+import { refuseConflictMarkers, refuseUntouchedConflicts } from "./markers.ts";
 import { combine, pathInClone, refuseUnknownPaths, selector } from "./named-paths.ts";
 import type { CommitDocument } from "./schemas.ts";
-import { describeChange, openWorkingCopy, refuseGitOperation } from "./state.ts";
+import { describeChange, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
 
 export interface CommitOptions extends HookOptions {
   /** May be left out when amending or when concluding a merge. */
@@ -39,21 +39,29 @@ export interface CommitOptions extends HookOptions {
   readonly paths?: readonly string[] | undefined;
   /** Skip the commit hooks. */
   readonly noVerify?: boolean | undefined;
+  /** For a commit that is published at once: leave out likely accidents, and refuse conflicts that nobody has touched. */
+  readonly cautious?: boolean | undefined;
+  /** During a merge, read only these paths (byte strings) from the work tree. They must include every conflict. */
+  readonly resolved?: ((path: string) => boolean) | undefined;
+  /** Receives the warnings if there is nothing to commit, and so no document. */
+  readonly onWarning?: ((text: string) => void) | undefined;
 }
 
 /**
  * Commits all changes, new files included, or only `options.paths`. Concludes a merge in progress.
  * @throws `nothing-to-commit`, `identity-unknown`, `conflict-markers`, `hook-failed`, `filter-unavailable`,
- *   `path-not-found`, `operation-in-progress`, `index-locked`, `usage`
+ *   `conflict-unresolved`, `path-not-found`, `operation-in-progress`, `index-locked`, `usage`
  */
 export async function commit(
   repository: Repository,
   options: CommitOptions = {},
 ): Promise<CommitDocument> {
   const { gitDir, config, objects } = repository;
-  const { amend = false, paths = [] } = options;
-  const { workTree, merging, warnings } = openWorkingCopy(repository);
+  const { amend = false, paths = [], cautious } = options;
+  const copy = openWorkingCopy(repository);
+  const { workTree, merging, warnings } = copy;
   refuseGitOperation(repository);
+  refuseReadOnly(repository);
   if (merging.length > 0 && (amend || paths.length > 0)) {
     const what = amend ? "amend a commit" : "commit single paths";
     throw new AgentqError("operation-in-progress", `Cannot ${what} while a merge is in progress.`, {
@@ -84,13 +92,21 @@ export async function commit(
 
     /** Null if there is nothing to commit. */
     const stage = (): Draft | null => {
-      const result = stageWorkTree(repository, workTree, index, { objects, selects });
+      const result = collectChanges(repository, copy, {
+        index,
+        committed: base.leaves,
+        named,
+        cautious,
+        selects: selects ?? options.resolved,
+      });
       staged = result.entries;
       warnings.push(...result.warnings);
       refuseUnknownPaths(named, [staged, base.leaves, index.entries]);
       const entries = selects ? combine(base.leaves, staged, selects) : staged;
-      if (merging.length > 0) refuseConflictMarkers(repository, parents, entries);
-      else if (!amend && changedLeaves(base.leaves, entries).length === 0) return null;
+      if (merging.length > 0) {
+        refuseConflictMarkers(repository, parents, entries);
+        if (cautious) refuseUntouchedConflicts(repository, merging[0]!, index.entries, entries);
+      } else if (!amend && changedLeaves(base.leaves, entries).length === 0) return null;
       return { entries, message };
     };
     const store = (draft: Draft | null) => {
@@ -126,6 +142,7 @@ export async function commit(
           sync: true,
         });
       }
+      for (const warning of warnings) options.onWarning?.(warning);
       const where = selects ? "the named paths have" : "the working copy has";
       throw new AgentqError("nothing-to-commit", `Nothing to commit: ${where} no changes.`);
     }

@@ -1,8 +1,10 @@
-/** Finds conflict markers that are left in a merge. */
+/** Finds the conflicts that are left in a merge. */
 import { AgentqError } from "../../errors.ts";
 import { mergeBases } from "../../git/history/history.ts";
+import type { IndexEntry } from "../../git/index/index-format.ts";
 import { expandTree, type TreeLeaf } from "../../git/index/tree-leaves.ts";
 import { changedLeaves } from "../../git/index/write-tree.ts";
+import { isRegenerating } from "../../git/merge-state/merge-state.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import { asBuffer } from "../../git/objects/oid.ts";
 import { isFileMode } from "../../git/objects/tree.ts";
@@ -11,6 +13,33 @@ import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { leafFiles, repositoryAttributes } from "../../git/worktree/work-tree-settings.ts";
 import { pathText } from "../../merge/state.ts";
+import { groupBy } from "../../platform/group-by.ts";
+
+/**
+ * A conflict in a binary or deleted file has no markers, so only an edit shows that somebody has looked at it.
+ * @param index the entries before staging
+ * @throws `conflict-unresolved` if a conflicted file is still as the merge left it
+ */
+export function refuseUntouchedConflicts(
+  repository: Repository,
+  theirs: Oid,
+  index: readonly IndexEntry[],
+  leaves: readonly TreeLeaf[],
+): void {
+  const unmerged = groupBy(index.filter(({ stage }) => stage > 1), ({ path }) => path);
+  const wasInterrupted = isRegenerating(repository, theirs);
+  const autoMerge = repository.refs.get("AUTO_MERGE");
+  const merged = autoMerge !== null && repository.objects.has(autoMerge)
+    ? expandTree(repository.objects, autoMerge).leaves
+    : [...unmerged.values()].map(([first]) => first!);
+  const touched = new Set(changedLeaves(merged, leaves).map(({ path }) => path));
+  const paths = [...unmerged.keys()].filter((path) => wasInterrupted || !touched.has(path));
+  if (paths.length === 0) return;
+  throw new AgentqError("conflict-unresolved", `Conflicts remain in ${listPaths(paths)}.`, {
+    ...(wasInterrupted && { hint: "Regenerating was interrupted. Run agentq sync to repeat it." }),
+    details: { paths: paths.map(pathText) },
+  });
+}
 
 /**
  * Looks at the files that differ from every parent. A line that looks like a marker is fine if it comes from the

@@ -24,6 +24,8 @@ const diffDocument = z.object({
   head: z.nullable(oid),
   /** True while a merge is in progress. */
   merging: z.boolean(),
+  /** With `--outgoing`: the commits that have not landed, newest first. */
+  commits: z.optional(z.array(z.object({ commit: oid, subject: z.string() }))),
   files: z.array(z.object({
     path,
     status,
@@ -53,7 +55,15 @@ const commitDocument = z.object({
 const syncDocument = z.object({
   schema: z.literal("agentq.sync/1"),
   /** `moved`: the local commits had landed by squash or rebase, so the branch was moved to the origin's tip. */
-  outcome: z.enum(["up-to-date", "fast-forward", "moved", "merged", "conflict", "aborted"]),
+  outcome: z.enum([
+    "up-to-date",
+    "fast-forward",
+    "moved",
+    "merged",
+    "conflict",
+    "aborted",
+    "discarded",
+  ]),
   /** For example `origin/main`. Null if the origin was not contacted. */
   upstream: z.nullable(z.string()),
   /** The commit that was merged, or is being merged. Null if the origin is empty. */
@@ -64,6 +74,10 @@ const syncDocument = z.object({
   /** True if a merge is in progress now. */
   merging: z.boolean(),
   conflicts: z.array(z.object({ path, message: z.string() })),
+  /** The conflicted files that `regenerate` commands have resolved. */
+  regenerated: z.optional(z.array(path)),
+  /** With `--discard`: the ref that keeps the work. Null if there was none. */
+  saved: z.optional(z.nullable(z.string())),
   /** What to do next after a conflict. */
   hint: z.nullable(z.string()),
   warnings,

@@ -10,6 +10,7 @@ import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { pathText } from "../../merge/state.ts";
+import { isReadOnly } from "../../platform/fs/read-only.ts";
 
 export interface WorkingCopy {
   readonly workTree: string;
@@ -50,6 +51,16 @@ export function refuseGitOperation(repository: Repository): void {
   if (running === null || running.operation === "merge") return;
   throw new AgentqError("operation-in-progress", `A${running.named.slice(1)} is in progress.`, {
     hint: `Finish it with git, or run ${running.abort}.`,
+  });
+}
+
+/** @throws `io-error` if the git directory may not be written, as in some sandboxes */
+export function refuseReadOnly({ gitDir }: Repository): void {
+  if (!isReadOnly(gitDir)) return;
+  throw new AgentqError("io-error", `${gitDir} is read-only here.`, {
+    hint:
+      "Use agentq's MCP tools, or ask the user to run this command or to allow writes to that directory.",
+    details: { path: gitDir },
   });
 }
 

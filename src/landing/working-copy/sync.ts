@@ -14,12 +14,11 @@ import {
   type LeaveOptions,
   type UnfinishedMerge,
 } from "../../git/merge-state/in-progress.ts";
-import { mergeTitle } from "../../git/merge-state/merge-state.ts";
+import { isRegenerating, mergeTitle } from "../../git/merge-state/merge-state.ts";
 import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
 import { storeTree } from "../../git/objects/tree-store.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
-import { checkBranchName } from "../../git/refs/ref-name.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../git/types.ts";
@@ -27,19 +26,14 @@ import { overlay } from "../../merge/overlay.ts";
 import { pathText } from "../../merge/state.ts";
 import { inTurns } from "../../merge/steps.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
+import type { RegenerateOptions } from "./regenerate.ts";
 import type { SyncDocument } from "./schemas.ts";
-import { isManagedByJj, openWorkingCopy, refuseGitOperation } from "./state.ts";
-import { updateTrackingRef } from "./tracking.ts";
+import { isManagedByJj, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
+import { fetchUpstream, landedHistory, type UpstreamOptions } from "./upstream.ts";
 
-export interface SyncOptions {
-  /** The name or URL with which `origin` was opened. Default: `origin`. */
-  readonly remote?: string | undefined;
-  /** Default: the origin's HEAD, else `main`. */
-  readonly branch?: string | null | undefined;
-  /** Where the queue's refs live. Default: `refs/weave`. */
-  readonly namespace?: string | undefined;
-  readonly signal?: AbortSignal | undefined;
-  readonly onProgress?: ((text: string) => void) | undefined;
+export interface SyncOptions extends UpstreamOptions, RegenerateOptions {
+  /** Save all commits and edits under a ref, then start again from the branch's tip. */
+  readonly discard?: boolean | undefined;
 }
 
 type Result = Pick<SyncDocument, "outcome"> & Partial<SyncDocument>;
@@ -59,33 +53,47 @@ export async function sync(
   origin: Origin,
   options: SyncOptions = {},
 ): Promise<SyncDocument> {
-  const { remote = "origin", signal } = options;
+  const { signal, discard = false } = options;
   const { objects } = repository;
-  const { merging: [merging], warnings } = openWorkingCopy(repository);
+  const copy = openWorkingCopy(repository);
+  const { merging: [merging], warnings } = copy;
   refuseGitOperation(repository);
+  refuseReadOnly(repository);
   const before = repository.head().oid;
   const document = (result: Result) => syncDocument(repository, before, warnings, result);
-  if (merging !== undefined) {
+  if (merging !== undefined && !discard) {
     const conflicts = unmergedPaths(repository).map((path) => ({
       path,
       message: "not committed yet",
     }));
-    return document({ outcome: "conflict", tip: merging, merging: true, conflicts, hint: RESOLVE });
+    const result: Result = {
+      outcome: "conflict",
+      tip: merging,
+      merging: true,
+      conflicts,
+      hint: RESOLVE,
+    };
+    if (!isRegenerating(repository, merging)) return document(result);
+    return document(await withRegeneration(repository, origin, result, options));
   }
 
-  const { branch, tip } = await readTip(repository, origin, options);
-  const upstream = `${/[/:]/.test(remote) ? "origin" : remote}/${branch}`;
+  const { branch, upstream, tip, fetch } = await fetchUpstream(repository, origin, options);
+  if (discard) {
+    if (tip === null) {
+      throw new AgentqError("branch-unknown", `${upstream} has no commit to start again from.`, {
+        hint: "Nothing was discarded. Submit the first commit with agentq submit.",
+      });
+    }
+    const { discardWork } = await import("./discard.ts");
+    const done = await withLazyFetch(() => discardWork(repository, copy, tip, upstream), fetch);
+    return document({ outcome: "discarded", upstream, tip, ...done });
+  }
   if (tip === null) {
     return document({
       outcome: "up-to-date",
       upstream,
       warnings: [`${upstream} has no commits yet`],
     });
-  }
-  options.onProgress?.(`fetching ${upstream}`);
-  const fetch = (oids: readonly Oid[]) => origin.fetch(oids, objects, signal ? { signal } : {});
-  if (await updateTrackingRef(repository, origin, { remote, branch, tip, signal }) === null) {
-    await fetch([tip]);
   }
   const history = before === null
     ? objects
@@ -94,7 +102,32 @@ export async function sync(
     () => integrate(repository, { history, head: before, tip, upstream, signal }),
     fetch,
   );
-  return document({ ...result, upstream, tip });
+  return document(
+    await withRegeneration(repository, origin, { ...result, upstream, tip }, options),
+  );
+}
+
+/** Concludes a merge in progress if the branch's `regenerate` commands resolve all of its conflicts. */
+async function withRegeneration(
+  repository: Repository,
+  origin: Origin,
+  result: Result,
+  options: RegenerateOptions,
+): Promise<Result> {
+  if (!result.merging) return result;
+  const { regenerate } = await import("./regenerate.ts");
+  const { commit, paths, advice, ...made } = await regenerate(
+    repository,
+    origin,
+    result.tip!,
+    options,
+  );
+  const warnings = [...result.warnings ?? [], ...made.warnings];
+  if (commit === null) {
+    return { ...result, warnings, hint: advice ? `${RESOLVE} ${advice}` : RESOLVE };
+  }
+  const resolved = { merging: false, conflicts: [], hint: null, regenerated: paths };
+  return { ...result, ...resolved, outcome: "merged", warnings };
 }
 
 /**
@@ -106,6 +139,7 @@ export async function abortSync(repository: Repository): Promise<SyncDocument> {
   const { workTree, merging: [tip], warnings } = openWorkingCopy(repository);
   refuseGitOperation(repository);
   if (tip === undefined) throw new AgentqError("no-merge-in-progress", "No merge is in progress.");
+  refuseReadOnly(repository);
   const backup = await abortMerge(repository, workTree);
   if (backup !== null) warnings.push(`your edits to the merged files were saved in ${backup}`);
   return syncDocument(repository, repository.head().oid, warnings, { outcome: "aborted", tip });
@@ -135,62 +169,6 @@ function syncDocument(
 function unmergedPaths({ gitDir, objects }: Repository): string[] {
   const { entries } = readIndex(join(gitDir, "index"), objects);
   return [...new Set(entries.filter(({ stage }) => stage > 0).map(({ path }) => pathText(path)))];
-}
-
-/** The tip is null if the origin's default branch has no commits yet. */
-async function readTip(
-  repository: Repository,
-  origin: Origin,
-  { branch: named, signal }: SyncOptions,
-): Promise<{ branch: string; tip: Oid | null }> {
-  const guess = named ? `refs/heads/${checkBranchName(named)}` : repository.head().branch;
-  let { refs, head } = await origin.refs([guess ?? "refs/heads/main"], signal);
-  if (!head?.startsWith("refs/heads/")) head = "refs/heads/main";
-  const ref = named ? guess! : head;
-  if (!refs.has(ref) && ref !== guess) ({ refs } = await origin.refs([ref], signal));
-  const [branch, tip] = [ref.slice("refs/heads/".length), refs.get(ref) ?? null];
-  if (tip !== null || ref === head) return { branch, tip };
-  throw new AgentqError(
-    "branch-unknown",
-    `${origin.url} has no branch ${JSON.stringify(branch)}.`,
-    {
-      hint: "Check the name given with --branch.",
-    },
-  );
-}
-
-/** The history in which commits that landed by squash or rebase count as merged. The queue is read only if there are any. */
-async function landedHistory(
-  { objects }: Repository,
-  origin: Origin,
-  { namespace = "refs/weave", branch = null, signal }: SyncOptions,
-  head: Oid,
-  tip: Oid,
-): Promise<CommitReader> {
-  if (isAncestor(objects, head, tip) || isAncestor(objects, tip, head)) return objects;
-  // Loaded here, because the other working copy commands would pay for them at every start.
-  const { openQueue } = await import("../chain/snapshot.ts");
-  const { findRewrites, withRewrites } = await import("../integrate/rewritten.ts");
-  const { landingsBefore } = await import("../chain/landings.ts");
-  const { createWorkingObjects } = await import("../workspace/working-objects.ts");
-  async function* landings() {
-    const { queue, snapshot } = await openQueue(origin, {
-      namespace,
-      branch,
-      ...(signal && { signal }),
-    });
-    yield* landingsBefore(queue.chains, snapshot.done, signal);
-  }
-  const rewrites = await findRewrites(
-    createWorkingObjects(origin, objects),
-    tip,
-    head,
-    landings,
-    signal,
-  );
-  const absent = [...rewrites.values()].filter((candidate) => !objects.has(candidate));
-  if (absent.length > 0) await origin.fetch(absent, objects, signal ? { signal } : {});
-  return withRewrites<CommitReader>(objects, rewrites);
 }
 
 interface Target {

@@ -1,0 +1,47 @@
+/** Predicts the conflicts of a landing without touching the working copy. */
+import { parseCommit } from "../../git/objects/commit.ts";
+import { attributeLookup } from "../../git/paths/attributes.ts";
+import { pacer } from "../../git/repository/pacer.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../git/types.ts";
+import { treeFiles } from "../../git/worktree/work-tree-settings.ts";
+import { mergeSteps } from "../../merge/merge-commits.ts";
+import { overlay } from "../../merge/overlay.ts";
+import { inTurns } from "../../merge/steps.ts";
+import { branchConfigAt } from "../checks/branch-config.ts";
+import { generatorLookup } from "../integrate/generators.ts";
+import { findRewrites, withRewrites } from "../integrate/rewritten.ts";
+import { createWorkingObjects } from "../workspace/working-objects.ts";
+import type { Landings } from "../workspace/workspace.ts";
+
+export interface Preview {
+  /** The conflicted paths, as byte strings. */
+  readonly paths: readonly string[];
+  /** True if the branch has a `regenerate` command for each of them. */
+  readonly areGenerated: boolean;
+}
+
+/** Merges as a lander does, with the branch's attributes and no local settings. */
+export async function previewConflicts(
+  repository: Repository,
+  origin: Origin,
+  { tip, candidate, landings }: { tip: Oid; candidate: Oid; landings: Landings },
+  signal: AbortSignal,
+): Promise<Preview> {
+  const objects = createWorkingObjects(origin, repository.objects);
+  await objects.ensure([tip], signal);
+  const conflictsIn = (history: typeof objects): Promise<string[]> =>
+    objects.withLazyFetch(async () => {
+      const { tree } = parseCommit(objects.read(tip).data, tip);
+      const attributes = attributeLookup({ files: treeFiles(objects, tree) }).of;
+      const steps = mergeSteps(overlay(history), tip, candidate, { attributes, gated: true });
+      return (await inTurns(steps, pacer(signal))).conflicts.map(({ path }) => path);
+    }, signal);
+  let paths = await conflictsIn(objects);
+  if (paths.length === 0) return { paths, areGenerated: false };
+  // The candidate may only conflict with the squash of its own parent. Ruling that out costs round trips.
+  const rewrites = await findRewrites(objects, tip, candidate, landings, signal);
+  if (rewrites.size > 0) paths = await conflictsIn(withRewrites(objects, rewrites));
+  const config = await objects.withLazyFetch(() => branchConfigAt(objects, tip), signal);
+  return { paths, areGenerated: paths.every(generatorLookup(config)) };
+}
