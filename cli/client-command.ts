@@ -77,7 +77,7 @@ export function command(
         if (room && isAgentqError(error, "hook-failed")) {
           // The hook's output was not streamed. The error and its hint take two more lines.
           const output = String(error.details?.output ?? "").trimEnd();
-          progress.stream(excerpt(output, room - 2, "--progress shows them").join("\n"));
+          progress.stream(excerpt(output, room - 2, "--progress prints more").join("\n"));
         }
         throw error;
       }

@@ -23,11 +23,11 @@ function describe(document: Awaited<ReturnType<Client["try"]>>, room: number): s
     refused: `would be refused: ${reason}`,
     unchecked: "cannot be checked on this machine",
   }[outcome];
-  const notes = warnings.map(escapeLine);
+  const notes = warnings.map((text) => `warning: ${escapeLine(text)}`);
   const refusal = { files, regions: [], report: report.trimEnd() };
   const details = outcome === "passed"
     ? fold(notes, room - 1)
-    : refusalDetails(refusal, notes, room - 2, "--progress shows them");
+    : refusalDetails(refusal, notes, room - 2, "--progress prints more");
   return [
     `${short(candidate)} on ${escapeLine(branch)}${tip ? ` (${short(tip)})` : ""} ${verdict}`,
     ...details.map((line) => `  ${line}`),

@@ -16,6 +16,9 @@ function shownRegion(region: string): string {
   return shownPath(region.slice(0, region.length - lines.length)) + lines;
 }
 
+/** The only line of a landing's report that is printed. */
+const REUSED_PASS = /(?<=^agentq: )reused the pass .*/m;
+
 export interface Layout {
   /** The most lines to print. */
   readonly room?: number;
@@ -30,9 +33,12 @@ export function describeResult(
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const notes = [
-    ...warnings,
+    ...warnings.map((text) => `warning: ${text}`),
     ...flaky.map((command) => `flaky check (failed, then passed): ${command}`),
-    ...skippedNote(skipped),
+    ...skipped.length > 0
+      ? [`skipped, because no matching path changed: ${skipped.join(", ")}`]
+      : [],
+    ...result.outcome === "landed" ? REUSED_PASS.exec(result.report) ?? [] : [],
     ...blame === "branch" ? ["The check also fails on the branch without this ticket."] : [],
   ].map(escapeLine);
   switch (result.outcome) {
@@ -55,16 +61,13 @@ export function describeResult(
         result,
         notes,
         room - 1 - log.length,
-        `${show}${queueFlags} has them`,
+        `${show}${queueFlags} prints more`,
       );
       return `ticket ${ticket}: refused ${short(candidate)}: ${escapeLine(result.reason)}\n` +
         indent([...details, ...log]);
     }
   }
 }
-
-export const skippedNote = (skipped: readonly string[]): string[] =>
-  skipped.length === 0 ? [] : [`skipped, because no matching path changed: ${skipped.join(", ")}`];
 
 /** Names the flags that gave a ticket special treatment. Empty, or with a leading space. */
 export function flagsNote(

@@ -3,7 +3,7 @@ import { shownPath } from "../../src/git/paths/path-quote.ts";
 import type { ResultDocument, ShowDocument } from "../../src/landing/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
-import { describeResult, short } from "./landing.ts";
+import { describeResult, flagsNote, short } from "./landing.ts";
 import { table } from "./table.ts";
 
 /** One line of `log`. */
@@ -45,7 +45,8 @@ export function describeTicket(shown: ShowDocument, queueFlags = ""): string {
     return Number.isNaN(date.getTime()) ? null : date.toISOString();
   };
   const fields: [string, string | null][] = [
-    ["ticket", `${shown.ticket} (${shown.state})`],
+    ["ticket", `${shown.ticket} (${shown.state})${flagsNote(shown)}`],
+    ["pull request", shown.pr?.toString() ?? null],
     ["candidate", shown.candidate],
     ["title", shown.title],
     ["subject", shown.subject ?? null],

@@ -73,14 +73,15 @@ export function fold(messages: readonly string[], room: number): string[] {
  * @param more how to see the rest
  */
 export function excerpt(report: string, room: number, more: string): string[] {
-  const lines = report === "" ? [] : report.split("\n");
+  // deno-lint-ignore no-control-regex -- hooks and older landers leave colour codes in
+  const lines = report === "" ? [] : report.replace(/\x1b\[[\d;]*m/g, "").split("\n");
   if (room === Infinity) return lines;
   if (lines.length <= room) return lines.map(clip);
   const head = Math.floor(room / 4);
   const omitted = lines.length - room + 1;
   return [
     ...lines.slice(0, head),
-    `… ${omitted} lines are left out; ${more}`,
+    `… shortened; ${more}`,
     ...lines.slice(head + omitted),
   ].map(clip);
 }

@@ -58,5 +58,8 @@ test("a result shows what its lander recorded, then the submitter's warnings", (
     verified: commit,
     warnings: ["lander\nline", "own"],
   });
-  assert.match(describeResult(document), /\n {2}lander\\nline\n {2}own\n {2}flaky .*npm test\n/);
+  assert.match(
+    describeResult(document),
+    /\n {2}warning: lander\\nline\n {2}warning: own\n {2}flaky .*npm test\n/,
+  );
 });

@@ -8,7 +8,7 @@ import { isForQueue } from "../outbox/matching.ts";
 import { ticketOf } from "../submit/resume.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
-import { suggestMerge } from "./conflicts.ts";
+import { suggestMerge, warnOfConflict } from "./conflicts.ts";
 import type { Context } from "./context.ts";
 import { landerOptionsOf } from "./lander-setup.ts";
 import { type Call, waitOptions } from "./options.ts";
@@ -46,6 +46,13 @@ export async function run(
   if (submissions) await ownOf(context, session, submissions, snapshot, ticket);
   const warnings: string[] = [];
   const warn = warnInto(context, warnings);
+  const willLand = budget.left > 0 && options.jobs > 0;
+  await warnOfConflict(
+    context,
+    { ...session, snapshot },
+    { ticket, willLand, regenerates: false },
+    warn,
+  );
   let waits = "";
   const result = await waitForTicket(queue, snapshot, ticket, {
     ...landerOptionsOf(context, options, session),

@@ -51,7 +51,7 @@ scenario("--again keeps both tickets for good, and --replace cancels one", async
 
 for (
   const [name, rebase, expected] of [
-    ["the whole stack", ["origin/main", "topic"], ["cancelled", "cancelled", "pending"]],
+    ["the whole stack", ["origin/main", "topic"], ["cancelled", "cancelled", "pending", "pending"]],
     ["the top", ["--onto", "origin/main", "topic~", "topic"], ["pending", "cancelled", "pending"]],
   ]
 ) {
@@ -69,6 +69,24 @@ for (
     git(agent.dir, "rebase", "-q", ...rebase);
     await queue();
     assert.deepEqual(await states(), [...expected, "pending"]);
+  });
+}
+
+for (const first of ["queued", "saved offline", "amended", "cancelled"]) {
+  scenario(`a rebase below a broken commit, of a task that was ${first}`, async () => {
+    const { origin, agent, amend, queue, onMain } = setUp();
+    agentCommit(agent, { list: "one\ntwo\nthree\nfour\nfive\n" }, "Add five");
+    agentCommit(agent, { a: "a\n", secret: "s\n" }, "Add a");
+    await (first === "saved offline" ? submitAway(agent, origin) : queue("--title", "Task"));
+    if (first === "amended") amend();
+    if (first === "cancelled") await runJson(agent, ["cancel", "0"]);
+    agentCommit(agent, { a: "broken\n" }, "Break a");
+    pushOutside(origin, { list: "zero\none\ntwo\nthree\nfour\n" });
+    git(agent.dir, "pull", "-q", "--rebase", "origin", "main");
+    const { reason } = await runJson(agent, ["submit", "--verify-cmd", "false"], 1);
+    assert.equal(reason, "verify command failed");
+    assert.equal(onMain("a"), first === "queued" || first === "saved offline");
+    if (first === "queued") assert.equal((await runJson(agent, ["show", "1"])).title, "Task");
   });
 }
 

@@ -3,6 +3,7 @@ import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { numberOf, type ResultEntry } from "../../chain/chain.ts";
 import { findResult, hasResult } from "../../chain/early.ts";
+import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { documentOfCancelled, documentOfQueued, withWarnings } from "../../documents.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
@@ -33,7 +34,7 @@ import {
 interface Submit {
   readonly context: Call<ResultDocument>;
   readonly options: Readonly<
-    Record<"noWait" | "again" | "offline" | "noVerify", boolean> & { attempts: number }
+    Record<"noWait" | "again" | "offline", boolean> & { attempts: number; jobs: number }
   >;
   readonly session: LandingSession;
   readonly submissions: Outbox;
@@ -51,13 +52,24 @@ interface Enqueued {
   readonly record: SubmissionRecord;
 }
 
-/** Makes another attempt when a refused merge has become clean because the branch moved. */
+/** Makes another attempt when a refused merge has become clean, or its conflicts were regenerated. */
 export async function submitAndWait(state: Submit): Promise<ResultDocument> {
-  const { context, options, session, submissions, request, budget, warnings, lander: { me } } =
-    state;
+  const {
+    context,
+    options,
+    session,
+    submissions,
+    budget,
+    warnings,
+    conflictAdvice,
+    lander: { me },
+  } = state;
   const { noWait, again, offline } = options;
   const { queue } = session;
+  const warn = warnInto(context, warnings);
+  const tries = { merges: 0, regenerations: 0 };
   for (let attempt = 1;; attempt++) {
+    const { request } = state;
     let enqueued: Enqueued;
     let earlier: Delivery | undefined;
     try {
@@ -105,15 +117,20 @@ export async function submitAndWait(state: Submit): Promise<ResultDocument> {
     }
     rememberResult(context.stateDirectory, record, result);
     const { concludeResult } = await import("../results.ts");
-    const { offerResolution } = await import("../conflicts.ts");
-    if (state.conflictAdvice && result.message.reason === "merge refused") {
-      warnInto(context, warnings)(state.conflictAdvice);
-    }
-    const document = withWarnings(await concludeResult(context, session, result), warnings);
-    const mayRetry = !noWait && !state.conflictAdvice && attempt < options.attempts;
-    if (mayRetry && await offerResolution(context, session, document)) {
+    const { requestAfterRefusal } = await import("../conflicts.ts");
+    const concluded = await concludeResult(context, session, result);
+    if (conflictAdvice && concluded.reason === REASONS.merge) warn(conflictAdvice);
+    const retry = { request, tries, attempts: options.attempts, warn };
+    const next = !noWait && !conflictAdvice &&
+      await requestAfterRefusal(context, session, concluded, retry);
+    if (next) {
+      if (next.candidate !== request.candidate) {
+        await forgetReported(context, submissions, session, record);
+      }
+      state = { ...state, request: next };
       continue;
     }
+    const document = withWarnings(concluded, warnings);
     if (await context.report(document, { queueFlags: queue.options })) {
       await forgetReported(context, submissions, session, record);
     }
@@ -122,7 +139,8 @@ export async function submitAndWait(state: Submit): Promise<ResultDocument> {
 }
 
 async function enqueueOnce(
-  { context, options, session, submissions, request, lander, budget, warnings }: Submit,
+  { context, options, session, submissions, request, lander, budget, warnings, conflictAdvice }:
+    Submit,
   attempt: number,
   earlier: Delivery | undefined,
 ): Promise<Enqueued> {
@@ -171,6 +189,14 @@ async function enqueueOnce(
   await earlier?.rest?.().catch((error) => {
     throw withTicket(error, ticket);
   });
+  if (attempt === 1 && !conflictAdvice) {
+    const { warnOfConflict } = await import("../conflicts.ts");
+    const willLand = waits && budget.left > 0 && options.jobs > 0;
+    const queued = { ticket, candidate: request.candidate, willLand, regenerates: waits };
+    await warnOfConflict(context, session, queued, warn).catch((error) => {
+      throw withTicket(error, ticket);
+    });
+  }
   if (!waits) await pruneOutbox(context, submissions, session, [record]);
   // An earlier call may have marked the record as one whose result nobody waits for.
   else if (!fresh || record.kept) submissions.setReported(record, false);
