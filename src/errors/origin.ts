@@ -46,4 +46,12 @@ export const ORIGIN_ERRORS = {
   "push-too-large": {
     hint: "The server limits the size of a request. Ask its operator to raise the limit.",
   },
+  "host-unsupported": { hint: "Use a remote on GitHub, GitLab or Gitea." },
+  "host-error": { hint: "Run agentq doctor to check the host's API and the token." },
+  "host-settings": {
+    hint: "Change that setting on the host, then run agentq land. See docs/protected-branches.md.",
+  },
+  "pull-request-unusable": {
+    hint: "Pass the number of an open pull request for this branch that is ready for review.",
+  },
 } as const satisfies Record<string, ErrorKind>;

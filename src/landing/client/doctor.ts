@@ -44,6 +44,7 @@ async function originChecks(
       by: "doctor",
       push: !readOnly,
       clone,
+      ...(found.problem === null && { caller: context }),
       signs: (queue) => livenessOf(context, queue).signs,
       contains: (commit, ancestor) => reaches(context, origin!, commit, ancestor, clone),
       signal,

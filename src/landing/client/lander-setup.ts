@@ -13,6 +13,7 @@ import { landerLiveness } from "../lease/lander-liveness.ts";
 import { isOwn } from "../outbox/matching.ts";
 import { openOutbox } from "../outbox/submissions.ts";
 import { participantId } from "../submit/participant.ts";
+import type { OpenHost } from "../workspace/hosted.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import type { Context } from "./context.ts";
 import type { landerOptions } from "./options.ts";
@@ -68,7 +69,8 @@ async function openWorkspace(
   const decoder = new TextDecoder();
   const shallow = await session.origin.shallow?.(context.signal);
   const repository = await workingRepository(context, session.origin, shallow);
-  return createCloneWorkspace(session.origin, repository, {
+  const workspace: Workspace = createCloneWorkspace(session.origin, repository, {
+    openHost: hostOpener(context, session.queue, () => workspace),
     noTicketCommands: options.noTicketCommands,
     jobs: options.jobs,
     detach: !options.noDetach,
@@ -85,6 +87,21 @@ async function openWorkspace(
       isDefault: session.queue.isDefault === true,
     },
   });
+  return workspace;
+}
+
+function hostOpener(context: Context, queue: Queue, workspace: () => Workspace): OpenHost {
+  return async (config, signal) => {
+    const { connectHost } = await import("../hosts/connect.ts");
+    const { openHostedBranch } = await import("../hosts/hosted-branch.ts");
+    const host = await connectHost(context, queue.names.branchName, config.hosted?.host);
+    const { warn } = context.progress;
+    const history = workspace();
+    return await openHostedBranch(
+      { host, queue, config, history, clock: systemClock, warn },
+      signal,
+    );
+  };
 }
 
 /** Whether a ticket came from this clone. A submission stays recorded until its ticket has a result. */

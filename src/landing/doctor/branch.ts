@@ -160,10 +160,10 @@ async function pinsChecks(
       }`,
     )];
   }
-  const { length } = pins.verify;
+  const length = countChecks(pins);
   const message = length > 0
     ? `${length} required check${length === 1 ? "" : "s"}`
-    : hasLocalChecks(options.clone)
+    : countChecks(localConfig(options.clone)) > 0
     ? `no required checks yet: "verify" in your ${CONFIG_FILE} applies once that file has landed`
     : `no required checks: add "verify" to ${CONFIG_FILE}`;
   const { unknown } = pins;
@@ -176,15 +176,31 @@ async function pinsChecks(
   return [said, ...sandboxCheck(pins), ...signingCheck(pins, options.clone)];
 }
 
-/** Whether the work tree's file has checks, as it does right after `init`. */
-function hasLocalChecks(clone: Repository | null): boolean {
-  if (!clone?.workTree) return false;
+const countChecks = (config: BranchConfig | null): number =>
+  (config?.verify.length ?? 0) + (config?.hosted ? config.hosted.checks.length || 1 : 0);
+
+/** The work tree's file, which is ahead of the branch's right after `init`. */
+function localConfig(clone: Repository | null): BranchConfig | null {
+  if (!clone?.workTree) return null;
   const path = join(clone.workTree, CONFIG_FILE);
   try {
-    return statSync(path).isFile() && parseBranchConfig(readFileSync(path)).verify.length > 0;
+    return statSync(path).isFile() ? parseBranchConfig(readFileSync(path)) : null;
   } catch {
-    return false;
+    return null;
   }
+}
+
+/** The branch's configuration, or the work tree's if that adds the first hosted check. Null if it is unreadable. */
+export async function configForHost(
+  { origin }: Queue,
+  { tip }: Snapshot,
+  options: BranchCheckOptions,
+): Promise<BranchConfig | null> {
+  // The `pins` check reports an error.
+  const landed = await readingTip(origin, tip, options, (objects) => branchConfigAt(objects, tip))
+    .catch(() => null);
+  const local = localConfig(options.clone);
+  return landed?.hosted === null && local?.hosted ? local : landed;
 }
 
 /** Reads the settings only. A trial signature could ask for a passphrase or a hardware key. */

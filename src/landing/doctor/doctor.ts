@@ -6,10 +6,12 @@ import { isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { readControl } from "../lease/control.ts";
-import { type BranchCheckOptions, branchChecks } from "./branch.ts";
+import { type BranchCheckOptions, branchChecks, configForHost } from "./branch.ts";
 import { type Check, check, failed } from "./check.ts";
 import { dryRunCheck } from "./dry-run.ts";
 import { pushCheck, type PushCheckOptions } from "./push.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import type { Caller } from "../hosts/connect.ts";
 import { holderOf } from "../lease/held-lock.ts";
 import type { LanderLiveness } from "../lease/lander-liveness.ts";
 import { lockLost, openQueue, type Queue, type Snapshot } from "../chain/snapshot.ts";
@@ -23,6 +25,8 @@ export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOption
   readonly remote?: string;
   /** Tells whether a lander that ran on this machine is still alive. */
   readonly signs?: (queue: Queue) => LanderLiveness | undefined;
+  /** Gives access to the host's API. Without it, the host's rules are not checked. */
+  readonly caller?: Caller;
 }
 
 /** Checks an origin, from reachability to write access. Problems are returned as checks and are not thrown. */
@@ -45,12 +49,14 @@ export async function examineOrigin(
   const took = Math.round(clock.monotonic() - began);
   const { checks: locks, locked } = await lockChecks(queue, options);
   const holder = holderCheck(queue, snapshot, options);
+  const config = await configForHost(queue, snapshot, options);
   const checks = [
     check("origin", "ok", `${origin.url} is reachable over ${origin.kind} (${took} ms)`),
     ...ownerCheck(origin),
     ...await protocolCheck(origin, options.signal),
     ...locks,
     ...await branchChecks(queue, snapshot, options),
+    ...await maybeHost(queue, snapshot, config, options),
     await queueCheck(queue, snapshot, options.signal),
     ...holder,
     ...await weaveCheck(queue, snapshot, options.signal),
@@ -60,8 +66,20 @@ export async function examineOrigin(
   return [
     ...checks,
     push,
-    await dryRunCheck(queue, { ...snapshot, tip: snapshot.tip }, options.signal),
+    await dryRunCheck(queue, { ...snapshot, tip: snapshot.tip }, options.signal, !!config?.hosted),
   ];
+}
+
+async function maybeHost(
+  { origin, names }: Queue,
+  { tip }: Snapshot,
+  config: BranchConfig | null,
+  { caller, push }: OriginDoctorOptions,
+): Promise<Check[]> {
+  if (!caller || tip === null || config === null) return [];
+  if (origin.kind === "file" && config.hosted === null) return [];
+  const { hostChecks } = await import("./host.ts");
+  return await hostChecks(caller, { branch: names.branchName, tip, config, push });
 }
 
 async function weaveCheck(

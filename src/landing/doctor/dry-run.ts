@@ -11,11 +11,13 @@ const NAME = "dry-run";
 /**
  * Git locks the refs in order and stops at the first wrong old value. Each ref is therefore pushed to its current
  * value, except for the last, the queue's lock. Its old value is given as the branch's tip, which never matches.
+ * @param isHosted leaves out the branch, which moves through pull requests
  */
 export async function dryRunCheck(
   queue: Queue,
   { tip, queueHead, doneHead }: Pick<Snapshot, "queueHead" | "doneHead"> & { readonly tip: Oid },
   signal?: AbortSignal,
+  isHosted = false,
 ): Promise<Check> {
   const { names, origin } = queue;
   const updates = ([
@@ -23,7 +25,7 @@ export async function dryRunCheck(
     [names.queue, queueHead ?? tip],
     [names.done, doneHead ?? tip],
     [names.lock, tip],
-  ] as const).map(([ref, at]) => ({ ref, old: at, new: at }));
+  ] as const).slice(isHosted ? 1 : 0).map(([ref, at]) => ({ ref, old: at, new: at }));
   try {
     const outcome = await origin.push(updates, withCommits([]), {
       dryRun: true,
@@ -34,7 +36,9 @@ export async function dryRunCheck(
       return check(
         NAME,
         "ok",
-        `the origin accepted a dry-run push of ${names.branchName} and the queue's refs`,
+        `the origin accepted a dry-run push of ${
+          isHosted ? "" : `${names.branchName} and `
+        }the queue's refs`,
       );
     }
     const { message, hint } = pushRefused(queue, outcome);
@@ -56,7 +60,7 @@ export async function dryRunCheck(
     const mayMind = (is: (ref: string) => boolean) =>
       declined.length === 0 || declined.some(({ ref }) => is(ref));
     const advice = [
-      mayMind((ref) => ref === names.branch) &&
+      !isHosted && mayMind((ref) => ref === names.branch) &&
       `If ${names.branchName} is protected, allow this user to push to it, or submit with --no-wait and let another user land.`,
       mayMind((ref) => ref !== names.branch) &&
       `If a hook limits the names of refs, let it allow ${names.namespace}/*, or choose another --namespace.`,

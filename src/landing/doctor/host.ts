@@ -1,0 +1,110 @@
+/** Compares `agentq.json` with the branch's rules on GitHub, GitLab or Gitea, and tests the token. */
+import { isAgentqError } from "../../errors.ts";
+import type { Oid } from "../../git/types.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import { hasStatus } from "../hosts/api.ts";
+import { type Caller, connectHost, findHost } from "../hosts/connect.ts";
+import { type BranchRules, type Host, HOST_NAMES, oneLine } from "../hosts/host.ts";
+import { assertCanPublish } from "../hosts/publisher.ts";
+import { type Check, check, failed } from "./check.ts";
+
+export interface HostCheckOptions {
+  readonly branch: string;
+  readonly tip: Oid;
+  readonly config: BranchConfig;
+  /** False skips the test of write access. */
+  readonly push: boolean;
+}
+
+/** Returns no checks for a plain git server, unless `config` has a hosted check. */
+export async function hostChecks(caller: Caller, options: HostCheckOptions): Promise<Check[]> {
+  const { branch, config } = options;
+  const { signal } = caller;
+  try {
+    const host = config.hosted
+      ? await connectHost(caller, branch, config.hosted.host)
+      : (await findHost(caller, "detect"))?.(branch);
+    if (host === undefined) return [];
+    const rules = await host.rules(signal);
+    if (config.hosted === null) return [directPushCheck(host, rules, branch)];
+    assertCanPublish(branch, rules);
+    return [hostedCheck(host, rules, options), await tokenCheck(host, options, signal)];
+  } catch (error) {
+    signal.throwIfAborted();
+    // Direct pushes work without the API.
+    return [{ ...failed("host", error), status: config.hosted ? "fail" : "skip" }];
+  }
+}
+
+const listed = (names: readonly string[]): string => oneLine(names.join(", "));
+
+function directPushCheck({ kind }: Host, rules: BranchRules, branch: string): Check {
+  const name = HOST_NAMES[kind];
+  const { checks, canPush, needsApproval } = rules;
+  const hint = `Add ${JSON.stringify({ host: kind, checks })} to "verify" in agentq.json.`;
+  if (checks.length > 0) {
+    const effect = canPush ? "bypass them" : "are refused or bypass them";
+    const required = `${name} requires checks on ${branch} (${listed(checks)})`;
+    return check("host", "warn", `${required}, and landings ${effect}`, hint);
+  }
+  if (!canPush) return check("host", "warn", `${name} requires pull requests on ${branch}`, hint);
+  if (needsApproval) return check("host", "warn", ...BYPASSES_REVIEW);
+  return check("host", "ok", `${name} accepts direct pushes to ${branch}, and requires no checks`);
+}
+
+const BYPASSES_REVIEW: [message: string, hint: string] = [
+  "tickets without a pull request bypass the required approvals",
+  "To enforce approvals, land with an account that cannot push to the branch.",
+];
+
+function hostedCheck(host: Host, rules: BranchRules, { branch, config }: HostCheckOptions): Check {
+  const name = HOST_NAMES[host.kind];
+  const { checks } = config.hosted!;
+  const unlisted = rules.checks.filter((one) => !checks.includes(one));
+  const problems: [message: string, hint: string][] = [];
+  if (unlisted.length > 0) {
+    problems.push([
+      `${name} also requires ${listed(unlisted)}, which landings wait for too`,
+      'Add the missing names to "checks" in agentq.json.',
+    ]);
+  }
+  if (rules.linearHistory && config.method === "merge") {
+    problems.push([`${branch} requires linear history`, 'Set "method" to "squash" or "rebase".']);
+  }
+  if (rules.needsApproval && rules.canPush) problems.push(BYPASSES_REVIEW);
+  for (const text of [...rules.obstacles, ...rules.warnings]) {
+    problems.push([text, `Check that setting on ${name}.`]);
+  }
+  if (problems.length > 0) {
+    const hints = [...new Set(problems.map(([, hint]) => hint))].join(" ");
+    return check("host", "warn", problems.map(([message]) => message).join("; "), hints);
+  }
+  const optional = checks.filter((one) => !rules.checks.includes(one));
+  const facts = [
+    `tickets land through pull requests on ${name}`,
+    checks.length > 0 && `they wait for ${listed(checks)}`,
+    optional.length > 0 && `the host itself does not require ${listed(optional)}`,
+    rules.needsApproval && "each needs an approved pull request (submit --pr)",
+  ];
+  return check("host", "ok", facts.filter(Boolean).join("; "));
+}
+
+async function tokenCheck(
+  host: Host,
+  { branch, tip, push }: HostCheckOptions,
+  signal: AbortSignal,
+): Promise<Check> {
+  try {
+    await host.reports(tip, null, signal);
+    await host.findPull(branch, signal);
+    if (!push) return check("host-token", "ok", "the token can read checks and pull requests");
+    // Hosts test the permission before they reject a pull request from a branch to itself.
+    await host.openPull(branch, "agentq doctor", "", signal).catch((error) => {
+      if (!hasStatus(error, 400, 409, 422)) throw error;
+    });
+    return check("host-token", "ok", "the token can read checks and open pull requests");
+  } catch (error) {
+    if (signal.aborted || !isAgentqError(error)) throw error;
+    return failed("host-token", error);
+  }
+}

@@ -1,0 +1,97 @@
+/** Applies the host's rules to tickets, and chooses how each ticket's pull request becomes "merged". */
+import type { TicketEntry } from "../chain/chain.ts";
+import type { Refusal } from "../workspace/workspace.ts";
+import { type BranchRules, oneLine, type PullRequest } from "./host.ts";
+import { readHeads } from "./stage-refs.ts";
+import type { Target } from "./target.ts";
+
+const REASON = "pull request refused";
+const CACHE_MS = 120_000;
+
+/** A refusal, a pull request on whose own branch the ticket is staged, or null for an ordinary ticket. */
+export type Route = Refusal | { readonly verdict: "in-place"; readonly pull: PullRequest } | null;
+
+export interface Admission {
+  route(ticket: TicketEntry, fresh: boolean, signal: AbortSignal): Promise<Route>;
+  refuse(ticket: TicketEntry, report: string): void;
+  forget(ticket: TicketEntry): void;
+}
+
+const refusal = (report: string): Refusal => ({
+  verdict: "refused",
+  reason: REASON,
+  files: [],
+  regions: [],
+  report,
+});
+
+/** Why a pull request cannot land on `branch`, whatever its commits and reviews are. */
+export function whyUnusable(pull: PullRequest | null, branch: string): string | null {
+  if (pull === null) return "does not exist, or the token cannot read it";
+  if (pull.state !== "open") return `is already ${pull.state}`;
+  if (pull.base !== branch) return `is for ${oneLine(pull.base)}, not for ${branch}`;
+  return pull.isDraft ? "is a draft" : null;
+}
+
+export function createAdmission(target: Target): Admission {
+  const { host, queue, config, clock } = target;
+  const branch = queue.names.branchName;
+  const cache = new Map<string, { route: Route; expires: number }>();
+
+  async function withoutPull(fresh: boolean, signal: AbortSignal): Promise<Route> {
+    const isBlocked = (rules: BranchRules): boolean => rules.needsApproval && !rules.canPush;
+    if (config.hosted === null || !isBlocked(await target.rules(signal, fresh))) return null;
+    if (!fresh && !isBlocked(await target.rules(signal, true))) return null;
+    return refusal(
+      `${branch} takes only approved pull requests. Push your branch, open a pull request, and ` +
+        "run agentq submit --pr NUMBER once it is approved.",
+    );
+  }
+
+  async function withPull(number: number, candidate: string, signal: AbortSignal): Promise<Route> {
+    const pull = await host.pull(number, signal);
+    const unusable = whyUnusable(pull, branch);
+    if (pull === null || unusable !== null) return refusal(`Pull request ${number} ${unusable}.`);
+    const refuse = (text: string): Refusal =>
+      refusal(`Pull request ${number} ${text}\n${oneLine(pull.url)}`);
+    const again = `run agentq submit --pr ${number} again.`;
+    const { required, missing } = await host.review(number, signal);
+    if (missing !== null) return refuse(`${missing}. When it is approved, ${again}`);
+    if ((await readHeads(queue, pull, signal)).authored !== candidate) {
+      return refuse(`has changed since it was submitted. To land its new head, ${again}`);
+    }
+
+    const { canPush, marksMerged } = await target.rules(signal);
+    // Without a hosted check the commit is pushed, and staging helps only if the host then recognizes it.
+    if (config.hosted === null && (config.sign || marksMerged !== "when-reachable")) return null;
+    // A staging pull request would lack the approvals.
+    const mustBeInPlace = required && !canPush;
+    if (pull.source === null) {
+      return mustBeInPlace
+        ? refuse("comes from a fork, which agentq cannot update. Merge it on the host.")
+        : null;
+    }
+    const isMarked = marksMerged === "on-request" ||
+      marksMerged === "when-reachable" && config.method === "merge";
+    return mustBeInPlace || !isMarked ? { verdict: "in-place", pull } : null;
+  }
+
+  return {
+    async route(ticket, fresh, signal) {
+      const now = clock.monotonic();
+      for (const [oid, { expires }] of cache) if (expires <= now) cache.delete(oid);
+      const cached = cache.get(ticket.oid);
+      if (cached && (!fresh || cached.route?.verdict === "refused")) return cached.route;
+      const { candidate, agentq } = ticket.message;
+      const route = agentq?.pr === undefined
+        ? await withoutPull(fresh, signal)
+        : await withPull(agentq.pr, candidate, signal);
+      cache.set(ticket.oid, { route, expires: now + CACHE_MS });
+      return route;
+    },
+    refuse(ticket, report) {
+      cache.set(ticket.oid, { route: refusal(report), expires: clock.monotonic() + CACHE_MS });
+    },
+    forget: (ticket) => void cache.delete(ticket.oid),
+  };
+}

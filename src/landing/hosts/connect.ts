@@ -1,0 +1,118 @@
+/** Connects to the API of the host behind a remote. */
+import process from "node:process";
+import * as z from "zod/mini";
+import { AgentqError, isAgentqError } from "../../errors.ts";
+import { openConfig } from "../../git/config/config.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import { createRateLimiter } from "../../git/transport/protocol/rate-limit.ts";
+import { resolveRemote } from "../../git/transport/remote.ts";
+import { type Address, addressOf, addressSetting, apiUrls, knownKind } from "./address.ts";
+import { createApi } from "./api.ts";
+import { giteaHost } from "./gitea.ts";
+import { githubHost } from "./github.ts";
+import { gitlabHost } from "./gitlab.ts";
+import type { Host, HostKind } from "./host.ts";
+import { withLogin } from "./login.ts";
+import { openWire, type Reply, type Wire } from "./wire.ts";
+
+/** The part of a client call's context that a connection needs. */
+export interface Caller {
+  /** The remote's name or URL. */
+  readonly remote: string;
+  readonly signal: AbortSignal;
+  readonly rateLimitWaitMs: number;
+  readonly progress: { warn(text: string): void };
+  repositoryOrNull(): Repository | null;
+  defer(cleanup: () => void): void;
+}
+
+const CLIENTS = { github: githubHost, gitlab: gitlabHost, gitea: giteaHost };
+
+/** How long a server that may be plain git gets to identify itself, and how long one that must be a host. */
+const QUICK_MS = 3000;
+const PATIENT_MS = 30_000;
+
+/**
+ * Returns a function that makes the client for a branch, or null if the remote is not on a supported host.
+ * @param kind `detect` gives up quickly and does not try the HTTPS port of an ssh server; `require` does
+ */
+export async function findHost(
+  caller: Caller,
+  kind: HostKind | "detect" | "require",
+): Promise<((branch: string) => Host) | null> {
+  const { signal, progress, rateLimitWaitMs: waitMs } = caller;
+  const clone = caller.repositoryOrNull();
+  const config = clone?.config ?? openConfig({ repository: null });
+  const base = clone?.workTree ?? clone?.gitDir ?? process.cwd();
+  const remote = resolveRemote(config, caller.remote, base);
+  const options = { config, env: process.env, base, remote: remote.name };
+  const address = addressOf(remote.pushUrl, options);
+  if (address === null) return null;
+  const wire = openWire(address.url, options);
+  caller.defer(wire.close);
+  const found = kind === "detect" || kind === "require"
+    ? knownKind(address) ?? await detect(wire, address, kind === "require", signal)
+    : kind;
+  if (found === null) return null;
+  const limiter = createRateLimiter({ waitMs, signal }, progress.warn);
+  caller.defer(limiter.close);
+  const api = createApi(found, withLogin(wire, found, address.url, options), limiter);
+  return (branch) => CLIENTS[found](api, apiUrls(found, address).repository, branch);
+}
+
+/** @throws `host-unsupported` */
+export async function connectHost(caller: Caller, branch: string, kind?: HostKind): Promise<Host> {
+  const client = await findHost(caller, kind ?? "require");
+  if (client !== null) return client(branch);
+  throw new AgentqError(
+    "host-unsupported",
+    "hosted checks and pull requests need GitHub, GitLab or Gitea, and the remote leads to none of them",
+    {
+      hint: "Use the repository's https or ssh URL. If the host's web address differs from it, " +
+        `run git config ${addressSetting()} URL.`,
+    },
+  );
+}
+
+const says = ({ json }: Reply, field: string, pattern: RegExp): boolean =>
+  z.safeParse(z.object({ [field]: z.string().check(z.regex(pattern)) }), json).success;
+
+/** How each host answers an anonymous request, whether or not it requires a login. */
+const PROBES: readonly [HostKind, path: string, matches: (reply: Reply) => boolean][] = [
+  [
+    "gitea",
+    "version",
+    (reply) => says(reply, "version", /./) || says(reply, "message", /signed in/),
+  ],
+  ["gitlab", "version", (reply) => says(reply, "message", /^401 Unauthorized$/)],
+  ["github", "meta", ({ headers }) => headers.has("x-github-request-id")],
+];
+
+/** Sends no credential, so a plain git server sees only three requests for missing pages. */
+async function detect(
+  wire: Wire,
+  address: Address,
+  isRequired: boolean,
+  signal: AbortSignal,
+): Promise<HostKind | null> {
+  if (address.isGuess && !isRequired) return null;
+  const timeout = AbortSignal.timeout(isRequired ? PATIENT_MS : QUICK_MS);
+  const limited = AbortSignal.any([signal, timeout]);
+  try {
+    for (const [kind, path, matches] of PROBES) {
+      const url = `${apiUrls(kind, address).root}/${path}`;
+      const reply = await wire.send({ method: "GET", url }, limited);
+      if (matches(reply)) return kind;
+      if (reply.status >= 500 || reply.status === 429) {
+        throw new AgentqError("server-error", `${url} answered with HTTP ${reply.status}.`);
+      }
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    const cause = timeout.aborted
+      ? new AgentqError("origin-timeout", `The API of ${address.url.host} does not answer.`)
+      : error;
+    if (isRequired || !isAgentqError(cause)) throw cause;
+  }
+  return null;
+}

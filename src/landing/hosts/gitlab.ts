@@ -1,0 +1,213 @@
+/** The client of GitLab's API. The check named `pipeline` is the whole pipeline, and other names are its jobs. */
+import * as z from "zod/mini";
+import type { Oid } from "../../git/types.ts";
+import { count, oid } from "../chain/message-schemas.ts";
+import { type Api, hasStatus, mapped, nullOn, time } from "./api.ts";
+import {
+  type Host,
+  type JobReport,
+  moreApprovals,
+  newestBy,
+  oneLine,
+  type PullRequest,
+} from "./host.ts";
+import { matchesGlob } from "./verdict.ts";
+
+const PIPELINE = "pipeline";
+const flag = z.nullish(z.boolean());
+
+const projectSchema = z.object({
+  merge_method: z.string(),
+  squash_option: z.optional(z.string()),
+  only_allow_merge_if_pipeline_succeeds: flag,
+  automatic_rebase_enabled: flag,
+  merge_trains_enabled: flag,
+});
+
+const approvalRulesSchema = z.array(z.object({
+  rule_type: z.string(),
+  approvals_required: count,
+  applies_to_all_protected_branches: flag,
+  protected_branches: z.optional(z.array(z.object({ name: z.string() }))),
+}));
+
+const pipelineSchema = z.object({
+  id: count,
+  sha: oid,
+  status: z.string(),
+  web_url: z.string(),
+  updated_at: z.nullish(time),
+});
+type Pipeline = z.output<typeof pipelineSchema>;
+
+const jobsSchema = z.array(z.object({
+  id: count,
+  name: z.string(),
+  status: z.string(),
+  target_url: z.nullish(z.string()),
+  finished_at: z.nullish(time),
+  allow_failure: flag,
+}));
+
+const STATES = new Map<string, JobReport["state"]>([
+  ["success", "passed"],
+  ["failed", "failed"],
+  ["skipped", "skipped"],
+  ["canceled", "cancelled"],
+]);
+
+const pullSchema = mapped(
+  z.object({
+    iid: count,
+    title: z.string(),
+    description: z.nullable(z.string()),
+    web_url: z.string(),
+    state: z.enum(["opened", "locked", "closed", "merged"]),
+    draft: flag,
+    target_branch: z.string(),
+    source_branch: z.string(),
+    target_project_id: count,
+    source_project_id: z.nullable(count),
+    sha: z.nullable(oid),
+    created_at: time,
+  }),
+  (pull): PullRequest => ({
+    number: pull.iid,
+    title: pull.title,
+    body: pull.description ?? "",
+    url: pull.web_url,
+    state: pull.state === "opened" || pull.state === "locked" ? "open" : pull.state,
+    isDraft: pull.draft === true,
+    base: pull.target_branch,
+    source: pull.source_project_id === pull.target_project_id ? pull.source_branch : null,
+    head: pull.sha,
+    createdAt: pull.created_at,
+  }),
+);
+
+const progressSchema = z.object({
+  detailed_merge_status: z.string(),
+  head_pipeline: z.nullish(pipelineSchema),
+});
+const BUSY = ["checking", "unchecked", "preparing", "approvals_syncing", "ci_still_running"];
+
+/** The free edition has neither field. */
+const approvalsSchema = z.object({
+  approvals_required: z.optional(count),
+  approvals_left: z.optional(count),
+});
+
+export function gitlabHost(api: Api, project: string, branch: string): Host {
+  const pulls = `${project}/merge_requests`;
+  const commits = `${project}/repository/commits`;
+
+  async function pipelineOf(
+    commit: Oid,
+    pull: number | null,
+    signal: AbortSignal,
+  ): Promise<Pipeline | undefined> {
+    if (pull === null) {
+      const url = `${project}/pipelines?sha=${commit}&order_by=id&sort=desc&per_page=1`;
+      return (await api.get(url, z.array(pipelineSchema), signal))[0];
+    }
+    const pipeline = (await api.get(`${pulls}/${pull}`, progressSchema, signal)).head_pipeline;
+    if (!pipeline || pipeline.sha === commit) return pipeline ?? undefined;
+    // It is either a merged results pipeline, or the pipeline of an earlier head.
+    const parents = z.object({ parent_ids: z.array(oid) });
+    const tested = await api.get(`${commits}/${pipeline.sha}`, parents, signal).catch(nullOn(404));
+    return tested?.parent_ids[1] === commit ? pipeline : undefined;
+  }
+
+  return {
+    kind: "gitlab",
+    requests: api.requests,
+    async rules(signal) {
+      const settings = await api.get(project, projectSchema, signal);
+      const access = await api.get(
+        `${project}/repository/branches/${encodeURIComponent(branch)}`,
+        z.object({ protected: z.boolean(), can_push: z.boolean() }),
+        signal,
+      );
+      const approvalRules = await api.list(`${project}/approval_rules`, approvalRulesSchema, signal)
+        .catch(nullOn(403, 404)) ?? [];
+      return {
+        checks: settings.only_allow_merge_if_pipeline_succeeds ? [PIPELINE] : [],
+        needsApproval: approvalRules.some(({ protected_branches: scope = [], ...rule }) =>
+          rule.approvals_required > 0 && rule.rule_type !== "report_approver" &&
+          (rule.applies_to_all_protected_branches
+            ? access.protected
+            : scope.length === 0 || scope.some(({ name }) => matchesGlob(name, branch)))
+        ),
+        linearHistory: false,
+        canPush: access.can_push,
+        obstacles: [
+          settings.merge_method !== "ff" &&
+          'the merge method is not "Fast-forward merge" (merge_method)',
+          settings.squash_option === "always" && "squashing is required (squash_option)",
+          settings.automatic_rebase_enabled &&
+          "automatic rebase is turned on (automatic_rebase_enabled)",
+          settings.merge_trains_enabled && "merge trains are turned on (merge_trains_enabled)",
+        ].filter((text) => typeof text === "string"),
+        warnings: settings.automatic_rebase_enabled === undefined
+          ? ["this GitLab does not say whether it rebases automatically; that must be turned off"]
+          : [],
+        marksMerged: "when-reachable",
+      };
+    },
+    async reports(commit, pull, signal) {
+      const pipeline = await pipelineOf(commit, pull, signal);
+      // A skipped pipeline has tested nothing.
+      if (pipeline === undefined || pipeline.status === "skipped") return [];
+      const { sha, status, web_url, updated_at = null } = pipeline;
+      const jobs = await api.list(`${commits}/${sha}/statuses`, jobsSchema, signal);
+      return [
+        { name: PIPELINE, state: STATES.get(status) ?? "pending", url: web_url, at: updated_at },
+        ...newestBy(jobs, ({ name }) => name).map((job) => ({
+          name: job.name,
+          state: STATES.get(job.status) ?? "pending",
+          url: job.target_url ?? web_url,
+          at: job.finished_at ?? null,
+          mayFail: job.allow_failure === true,
+        })),
+      ];
+    },
+    pull: (number, signal) => api.get(`${pulls}/${number}`, pullSchema, signal).catch(nullOn(404)),
+    async findPull(source, signal) {
+      // The filter `state=opened` would hide one that is locked for merging.
+      const query = new URLSearchParams({ source_branch: source, target_branch: branch });
+      const all = await api.list(`${pulls}?${query}`, z.array(pullSchema), signal);
+      return all.find((pull) => pull.source === source && pull.state === "open") ?? null;
+    },
+    openPull(source_branch, title, description, signal) {
+      const body = { source_branch, target_branch: branch, title, description, squash: false };
+      return api.send({ method: "POST", url: pulls, body }, pullSchema, signal);
+    },
+    async closePull(number, signal) {
+      const url = `${pulls}/${number}`;
+      await api.send({ method: "PUT", url, body: { state_event: "close" } }, z.unknown(), signal);
+    },
+    async review(number, signal) {
+      const state = await api.get(`${pulls}/${number}/approvals`, approvalsSchema, signal);
+      return {
+        required: (state.approvals_required ?? 0) > 0,
+        missing: moreApprovals(state.approvals_left ?? 0),
+      };
+    },
+    async fastForward(number, sha, signal) {
+      const url = `${pulls}/${number}`;
+      try {
+        const body = { sha, squash: false };
+        await api.send({ method: "PUT", url: `${url}/merge`, body }, z.unknown(), signal);
+        return null;
+      } catch (error) {
+        if (!hasStatus(error, 401, 403, 405, 406, 409, 422)) throw error;
+        const status = (await api.get(url, progressSchema, signal)).detailed_merge_status;
+        // The token has just worked, so a 401 was about the permission to merge.
+        const why = hasStatus(error, 401)
+          ? `this account is not in "Allowed to merge" of ${branch}`
+          : `${(error as Error).message} (${oneLine(status)})`;
+        return { why, isBusy: BUSY.includes(status) };
+      }
+    },
+  };
+}

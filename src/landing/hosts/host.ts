@@ -1,0 +1,112 @@
+/**
+ * What agentq needs from the API of a git host, for one branch. Start here for this folder.
+ *
+ *   hosted-branch.ts   what the lander calls: runs.ts, publisher.ts and admission.ts, over staging.ts
+ *   connect.ts         finds the API from the remote (address.ts) and picks a client
+ *   github.ts, gitlab.ts, gitea.ts   implement {@link Host} over api.ts
+ */
+import type { Oid } from "../../git/types.ts";
+
+export const HOST_NAMES = { github: "GitHub", gitlab: "GitLab", gitea: "Gitea" } as const;
+export type HostKind = keyof typeof HOST_NAMES;
+
+/** The branch's rules, as they apply to the account in use. */
+export interface BranchRules {
+  /** The checks that the host requires. */
+  readonly checks: readonly string[];
+  /** Whether a pull request needs an approving review. */
+  readonly needsApproval: boolean;
+  readonly linearHistory: boolean;
+  /** Whether the account may push a commit that has no pull request, approval or passed check. */
+  readonly canPush: boolean;
+  /** Why a pull request cannot fast-forward the branch. Each entry names a setting. */
+  readonly obstacles: readonly string[];
+  /** Settings that matter but cannot be read. */
+  readonly warnings: readonly string[];
+  /** How a pull request that landed in another's commit can become "merged". */
+  readonly marksMerged: "when-reachable" | "on-request" | "never";
+}
+
+/** The newest report of one job. `passed` includes neutral results and warnings. */
+export interface JobReport {
+  readonly name: string;
+  readonly state: "pending" | "passed" | "failed" | "skipped" | "cancelled";
+  readonly url: string | null;
+  /** When the job last reported, by the host's clock. */
+  readonly at: number | null;
+  /** The job's failure does not stop other jobs. */
+  readonly mayFail?: boolean;
+}
+
+export interface PullRequest {
+  readonly number: number;
+  readonly title: string;
+  readonly body: string;
+  readonly url: string;
+  readonly state: "open" | "closed" | "merged";
+  readonly isDraft: boolean;
+  readonly base: string;
+  /** The source branch, or null if it is not a branch of this repository. */
+  readonly source: string | null;
+  /** It can lag behind a push to the source branch, and is null until the host has read that branch. */
+  readonly head: Oid | null;
+  readonly createdAt: number;
+}
+
+export interface Review {
+  readonly required: boolean;
+  /** What keeps the pull request from being merged, such as "needs 1 more approval". */
+  readonly missing: string | null;
+}
+
+/** The host's reason for not merging. */
+export interface Declined {
+  readonly why: string;
+  /** The host has not finished examining the pull request. */
+  readonly isBusy: boolean;
+}
+
+export interface Host {
+  readonly kind: HostKind;
+  /** The number of API requests so far, for pacing. */
+  requests(): number;
+  rules(signal: AbortSignal): Promise<BranchRules>;
+  /** @param pull the pull request whose head is `commit`, if there is one */
+  reports(commit: Oid, pull: number | null, signal: AbortSignal): Promise<JobReport[]>;
+  pull(number: number, signal: AbortSignal): Promise<PullRequest | null>;
+  /** The open pull request from the branch `source`. */
+  findPull(source: string, signal: AbortSignal): Promise<PullRequest | null>;
+  /** Fails if `source` already has an open pull request. */
+  openPull(source: string, title: string, body: string, signal: AbortSignal): Promise<PullRequest>;
+  closePull(number: number, signal: AbortSignal): Promise<void>;
+  review(number: number, signal: AbortSignal): Promise<Review>;
+  /** Moves the branch to `head`. GitHub has no such call, and accepts a push of a green pull request instead. */
+  fastForward?(number: number, head: Oid, signal: AbortSignal): Promise<Declined | null>;
+  /** Present if `marksMerged` can be `on-request`. */
+  markMerged?(number: number, commit: Oid, signal: AbortSignal): Promise<void>;
+}
+
+/** What a token needs, for hints. */
+export const PERMISSIONS: Readonly<Record<HostKind, string>> = {
+  github: "write access to Contents, Pull requests and Workflows, and read access to Checks and " +
+    "Commit statuses (for a classic token, the repo and workflow scopes)",
+  gitlab: "the api scope and a role that is allowed to merge",
+  gitea: "the write:repository scope",
+};
+
+/** Keeps the item with the highest id for each key. */
+export function newestBy<T extends { readonly id: number }>(
+  items: readonly T[],
+  key: (item: T) => unknown,
+): T[] {
+  const oldestFirst = [...items].sort((a, b) => a.id - b.id);
+  return [...new Map(oldestFirst.map((item) => [key(item), item])).values()];
+}
+
+export const moreApprovals = (count: number): string | null =>
+  count > 0 ? `needs ${count} more approval${count === 1 ? "" : "s"}` : null;
+
+/** Outside text as one line of at most 300 characters, without control characters. */
+export const oneLine = (text: string): string =>
+  [...text.slice(0, 2000).replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]+/gu, " ").trim()]
+    .slice(0, 300).join("");

@@ -1,0 +1,75 @@
+/** Signs API requests with the credential that git would use for the remote. */
+import { Buffer } from "node:buffer";
+import { AgentqError } from "../../errors.ts";
+import { authorization, type Credential } from "../../git/transport/http/authorization.ts";
+import type { ConnectOptions } from "../../git/transport/http/connect.ts";
+import {
+  type FoundCredential,
+  givenCredential,
+  storedCredentials,
+} from "../../git/transport/http/credentials.ts";
+import { noteSent } from "../../git/transport/redaction.ts";
+import { HOST_NAMES, type HostKind, PERMISSIONS } from "./host.ts";
+import type { Wire } from "./wire.ts";
+
+/**
+ * Hosts answer 404 to an anonymous request for a private repository, so no request goes without a credential.
+ * After a 401 the search starts again, because a helper may have renewed its token. Helpers are not told to
+ * erase anything, since git may accept a password that the API does not.
+ */
+export function withLogin(
+  wire: Wire,
+  kind: HostKind,
+  home: URL,
+  options: ConnectOptions,
+): Wire["send"] {
+  let accepted: FoundCredential | null = null;
+
+  async function* credentials(signal: AbortSignal): AsyncGenerator<FoundCredential> {
+    if (accepted) yield accepted;
+    if (wire.authorization) {
+      yield { ...fromHeader(wire.authorization), source: "http.extraHeader" };
+      return;
+    }
+    const given = givenCredential(home, options.env, options.config);
+    if (given) yield given;
+    yield* storedCredentials(home, { ...options, problems: [], signal });
+  }
+
+  return async (request, signal) => {
+    const rejected = new Map<string, string>();
+    for await (const credential of credentials(signal)) {
+      const value = headerFor(kind, credential);
+      if (rejected.has(value)) continue;
+      const headers = { ...request.headers, authorization: value };
+      const reply = await wire.send({ ...request, headers }, signal);
+      accepted = reply.status === 401 ? null : credential;
+      if (accepted) return reply;
+      rejected.set(value, credential.source);
+    }
+    const problem = rejected.size === 0
+      ? "needs a token, and there is none"
+      : `does not accept the credential from ${[...rejected.values()].join(" or from ")}`;
+    throw new AgentqError(
+      "auth-required",
+      `The ${HOST_NAMES[kind]} API of ${home.host} ${problem}.`,
+      { hint: `Set AGENTQ_TOKEN to a token with ${PERMISSIONS[kind]}.`, details: { status: 401 } },
+    );
+  };
+}
+
+/** Gitea takes the same header as for git. The others want the token alone. */
+function headerFor(kind: HostKind, credential: Credential): string {
+  const { username, password, header } = credential;
+  if (kind === "gitea" || header !== undefined) return authorization(credential);
+  const token = /^(x|x-oauth-basic|)$/.test(password) ? username : password;
+  noteSent(token);
+  return `Bearer ${token}`;
+}
+
+function fromHeader(header: string): Credential {
+  const encoded = /^basic +(\S+)$/i.exec(header)?.[1];
+  if (encoded === undefined) return { username: "", password: "", header };
+  const [username = "", ...rest] = Buffer.from(encoded, "base64").toString().split(":");
+  return { username, password: rest.join(":") };
+}

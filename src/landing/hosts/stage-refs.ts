@@ -1,0 +1,61 @@
+/**
+ * The refs that record what is staged. They are all that a later lock holder needs to find a run.
+ *
+ *   refs/heads/agentq/BRANCH/COMMIT          a staging branch; it is agentq's only while it points to COMMIT
+ *   NAMESPACE/BRANCH/pr/N/CANDIDATE-MILLIS   the commit that replaced CANDIDATE on the branch of pull request N
+ */
+import type { Oid } from "../../git/types.ts";
+import type { QueueNames } from "../chain/names.ts";
+import type { Queue } from "../chain/snapshot.ts";
+import type { PullRequest } from "./host.ts";
+
+export interface StageRef {
+  readonly ref: string;
+  readonly commit: Oid;
+  /** Set if the commit was staged on the branch of somebody's pull request. */
+  readonly inPlace?: { readonly pull: number; readonly candidate: Oid; readonly at: number };
+}
+
+export const stagingBranch = ({ branchName }: QueueNames, commit: Oid): string =>
+  `agentq/${branchName}/${commit}`;
+
+export const branchRef = (name: string): string => `refs/heads/${name}`;
+
+const markers = ({ namespace, branchName }: QueueNames): string => `${namespace}/${branchName}/pr/`;
+
+export const markerRef = (names: QueueNames, pull: number, candidate: Oid, at: number): string =>
+  `${markers(names)}${pull}/${candidate}-${at}`;
+
+/** Lists the staged commits. `refs` also has the branch and the refs in `more`. */
+export async function readStageRefs(
+  { origin, names }: Queue,
+  signal: AbortSignal,
+  ...more: string[]
+): Promise<{ staged: StageRef[]; refs: ReadonlyMap<string, Oid> }> {
+  const branches = branchRef(stagingBranch(names, ""));
+  const prefix = markers(names);
+  const { refs } = await origin.refs([branches, prefix, names.branch, ...more], signal);
+  const staged = [...refs].flatMap(([ref, commit]): StageRef[] => {
+    if (ref === branches + commit) return [{ ref, commit }];
+    const parts = ref.startsWith(prefix) &&
+      /^(\d{1,15})\/([0-9a-f]{40})-(\d{1,15})$/.exec(ref.slice(prefix.length));
+    if (!parts) return [];
+    const inPlace = { pull: Number(parts[1]), candidate: parts[2]!, at: Number(parts[3]) };
+    return [{ ref, commit, inPlace }];
+  });
+  return { staged, refs };
+}
+
+/** A pull request's current `head`, and the head that its author pushed. They differ while it is staged in place. */
+export async function readHeads(
+  queue: Queue,
+  pull: PullRequest,
+  signal: AbortSignal,
+): Promise<{ head: Oid | null; authored: Oid | null; markers: StageRef[] }> {
+  if (pull.source === null) return { head: pull.head, authored: pull.head, markers: [] };
+  const { staged, refs } = await readStageRefs(queue, signal, branchRef(pull.source));
+  const head = refs.get(branchRef(pull.source)) ?? null;
+  const markers = staged.filter(({ inPlace }) => inPlace?.pull === pull.number);
+  const authored = markers.find(({ commit }) => commit === head)?.inPlace?.candidate ?? head;
+  return { head, authored, markers };
+}

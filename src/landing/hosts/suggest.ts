@@ -1,0 +1,51 @@
+/** Derives settings for `agentq.json` from the branch's rules on its host. */
+import { isAgentqError } from "../../errors.ts";
+import type { Origin } from "../../git/types.ts";
+import { type Caller, findHost } from "./connect.ts";
+import type { HostKind } from "./host.ts";
+
+const TIMEOUT_MS = 15_000;
+
+export interface HostedSettings {
+  /** The entry for `verify`, if the branch requires checks or pull requests. */
+  readonly check: { readonly host: HostKind; readonly checks: string[] } | null;
+  readonly method?: "squash";
+  readonly warnings: string[];
+}
+
+/** A remote that is missing, unreachable or not on a known host gives no settings and no warning. */
+export async function hostedSettings(
+  caller: Caller & { readonly branch: string | null; origin(): Promise<Origin> },
+): Promise<HostedSettings> {
+  const client = await findHost(caller, "detect").catch((error) => {
+    if (caller.signal.aborted || !isAgentqError(error)) throw error;
+    return null;
+  });
+  if (client === null) return { check: null, warnings: [] };
+  const signal = AbortSignal.any([caller.signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  try {
+    const { head, refs } = await (await caller.origin()).refs(["refs/heads/"], signal);
+    const branch = caller.branch ?? head?.replace(/^refs\/heads\//, "") ?? "main";
+    if (!refs.has(`refs/heads/${branch}`)) return { check: null, warnings: [] };
+    const host = client(branch);
+    const rules = await host.rules(signal);
+    const method = rules.linearHistory ? "squash" : undefined;
+    if (rules.canPush && rules.checks.length === 0) return { check: null, method, warnings: [] };
+    const warnings = rules.canPush ? [] : [
+      ...rules.obstacles.map((text) => `Nothing can land on ${branch} while ${text}.`),
+      ...rules.warnings,
+      ...rules.needsApproval
+        ? [`${branch} requires approvals. Open pull requests and run agentq submit --pr NUMBER.`]
+        : [],
+    ];
+    return { check: { host: host.kind, checks: [...rules.checks] }, method, warnings };
+  } catch (error) {
+    if (caller.signal.aborted || !signal.aborted && !isAgentqError(error)) throw error;
+    const why = isAgentqError(error)
+      ? `${error.message} ${error.hint}`
+      : "The host did not answer.";
+    const warning =
+      `The branch's rules could not be read, which matters if it is protected. ${why}`;
+    return { check: null, warnings: [warning] };
+  }
+}
