@@ -48,7 +48,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
         value: "CMD",
         description: "also run this shell command on the merged tree",
       },
-      ...submitFlags("verify-timeout", "drop", "accept", "allow-protected"),
+      ...submitFlags("verify-timeout", "drop", "accept", "allow-protected", "jobs"),
     ],
     examples: ["agentq try", 'agentq try --candidate feat/login --verify-cmd "npm run lint"'],
     load: async () => (await import("../commands/try.ts")).tryCandidate,
@@ -57,8 +57,9 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
     path: ["mcp"],
     summary: "Serve the queue to an agent over the Model Context Protocol",
     details:
-      "Speaks MCP on stdin and stdout. The tools are submit, wait, status, show, cancel and sync, and each\n" +
-      "returns its command's --json document. The result of a waiting ticket also has `position` and\n" +
+      "Speaks MCP on stdin and stdout. The tools are submit, wait, status, show, cancel, sync, diff, commit\n" +
+      "and revert. Each takes `repo`, any worktree of the server's repository, and returns its command's\n" +
+      "--json document, shortened to 18,000 bytes. The result of a waiting ticket also has `position` and\n" +
       "`nextStep`. Checks keep running between calls, so call wait with its ticket.",
     flags: [
       {

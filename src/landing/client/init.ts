@@ -10,7 +10,7 @@ import { repositoryIgnores, workTreeFiles } from "../../git/worktree/work-tree-s
 import { ioError } from "../../platform/fs/durable.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { CONFIG_FILE, configProblem, parseBranchConfig } from "../checks/branch-config.ts";
-import { detectChecks, type Project } from "../setup/detect.ts";
+import { detectSettings, type Project } from "../setup/detect.ts";
 import { AGENTS_SECTION, CLAUDE_IMPORT, SECTION_MARKER, SKILL } from "../setup/instructions.ts";
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
 import type { InitDocument } from "../setup/schemas.ts";
@@ -18,6 +18,7 @@ import { type Call, text } from "./options.ts";
 
 export const OPTIONS = z.object({ verifyCmd: z.optional(text.check(z.minLength(1))) });
 
+type Settings = { readonly verify: readonly object[] };
 type Action = InitDocument["files"][number]["action"];
 
 const AGENTS_FILE = "AGENTS.md";
@@ -36,10 +37,8 @@ export async function run(
     });
   }
   const isIgnored = ignoredPaths(repository, top);
-  const wanted = verifyCmd ? [verifyCmd] : detectChecks(projectIn(top, isIgnored));
-  const config = `${
-    JSON.stringify({ verify: wanted, method: "squash", parallel: 4, batch: 8 }, null, 2)
-  }\n`;
+  const settings = detectSettings(projectIn(top, isIgnored), verifyCmd);
+  const config = `${JSON.stringify({ ...settings, method: "squash", parallel: 4, batch: 8 }, null, 2)}\n`;
   const warnings: string[] = [];
   const origin = await ensureOrigin(context, warnings);
   const contents = [[CONFIG_FILE, config] as const, ...instructionFiles(top)];
@@ -54,7 +53,7 @@ export async function run(
     }
     return { path, action };
   });
-  const checks = requiredChecks(top, wanted, warnings);
+  const checks = requiredChecks(top, settings, warnings);
   const document: InitDocument = {
     schema: "agentq.init/1",
     directory: top,
@@ -105,14 +104,14 @@ function instructionFiles(top: string): (readonly [string, string])[] {
 }
 
 /** The checks that the file has now. Warns if they are not what the user would expect. */
-function requiredChecks(top: string, wanted: readonly string[], warnings: string[]): string[] {
+function requiredChecks(top: string, wanted: Settings, warnings: string[]): string[] {
   try {
     const { verify } = parseBranchConfig(readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"));
-    if (verify.length === 0 && wanted.length === 0) {
+    if (verify.length === 0 && wanted.verify.length === 0) {
       warnings.push(`No test command was found. Add yours to "verify" in ${CONFIG_FILE}.`);
     } else if (verify.length === 0) {
       warnings.push(
-        `${CONFIG_FILE} has no required checks. Add "verify": ${JSON.stringify(wanted)}.`,
+        `${CONFIG_FILE} has no required checks. Add these settings: ${JSON.stringify(wanted)}`,
       );
     }
     return [...verify];
@@ -191,8 +190,12 @@ function projectIn(top: string, isIgnored: (path: string) => boolean): Project {
     has,
     read: (path) => has(path) ? readText(join(top, path)) : "",
     list(directory) {
-      const path = join(top, directory);
-      return fs.existsSync(path) && fs.statSync(path).isDirectory() ? fs.readdirSync(path) : [];
+      try {
+        return fs.readdirSync(join(top, directory));
+      } catch {
+        // It is missing, unreadable or a file.
+        return [];
+      }
     },
   };
 }

@@ -104,7 +104,7 @@ export async function afterInterruptedRun(
   const { openRunStore, queueKey } = await import("../runs/run-store.ts");
   const killed = openRunStore(state, queueKey(origin.url, queue.names.lock))?.list()
     .find(({ subject, outcome }) =>
-      String(outcome?.kind) === "interrupted" && subject.last >= snapshot.next
+      outcome?.kind === "interrupted" && subject.last >= snapshot.next
     );
   if (!killed) return {};
   warn(

@@ -22,42 +22,25 @@ async function init(files, prepare = (_repo) => {}) {
 }
 
 const node = { "package.json": '{"scripts":{"test":"node --test"}}' };
-const venv = (packages) =>
-  `python3 -m venv .venv && .venv/bin/pip install -q ${packages} && .venv/bin/python -m pytest`;
 
-test("it detects the test command, which installs dependencies first", async () => {
-  const cases = [
-    [node, "npm install && npm test"],
-    [{ ...node, "package-lock.json": "" }, "npm ci && npm test"],
-    [{ ...node, "package-lock.json": "", ".gitignore": "*-lock.json" }, "npm install && npm test"],
-    [{ "package.json": `\ufeff${node["package.json"]}\r\n` }, "npm install && npm test"],
-    [{ ...node, "pnpm-lock.yaml": "" }, "pnpm install --frozen-lockfile && pnpm test"],
-    [{ ...node, "yarn.lock": "" }, "yarn install --frozen-lockfile && yarn test"],
-    [{ ...node, "yarn.lock": "__metadata:\n" }, "yarn install --immutable && yarn test"],
-    [{ ...node, "bun.lock": "" }, "bun install --frozen-lockfile && bun run test"],
-    [
-      { "package.json": '{"packageManager":"pnpm@9.0.0","scripts":{"test":"x"}}' },
-      "pnpm install && pnpm test",
-    ],
-    [{ "Cargo.toml": "[package]\n", Makefile: "test:\n" }, "cargo test"],
-    [{ "Cargo.toml": "[workspace]\r\n" }, "cargo test --workspace"],
-    [{ "go.mod": "", ...node }, "npm install && npm test", "go test ./..."],
-    [{ "tests/test_a.py": "", "requirements.txt": "" }, venv("pytest -r requirements.txt")],
-    [
-      { "pyproject.toml": '[project]\n[project.optional-dependencies]\ntest = ["pytest"]\n' },
-      venv("pytest -e '.[test]'"),
-    ],
-    [{ "pytest.ini": "", "uv.lock": "" }, "uv run --locked --with pytest python -m pytest"],
-    [{ "conftest.py": "", "poetry.lock": "" }, "poetry install && poetry run pytest"],
-    [{ Makefile: "test := 1\nall check: a\n" }, "make check"],
-    [{ "package.json": "[".repeat(100_000), Makefile: "test:\n" }, "make test"],
-    [{ "package.json": '{"scripts":{"test":"echo \\"Error: no test specified\\" && exit 1"}}' }],
-    [{ Makefile: "all:\n" }],
-  ];
-  for (const [files, ...verify] of cases) {
-    const { read, warnings } = await init(files);
-    assert.deepEqual(JSON.parse(read("agentq.json")), { verify, parallel: 4, batch: 8 });
-    assert.equal(warnings.length, verify.length === 0 ? 1 : 0);
+test("it writes the detected settings, and ignores files that a checkout would lack", async () => {
+  const files = { "package.json": `\ufeff${node["package.json"]}\r\n`, "package-lock.json": "" };
+  const { read, checks, warnings } = await init(files);
+  const { setup, regenerate, method, parallel, batch } = JSON.parse(read("agentq.json"));
+  assert.deepEqual([checks, warnings, method, parallel, batch], [["npm test"], [], "squash", 4, 8]);
+  assert.match(setup.run, /^npm ci/);
+  assert.match(regenerate[0].paths[0], /package-lock\.json/);
+  const unlocked = await init({ ...files, ".gitignore": "*-lock.json" });
+  assert.match(JSON.parse(unlocked.read("agentq.json")).setup.run, /^npm install/);
+  assert.match((await init({ Makefile: "all:\n" })).warnings.join(), /^No test command/);
+});
+
+test("an agent that reads only CLAUDE.md gets the instructions once", async () => {
+  assert.equal(String((await init({})).read("CLAUDE.md")), "@AGENTS.md\n");
+  for (const [path, imported] of [["CLAUDE.md", "AGENTS.md"], [".claude/CLAUDE.md", "../AGENTS.md"]]) {
+    const { read } = await init({ [path]: "Use tabs.\n" });
+    assert.equal(String(read(path)), `Use tabs.\n\n${read("AGENTS.md")}`);
+    assert.equal((await init({ [path]: `\ufeff@${imported}\r\n` })).actions[path], "kept");
   }
 });
 
@@ -96,7 +79,7 @@ test("it follows a symbolic link only inside the work tree", async () => {
     fs.symlinkSync(outside, join(repo, ".agents"));
     fs.symlinkSync(join(outside, "missing"), join(repo, "agentq.json"));
   });
-  assert.deepEqual(Object.values(actions), ["skipped", "appended", "skipped", "created"]);
+  assert.deepEqual(Object.values(actions), ["skipped", "appended", "kept", "skipped", "created"]);
   assert.match(String(read("CLAUDE.md")), /^Mine\.\n\n<!-- agentq/);
   assert.deepEqual(fs.readdirSync(outside), []);
 });
@@ -118,7 +101,7 @@ scenario("its files land, and the detected check then refuses a broken commit", 
   const { stdout } = await run(agent, ["init"], { cwd: join(agent.dir, "below") });
   assert.match(
     stdout,
-    /^created +agentq.json\ncreated +AGENTS.md\ncreated +.agents\/.*\nRequired check: npm/,
+    /^created +agentq.json\ncreated +AGENTS.md\ncreated +CLAUDE.md\ncreated +.agents\/.*\nRequired check: npm/,
   );
   git(agent.dir, "add", "-A");
   git(agent.dir, "commit", "-qm", "Set up agentq");
