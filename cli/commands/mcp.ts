@@ -6,6 +6,7 @@ import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
 import { createCaller } from "../mcp/calls.ts";
 import { INSTRUCTIONS, toolsOf } from "../mcp/tools.ts";
+import { worktreeChooser } from "../mcp/worktree.ts";
 import { withoutCredentials } from "../output/redact.ts";
 import { VERSION } from "../version.ts";
 
@@ -13,7 +14,10 @@ export async function run(context: Context, _args: readonly string[], flags: Fla
   const { settings, signal, progress } = context;
   const client = await openClient({ ...settings, signal });
   const tools = toolsOf(client, flags);
-  const call = createCaller(Number(flags["call-timeout"]));
+  const call = createCaller(
+    Number(flags["call-timeout"]),
+    worktreeChooser(context.repositoryOrNull),
+  );
   const ended = Promise.withResolvers<void>();
   signal.addEventListener("abort", () => ended.resolve());
   const transport = new class extends StdioServerTransport {

@@ -3,16 +3,26 @@
  * Work that cannot be split, such as a large push, goes on after the answer, and the same call joins it.
  */
 import type { CallToolResult } from "@modelcontextprotocol/server";
+import { Buffer } from "node:buffer";
 import { AgentqError } from "../../src/errors.ts";
 import { toAgentqError } from "../output/errors.ts";
 import { withoutCredentials } from "../output/redact.ts";
+import { fit, fitPage, MAX_NOTICE_BYTES } from "./size.ts";
 import type { Tool } from "./tools.ts";
+import type { Worktree, WorktreeChooser } from "./worktree.ts";
 
 /** The fractions of the limit after which a tool stops waiting, and after which the call is answered anyway. */
 const [WAIT_SHARE, ANSWER_SHARE] = [0.75, 0.95];
-const MAX_NOTICES = 20;
+
+/** What a result says besides the client's document. */
+interface Remarks {
+  readonly repo: string | null;
+  readonly warnings: string[];
+  readonly notices: string[];
+}
 
 interface Work {
+  readonly remarks: Remarks;
   readonly result: Promise<CallToolResult>;
   readonly abort: AbortController;
   /** The requests that are waiting for `result`. */
@@ -23,30 +33,43 @@ type Input = Record<string, unknown>;
 type Caller = (tool: Tool, input: Input, cancelled: AbortSignal) => Promise<CallToolResult>;
 
 /** @param limit seconds */
-export function createCaller(limit: number): Caller {
+export function createCaller(limit: number, chooseWorktree: WorktreeChooser): Caller {
   const inProgress = new Map<string, Work>();
 
-  function start(key: string, tool: Tool, input: Input): Work {
+  function start(key: string, tool: Tool, input: Input, worktree: Worktree): Work {
+    const { repo, ...own } = input;
     const abort = new AbortController();
     const waiters = new Set<AbortSignal>();
-    const notices: string[] = [];
-    const result = tool.run(input, limit * WAIT_SHARE, {
+    const remarks: Remarks = { repo: worktree.path, warnings: [...worktree.warnings], notices: [] };
+    const offset = Number(input.offset ?? 0);
+    const bound: typeof fit = (document) =>
+      tool.paged ? fitPage(document, tool.paged, offset) : fit(document);
+    const result = tool.run(own, limit * WAIT_SHARE, {
+      repo: repo === undefined ? undefined : worktree.path!,
       signal: abort.signal,
       onProgress({ kind, text }) {
-        if (kind !== "update" && kind !== "stream") notices.push(text);
+        if (kind === "line") remarks.notices.push(text);
+        else if (kind === "warn" || kind === "remedy") remarks.warnings.push(text);
       },
       // A result that nobody receives stays in the outbox, where the repeated call finds it.
       onResult: () => waiters.size > 0,
-    }).then((document) => answer(document, notices), (error) => failure(error, notices))
+    }).then((document) => answer(document, remarks, bound), (error) => failure(error, remarks))
       .finally(() => inProgress.delete(key));
-    const work = { result, abort, waiters };
+    const work = { remarks, result, abort, waiters };
     inProgress.set(key, work);
     return work;
   }
 
   return async (tool, input, cancelled) => {
-    const key = JSON.stringify([tool.name, input]);
-    const { result, abort, waiters } = inProgress.get(key) ?? start(key, tool, input);
+    let worktree: Worktree;
+    try {
+      worktree = chooseWorktree(input.repo as string | undefined);
+    } catch (error) {
+      return failure(error, { repo: null, warnings: [], notices: [] });
+    }
+    const key = JSON.stringify([tool.name, worktree.path, { ...input, repo: undefined }]);
+    const { remarks, result, abort, waiters } = inProgress.get(key) ??
+      start(key, tool, input, worktree);
     const onCancel = () => {
       waiters.delete(cancelled);
       if (waiters.size === 0) abort.abort();
@@ -59,7 +82,8 @@ export function createCaller(limit: number): Caller {
       const hint = `Call ${tool.name} again with the same arguments, before you edit any file. ` +
         "It resumes this work.";
       const message = `${tool.name} is still in progress`;
-      overdue.resolve(failure(new AgentqError("wait-timeout", message, { hint, retryable: true })));
+      const error = new AgentqError("wait-timeout", message, { hint, retryable: true });
+      overdue.resolve(failure(error, remarks));
     }, Math.min(limit * ANSWER_SHARE * 1000, 0x7fffffff));
     try {
       return await Promise.race([result, overdue.promise]);
@@ -72,18 +96,24 @@ export function createCaller(limit: number): Caller {
 }
 
 /** Builds a result: the document, a text copy for clients without structured content, and the progress notices. */
-function answer(document: object, notices: readonly string[]): CallToolResult {
-  const texts = [
-    JSON.stringify(document),
-    withoutCredentials(notices.slice(-MAX_NOTICES)).join("\n"),
-  ];
+function answer(given: object, remarks: Remarks, bound = fit): CallToolResult {
+  const { warnings: own = [] } = given as { warnings?: string[] };
+  // Some hosts show the model only the structured content, so warnings must be in it.
+  const warnings = [...new Set(withoutCredentials([...remarks.warnings, ...own]))];
+  const document = bound({
+    ...given,
+    repo: remarks.repo,
+    ...(warnings.length > 0 && { warnings }),
+  });
+  const notices = Buffer.from(withoutCredentials(remarks.notices).join("\n"));
+  const texts = [JSON.stringify(document), notices.subarray(-MAX_NOTICE_BYTES).toString()];
   return {
     content: texts.filter((text) => text !== "").map((text) => ({ type: "text", text })),
-    structuredContent: { ...document },
+    structuredContent: document,
   };
 }
 
-function failure(thrown: unknown, notices: readonly string[] = []): CallToolResult {
+function failure(thrown: unknown, remarks: Remarks): CallToolResult {
   const error = withoutCredentials(toAgentqError(thrown).toJSON());
-  return { ...answer({ schema: "agentq.error/1", error }, notices), isError: true };
+  return { ...answer({ schema: "agentq.error/1", error }, remarks), isError: true };
 }

@@ -22,6 +22,7 @@ export interface Row extends TicketFacts {
   readonly ticket: number;
   readonly candidate: string;
   readonly submitter: string;
+  readonly worktree?: string | undefined;
   readonly state: "landed" | "refused" | "running" | "waiting";
   readonly reason: string;
   /** The files and the report of a refusal, and flaky checks. */
@@ -42,6 +43,7 @@ export function rowOfFinished({ result: { message }, ...facts }: Finished): Row 
     ticket,
     candidate,
     submitter,
+    worktree: agentq?.worktree,
     state: landed ? "landed" : "refused",
     reason,
     details: details.length <= MAX_REPORT ? details : [
@@ -67,6 +69,7 @@ export function rowOfWaiting(
     ticket,
     candidate,
     submitter,
+    worktree: agentq?.worktree,
     subject: (agentq?.title || agentq?.subject) ?? null,
     author: agentq?.author ?? null,
     submittedAt: validTime(agentq?.submittedAt ?? seconds * 1000),
@@ -222,7 +225,8 @@ function ticketRow(row: Row, axis: Axis | null): Markup {
   const { ticket, state, submittedAt, startedAt, endedAt, run, details } = row;
   const [subject, author, reason] = [
     row.subject ?? row.candidate.slice(0, 12),
-    row.author ?? row.submitter,
+    // The worktrees of one clone have the same author, and the column shows only the start.
+    row.worktree ? `${row.worktree} (${row.author ?? row.submitter})` : row.author ?? row.submitter,
     row.reason,
   ].map((text) => text.slice(0, MAX_LABEL)) as [string, string, string];
   const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endedAt)];

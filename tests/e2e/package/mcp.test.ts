@@ -6,6 +6,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { resultDocument } from "../../../src/landing/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
+import { addWorktree } from "../agents/laptop.ts";
 import { agentCommit, binary, makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
@@ -49,11 +50,17 @@ scenario("a landing, then a conflict that is resolved without git", async () => 
       "show",
       "cancel",
       "sync",
+      "diff",
+      "commit",
+      "revert",
     ]);
     write(first.dir, "file", "first\n");
     const result = resultDocument.parse(await call("submit", { message: "Change the file" }));
     assert.equal(result.landed, git(origin.dir, "rev-parse", "main"));
-    assert.deepEqual(await call("show", { ticket: 0 }), await runJson(first, ["show", "0"]));
+    assert.deepEqual(await call("show", { ticket: 0 }), {
+      ...await runJson(first, ["show", "0"]),
+      repo: first.dir,
+    });
     assert.match((await call("show", { ticket: 0, log: true })).log, /noise/);
     assert.equal((await call("status")).next, 1);
   }, { versionNegotiation: { mode: "auto" } });
@@ -137,4 +144,48 @@ scenario("errors are documents without credentials, and the server survives them
   });
   const { status, stdout } = await run(agent, ["mcp"], { input: "not JSON\n" });
   assert.deepEqual([status, stdout], [0, ""]);
+});
+
+scenario("each call works in the worktree that it names, and in no other repository", async () => {
+  const origin = makeOrigin({
+    files: { "agentq.json": '{"verify":[{"run":"cat long"}]}', long: "line\n".repeat(30_000) },
+  });
+  const main = makeAgent(origin);
+  const repo = addWorktree(main, "task").dir;
+  write(main.dir, "unfinished", "half\n");
+  write(repo, "src/feature", "done\n");
+  await withServer(main, [], async (call) => {
+    const unnamed = await call("diff");
+    assert.deepEqual([unnamed.repo, unnamed.files[0].path], [main.dir, "unfinished"]);
+    assert.match(unnamed.warnings[0], /several worktrees/);
+    for (const wrong of [makeAgent(origin).dir, origin.dir, "../task", "", "/\0"]) {
+      assert.equal((await call("submit", { repo: wrong, message: "No" })).error.code, "usage");
+    }
+    // A removed worktree may have been inside the main one, which must not take its place.
+    assert.ok((await call("submit", { repo: join(main.dir, "gone"), message: "No" })).error);
+
+    assert.match((await call("diff", { repo, patch: true })).patch, /^\+done$/m);
+    await call("commit", { repo, message: "Add the feature" });
+    assert.equal((await call("diff", { repo, outgoing: true })).commits.length, 1);
+    const landed = await call("submit", { repo: join(repo, "src"), urgent: true });
+    assert.deepEqual([landed.outcome, landed.urgent, landed.repo], ["landed", true, repo]);
+    assert.equal(git(origin.dir, "diff", "--name-only", origin.initial, "main"), "src/feature");
+
+    const first = await call("show", { repo, ticket: 0, log: true });
+    const { page } = await call("show", {
+      repo,
+      ticket: 0,
+      log: true,
+      offset: first.page.nextOffset,
+    });
+    assert.ok(JSON.stringify(first).length <= 18_000 && page.length >= 150_000);
+    assert.equal(page.offset, first.log.length);
+
+    assert.equal((await call("revert", { repo, ticket: 0 })).outcome, "landed");
+    assert.equal(git(origin.dir, "diff", origin.initial, "main"), "");
+    write(repo, "long", "mistake\n");
+    const { saved } = await call("sync", { repo, discard: true });
+    assert.equal(git(repo, "show", `${saved}:long`), "mistake");
+  });
+  assert.equal(git(main.dir, "status", "--porcelain"), "?? unfinished");
 });

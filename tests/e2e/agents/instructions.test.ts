@@ -1,0 +1,117 @@
+/** Follows the generated AGENTS.md and skill word for word, with the settings that `init` writes. */
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { join } from "node:path";
+import { AGENTS_SECTION, SKILL } from "../../../src/landing/setup/instructions.ts";
+import { git, write } from "../../helpers/git.ts";
+import { run, runJson } from "../harness/agent.ts";
+import { scenario } from "../harness/scenario.ts";
+import { addWorktree, makeLaptop } from "./laptop.ts";
+
+const TAUGHT = new Set((AGENTS_SECTION + SKILL).match(/(?<=`|```sh\n)agentq [^`\n]+/g));
+const SUBMIT = 'agentq submit -m "Describe the change" --wait-timeout 60';
+const WAIT = "agentq wait N --wait-timeout 60";
+const COMMIT = 'agentq commit -m "…"';
+
+const read = (agent, path) => fs.readFileSync(join(agent.dir, path), "utf8");
+
+scenario("every command in the instructions does what they say", async () => {
+  const followed = new Set();
+  let ticket;
+  /** Runs a command of the instructions. N is the newest ticket. */
+  async function follow(agent, command, status = 0, ...added) {
+    followed.add(command);
+    const words = command.match(/"[^"]*"|\S+/g).slice(1)
+      .map((word) => word === "N" ? String(ticket) : word.replaceAll('"', ""));
+    const document = await runJson(agent, [...words, ...added], status);
+    ticket = document.ticket ?? ticket;
+    return document;
+  }
+  const main = makeLaptop({ text: "old\n", image: "\0old", "test.sh": "test ! -e broken\n" });
+  const { origin } = await runJson(main, ["init", "--verify-cmd", "sh test.sh"]);
+  const config = { ...JSON.parse(read(main, "agentq.json")), protect: ["test.sh"] };
+  write(main.dir, "agentq.json", JSON.stringify(config));
+  await follow(main, SUBMIT);
+  await follow(main, "agentq sync");
+  assert.equal(read(main, /`(\S+SKILL\.md)`/.exec(AGENTS_SECTION)[1]), SKILL);
+  const [ada, ben, cy, dan] = ["ada", "ben", "cy", "dan"].map((name) => addWorktree(main, name));
+  const onBranch = (path) => git(origin.path, "show", `main:${path}`);
+
+  // A landing, with a file that is left out.
+  write(ada.dir, "text", "ada\n");
+  write(ada.dir, "image", "\0ada");
+  assert.equal((await follow(ada, "agentq diff --stat")).files.length, 2);
+  write(ada.dir, ".env", "KEY=1\n");
+  assert.match((await follow(ada, SUBMIT)).warnings.join(), /\.env/);
+  fs.rmSync(join(ada.dir, ".env"));
+  await follow(ada, "agentq sync");
+
+  // A conflict that submit has marked.
+  write(ben.dir, "text", "ben\n");
+  assert.equal((await follow(ben, SUBMIT, 1)).reason, "merge refused");
+  assert.match(read(ben, "text"), /^<{7}/);
+  write(ben.dir, "text", "ada\nben\n");
+  await follow(ben, SUBMIT);
+
+  // A conflict that wait reports. Its resolution drops lines on purpose.
+  write(cy.dir, "text", "cy\n");
+  await follow(cy, SUBMIT, 3, "--wait-timeout", "0", "--jobs", "0");
+  await follow(cy, "agentq status");
+  await follow(cy, WAIT, 1);
+  assert.equal(read(cy, "text"), "cy\n");
+  await follow(cy, "agentq sync", 1);
+  await follow(cy, "agentq sync --abort");
+  assert.equal(read(cy, "text"), "cy\n");
+  await follow(cy, "agentq sync", 1);
+  assert.match(read(cy, "text"), /^<{7}/);
+  write(cy.dir, "text", "cy\n");
+  const { report } = await follow(cy, SUBMIT, 1);
+  await follow(cy, SUBMIT, 0, .../--accept \w+/.exec(report)[0].split(" "));
+  assert.equal(onBranch("text"), "cy");
+
+  // A conflict that never gets markers.
+  write(dan.dir, "image", "\0dan");
+  await follow(dan, SUBMIT, 1);
+  write(dan.dir, "image", "\0ada and dan");
+  await follow(dan, COMMIT);
+  await follow(dan, SUBMIT);
+  assert.equal(onBranch("image"), "\0ada and dan");
+
+  // A failed check, then an urgent revert of the repaired ticket.
+  write(ada.dir, "broken", "feature\n");
+  assert.equal((await follow(ada, SUBMIT, 1)).reason, "verify command failed");
+  assert.equal((await follow(ada, "agentq try", 1)).reason, "verify command failed");
+  await follow(ada, "agentq sync");
+  fs.renameSync(join(ada.dir, "broken"), join(ada.dir, "feature"));
+  await follow(ada, COMMIT);
+  await follow(ada, "agentq try");
+  await follow(ada, SUBMIT);
+  assert.equal(onBranch("feature"), "feature");
+  await follow(ada, "agentq revert N --wait-timeout 60", 0, "--urgent");
+  await follow(ada, "agentq sync");
+  assert.ok(!fs.existsSync(join(ada.dir, "feature")));
+
+  // A protected path.
+  write(ada.dir, "test.sh", "test ! -f broken\n");
+  assert.match((await follow(ada, SUBMIT, 1)).report, /protect/);
+  await follow(ada, SUBMIT, 0, "--allow-protected");
+  await follow(ada, "agentq sync");
+
+  // Abandoned work.
+  write(ada.dir, "idea", "bad\n");
+  await follow(ada, SUBMIT, 0, "--no-wait");
+  assert.equal((await follow(ada, "agentq diff --outgoing")).commits.length, 1);
+  const { saved } = await follow(ada, "agentq sync --discard");
+  assert.equal(git(ada.dir, "show", `${saved}:idea`), "bad");
+  assert.equal((await follow(ada, "agentq cancel N")).cancelled, true);
+  assert.match((await run(ada, ["submit"])).stdout, /nothing to land/);
+  await follow(ada, "agentq doctor");
+
+  // The tests of hosts land pull requests. This origin has none.
+  const { error } = await follow(ada, "agentq submit --pr N --wait-timeout 60", 64);
+  assert.match(error.message + error.hint, /host/);
+
+  assert.deepEqual(followed, TAUGHT);
+  assert.equal(git(origin.path, "log", "--merges", "main"), "");
+  assert.equal(git(origin.path, "log", "main", "--", "broken", ".env", "idea"), "");
+});
