@@ -5,19 +5,41 @@
  *   serial    the same tickets with the default settings
  *   long      160 tickets on 8 landers, with 0, 5 and 20% bad ones
  *   traffic   requests to an HTTP origin
+ *   hosted    the settings of `init` over HTTP. Each of its rows is also a part:
  *
- * Usage: bun bench/fleet.ts [PART…]. Needs ./dist/agentq and git. The time of waiters includes their submits.
+ *     V = 20 s, a machine for each agent, 0.15 s before each read and 1 s before each push
+ *       one         one agent
+ *       burst       16 agents at once
+ *       steady      12 agents, 6 s apart
+ *       steady-bad  the same, the fourth one bad
+ *     V = 8 s, one machine, no delays
+ *       laptop      6 agents, 1 s apart, the third one bad
+ *       urgent      an urgent ticket behind 16 others
+ *
+ * Usage: bun bench/fleet.ts [PART…] [--repeats N] [--seconds V]. Needs ./dist/agentq and git. The flags apply to
+ * the hosted rows, which print medians of three runs by default. The time of waiters includes their submits.
  */
 import assert from "node:assert/strict";
-import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
 import { serveGit } from "../tests/git/transport-http/server.ts";
 import { createFleet, type Finished } from "./lib/fleet.ts";
+import { HOSTED_ROWS, printHostedRow } from "./lib/hosted-fleet.ts";
 
 const V = 3;
-const parts = process.argv.length > 2
-  ? process.argv.slice(2)
-  : ["trains", "serial", "long", "traffic"];
+const PARTS = ["trains", "serial", "long", "traffic", "hosted"];
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { repeats: { type: "string", default: "3" }, seconds: { type: "string" } },
+});
+const parts = (positionals.length > 0 ? positionals : PARTS)
+  .flatMap((part) => part === "hosted" ? Object.keys(HOSTED_ROWS) : part);
+for (const part of parts) {
+  assert.ok(PARTS.includes(part) || part in HOSTED_ROWS, `There is no part ${part}.`);
+}
+for (const [flag, value] of Object.entries(values)) {
+  assert.ok(Number(value) > 0, `--${flag} must be above 0.`);
+}
 const range = (count: number): number[] => [...Array(count).keys()];
 
 interface Scenario {
@@ -147,5 +169,8 @@ const SCENARIOS: Readonly<Record<string, readonly Scenario[]>> = {
 
 for (const part of parts) {
   if (part === "traffic") await traffic();
+  if (part in HOSTED_ROWS) {
+    await printHostedRow(part, Number(values.repeats), Number(values.seconds));
+  }
   for (const scenario of SCENARIOS[part] ?? []) await measure(scenario);
 }

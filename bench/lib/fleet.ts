@@ -28,8 +28,15 @@ export interface Fleet {
   remove(): void;
 }
 
-/** @param seconds how long the required check sleeps; 0 for a branch without checks */
-export function createFleet(settings: object, seconds: number): Fleet {
+/**
+ * @param settings the keys of agentq.json, or "init" for those that `agentq init` writes
+ * @param seconds how long the required check sleeps; 0 for a branch without checks
+ */
+export function createFleet(
+  settings: object | "init",
+  seconds: number,
+  { oneMachine = false } = {},
+): Fleet {
   const root = mkdtempSync(join(tmpdir(), "agentq-fleet-"));
   const env = plainEnv(root);
   const [origin, seed, log] = [join(root, "origin.git"), join(root, "seed"), join(root, "runs")];
@@ -38,11 +45,15 @@ export function createFleet(settings: object, seconds: number): Fleet {
   const verify = seconds > 0 ? [`echo >> ${log}; sleep ${seconds}; ! grep -qs bad change-*`] : [];
   writeFileSync(log, "");
   mkdirSync(seed);
-  writeFileSync(join(seed, "agentq.json"), JSON.stringify({ verify, ...settings }));
+  git(root, "init", "-q", "--bare", "-b", "main", origin);
   git(seed, "init", "-q", "-b", "main");
+  git(seed, "remote", "add", "origin", origin);
+  if (settings === "init") {
+    execFileSync(agentq, ["init", "--verify-cmd", ...verify], { cwd: seed, env });
+  } else writeFileSync(join(seed, "agentq.json"), JSON.stringify({ verify, ...settings }));
   git(seed, "add", ".");
   git(seed, "commit", "-qm", "base");
-  git(root, "clone", "-q", "--bare", seed, origin);
+  git(seed, "push", "-q", "origin", "main");
   git(origin, "config", "uploadpack.allowFilter", "true");
   const base = git(seed, "rev-parse", "HEAD");
   return {
@@ -62,7 +73,7 @@ export function createFleet(settings: object, seconds: number): Fleet {
       new Promise((resolve) => {
         const child = spawn(agentq, [...args], {
           cwd: clone,
-          env: { ...env, AGENTQ_STATE: `${clone}-state` },
+          env: { ...env, AGENTQ_STATE: oneMachine ? join(root, "state") : `${clone}-state` },
           stdio: ["ignore", "ignore", "pipe"],
           timeout,
         });
