@@ -12,6 +12,7 @@ import { shellWord } from "../platform/process/shell-word.ts";
 import { requireContent, requireProgram, whyNotRun } from "./command-program.ts";
 import { quoted } from "./names.ts";
 import type { Handler } from "./worker.ts";
+import { excerpt } from "./worker/reason.ts";
 
 export interface CommandHandlerOptions {
   readonly cwd?: string;
@@ -67,8 +68,8 @@ export function commandHandler(
       : result.exit === null
       ? `ended by ${result.killedBy}`
       : `exit status ${result.exit}`;
-    const last = lastLine(result.tail);
-    throw new Error(last === "" ? how : `${how}: ${last}`);
+    const output = Buffer.from(result.tail).toString("utf8").replace(/\r\n/g, "\n").trim();
+    throw new Error(output === "" ? how : excerpt(`${how}: ${output}`));
   };
 }
 
@@ -82,12 +83,4 @@ function requireDirectory(cwd: string): void {
 
 function lastLines(output: Uint8Array): string {
   return Buffer.from(output.subarray(-4096)).toString("utf8");
-}
-
-function lastLine(output: Uint8Array): string {
-  const lines = lastLines(output).split("\n");
-  return (lines.map((line) => line.trim()).filter((line) => line !== "").at(-1) ?? "").slice(
-    0,
-    500,
-  );
 }

@@ -2,6 +2,7 @@
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { abortReason, systemClock } from "../platform/clock.ts";
 import type { QueueBackend, QueueCounts } from "./contract.ts";
+import { checkArgument } from "./arguments.ts";
 
 export interface WaitOptions {
   /**
@@ -43,6 +44,9 @@ export async function waitComplete(
   queues: readonly string[],
   options: WaitOptions = {},
 ): Promise<void> {
+  checkArgument("backend", backend);
+  checkArgument("queues", queues);
+  checkArgument("waitOptions", options);
   const { timeoutMs = Infinity, signal, onProgress, onFault } = options;
   const began = performance.now();
   const until = (options.startedAt ?? began) + timeoutMs;

@@ -15,6 +15,9 @@
  * A queue is complete when one snapshot of the backend shows no pending and no processing message.
  * Dead letters do not count, so complete does not mean that every job succeeded.
  *
+ * A delayed message counts as pending, but is not delivered before it is due. The first dequeue after
+ * that moves it to the back of the queue. Delays use the wall clock, which on Redis is the server's.
+ *
  * Each dequeue creates a delivery with its own lease token. Ack, requeue, fail and renew name a
  * delivery. If that delivery is no longer current, the result is `stale` and nothing changes.
  *
@@ -24,6 +27,7 @@
  * the newer one wins and the result is `superseded`.
  */
 
+import type { Buffer } from "node:buffer";
 import type { AgentqError } from "../errors.ts";
 
 export type BackendKind = "memory" | "store" | "sqlite" | "redis" | "v1";
@@ -33,11 +37,17 @@ export interface NewMessage {
   /** Generated when absent. */
   readonly id?: string;
   readonly data: Uint8Array;
+  /** Do not deliver the message for this many milliseconds, at most ten years. v1 refuses a delay. */
+  readonly delayMs?: number;
 }
 
 export interface Message {
   readonly id: string;
-  readonly data: Uint8Array;
+  readonly data: Buffer;
+  /** The payload as UTF-8 text, without a byte order mark. @throws `payload-invalid` */
+  text(): string;
+  /** The payload parsed as JSON. It is not checked against `T`. @throws `payload-invalid` */
+  json<T = unknown>(): T;
 }
 
 /** A message that has been dequeued by one consumer. */
@@ -70,7 +80,12 @@ export type Settlement = "done" | "stale" | "superseded";
 /** How one delivery ends, for a worker that settles and takes in one step. */
 export type Ending =
   /** `requeue` moves the message to the back and counts the attempt. `release` restores its position, uncounted. */
-  | { readonly how: "ack" | "requeue" | "release"; readonly receipt: Receipt }
+  | {
+    readonly how: "ack" | "requeue" | "release";
+    readonly receipt: Receipt;
+    /** For `requeue`: do not deliver the message again for this many milliseconds. */
+    readonly delayMs?: number;
+  }
   | {
     readonly how: "fail";
     readonly receipt: Receipt;
@@ -99,6 +114,8 @@ export interface UnackedMessage {
   readonly state: "pending" | "processing";
   /** Null if the payload cannot be read. Dequeueing such a message moves it to the dead letters. */
   readonly data: Uint8Array | null;
+  /** When a delayed message is due, in Unix milliseconds. */
+  readonly dueAt?: number;
 }
 
 /** A dead letter: kept until it is retried or pruned. */
@@ -134,6 +151,8 @@ export interface DequeueOptions {
 export interface RequeueOptions {
   /** If false, the message returns to its old position and no attempt is counted, as when a worker stops. */
   readonly counted?: boolean;
+  /** Do not deliver the message again for this many milliseconds. The attempt must be counted. */
+  readonly delayMs?: number;
 }
 
 export interface RecoverOptions {
@@ -234,7 +253,7 @@ export interface QueueBackend {
   ): Promise<Map<string, QueueCounts>>;
   /** Whether all these queues are complete, from one snapshot and without counting. */
   complete(queues: readonly string[]): Promise<boolean>;
-  /** Every unacknowledged message: processing first, then pending in order. Changes nothing. */
+  /** Every unacknowledged message: processing first, then pending in order, with delayed ones last. Changes nothing. */
   messages(queue: string): Promise<UnackedMessage[]>;
   /** Removes every unacknowledged message, those being processed too; returns how many. */
   clear(queue: string): Promise<number>;

@@ -3,13 +3,21 @@
  * backend's snapshots. The counters are only telemetry.
  */
 import { waitComplete, type WaitOptions } from "./completion.ts";
-import type { Delivery, DequeueOptions, QueueBackend, QueueCounts } from "./contract.ts";
+import type {
+  Delivery,
+  DequeueOptions,
+  NewMessage,
+  QueueBackend,
+  QueueCounts,
+} from "./contract.ts";
 import { emptyMetrics, type WorkerMetrics } from "./metrics.ts";
 import { checkQueueName } from "./names.ts";
 import { workerOwner } from "./owner.ts";
 import { bytesOf } from "./payload.ts";
 import { type Handler, startWorker, type Worker, type WorkerOptions } from "./worker.ts";
 import { ackOrThrow } from "./backends/shared.ts";
+import { checkArgument } from "./arguments.ts";
+import { AgentqError } from "../errors.ts";
 
 /** What may be enqueued: bytes, text, or any JSON value (stored as JSON text). */
 export type Data = Uint8Array | string | { readonly json: unknown };
@@ -31,16 +39,17 @@ export interface NamedQueue {
   readonly backend: QueueBackend;
   readonly name: string;
   /** Enqueues a message and returns its id. Creates the queue if needed. */
-  enqueue(data: Data, options?: { id?: string }): Promise<string>;
+  enqueue(data: Data, options?: Pick<NewMessage, "id" | "delayMs">): Promise<string>;
   /** Takes one message, or returns null. The caller must ack it, and renew the lease if it needs more time. */
   dequeue(options?: Partial<DequeueOptions>): Promise<Delivery | null>;
   /** Throws `stale-delivery` when the delivery is no longer current. */
   ack(delivery: Delivery): Promise<void>;
   getStatus(): Promise<NamedQueueStatus>;
+  /** Waits until no message is pending or processing. Rejects with the worker's error if the worker has died. */
   waitComplete(options?: WaitOptions): Promise<void>;
   /** Counters of the worker; never a queue length. */
   readonly metrics: Readonly<WorkerMetrics>;
-  /** Starts the worker with the handler. Throws when there is none. */
+  /** Starts the worker, or replaces one that has died. Throws `usage` when there is no handler. */
   start(): Worker;
   /** Stops the worker, if one was started, and waits until it holds no messages. */
   stop(graceMs?: number): Promise<void>;
@@ -54,7 +63,7 @@ export interface NamedQueue {
  * import { namedQueue, openBackend } from "./mod.ts";
  *
  * const jobs = namedQueue(await openBackend("memory:"), "jobs", {
- *   handler: async (message) => console.log(message.id),
+ *   handler: async (message) => console.log(message.json()),
  *   worker: { concurrency: 4 },
  * });
  * await jobs.enqueue({ json: { image: "a.png" } });
@@ -68,10 +77,13 @@ export function namedQueue(
   name: string,
   options: NamedQueueOptions = {},
 ): NamedQueue {
+  checkArgument("backend", backend);
   checkQueueName(name);
+  checkArgument("queueOptions", options);
   const owner = workerOwner();
   const idle = emptyMetrics();
   let worker: Worker | null = null;
+  let died = new AbortController();
   let created = false;
   const ensure = async () => {
     if (!created) await backend.create(name);
@@ -80,12 +92,11 @@ export function namedQueue(
   return {
     backend,
     name,
-    enqueue: async (given, { id } = {}) => {
-      const data = options.onEnqueue ? await options.onEnqueue(given) : given;
+    enqueue: async (given, enqueueOptions = {}) => {
+      checkArgument("enqueueOptions", enqueueOptions);
+      const data = toBytes(options.onEnqueue ? await options.onEnqueue(given) : given);
       await ensure();
-      const [made] = await backend.enqueue(name, [
-        { ...(id === undefined ? {} : { id }), data: toBytes(data) },
-      ]);
+      const [made] = await backend.enqueue(name, [{ ...enqueueOptions, data }]);
       return made!;
     },
     dequeue: async (dequeueOptions = {}) => {
@@ -94,28 +105,42 @@ export function namedQueue(
       const [delivery] = await backend.dequeue(name, { ...defaults, ...dequeueOptions, count: 1 });
       return delivery ?? null;
     },
-    ack: ({ id, lease }) => ackOrThrow(backend, name, [{ id, lease }]),
+    ack: (delivery) => ackOrThrow(backend, name, [delivery]),
     getStatus: async () => {
       await ensure();
       const { pending, processing } = await backend.status(name);
       const unacked = pending + processing;
       return { pending, processing, unacked, complete: unacked === 0 };
     },
-    waitComplete: async (waitOptions) => {
+    waitComplete: async (waitOptions = {}) => {
+      const given = checkArgument("waitOptions", waitOptions).signal;
+      const death = died.signal;
+      death.throwIfAborted();
       await ensure();
-      await waitComplete(backend, [name], waitOptions);
+      const signal = given ? AbortSignal.any([given, death]) : death;
+      await waitComplete(backend, [name], { ...waitOptions, signal }).catch((error) => {
+        throw death.aborted ? death.reason : error;
+      });
     },
     get metrics() {
       return worker?.metrics ?? idle;
     },
     start: () => {
-      if (options.handler === undefined) throw new TypeError(`the queue ${name} has no handler`);
-      worker ??= startWorker(backend, name, options.handler, options.worker);
-      return worker;
+      if (options.handler === undefined) {
+        throw new AgentqError("usage", `the queue ${name} has no handler`, {
+          hint: "Pass { handler } to namedQueue.",
+        });
+      }
+      if (died.signal.aborted) [worker, died] = [null, new AbortController()];
+      if (worker !== null) return worker;
+      const started = worker = startWorker(backend, name, options.handler, options.worker);
+      started.done.catch((error) => worker === started && died.abort(error));
+      return started;
     },
     stop: async (graceMs) => {
       const stopped = worker;
       worker = null;
+      if (died.signal.aborted) died = new AbortController();
       if (stopped) Object.assign(idle, stopped.metrics);
       await stopped?.stop(graceMs);
       if (stopped) Object.assign(idle, stopped.metrics);
@@ -125,5 +150,17 @@ export function namedQueue(
 
 function toBytes(data: Data): Uint8Array {
   if (data instanceof Uint8Array) return data;
-  return bytesOf(typeof data === "string" ? data : JSON.stringify(data.json));
+  if (typeof data === "string") return bytesOf(data);
+  const hint = "Pass a string, a Uint8Array, or a JSON value as { json: value }.";
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(data?.json);
+  } catch (cause) {
+    throw new AgentqError("payload-invalid", `the payload can't be written as JSON: ${cause}`, {
+      cause,
+      hint,
+    });
+  }
+  if (text !== undefined) return bytesOf(text);
+  throw new AgentqError("payload-invalid", "the payload has an unsupported type", { hint });
 }

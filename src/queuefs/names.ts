@@ -29,7 +29,10 @@ export function isControlName(name: string): name is ControlName {
 export function checkQueueName(name: string): string {
   const problem = queueNameProblem(name);
   if (problem !== null) {
-    throw new AgentqError("queue-name-invalid", `invalid queue name ${quoted(name)}: ${problem}`);
+    throw new AgentqError(
+      "queue-name-invalid",
+      `invalid queue name ${quoted(String(name))}: ${problem}`,
+    );
   }
   return name;
 }
@@ -40,6 +43,7 @@ export function isQueueName(name: string): boolean {
 }
 
 function queueNameProblem(name: string): string | null {
+  if (typeof name !== "string") return "it is not a string";
   if (name === "") return "it is empty";
   const segments = name.split("/");
   if (segments.length > MAX_SEGMENTS) return `it has more than ${MAX_SEGMENTS} segments`;
@@ -56,10 +60,12 @@ function queueNameProblem(name: string): string | null {
 
 /** Returns `id` if it is valid, by the rules for one segment of a queue name. Throws `message-id-invalid`. */
 export function checkMessageId(id: string): string {
-  if (SEGMENT.test(id)) return id;
+  if (typeof id === "string" && SEGMENT.test(id)) return id;
   throw new AgentqError(
     "message-id-invalid",
-    `invalid message id ${quoted(id)}: it must be 1 to 100 characters from A-Z a-z 0-9 . ` +
+    `invalid message id ${
+      quoted(String(id))
+    }: it must be a string of 1 to 100 characters from A-Z a-z 0-9 . ` +
       "_ - and cannot start or end with a dot",
   );
 }

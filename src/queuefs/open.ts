@@ -3,6 +3,7 @@ import { type Stats, statSync } from "node:fs";
 import { AgentqError } from "../errors.ts";
 import { withHome } from "../platform/fs/directory.ts";
 import type { QueueBackend } from "./contract.ts";
+import { checkArgument } from "./arguments.ts";
 
 export interface OpenOptions {
   /** Creates the store or database if it does not exist. Otherwise a missing one is `backend-missing`. */
@@ -34,6 +35,8 @@ export interface OpenOptions {
  * ```
  */
 export async function openBackend(url: string, options: OpenOptions = {}): Promise<QueueBackend> {
+  checkArgument("address", url);
+  checkArgument("openOptions", options);
   const colon = url.indexOf(":");
   const scheme = url.slice(0, Math.max(0, colon));
   const rest = withHome(url.slice(colon + 1));
@@ -44,6 +47,7 @@ export async function openBackend(url: string, options: OpenOptions = {}): Promi
     case "sqlite": {
       requirePath(rest, scheme);
       requireDatabase(rest);
+      requireSqlite();
       const { sqliteBackend } = await import("./backends/sqlite/backend.ts");
       const { busyTimeoutMs } = options;
       return sqliteBackend(rest, {
@@ -79,6 +83,17 @@ export async function openBackend(url: string, options: OpenOptions = {}): Promi
         hint: "Use store:DIR, sqlite:FILE, v1:DIR, redis://HOST[:PORT] or rediss://HOST[:PORT].",
       });
   }
+}
+
+function requireSqlite(): void {
+  if (process.getBuiltinModule("node:sqlite") !== undefined) return;
+  throw new AgentqError(
+    "backend-unsupported",
+    `sqlite: needs node:sqlite, which Node ${process.versions.node} does not provide`,
+    {
+      hint: "Use Node 22.13 or newer, Bun or Deno, or choose store:DIR or redis://HOST.",
+    },
+  );
 }
 
 function requirePath(path: string, scheme: string): void {

@@ -118,7 +118,7 @@ export function decodeEnvelope(raw: Uint8Array | string | null): Decoded {
     if (!data.isWellFormed()) return { problem: "the payload's data holds a lone surrogate" };
     return { data: Buffer.from(data, "utf8") };
   }
-  const bytes = new Uint8Array(data.length);
+  const bytes = Buffer.alloc(data.length);
   for (let i = 0; i < data.length; i++) {
     const byte = data[i];
     if (!Number.isInteger(byte) || (byte as number) < 0 || (byte as number) > 255) {

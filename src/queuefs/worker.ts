@@ -4,7 +4,7 @@
  * ```
  *  take ─▶ running ── handler returns ─▶ ack
  *             │
- *             ├─ handler throws, attempts left ─▶ waiting (backoff) ─▶ requeue, counted
+ *             ├─ handler throws, attempts left ─▶ requeue with a delay, counted
  *             ├─ handler throws, none left ─────▶ dead letter with the reason
  *             ├─ lease lost (renew says stale) ─▶ aborted, nothing is settled: it is another's now
  *             └─ stopped and grace over ────────▶ aborted ─▶ given back, uncounted
@@ -14,7 +14,7 @@
  * for each free handler. A step starts as soon as a job finishes, even if there is nothing to dequeue. Jobs that finish
  * during a step wait for the next one.
  *
- * While a message is running or waiting for a retry, its lease is renewed at each third of the lease's length. A worker
+ * While a message is running, its lease is renewed at each third of the lease's length. A worker
  * that is killed or stuck stops renewing, and other workers reclaim its messages. A failed ack is retried. If it keeps
  * failing, the message stays unacknowledged and its lease expires.
  */
@@ -27,7 +27,7 @@ import { emptyMetrics } from "./metrics.ts";
 import { checkQueueName } from "./names.ts";
 import { workerOwner } from "./owner.ts";
 import { createJobRunner, receiptOf } from "./worker/handle.ts";
-import { createOutage, isTransient } from "./worker/outage.ts";
+import { createOutage, isTransient, warnOfStaleLock } from "./worker/outage.ts";
 import { createPacer, createShortage, every, yielding } from "./worker/pace.ts";
 import type { Handler, Worker, WorkerEvent, WorkerOptions } from "./worker/types.ts";
 
@@ -38,8 +38,9 @@ export type {
   WorkerEvent,
   WorkerOptions,
 } from "./worker/types.ts";
+import { checkArgument } from "./arguments.ts";
 
-/** How many messages may wait for their next attempt before no new ones are taken. */
+/** How many messages may wait to be settled before no new ones are taken. */
 const MAX_WAITING = 1000;
 const MAX_ERROR_PAUSE_MS = 5000;
 
@@ -52,7 +53,6 @@ const MAX_ERROR_PAUSE_MS = 5000;
  * import { openBackend, startWorker } from "./mod.ts";
  *
  * const backend = await openBackend("sqlite:jobs.db", { create: true });
- * await backend.create("jobs");
  * const worker = startWorker(backend, "jobs", async ({ id }) => console.log(id), { untilEmpty: true });
  * await worker.done;
  * ```
@@ -63,9 +63,17 @@ export function startWorker(
   handler: Handler,
   options: WorkerOptions = {},
 ): Worker {
+  checkArgument("backend", backend);
   checkQueueName(queue);
+  checkArgument("handler", handler);
+  checkArgument("workerOptions", options);
   const { concurrency = 1, maxAttempts = 5, leaseMs = 30_000, idleMs = 500 } = options;
-  const { backoff = DEFAULT_BACKOFF, untilEmpty = false, onEvent } = options;
+  const {
+    backoff = DEFAULT_BACKOFF,
+    untilEmpty = false,
+    create = true,
+    onEvent = warnOfStaleLock,
+  } = options;
   const owner = workerOwner();
   const metrics = emptyMetrics();
   const stopped = new AgentqError("interrupted", "the worker was stopped");
@@ -74,9 +82,9 @@ export function startWorker(
   const { wake, looking, pause } = createPacer();
   const tell = (event: WorkerEvent) => {
     if (event.type === "error") metrics.error_count++;
-    onEvent?.(event);
+    onEvent(event);
   };
-  const outage = createOutage((event) => onEvent?.(event), () => metrics.error_count++);
+  const outage = createOutage((event) => onEvent(event), () => metrics.error_count++);
   const endings = createOutcomeBuffer(leaseMs);
   const shortage = createShortage(MAX_ERROR_PAUSE_MS);
   let fatal: { error: unknown } | null = null;
@@ -86,7 +94,6 @@ export function startWorker(
     backoff,
     metrics,
     endings,
-    stopping: stopping.signal,
     tell,
     broken: (error) => {
       fatal ??= { error };
@@ -203,7 +210,11 @@ export function startWorker(
         }
         const begunAt = performance.now();
         try {
-          if (first && !ending) await recoverFirst();
+          if (first && !ending) {
+            // Look first, because creating takes the write lock.
+            if (create && !(await backend.list(queue)).includes(queue)) await backend.create(queue);
+            await recoverFirst();
+          }
           first = false;
           // A step takes the write lock even if it finds nothing, so peek first while the queue is empty. During an
           // outage always run a step, because a successful read does not prove that the backend is back.

@@ -20,6 +20,7 @@ import type {
   StoreSnapshot,
   Token,
 } from "./types.ts";
+import { dueMessages } from "./delays.ts";
 
 /** Validation fails if a writer renames state.json between two system calls, so it is tried up to this many times. */
 const MAX_TRIES = 100;
@@ -133,10 +134,16 @@ export async function peek(
 ): Promise<Claim[]> {
   assertQueueName(queue);
   const ids = options.ids ?? (options.id === undefined ? null : [options.id]);
+  const { count = 1 } = options;
   ids?.forEach(assertId);
   return readPayload(context, (state, read) => {
     const chosen: [string, Reference][] = ids === null
-      ? oldestPending(state, queue, options.count ?? 1)
+      ? [
+        ...oldestPending(state, queue, count),
+        ...dueMessages(context, state, queue).filter(([id]) =>
+          getSlot(state, queue, id).claimed === null
+        ),
+      ].slice(0, Math.max(0, count))
       : ids.flatMap((id) => {
         const slot = getSlot(state, queue, id);
         const reference = slot.claimed ?? slot.pending;

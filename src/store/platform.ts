@@ -21,6 +21,7 @@ export function storePlatform(options: StoreOptions): StorePlatform {
     identity: given.identity ?? processIdentity(),
     probe: given.probe ?? hostProbe(),
     token: given.token ?? randomToken,
+    now: given.now,
     sleep: given.sleep ?? ((ms) => new Promise((resolve) => setTimeout(resolve, ms))),
   };
 }

@@ -39,10 +39,8 @@ export async function openStore(root: string, options: StoreOptions = {}): Promi
   return {
     root: context.paths.root,
     storeId: context.storeId,
-    enqueue: async (queue, id, payload, { encoding } = {}) => {
-      const entry = encoding === undefined ? { id, payload } : { id, payload, encoding };
-      return (await enqueueMany(context, queue, [entry]))[0]!;
-    },
+    enqueue: async (queue, id, payload, enqueueOptions) =>
+      (await enqueueMany(context, queue, [{ ...enqueueOptions, id, payload }]))[0]!,
     enqueueMany: (queue, entries, enqueueOptions) =>
       enqueueMany(context, queue, entries, enqueueOptions),
     claim: (queue, claimOptions) => claim(context, queue, claimOptions),

@@ -39,7 +39,7 @@ export interface Reference {
   readonly encoding?: string;
   /** How often it was claimed; absent means 0. */
   readonly deliveries?: number;
-  /** The claimer's own note (worker, lease, …); only on claimed references. */
+  /** The claimer's own note (worker, lease, …). On a pending reference, `{ notBefore }` if it is delayed. */
   readonly owner?: Json;
 }
 
@@ -128,6 +128,8 @@ export interface EnqueueEntry {
   readonly id: string;
   readonly payload: Json | PreparedPayload;
   readonly encoding?: string;
+  /** Until this time, in Unix milliseconds, the message is pending but can be claimed only by its ID. */
+  readonly notBefore?: number;
 }
 
 /** Marks a {@link PreparedPayload}, so that no ordinary payload can be mistaken for one. */
@@ -164,6 +166,8 @@ export interface StorePlatform {
   readonly identity: ProcessIdentity;
   readonly probe: HostProbe;
   readonly token: () => Token;
+  /** The time in Unix milliseconds, for delays. Defaults to `Date.now`. */
+  readonly now?: () => number;
   /** Resolves after about `ms` milliseconds. */
   readonly sleep: (ms: number) => Promise<void>;
 }
@@ -203,7 +207,12 @@ export interface ClaimOptions {
 
 /** How to end one claim. Each value of `how` acts like the {@link Store} method of that name. */
 export type ClaimEnding =
-  | { readonly how: "ack" | "requeue" | "release"; readonly receipt: Receipt }
+  | {
+    readonly how: "ack" | "requeue" | "release";
+    readonly receipt: Receipt;
+    /** For `requeue`: delays the message, as in {@link EnqueueEntry}. */
+    readonly notBefore?: number;
+  }
   /** The dead letter gets the message's ID, with the first unused number appended if necessary (`id.2`). */
   | {
     readonly how: "quarantine";
@@ -259,7 +268,7 @@ export interface Store {
     queue: string,
     id: string,
     payload: Json | PreparedPayload,
-    options?: { encoding?: string },
+    options?: Pick<EnqueueEntry, "encoding" | "notBefore">,
   ): Promise<Receipt>;
   /**
    * Enqueues the entries in order, in one commit. A missing queue is created, or is `queue-not-found` with `existing`.

@@ -66,7 +66,7 @@ describe("namedQueue()", () => {
       queue.ack(message),
       (error: unknown) => error instanceof AgentqError && error.code === "stale-delivery",
     );
-    assert.throws(() => queue.start(), TypeError);
+    assert.throws(() => queue.start(), { code: "usage" });
     await assert.rejects(
       queue.enqueue("\ud800"),
       (error: unknown) => error instanceof AgentqError && error.code === "payload-invalid",

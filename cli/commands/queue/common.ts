@@ -18,6 +18,7 @@ import type { Flags } from "../../args/spec.ts";
 import { sourceOf } from "../../args/settings.ts";
 import { asStateUnavailable } from "../../state.ts";
 import { withCreateHint } from "./create-hint.ts";
+import { excerpt } from "../../../src/queuefs/worker/reason.ts";
 
 /** The store that queues are kept in unless `--backend` names another place. */
 function defaultStore(context: Context): string {
@@ -94,6 +95,11 @@ export function ownerOf(flags: Flags): string {
 export function milliseconds(flags: Flags, name: string): number | undefined {
   const seconds = flags[name];
   return typeof seconds === "number" ? Math.round(seconds * 1000) : undefined;
+}
+
+/** Fits the reason of a failure on one line. `failed show` prints all of it. */
+export function shortReason(reason: string): string {
+  return excerpt(reason, 500).replace(/[\n\t] */g, " ");
 }
 
 /** Returns the DATA argument, or all of standard input if the argument is absent or `-`. */

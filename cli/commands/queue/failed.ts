@@ -5,7 +5,7 @@ import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import { isQueueName } from "../../../src/queuefs/names.ts";
 import { shownName } from "../../output/escape.ts";
 import type { CommandModule } from "../../args/spec.ts";
-import { milliseconds, printLines, withBackend } from "./common.ts";
+import { milliseconds, printLines, shortReason, withBackend } from "./common.ts";
 
 type Run = CommandModule["run"];
 
@@ -36,7 +36,7 @@ export const ls: Run = (context, [name], flags) =>
         const line = (letter: DeadLetter) =>
           [
             ...[letter.queue, letter.failedId, `${letter.attempts}x`].map(shownName),
-            oneLine(letter.reason),
+            shortReason(letter.reason),
           ].join("\t");
         context.print(null, () => letters.map(line).join("\n"));
       }
@@ -158,7 +158,3 @@ export const prune: Run = (context, [name, ...failedIds], flags) =>
     );
     return 0;
   });
-
-function oneLine(text: string): string {
-  return text.replace(/[\n\t]/g, " ");
-}

@@ -14,6 +14,7 @@ import {
   printLines,
   withBackend,
 } from "./common.ts";
+import { MAX_DELAY_MS } from "../../../src/queuefs/arguments.ts";
 
 type Run = CommandModule["run"];
 
@@ -26,7 +27,8 @@ export const enqueue: Run = (context, [name, given], flags) =>
     const messages = flags.lines === true
       ? savedLines(data).map((line) => ({ data: line }))
       : [{ data, ...(typeof flags.id === "string" ? { id: flags.id } : {}) }];
-    const ids = await backend.enqueue(name!, messages);
+    const delayMs = delayOf(flags);
+    const ids = await backend.enqueue(name!, messages.map((message) => ({ ...message, delayMs })));
     if (flags.lines !== true) {
       context.print({ schema: "agentq.queue-enqueue/1", queue: name, id: ids[0] }, () => ids[0]!);
     } else if (context.json) {
@@ -72,7 +74,10 @@ export const peek: Run = (context, [name], flags) =>
 export const messages: Run = (context, [name], flags) =>
   withBackend(context, flags, async (backend) => {
     const all = await backend.messages(name!);
-    printLines(context, all.map(({ state, ...rest }) => ({ ...messageDocument(rest), state })));
+    printLines(
+      context,
+      all.map(({ state, dueAt, ...rest }) => ({ ...messageDocument(rest), state, dueAt })),
+    );
     return 0;
   });
 
@@ -85,7 +90,10 @@ export const ack: Run = (context, [name, ...ids], flags) =>
 export const requeue: Run = (context, [name, ...ids], flags) =>
   withBackend(context, flags, async (backend) => {
     const receipts = receiptsOf(ids, flags);
-    return settled(context, "requeue", name!, receipts, await backend.requeue(name!, receipts));
+    const settlements = await backend.requeue(name!, receipts, {
+      delayMs: delayOf(flags),
+    });
+    return settled(context, "requeue", name!, receipts, settlements);
   });
 
 export const fail: Run = (context, [name, id], flags) =>
@@ -94,6 +102,14 @@ export const fail: Run = (context, [name, id], flags) =>
     const reason = String(flags.reason ?? "failed by hand");
     return settled(context, "fail", name!, receipts, await backend.fail(name!, receipts, reason));
   });
+
+function delayOf(flags: Flags): number {
+  const delayMs = milliseconds(flags, "delay") ?? 0;
+  if (delayMs <= MAX_DELAY_MS) return delayMs;
+  throw new AgentqError("usage", "--delay cannot be longer than ten years", {
+    hint: "Pass the number of seconds from now, not a timestamp.",
+  });
+}
 
 /**
  * Builds receipts from `--lease`, which names one exact delivery, or else from the owner's latest deliveries. Duplicate

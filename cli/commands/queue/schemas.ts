@@ -24,7 +24,13 @@ const message = z.strictObject({
 const noMessage = z.strictObject({});
 
 /** If the payload cannot be read, `data` is null and `data_base64` is absent. */
-const unacked = z.strictObject({ id, ...payload, state: z.enum(["pending", "processing"]) });
+const unacked = z.strictObject({
+  id,
+  ...payload,
+  state: z.enum(["pending", "processing"]),
+  // When a delayed message is due, in Unix milliseconds.
+  dueAt: z.optional(z.number()),
+});
 
 function settled<N extends string>(name: N) {
   return z.strictObject({

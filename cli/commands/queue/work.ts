@@ -7,8 +7,10 @@ import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import type { Context } from "../../context.ts";
 import { passOut, passReady, settlePassed } from "../../output/write.ts";
 import { type Flags, STOPPED } from "../../args/spec.ts";
-import { milliseconds, warn, withBackend } from "./common.ts";
+import { milliseconds, shortReason, warn, withBackend } from "./common.ts";
 import { countersOf } from "./counters.ts";
+import { isStaleLock } from "../../../src/queuefs/worker/outage.ts";
+import type { Backoff } from "../../../src/queuefs/backoff.ts";
 
 const TICK_MS = 1000;
 
@@ -43,7 +45,8 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
       concurrency: Number(flags.concurrency),
       maxAttempts: Number(flags["max-attempts"]),
       leaseMs: milliseconds(flags, "lease")!,
-      backoff: { baseMs: milliseconds(flags, "backoff")!, maxMs: 60_000 },
+      backoff: backoffOf(flags),
+      create: false,
       untilEmpty: flags["until-empty"] === true,
       onEvent: (event) => report(context, event, hints),
     });
@@ -86,6 +89,13 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
   }, { long: true });
 }
 
+function backoffOf(flags: Flags): Backoff {
+  const baseMs = milliseconds(flags, "backoff")!;
+  const maxMs = milliseconds(flags, "max-backoff") ?? Math.max(60_000, 300 * baseMs);
+  if (maxMs >= baseMs) return { baseMs, maxMs };
+  throw new AgentqError("usage", "--max-backoff cannot be less than --backoff");
+}
+
 /**
  * Prints failures and recoveries. Errors are followed by their hint, because the worker may retry forever unless
  * somebody intervenes. `hints` holds those already printed, so that each appears once.
@@ -101,15 +111,23 @@ function report(context: Context, event: WorkerEvent, hints: Set<string>): void 
   };
   switch (event.type) {
     case "requeued":
-      return progress.line(`${event.id}: ${event.reason}; retrying in ${event.afterMs} ms`);
+      return progress.line(
+        `${event.id}: ${shortReason(event.reason)}; retrying in ${event.afterMs} ms` +
+          (event.capped ? " (limited by --max-backoff)" : ""),
+      );
     case "failed":
-      return progress.line(`${event.id}: moved to the dead letters: ${event.reason}`);
+      return progress.line(`${event.id}: moved to the dead letters: ${shortReason(event.reason)}`);
     case "lost":
       return progress.line(`${event.id}: lease lost: the message was recovered or removed`);
     case "recovered":
       return progress.line(`${event.recovered.id}: recovered (${event.recovered.why})`);
     case "away":
-      progress.line(`${event.error.message}; retrying until the backend is available`);
+      progress.line(
+        `${event.error.message}; ` +
+          (isStaleLock(event.error)
+            ? "no job can run until the lock is removed"
+            : "retrying until the backend is available"),
+      );
       return advise(event.error);
     case "back":
       return progress.line(

@@ -2,6 +2,7 @@
  * An in-memory queue. Messages are ordered by a sequence number, assigned when they join the back of the queue. A
  * message that returns to its old position goes into `returned`, which stays short. All others are appended to `fresh`.
  */
+import { Buffer } from "node:buffer";
 import type { DeadLetter } from "../contract.ts";
 
 export interface Entry {
@@ -10,6 +11,8 @@ export interface Entry {
   seq: number;
   attempts: number;
   gone: boolean;
+  /** When a delayed message is due, in Unix milliseconds. */
+  readonly dueAt?: number;
 }
 
 export interface Claim {
@@ -26,6 +29,8 @@ export interface Queue {
   fresh: Entry[];
   head: number;
   returned: Entry[];
+  /** Sorted by `dueAt`, then `seq`. These entries are also in `pending`, unless they are `gone`. */
+  delayed?: Entry[];
   readonly pending: Map<string, Entry>;
   readonly processing: Map<string, Claim>;
   readonly failed: Map<string, DeadLetter>;
@@ -54,17 +59,56 @@ export function empty(queue: Queue): void {
   queue.fresh = [];
   queue.head = 0;
   queue.returned = [];
+  queue.delayed = [];
   queue.pending.clear();
   queue.processing.clear();
 }
 
 /** Adds a message to the back of the queue, replacing any pending message with the same id. */
-export function append(queue: Queue, id: string, data: Uint8Array, attempts: number): void {
+export function append(
+  queue: Queue,
+  id: string,
+  data: Uint8Array,
+  attempts: number,
+  dueAt: number | null = null,
+): void {
   const replaced = queue.pending.get(id);
   if (replaced) replaced.gone = true;
-  const entry: Entry = { id, data, seq: nextNumber(), attempts, gone: false };
-  queue.fresh.push(entry);
+  const entry: Entry = {
+    id,
+    data,
+    seq: nextNumber(),
+    attempts,
+    gone: false,
+    ...(dueAt !== null && { dueAt }),
+  };
+  if (dueAt === null) queue.fresh.push(entry);
+  else (queue.delayed ??= []).splice(countDue(queue, dueAt), 0, entry);
   queue.pending.set(id, entry);
+}
+
+/** How many delayed entries are due at `time`. */
+function countDue({ delayed = [] }: Queue, time: number): number {
+  let low = 0;
+  for (let high = delayed.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (delayed[middle]!.dueAt! <= time) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Moves the due messages to the back of the queue. */
+export function promoteDue(queue: Queue, now: number): void {
+  for (const { id, data, attempts, gone } of queue.delayed?.splice(0, countDue(queue, now)) ?? []) {
+    if (!gone) append(queue, id, data, attempts);
+  }
+}
+
+/** The earliest due message that could be delivered. */
+export function nextDue(queue: Queue, now: number): Entry | undefined {
+  const entry = queue.delayed?.find(({ id, gone }) => !gone && !queue.processing.has(id));
+  return entry && entry.dueAt! <= now ? entry : undefined;
 }
 
 /** Returns a message to its old position, unless a newer message with the same id is pending. */
@@ -81,7 +125,7 @@ export function giveBack(queue: Queue, entry: Entry): "pending" | "superseded" {
 
 /** Copies bytes. `slice` is not used, because on a Buffer it returns a view. */
 export function copy(data: Uint8Array): Uint8Array {
-  return new Uint8Array(data);
+  return Buffer.from(data);
 }
 
 /** The oldest pending entries whose id isn't being processed, without taking them. */

@@ -29,12 +29,16 @@ import {
   type Entry,
   giveBack,
   newQueue,
+  nextDue,
   nextNumber,
   nextPending,
+  promoteDue,
   type Queue,
   sweep,
 } from "./memory-queue.ts";
-import { freeFailedId, idInUse, noDeadLetter, noQueue } from "./shared.ts";
+import { dueAfter, freeFailedId, idInUse, noDeadLetter, noQueue } from "./shared.ts";
+import { toMessage } from "../message.ts";
+import { withArgumentChecks } from "../arguments.ts";
 
 /** Creates a new, empty backend. `clock` is for tests. */
 export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBackend {
@@ -72,13 +76,15 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
     queue.processing.delete(entry.id);
     return "done";
   };
-  const requeued = (counted: boolean) => (queue: Queue, { entry }: Claim): Settlement => {
-    queue.processing.delete(entry.id);
-    if (queue.pending.has(entry.id)) return "superseded";
-    if (counted) append(queue, entry.id, entry.data, entry.attempts + 1);
-    else giveBack(queue, entry);
-    return "done";
-  };
+  const requeued =
+    (counted: boolean, delayMs?: number) => (queue: Queue, { entry }: Claim): Settlement => {
+      queue.processing.delete(entry.id);
+      if (queue.pending.has(entry.id)) return "superseded";
+      if (counted) {
+        append(queue, entry.id, entry.data, entry.attempts + 1, dueAfter(delayMs, clock().wall));
+      } else giveBack(queue, entry);
+      return "done";
+    };
   const failed =
     (name: string, reason: string, untried = false) =>
     (queue: Queue, { entry }: Claim): Settlement => {
@@ -101,10 +107,11 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
       ? acked
       : ending.how === "fail"
       ? failed(name, ending.reason, ending.untried)
-      : requeued(ending.how === "requeue");
+      : requeued(ending.how === "requeue", ending.delayMs);
 
   const take = (queue: Queue, { owner, leaseMs, count = 1 }: DequeueOptions): Delivery[] => {
     const now = clock();
+    promoteDue(queue, now.wall);
     const deliveries: Delivery[] = [];
     for (const entry of nextPending(queue, count)) {
       entry.gone = true;
@@ -119,7 +126,7 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
         lengthMs: leaseMs,
       });
       const { id, data, attempts } = entry;
-      deliveries.push({ id, data: copy(data), attempts, lease });
+      deliveries.push(toMessage({ id, data: copy(data), attempts, lease }));
     }
     sweep(queue);
     return deliveries;
@@ -131,7 +138,7 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
   });
 
   const identity = `memory ${randomUUID()}`;
-  return {
+  return withArgumentChecks({
     kind: "memory",
     label: "memory:",
     identity: () => identity,
@@ -152,15 +159,16 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
     enqueue: async (name: string, messages: readonly NewMessage[]) => {
       const queue = open(name);
       for (const { id } of messages) if (id !== undefined) checkMessageId(id);
-      return messages.map(({ id = randomUUID(), data }) => {
-        append(queue, id, copy(data), 0);
+      const now = clock().wall;
+      return messages.map(({ id = randomUUID(), data, delayMs }) => {
+        append(queue, id, copy(data), 0, dueAfter(delayMs, now));
         return id;
       });
     },
     dequeue: async (name, options) => take(open(name), options),
     ack: (name, receipts) => settle(name, receipts, acked),
-    requeue: (name, receipts, { counted = true }: RequeueOptions = {}) =>
-      settle(name, receipts, requeued(counted)),
+    requeue: (name, receipts, { counted = true, delayMs }: RequeueOptions = {}) =>
+      settle(name, receipts, requeued(counted, delayMs)),
     fail: (name, receipts, reason) => settle(name, receipts, failed(name, reason)),
     settleAndDequeue: async (name, endings, options) => {
       const queue = open(name);
@@ -177,8 +185,9 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
       });
     },
     peek: async (name) => {
-      const [entry] = nextPending(open(name), 1);
-      return entry ? { id: entry.id, data: copy(entry.data) } : null;
+      const queue = open(name);
+      const entry = nextPending(queue, 1)[0] ?? nextDue(queue, clock().wall);
+      return entry ? toMessage({ id: entry.id, data: copy(entry.data) }) : null;
     },
     status: async (name) => counts(open(name)),
     statuses: async (names) =>
@@ -187,9 +196,14 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
       names.map(open).every((queue) => queue.pending.size === 0 && queue.processing.size === 0),
     messages: async (name) => {
       const queue = open(name);
-      const bySeq = (a: Entry, b: Entry) => a.seq - b.seq;
+      const inOrder = (a: Entry, b: Entry) => (a.dueAt ?? 0) - (b.dueAt ?? 0) || a.seq - b.seq;
       const list = (entries: Entry[], state: UnackedMessage["state"]) =>
-        entries.sort(bySeq).map(({ id, data }) => ({ id, state, data: copy(data) }));
+        entries.sort(inOrder).map(({ id, data, dueAt }) => ({
+          id,
+          state,
+          data: copy(data),
+          ...(dueAt !== undefined && { dueAt }),
+        }));
       return [
         ...list([...queue.processing.values()].map(({ entry }) => entry), "processing"),
         ...list([...queue.pending.values()], "pending"),
@@ -255,5 +269,5 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
       },
     },
     close: async () => {},
-  };
+  });
 }

@@ -4,6 +4,14 @@ import { AgentqError } from "../../errors.ts";
 import type { QueueBackend, Receipt, Settlement } from "../contract.ts";
 import { quoted } from "../names.ts";
 
+/** How many due messages a dequeue moves to the queue beyond those it asks for. This bounds its time under the lock. */
+export const PROMOTION_BATCH = 1000;
+
+/** When a message with this delay is due, or null if it is not delayed. */
+export function dueAfter(delayMs: number | undefined, now: number): number | null {
+  return delayMs ? now + Math.ceil(delayMs) : null;
+}
+
 /** Resolves a path for use in a backend's identity. Returns the path unchanged if it cannot be resolved. */
 export function realPlace(path: string): string {
   try {

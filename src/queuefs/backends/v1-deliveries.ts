@@ -3,6 +3,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { V1Queue } from "../../store/v1/adapter.ts";
 import type { Delivery, Ending, Settlement } from "../contract.ts";
 import { fromV1Payload } from "./v1-payload.ts";
+import { toMessage } from "../message.ts";
 
 const LEASE = "v1";
 
@@ -25,7 +26,7 @@ export async function take(queue: V1Queue, count: number): Promise<Delivery[]> {
     for (const { id, payload } of claims) {
       const data = payload === undefined ? null : fromV1Payload(payload);
       if (data === null) unreadable.push(id);
-      else deliveries.push({ id, data, lease: LEASE, attempts: 0 });
+      else deliveries.push(toMessage({ id, data, lease: LEASE, attempts: 0 }));
     }
     for (const id of unreadable) await orTaken(queue.fail(id), undefined);
     if (claims.length < want) break;

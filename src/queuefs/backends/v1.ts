@@ -35,6 +35,8 @@ import {
 import { settle, take } from "./v1-deliveries.ts";
 import { inTurn } from "../../platform/fs/directory-lock.ts";
 import { inPart, readJson, toV1Payload } from "./v1-payload.ts";
+import { toMessage } from "../message.ts";
+import { withArgumentChecks } from "../arguments.ts";
 
 /** The name of the queue in DIR itself, if DIR's basename is not a valid queue name. */
 const UNNAMED = "queue";
@@ -130,7 +132,7 @@ export function v1Backend(
 
   const noWayBack = cannot("requeue a message", AGAIN);
 
-  return {
+  return withArgumentChecks({
     kind: "v1",
     label: `v1:${root}`,
     identity: () => `v1 ${realPlace(absolutePath(root))}`,
@@ -147,6 +149,7 @@ export function v1Backend(
     remove: cannot("be removed"),
     list: async (prefix) => list().filter((name) => prefix === undefined || isInTree(name, prefix)),
     enqueue: async (name, messages) => {
+      if (messages.some(({ delayMs }) => delayMs)) return await cannot("delay a message")();
       const rows = messages.map(({ id, data }) => ({
         id: id === undefined ? randomUUID() : checkMessageId(id),
         payload: toV1Payload(data),
@@ -182,7 +185,7 @@ export function v1Backend(
       const queue = await open(name);
       for (const id of queue.pending()) {
         const data = readJson(queue.filesOf(id), "pending");
-        if (data !== null) return { id, data };
+        if (data !== null) return toMessage({ id, data });
       }
       return null;
     },
@@ -227,7 +230,7 @@ export function v1Backend(
     },
     warnings: async () => [...passed],
     close: async () => {},
-  };
+  });
 }
 
 /** How long a stopped consumer can block the others. After that, v1's at-least-once delivery applies. */

@@ -2,15 +2,16 @@
  * Runs the handler for each message that a worker holds, then acks, retries or fails the message.
  */
 import { type AgentqError, isAgentqError } from "../../errors.ts";
-import { systemClock } from "../../platform/clock.ts";
 import { isShortage } from "../../platform/process/process.ts";
 import { type Backoff, backoffMs } from "../backoff.ts";
 import type { Delivery, Ending, LeaseReceipt } from "../contract.ts";
 import type { OutcomeBuffer } from "./outcome-buffer.ts";
 import type { WorkerMetrics } from "../metrics.ts";
 import type { Handler, WorkerEvent } from "./types.ts";
+import { MAX_DELAY_MS } from "../arguments.ts";
+import { failureReason } from "./reason.ts";
 
-/** A message that the worker holds, from delivery until settlement, including any backoff. */
+/** A message that the worker holds, from delivery until settlement. */
 export interface Held {
   readonly delivery: Delivery;
   readonly abort: AbortController;
@@ -36,8 +37,8 @@ export interface JobRunnerOptions {
   readonly backoff: Backoff;
   readonly metrics: WorkerMetrics;
   readonly endings: OutcomeBuffer;
-  /** Aborted when the worker stops, which ends all backoff delays. */
-  readonly stopping: AbortSignal;
+  /** @deprecated Ignored, because the backend keeps the delays. */
+  readonly stopping?: AbortSignal;
   readonly tell: (event: WorkerEvent) => void;
   /** Called when no message can be handled. The worker must stop with this error. */
   readonly broken: (error: AgentqError) => void;
@@ -60,7 +61,6 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
     backoff,
     metrics,
     endings,
-    stopping,
     tell,
     broken,
     short,
@@ -75,7 +75,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
   const settle = async (
     delivery: Delivery,
     end:
-      | { how: "ack" | "requeue" | "release" }
+      | { how: "ack" | "requeue" | "release"; delayMs?: number }
       | { how: "fail"; reason: string; untried?: boolean },
   ): Promise<boolean> => {
     try {
@@ -102,11 +102,11 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
   };
 
   const tryAgain = async (one: Held, reason: string, attempt: number) => {
-    const afterMs = backoffMs(attempt, backoff);
-    tell({ type: "requeued", id: one.delivery.id, reason, afterMs });
-    wake(); // A handler slot is now free.
-    await systemClock.sleep(afterMs, stopping).catch(() => {});
-    if (!one.lost && await settle(one.delivery, { how: "requeue" })) metrics.requeue_count++;
+    const afterMs = Math.min(backoffMs(attempt, backoff), MAX_DELAY_MS);
+    if (!await settle(one.delivery, { how: "requeue", delayMs: afterMs })) return;
+    metrics.requeue_count++;
+    const capped = backoff.baseMs * 2 ** (attempt - 1) > Math.min(backoff.maxMs, MAX_DELAY_MS);
+    tell({ type: "requeued", id: one.delivery.id, reason, afterMs, ...(capped && { capped }) });
   };
 
   const work = async (one: Held) => {
@@ -130,7 +130,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
     try {
       await handler(delivery, { signal: abort.signal, attempt });
     } catch (error) {
-      reason = error instanceof Error ? error.message : String(error);
+      reason = failureReason(error);
       const never = isAgentqError(error, "command-not-started", "current-directory-gone");
       unable = never ? error : null;
       begins = !isAgentqError(error, "interrupted");

@@ -28,6 +28,8 @@ export type WorkerEvent =
     readonly id: string;
     readonly reason: string;
     readonly afterMs: number;
+    /** Set if `backoff.maxMs` shortened the delay. */
+    readonly capped?: true;
   }
   | { readonly type: "failed"; readonly id: string; readonly reason: string }
   | { readonly type: "lost"; readonly id: string }
@@ -45,9 +47,12 @@ export interface WorkerOptions {
   readonly concurrency?: number;
   /** The number of attempts after which a message goes to the dead letters. Defaults to 5. */
   readonly maxAttempts?: number;
+  /** The delay before a retry, which the backend stores. Defaults to 200 ms, doubling up to 30 s. */
   readonly backoff?: Backoff;
   /** The length of a lease in milliseconds. Defaults to 30,000. */
   readonly leaseMs?: number;
+  /** Creates the queue at the start if it is missing. Defaults to true. */
+  readonly create?: boolean;
   /** Resolve `done` as soon as the queue is complete. */
   readonly untilEmpty?: boolean;
   /** The longest pause between polls of an empty queue, in milliseconds. Defaults to 500. */

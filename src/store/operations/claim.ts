@@ -12,6 +12,7 @@ import {
 import type { Claim, ClaimOptions, Json, Receipt, Reference } from "../types.ts";
 import { isReadFault } from "../payload.ts";
 import { freeFailedId, quarantineHeld } from "./finish.ts";
+import { dueTime, promoteDue } from "../delays.ts";
 
 const MAX_OWNER_BYTES = 1024;
 
@@ -27,7 +28,10 @@ export async function claim(
   ids?.forEach(assertId);
   if (typeof options.owner !== "function") assertOwner(options.owner);
   return await transact(context, (transaction) => {
-    if (ids === undefined) return takeOldest(transaction, queue, { ...options, count });
+    if (ids === undefined) {
+      promoteDue(transaction, queue);
+      return takeOldest(transaction, queue, { ...options, count });
+    }
     return ids.flatMap((id) => {
       const { claimed, pending } = getSlot(transaction.state, queue, id);
       if (claimed !== null) return [handOut(transaction, queue, id, claimed)];
@@ -108,7 +112,7 @@ export async function renew(
 }
 
 /**
- * The oldest messages that can be claimed: pending ones whose id isn't claimed at the same time.
+ * The oldest messages that can be claimed: pending ones without a delay whose id isn't claimed at the same time.
  * One pass for one message; sorting only for batches.
  */
 export function oldestPending(
@@ -121,14 +125,16 @@ export function oldestPending(
   if (count === 1) {
     let oldest: [string, Reference] | null = null;
     for (const [id, { pending, claimed }] of entry.slots) {
-      if (pending === null || claimed !== null) continue;
+      if (pending === null || claimed !== null || dueTime(pending) !== null) continue;
       if (oldest === null || compareReferences(pending, oldest[1]) < 0) oldest = [id, pending];
     }
     return oldest === null ? [] : [oldest];
   }
   const candidates: [string, Reference][] = [];
   for (const [id, { pending, claimed }] of entry.slots) {
-    if (pending !== null && claimed === null) candidates.push([id, pending]);
+    if (pending !== null && claimed === null && dueTime(pending) === null) {
+      candidates.push([id, pending]);
+    }
   }
   return candidates.sort((a, b) => compareReferences(a[1], b[1])).slice(0, count);
 }

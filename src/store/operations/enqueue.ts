@@ -6,6 +6,7 @@ import { getSlot, setSlot } from "../state/state.ts";
 import { type StoreContext, transact } from "../state/transaction.ts";
 import type { EnqueueEntry, Receipt, Reference } from "../types.ts";
 import { assertRegistered } from "./queues.ts";
+import { delayFields } from "../delays.ts";
 
 /**
  * Enqueues the entries in order, in one commit. A missing queue is created, or is `queue-not-found` with `existing`.
@@ -17,16 +18,21 @@ export async function enqueueMany(
   options: { existing?: boolean } = {},
 ): Promise<Receipt[]> {
   assertQueueName(queue);
-  const prepared = entries.map(({ id, payload, encoding }) => {
+  const prepared = entries.map(({ id, payload, encoding, notBefore }) => {
     assertId(id);
     assertEncoding(encoding);
-    return { id, encoding, bytes: payloadBytes(payload, context.limits.maxPayloadBytes) };
+    return {
+      id,
+      encoding,
+      delay: delayFields(notBefore),
+      bytes: payloadBytes(payload, context.limits.maxPayloadBytes),
+    };
   });
   if (prepared.length === 0) return [];
   return await transact(context, (transaction) => {
     if (options.existing === true) assertRegistered(transaction.state, queue);
     transaction.change("bounded");
-    return prepared.map(({ id, encoding, bytes }, index) => {
+    return prepared.map(({ id, encoding, delay, bytes }, index) => {
       const { pending } = getSlot(transaction.state, queue, id);
       if (pending !== null) transaction.releaseObject(pending.object);
       const reference: Reference = {
@@ -36,6 +42,7 @@ export async function enqueueMany(
         attempts: 0,
         ...(index === 0 ? {} : { ordinal: index }),
         ...(encoding === undefined ? {} : { encoding }),
+        ...delay,
       };
       setSlot(transaction.state, queue, id, { pending: reference });
       return makeReceipt(context.storeId, queue, id, reference, transaction.revision);

@@ -5,6 +5,7 @@ import { assertId, assertQueueName } from "../names.ts";
 import { getSlot, setFailed, setSlot, type StoreState } from "../state/state.ts";
 import { type StoreContext, transact, type Transaction } from "../state/transaction.ts";
 import type { FailedEntry, MessageInfo, Receipt, Reference, ReturnOutcome } from "../types.ts";
+import { delayFields } from "../delays.ts";
 
 /** Deletes the claimed messages, all or none. A newer pending generation of the same ID is not affected. */
 export async function ack(context: StoreContext, receipts: readonly Receipt[]): Promise<void> {
@@ -42,6 +43,7 @@ export function sendBack(
   receipt: Receipt,
   held: Reference,
   ordinal: number,
+  notBefore?: number,
 ): ReturnOutcome {
   const { ordinal: _place, ...rest } = held;
   const reference: Reference = {
@@ -50,7 +52,7 @@ export function sendBack(
     attempts: rest.attempts + 1,
     ...(ordinal === 0 ? {} : { ordinal }),
   };
-  return giveBack(transaction, receipt.queue, receipt.id, reference);
+  return giveBack(transaction, receipt.queue, receipt.id, reference, notBefore);
 }
 
 /** Returns claimed messages to their original position in the queue. */
@@ -84,6 +86,7 @@ export function giveBack(
   queue: string,
   id: string,
   claimed: Reference,
+  notBefore?: number,
 ): ReturnOutcome {
   const { state, context, revision } = transaction;
   transaction.change();
@@ -94,7 +97,10 @@ export function giveBack(
     setSlot(state, queue, id, { claimed: null });
     return { receipt, outcome: "superseded" };
   }
-  setSlot(state, queue, id, { claimed: null, pending: reference });
+  setSlot(state, queue, id, {
+    claimed: null,
+    pending: { ...reference, ...delayFields(notBefore) },
+  });
   return { receipt, outcome: "pending" };
 }
 

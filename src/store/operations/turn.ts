@@ -13,6 +13,7 @@ import type {
 } from "../types.ts";
 import { takeOldest } from "./claim.ts";
 import { dropHeld, freeFailedId, giveBack, quarantineHeld, sendBack } from "./finish.ts";
+import { promoteDue } from "../delays.ts";
 
 /** Ends each claim independently, then claims more. A stale receipt changes nothing and does not affect the others. */
 export async function finishAndClaim(
@@ -29,6 +30,7 @@ export async function finishAndClaim(
       if (held === null) return "stale";
       return finish(transaction, ending, held, () => sentBack++);
     });
+    if (options.count !== 0) promoteDue(transaction, queue, sentBack);
     const claims = takeOldest(transaction, queue, options, endings.length > 0);
     return { outcomes, claims };
   }, options.signal);
@@ -58,7 +60,7 @@ function finish(
     case "requeue":
     case "release": {
       const { outcome } = ending.how === "requeue"
-        ? sendBack(transaction, receipt, held, ordinal())
+        ? sendBack(transaction, receipt, held, ordinal(), ending.notBefore)
         : giveBack(transaction, receipt.queue, receipt.id, held);
       return outcome === "superseded" ? "superseded" : "done";
     }

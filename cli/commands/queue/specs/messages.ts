@@ -1,9 +1,17 @@
 /** Specs of the commands that manage queues and individual messages. */
-import type { CommandSpec } from "../../../args/spec.ts";
+import type { CommandSpec, FlagSpec } from "../../../args/spec.ts";
 import { argument, COMMON, DATA, from, IDS, LEASE, NAME, OWNER, RECEIPT_LEASE } from "./parts.ts";
 
 const queues = () => import("../queues.ts");
 const messages = () => import("../messages.ts");
+
+const DELAY: FlagSpec = {
+  name: "delay",
+  kind: "seconds",
+  value: "S",
+  argvOnly: true,
+  description: "deliver only after S seconds; the message counts as pending meanwhile",
+};
 
 export const MESSAGE_SPECS: readonly CommandSpec[] = [
   {
@@ -40,6 +48,7 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
     flags: [
       ...COMMON,
       { name: "id", kind: "text", value: "ID", argvOnly: true, description: "the message's id" },
+      DELAY,
       {
         name: "lines",
         kind: "boolean",
@@ -92,7 +101,7 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
     path: ["queue", "requeue"],
     summary: "Return messages to the end of the queue and count the attempt",
     arguments: [NAME, IDS],
-    flags: [...COMMON, OWNER, RECEIPT_LEASE],
+    flags: [...COMMON, OWNER, RECEIPT_LEASE, DELAY],
     examples: ["agentq queue requeue jobs 3f0c…"],
     load: from(messages, "requeue"),
   },

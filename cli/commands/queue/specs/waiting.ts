@@ -75,6 +75,7 @@ export const WAITING_SPECS: readonly CommandSpec[] = [
       "AGENTQ_MESSAGE_ID and AGENTQ_ATTEMPT.\n" +
       "After SIGINT or SIGTERM, running jobs get --grace seconds to finish, then SIGTERM, then\n" +
       "SIGKILL. A second signal stops the worker at once.\n" +
+      "A worker that is killed can leave a store locked. Pass --recover-stale to remove such locks.\n" +
       "Background processes are killed when the program exits, even with nohup. To keep one,\n" +
       "start a new session: setsid sh -c 'JOB >LOG 2>&1 </dev/null &'.",
     arguments: [NAME, argument("cmd", "the program and its arguments", { variadic: true })],
@@ -106,7 +107,13 @@ export const WAITING_SPECS: readonly CommandSpec[] = [
         kind: "seconds",
         value: "S",
         default: "0.2",
-        description: "delay before the first retry; doubles each time up to a minute, with jitter",
+        description: "delay before the first retry; doubles each time, less up to half as jitter",
+      },
+      {
+        name: "max-backoff",
+        kind: "seconds",
+        value: "S",
+        description: "longest delay before a retry (default: 300 times --backoff, at least 60)",
       },
       {
         name: "job-timeout",

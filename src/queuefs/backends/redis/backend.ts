@@ -26,6 +26,7 @@ import { OUTCOMES, read, receiptArguments, text, type Unreadable } from "./repli
 import * as life from "./scripts/messages.ts";
 import type { Script } from "./scripts/prelude.ts";
 import * as queues from "./scripts/queues.ts";
+import { withArgumentChecks } from "../../arguments.ts";
 
 /** The minimum lifetime of an owner's heartbeat. Other programs leave its deliveries alone while it lasts. */
 const ALIVE_MS = 30_000;
@@ -101,7 +102,7 @@ export async function redisBackend(address: RedisAddress): Promise<QueueBackend>
     return all;
   };
 
-  return {
+  const backend: QueueBackend = {
     kind: "redis",
     label: address.label,
     identity: () => identityOf(address),
@@ -126,14 +127,19 @@ export async function redisBackend(address: RedisAddress): Promise<QueueBackend>
     },
     enqueue: async (queue, messages) => {
       const now = Date.now();
-      const rows = messages.map(({ id, data }) => {
+      const rows = messages.map(({ id, data, delayMs = 0 }) => {
         const name = id === undefined ? randomUUID() : checkMessageId(id);
-        return { id: name, envelope: encodeEnvelope(name, data, now) };
+        return { id: name, envelope: encodeEnvelope(name, data, now), delayMs };
       });
-      const script = messages.every(({ id }) => id === undefined)
+      const isDelayed = rows.some(({ delayMs }) => delayMs > 0);
+      const script = isDelayed
+        ? life.ENQUEUE_DELAYED
+        : messages.every(({ id }) => id === undefined)
         ? life.ENQUEUE_NEW
         : life.ENQUEUE_GIVEN;
-      const args = rows.flatMap(({ id, envelope }) => [id, envelope]);
+      const args = rows.flatMap(({ id, envelope, delayMs }) =>
+        isDelayed ? [id, envelope, delayMs] : [id, envelope]
+      );
       const [touch, clock] = [touched(queue), performance.now()];
       const at = clock - touch.at >= 1000 ? seconds() : "";
       const refused = await run(script, queue, [at, ...args]) as Reply[];
@@ -158,7 +164,7 @@ export async function redisBackend(address: RedisAddress): Promise<QueueBackend>
         ? endings.flatMap(({ receipt }) => receiptArguments(receipt))
         : endings.flatMap((ending) => [
           ending.how === "fail" && ending.untried ? "untried" : ending.how,
-          ending.how === "fail" ? ending.reason.toWellFormed() : "",
+          ending.how === "fail" ? ending.reason.toWellFormed() : ending.delayMs ?? "",
           ...receiptArguments(ending.receipt),
         ]);
       const { say, told } = heartbeat(options);
@@ -186,8 +192,12 @@ export async function redisBackend(address: RedisAddress): Promise<QueueBackend>
       return { settlements, deliveries };
     },
     ack: (queue, receipts) => settle(life.ACK, queue, receipts),
-    requeue: (queue, receipts, { counted = true } = {}) =>
-      settle(life.REQUEUE, queue, receipts, [counted ? "1" : "0"]),
+    requeue: async (queue, receipts, { counted = true, delayMs } = {}) => {
+      if (!delayMs) return await settle(life.REQUEUE, queue, receipts, [counted ? "1" : "0"]);
+      const endings = receipts.map((receipt) => ({ how: "requeue" as const, receipt, delayMs }));
+      const nothing = { owner: "", leaseMs: 0, count: 0 };
+      return (await backend.settleAndDequeue(queue, endings, nothing)).settlements;
+    },
     fail: (queue, receipts, reason) => settle(life.FAIL, queue, receipts, [reason.toWellFormed()]),
     renew: (queue, receipts, leaseMs) =>
       settle(life.RENEW, queue, receipts, [leaseMs, Math.max(leaseMs, ALIVE_MS) * 2]),
@@ -205,6 +215,7 @@ export async function redisBackend(address: RedisAddress): Promise<QueueBackend>
     warnings: () => redisWarnings(address, connection),
     close: () => connection.close(),
   };
+  return withArgumentChecks(backend);
 }
 
 /** Identifies a backend by its hosts, database and namespace. Credentials and connection options do not count. */

@@ -18,6 +18,9 @@
  *                                             # → the last delivery number, which begins at the time
  * {P}:ov:queue:Q:agentq:held          hash    ID → envelope of the generation in processing, where a
  *                                             newer one of the same id is pending (and owns msg:ID)
+ * {P}:ov:queue:Q:agentq:delayed       zset    delayed ids by the Unix microsecond at which they are due
+ * {P}:ov:queue:Q:agentq:delayed:data  hash    ID → ATTEMPTS|DELIVERY|envelope, where DELIVERY is that of the
+ *                                             older generation that was in processing, or 0
  * {P}:ov:queue:Q:agentq:failed        hash    dead letter → its facts as JSON
  * {P}:ov:queue:Q:agentq:failed:data   hash    dead letter → what was its payload
  * {P}:ov:queue:Q:agentq:failed:order  zset    dead letters by Unix microseconds
@@ -38,6 +41,8 @@ export function redisKeys(prefix: string, queue: string) {
     instances: `${base}instance:`,
     deliveries: `${own}agentq:deliveries`,
     held: `${own}agentq:held`,
+    delayed: `${own}agentq:delayed`,
+    delayedData: `${own}agentq:delayed:data`,
     failed: `${own}agentq:failed`,
     failedData: `${own}agentq:failed:data`,
     failedOrder: `${own}agentq:failed:order`,

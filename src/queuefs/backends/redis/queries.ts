@@ -13,6 +13,7 @@ import type { Role } from "./role.ts";
 import { REPLICA } from "./scripts/library.ts";
 import type { Script } from "./scripts/prelude.ts";
 import * as queues from "./scripts/queues.ts";
+import { toMessage } from "../../message.ts";
 
 /** The queue to name in error messages, or "" unless there is exactly one. */
 const only = (queues: readonly string[] = []) => queues.length === 1 ? queues[0]! : "";
@@ -98,7 +99,7 @@ export function redisReading(
           return null;
         }
         const decoded = decodeEnvelope(reply[2] as Uint8Array);
-        if ("data" in decoded) return { id: text(reply[1]), data: decoded.data };
+        if ("data" in decoded) return toMessage({ id: text(reply[1]), data: decoded.data });
         place = Number(reply[0]) + 1;
       }
     },
@@ -107,10 +108,12 @@ export function redisReading(
       await assertMaster(role);
       const all = groups(reply, 4).map(([id, payload, order, state]) => {
         const decoded = decodeEnvelope(payload as Uint8Array | null);
+        const dueAt = text(state) === "pending" ? Math.ceil(Number(text(order)) / 1000) : 0;
         const message: UnackedMessage = {
           id: text(id),
           state: text(state) === "pending" ? "pending" : "processing",
           data: "data" in decoded ? decoded.data : null,
+          ...(dueAt > 0 && { dueAt }),
         };
         return { message, order: Number(text(order)) };
       });

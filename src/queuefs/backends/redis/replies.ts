@@ -6,6 +6,7 @@ import { callerPrefix } from "../../owner.ts";
 import { decodeEnvelope, textOf } from "../../payload.ts";
 import type { Argument } from "./call.ts";
 import { ofOtherType } from "./faults.ts";
+import { toMessage } from "../../message.ts";
 
 /** A Redis reply, with bulk strings as bytes. */
 export type Reply = Uint8Array | number | null | Reply[];
@@ -28,7 +29,7 @@ export function read(
       ? { problem: foreignPayload(payload) }
       : decodeEnvelope(payload as Uint8Array | null);
     if ("data" in decoded) {
-      deliveries.push({ id, data: decoded.data, lease, attempts: Number(attempts) });
+      deliveries.push(toMessage({ id, data: decoded.data, lease, attempts: Number(attempts) }));
     } else unreadable.push({ receipt: { id, lease }, problem: decoded.problem });
   }
   return { deliveries, unreadable };

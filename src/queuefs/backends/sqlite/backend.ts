@@ -6,7 +6,7 @@ import { type LeaseClock, systemClock } from "../../clock.ts";
 import type { QueueBackend } from "../../contract.ts";
 import { checkQueueName } from "../../names.ts";
 import { recoverWatching } from "../../watch.ts";
-import { noQueue, realPlace } from "../shared.ts";
+import { dueAfter, noQueue, realPlace } from "../shared.ts";
 import { openDatabase, type SqliteOptions } from "./database.ts";
 import { listFailed, pruneFailed, retryFailed, showFailed } from "./dead-letters.ts";
 import { enqueue } from "./enqueue.ts";
@@ -14,6 +14,7 @@ import * as look from "./queries.ts";
 import { recover } from "./recover.ts";
 import * as settle from "./settle.ts";
 import * as take from "./take.ts";
+import { withArgumentChecks } from "../../arguments.ts";
 
 /** Opens the queues in `file`. Throws `backend-missing`, `backend-corrupt` and the like. */
 export function sqliteBackend(
@@ -37,7 +38,7 @@ export function sqliteBackend(
     return queue;
   };
 
-  return {
+  return withArgumentChecks({
     kind: "sqlite",
     label: db.label,
     identity: () => `sqlite ${db.id} ${realPlace(path)}`,
@@ -62,14 +63,14 @@ export function sqliteBackend(
         return [...removed].sort();
       }),
     list: async (prefix) => db.run(() => all(prefix)),
-    enqueue: async (queue, messages) => enqueue(db, name(queue), messages, Date.now()),
+    enqueue: async (queue, messages) => enqueue(db, name(queue), messages, clock().wall),
     dequeue: async (queue, { count = 1, ...options }) =>
       take.dequeue(db, name(queue), { ...options, count }, clock),
     settleAndDequeue: async (queue, endings, { count = 1, ...options }) =>
       take.settleAndDequeue(db, name(queue), endings, { ...options, count }, clock),
     ack: async (queue, receipts) => settle.ack(db, name(queue), receipts),
-    requeue: async (queue, receipts, { counted = true } = {}) =>
-      settle.requeue(db, name(queue), receipts, counted),
+    requeue: async (queue, receipts, { counted = true, delayMs } = {}) =>
+      settle.requeue(db, name(queue), receipts, counted, dueAfter(delayMs, clock().wall)),
     fail: async (queue, receipts, reason) =>
       db.write(() => {
         known(queue);
@@ -77,7 +78,7 @@ export function sqliteBackend(
       }),
     renew: async (queue, receipts, leaseMs) =>
       settle.renew(db, name(queue), receipts, leaseMs, clock),
-    peek: async (queue) => look.peek(db, name(queue)),
+    peek: async (queue) => look.peek(db, name(queue), clock().wall),
     status: async (queue) => look.counts(db, name(queue)),
     statuses: async (queues) =>
       db.read(() =>
@@ -109,5 +110,5 @@ export function sqliteBackend(
       prune: async (queue, which = {}) => pruneFailed(db, known(queue), which),
     },
     close: async () => db.close(),
-  };
+  });
 }

@@ -5,15 +5,18 @@ import { checkMessageId } from "../../names.ts";
 import { encodeEnvelope } from "../../payload.ts";
 import type { Database } from "./database.ts";
 import { requireQueue } from "./queries.ts";
+import { dueAfter } from "../shared.ts";
 
 /**
  * Inserts a row only if the queue is registered. Selecting from `queue_metadata` is faster than WHERE EXISTS, which
  * costs as much as the insert itself.
  */
-const INSERT = `INSERT INTO queue_messages (queue_name, message_id, data, timestamp, status)
-  SELECT queue_name, ?2, ?3, ?4, 'pending' FROM queue_metadata WHERE queue_name = ?1`;
-const REPLACE =
-  `DELETE FROM queue_messages WHERE queue_name = ?1 AND message_id = ?2 AND status = 'pending'`;
+const INSERT =
+  `INSERT INTO queue_messages (queue_name, message_id, data, timestamp, status, agentq_due)
+  SELECT queue_name, ?2, ?3, ?4, iif(?5 IS NULL, 'pending', 'delayed'), ?5
+  FROM queue_metadata WHERE queue_name = ?1`;
+const REPLACE = `DELETE FROM queue_messages INDEXED BY idx_queue_message_id
+  WHERE queue_name = ?1 AND message_id = ?2 AND status IN ('pending', 'delayed')`;
 
 const RECORD = "INSERT OR IGNORE INTO queue_metadata (queue_name) VALUES (?1)";
 
@@ -21,6 +24,7 @@ interface Row {
   readonly id: string;
   readonly given: boolean;
   readonly envelope: string;
+  readonly due: number | null;
 }
 
 /** Enqueues in one transaction. A single message with a generated id needs only one statement. */
@@ -30,13 +34,18 @@ export function enqueue(
   messages: readonly NewMessage[],
   at: number,
 ): string[] {
-  const rows = messages.map(({ id, data }): Row => {
+  const rows = messages.map(({ id, data, delayMs }): Row => {
     const name = id === undefined ? randomUUID() : checkMessageId(id);
-    return { id: name, given: id !== undefined, envelope: encodeEnvelope(name, data, at) };
+    return {
+      id: name,
+      given: id !== undefined,
+      envelope: encodeEnvelope(name, data, at),
+      due: dueAfter(delayMs, at),
+    };
   });
   const seconds = Math.floor(at / 1000);
-  const insert = ({ id, envelope }: Row) =>
-    db.sql(INSERT).run(queue, id, envelope, seconds).changes !== 0;
+  const insert = ({ id, envelope, due }: Row) =>
+    db.sql(INSERT).run(queue, id, envelope, seconds, due).changes !== 0;
   const [first] = rows;
   if (rows.length === 1 && !first!.given && db.run(() => insert(first!))) return [first!.id];
   db.write(() => {

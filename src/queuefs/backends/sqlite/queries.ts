@@ -1,8 +1,10 @@
 /** Read-only queries on queues and their messages. */
-import type { QueueCounts, UnackedMessage } from "../../contract.ts";
+import type { Message, QueueCounts, UnackedMessage } from "../../contract.ts";
 import { decodeEnvelope } from "../../payload.ts";
 import { noQueue } from "../shared.ts";
 import type { Database } from "./database.ts";
+import { toMessage } from "../../message.ts";
+import { DUE_ROWS } from "./delays.ts";
 
 /** Throws `queue-not-found` unless the queue exists. As in OpenViking, having messages is enough to exist. */
 export function requireQueue(db: Database, queue: string): void {
@@ -54,7 +56,7 @@ export function counts(db: Database, queue: string): QueueCounts {
   const row = db.run(() =>
     db.sql(
       `SELECT
-        (SELECT count(*) FROM queue_messages WHERE queue_name = ?1 AND status = 'pending') AS pending,
+        (SELECT count(*) FROM queue_messages WHERE queue_name = ?1 AND status IN ('pending', 'delayed')) AS pending,
         (SELECT count(*) FROM queue_messages WHERE queue_name = ?1 AND status = 'processing') AS processing,
         EXISTS (SELECT 1 FROM queue_metadata WHERE queue_name = ?1) AS known`,
     ).get(queue)!
@@ -69,7 +71,7 @@ export function complete(db: Database, queues: readonly string[]): boolean {
   return db.read(() =>
     queues.every((queue) => {
       const row = db.sql(
-        `SELECT EXISTS (SELECT 1 FROM queue_messages WHERE queue_name = ?1 AND status = 'pending')
+        `SELECT EXISTS (SELECT 1 FROM queue_messages WHERE queue_name = ?1 AND status IN ('pending', 'delayed'))
               OR EXISTS (SELECT 1 FROM queue_messages WHERE queue_name = ?1 AND status = 'processing') AS unacked,
             EXISTS (SELECT 1 FROM queue_metadata WHERE queue_name = ?1) AS known`,
       ).get(queue)!;
@@ -83,29 +85,41 @@ export function messages(db: Database, queue: string): UnackedMessage[] {
   return db.run(() => {
     requireQueue(db, queue);
     return db.sql(
-      `SELECT message_id, status, CAST(data AS BLOB) AS data FROM queue_messages
-       WHERE queue_name = ?1 AND status IN ('pending', 'processing')
-       ORDER BY status = 'pending', id`,
+      `SELECT message_id, status, agentq_due, CAST(data AS BLOB) AS data FROM queue_messages
+       WHERE queue_name = ?1 AND status IN ('pending', 'delayed', 'processing')
+       ORDER BY status <> 'processing', agentq_due, id`,
     ).all(queue).map((row) => {
       const decoded = decodeEnvelope(row.data as Uint8Array | null);
       return {
         id: String(row.message_id),
-        state: row.status === "pending" ? "pending" as const : "processing" as const,
+        state: row.status !== "processing" ? "pending" as const : "processing" as const,
         data: "data" in decoded ? decoded.data : null,
+        ...(row.agentq_due !== null && { dueAt: Number(row.agentq_due) }),
       };
     });
   });
 }
 
+const PEEK_DUE = `SELECT message_id, CAST(data AS BLOB) AS data ${DUE_ROWS} LIMIT 1 OFFSET ?3`;
+
 /** Returns the next readable message. Unreadable ones are skipped; a dequeue moves them to the dead letters. */
-export function peek(db: Database, queue: string): { id: string; data: Uint8Array } | null {
+export function peek(db: Database, queue: string, now: number = Date.now()): Message | null {
   return db.run(() => {
     for (let last = 0;;) {
       const [row] = nextPending(db, queue, last, 1);
       if (row === undefined) break;
       const decoded = decodeEnvelope(row.data);
-      if ("data" in decoded) return { id: row.messageId, data: decoded.data };
+      if ("data" in decoded) return toMessage({ id: row.messageId, data: decoded.data });
       last = row.id;
+    }
+    for (let skipped = 0;; skipped++) {
+      const row = db.sql(PEEK_DUE).get(queue, now, skipped);
+      if (row === undefined) break;
+      const id = String(row.message_id);
+      const decoded = decodeEnvelope(row.data as Uint8Array | null);
+      if ("data" in decoded && db.sql(BLOCKED).get(queue, id) === undefined) {
+        return toMessage({ id, data: decoded.data });
+      }
     }
     requireQueue(db, queue);
     return null;

@@ -39,11 +39,15 @@ const COLUMNS: Record<string, string> = {
   agentq_granted_boot: "INTEGER",
   agentq_granted_wall: "INTEGER",
   agentq_lease_ms: "INTEGER",
+  // When a delayed message is due, in Unix milliseconds.
+  agentq_due: "INTEGER",
 };
 
 const BESIDE = `
 CREATE INDEX IF NOT EXISTS idx_queue_status ON queue_messages(queue_name, status, id);
 CREATE INDEX IF NOT EXISTS idx_queue_message_id ON queue_messages(queue_name, message_id);
+CREATE INDEX IF NOT EXISTS agentq_delayed ON queue_messages(queue_name, agentq_due)
+  WHERE agentq_due IS NOT NULL;
 CREATE TABLE IF NOT EXISTS agentq_failed (
   id INTEGER PRIMARY KEY,
   queue_name TEXT NOT NULL,
@@ -72,6 +76,7 @@ const NEEDED = [
   "queue_messages",
   "idx_queue_status",
   "idx_queue_message_id",
+  "agentq_delayed",
   "agentq_failed",
   "agentq_identity",
   "agentq_foreign_delivery",

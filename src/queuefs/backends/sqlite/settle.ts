@@ -6,13 +6,20 @@ import { callerPrefix } from "../../owner.ts";
 import type { Database } from "./database.ts";
 import { bury } from "./dead-letters.ts";
 import { requireQueue } from "./queries.ts";
+import { dueAfter } from "../shared.ts";
+import { moveToBack } from "./delays.ts";
 
 /** Settles one delivery inside a write transaction. */
-export function end(db: Database, queue: string, ending: Ending): Settlement {
+export function end(
+  db: Database,
+  queue: string,
+  ending: Ending,
+  now: number = Date.now(),
+): Settlement {
   const { how, receipt } = ending;
   if (how === "ack") return ackOne(db, queue, receipt);
   if (how === "fail") return failOne(db, queue, receipt, ending.reason, ending.untried);
-  return requeueOne(db, queue, receipt, how === "requeue");
+  return requeueOne(db, queue, receipt, how === "requeue", dueAfter(ending.delayMs, now));
 }
 
 /** Conditions that select the row of a current delivery, by its lease or by its owner. */
@@ -113,36 +120,38 @@ function findCurrent(db: Database, queue: string, receipt: Receipt): number | nu
 export const RELEASE = `UPDATE queue_messages SET status = 'pending', processing_started_at = NULL,
   agentq_owner = NULL, agentq_attempts = agentq_attempts + ?2 WHERE id = ?1`;
 export const DROP = "DELETE FROM queue_messages WHERE id = ?1";
-export const SUPERSEDED = `SELECT 1 FROM queue_messages AS n JOIN queue_messages AS o ON o.id = ?1
-  WHERE n.queue_name = o.queue_name AND n.message_id = o.message_id AND n.status = 'pending' LIMIT 1`;
-/** Moves a message to the back by inserting a new row. Row numbers define the order, for other programs too. */
-const APPEND = `INSERT INTO queue_messages
-  (queue_name, message_id, data, timestamp, status, agentq_delivery, agentq_attempts, created_at)
-  SELECT queue_name, message_id, data, timestamp, 'pending', agentq_delivery, agentq_attempts + 1,
-         created_at FROM queue_messages WHERE id = ?1`;
+export const SUPERSEDED = `SELECT 1 FROM queue_messages AS n INDEXED BY idx_queue_message_id
+  JOIN queue_messages AS o ON o.id = ?1
+  WHERE n.queue_name = o.queue_name AND n.message_id = o.message_id
+    AND (n.status = 'pending' OR n.status = 'delayed' AND n.id > o.id) LIMIT 1`;
 
 export function requeue(
   db: Database,
   queue: string,
   receipts: readonly Receipt[],
   counted: boolean,
+  due: number | null = null,
 ): Settlement[] {
   return db.write(() => {
     requireQueue(db, queue);
-    return receipts.map((receipt) => requeueOne(db, queue, receipt, counted));
+    return receipts.map((receipt) => requeueOne(db, queue, receipt, counted, due));
   });
 }
 
-function requeueOne(db: Database, queue: string, receipt: Receipt, counted: boolean): Settlement {
+function requeueOne(
+  db: Database,
+  queue: string,
+  receipt: Receipt,
+  counted: boolean,
+  due: number | null,
+): Settlement {
   const row = findCurrent(db, queue, receipt);
   if (row === null) return "stale";
   if (db.sql(SUPERSEDED).get(row) !== undefined) {
     db.sql(DROP).run(row);
     return "superseded";
   }
-  if (counted) {
-    db.sql(APPEND).run(row);
-    db.sql(DROP).run(row);
-  } else db.sql(RELEASE).run(row, 0);
+  if (counted) moveToBack(db, row, 1, due);
+  else db.sql(RELEASE).run(row, 0);
   return "done";
 }

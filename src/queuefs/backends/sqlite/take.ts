@@ -6,6 +6,8 @@ import type { Database } from "./database.ts";
 import { bury } from "./dead-letters.ts";
 import { nextPending, requireQueue } from "./queries.ts";
 import { end } from "./settle.ts";
+import { toMessage } from "../../message.ts";
+import { promoteDue } from "./delays.ts";
 
 type Options = DequeueOptions & { readonly count: number };
 
@@ -39,7 +41,7 @@ export function settleAndDequeue(
 ): Turn {
   const buried: Unreadable[] = [];
   const turn = db.write(() => {
-    const settlements = endings.map((ending) => end(db, queue, ending));
+    const settlements = endings.map((ending) => end(db, queue, ending, clock().wall));
     const deliveries = take(db, queue, options, clock, buried);
     const nothing = deliveries.length === 0 && settlements.every((each) => each === "stale");
     if (nothing) requireQueue(db, queue);
@@ -72,6 +74,7 @@ function take(
     const want = count - deliveries.length;
     const now = clock();
     const seconds = Math.floor(now.wall / 1000);
+    if (last === 0) promoteDue(db, queue, now.wall, count);
     const rows = nextPending(db, queue, last, want);
     for (const row of rows) {
       const decoded = decodeEnvelope(row.data);
@@ -82,12 +85,12 @@ function take(
         buried.push([row.messageId, decoded.problem]);
         continue;
       }
-      deliveries.push({
+      deliveries.push(toMessage({
         id: row.messageId,
         data: decoded.data,
         lease: `${row.id}.${delivery}.${owner}`,
         attempts: row.attempts,
-      });
+      }));
     }
     if (rows.length < want) break;
     last = rows.at(-1)!.id;

@@ -20,12 +20,15 @@ import type {
   UnackedMessage,
 } from "../../contract.ts";
 import { checkMessageId, checkQueueName } from "../../names.ts";
-import { noQueue, realPlace } from "../shared.ts";
+import { dueAfter, noQueue, realPlace } from "../shared.ts";
 import { storeDeadLetters } from "./dead-letters.ts";
 import { leaseNote, leaseToken } from "./leases.ts";
 import { fromClaim, toStorePayload } from "./payload.ts";
 import { recoverStore } from "./recover.ts";
 import { settling } from "./settle.ts";
+import { toMessage } from "../../message.ts";
+import { dueTime } from "../../../store/delays.ts";
+import { withArgumentChecks } from "../../arguments.ts";
 
 export interface StoreBackendOptions extends StoreOptions {
   /** Initialises the store if it does not exist. Otherwise a missing store is `backend-missing`. */
@@ -39,7 +42,9 @@ export async function storeBackend(
   options: StoreBackendOptions = {},
 ): Promise<QueueBackend> {
   const { create, clock = systemClock, ...storeOptions } = options;
-  const store = await openOrInit(root, create ?? false, storeOptions);
+  const now = () => clock().wall;
+  const platform = { ...storeOptions.platform, now };
+  const store = await openOrInit(root, create ?? false, { ...storeOptions, platform });
 
   const requireQueue = async (queue: string): Promise<string> => {
     checkQueueName(queue);
@@ -52,12 +57,12 @@ export async function storeBackend(
     return { pending: counts.pending, processing: counts.processing };
   };
 
-  const { finish, renew } = settling(store, requireQueue);
+  const { finish, renew } = settling(store, requireQueue, now);
 
   /** Returns a function that builds the lease note, so that the lease starts when the claim is made. */
   const noteOf = ({ owner, leaseMs }: DequeueOptions) => () => leaseNote(owner, leaseMs, clock());
 
-  return {
+  return withArgumentChecks({
     kind: "store",
     label: `store:${root}`,
     identity: () => `store ${store.storeId} ${realPlace(store.root)}`,
@@ -70,9 +75,10 @@ export async function storeBackend(
     list: (prefix) => store.listQueues(prefix),
     enqueue: async (queue, messages) => {
       checkQueueName(queue);
-      const entries = messages.map(({ id, data }) => ({
+      const entries = messages.map(({ id, data, delayMs }) => ({
         id: id === undefined ? randomUUID() : checkMessageId(id),
         ...toStorePayload(data),
+        notBefore: dueAfter(delayMs, now()) ?? undefined,
       }));
       if (entries.length === 0) await requireQueue(queue);
       // `existing` checks for the queue in the same commit, so a queue that was just removed is not recreated.
@@ -103,9 +109,10 @@ export async function storeBackend(
     },
     ack: async (queue, receipts) =>
       (await finish(queue, receipts.map((receipt) => ({ how: "ack", receipt })))).settlements,
-    requeue: async (queue, receipts, { counted = true } = {}) => {
+    requeue: async (queue, receipts, { counted = true, delayMs } = {}) => {
       const how = counted ? "requeue" : "release";
-      return (await finish(queue, receipts.map((receipt) => ({ how, receipt })))).settlements;
+      return (await finish(queue, receipts.map((receipt) => ({ how, receipt, delayMs }))))
+        .settlements;
     },
     fail: async (queue, receipts, reason) =>
       (await finish(queue, receipts.map((receipt) => ({ how: "fail", receipt, reason }))))
@@ -119,7 +126,7 @@ export async function storeBackend(
         const claims = await store.peek(queue, { count });
         for (const claim of claims) {
           const decoded = fromClaim(claim);
-          if ("data" in decoded) return { id: claim.receipt.id, data: decoded.data };
+          if ("data" in decoded) return toMessage({ id: claim.receipt.id, data: decoded.data });
         }
         if (claims.length < count) break;
       }
@@ -152,13 +159,18 @@ export async function storeBackend(
       const list = (state: "claimed" | "pending"): UnackedMessage[] =>
         all.filter(({ message }) => message.state === state).map(({ message, claim }) => {
           const decoded = fromClaim(claim);
+          const dueAt = state === "pending" ? dueTime(message.reference) : null;
           return {
             id: message.id,
             state: state === "claimed" ? "processing" : "pending",
             data: "data" in decoded ? decoded.data : null,
+            ...(dueAt !== null && { dueAt }),
           };
         });
-      return [...list("claimed"), ...list("pending")];
+      return [
+        ...list("claimed"),
+        ...list("pending").sort((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0)),
+      ];
     },
     clear: async (queue) => {
       const cleared = await store.clear(checkQueueName(queue), { claimed: true });
@@ -171,7 +183,7 @@ export async function storeBackend(
     },
     failed: storeDeadLetters(store, requireQueue),
     close: async () => {},
-  };
+  });
 }
 
 function ending({ signal }: DequeueOptions): { signal?: AbortSignal } {
@@ -197,12 +209,14 @@ function reading() {
       for (const [id, problem] of problems.values()) onUnreadable?.(id, problem);
     },
     deliveries: (claims: readonly Claim[]): Delivery[] =>
-      claims.map(({ receipt, attempts }) => ({
-        id: receipt.id,
-        data: data.get(receipt.id)!,
-        lease: leaseToken(receipt),
-        attempts,
-      })),
+      claims.map(({ receipt, attempts }) =>
+        toMessage({
+          id: receipt.id,
+          data: data.get(receipt.id)!,
+          lease: leaseToken(receipt),
+          attempts,
+        })
+      ),
   };
 }
 

@@ -12,6 +12,7 @@ import {
 import { isAgentqError } from "../../../errors.ts";
 import { textOf } from "../../payload.ts";
 import type { Decoded } from "../../payload.ts";
+import { asBuffer } from "../../message.ts";
 
 export interface StorePayload {
   readonly payload: string | PreparedPayload;
@@ -32,5 +33,6 @@ export function toStorePayload(data: Uint8Array): StorePayload {
 /** The bytes of a claimed or peeked message. Never throws. */
 export function fromClaim(claim: Claim): Decoded {
   if (claim.bytes === null) return { problem: claim.unreadable?.message ?? "it can't be read" };
-  return decodePayload(claim.bytes, claim.encoding);
+  const decoded = decodePayload(claim.bytes, claim.encoding);
+  return "data" in decoded ? { data: asBuffer(decoded.data) } : decoded;
 }

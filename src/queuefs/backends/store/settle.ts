@@ -10,9 +10,14 @@ import type {
 import type { Ending, Receipt, Settlement } from "../../contract.ts";
 import { checkQueueName } from "../../names.ts";
 import { findClaims, type LeaseNote, noteOwner, stillHeld } from "./leases.ts";
+import { dueAfter } from "../shared.ts";
 
 /** `requireQueue` must throw `queue-not-found` if the queue does not exist. */
-export function settling(store: Store, requireQueue: (queue: string) => Promise<string>) {
+export function settling(
+  store: Store,
+  requireQueue: (queue: string) => Promise<string>,
+  now: () => number = Date.now,
+) {
   /** In one commit, settles the current deliveries, reports the others as `stale`, and claims more. */
   const finish = async (
     queue: string,
@@ -23,7 +28,7 @@ export function settling(store: Store, requireQueue: (queue: string) => Promise<
     const held = await findClaims(store, queue, endings.map(({ receipt }) => receipt));
     const { outcomes, claims } = await store.finishAndClaim(
       queue,
-      endings.flatMap((ending, i) => held[i] ? [storeEnding(ending, held[i])] : []),
+      endings.flatMap((ending, i) => held[i] ? [storeEnding(ending, held[i], now())] : []),
       claiming,
     );
     const settlements = held.map((receipt) => receipt === null ? "stale" : outcomes.shift()!);
@@ -61,8 +66,8 @@ export function settling(store: Store, requireQueue: (queue: string) => Promise<
   return { finish, renew };
 }
 
-function storeEnding(ending: Ending, receipt: StoreReceipt): ClaimEnding {
+function storeEnding(ending: Ending, receipt: StoreReceipt, now: number): ClaimEnding {
   return ending.how === "fail"
     ? { how: "quarantine", receipt, reason: ending.reason, untried: ending.untried ?? false }
-    : { how: ending.how, receipt };
+    : { how: ending.how, receipt, notBefore: dueAfter(ending.delayMs, now) ?? undefined };
 }

@@ -47,7 +47,7 @@ local seen = {}
 for i = 2, #ARGV, 3 do
   local name, id = ARGV[i], ARGV[i + 1]
   if redis.call('HGET', failed_data, name) ~= ARGV[i + 2] then return { 'gone', name } end
-  if seen[id] then return { 'pending', name } end
+  if seen[id] or redis.call('ZSCORE', delayed, id) then return { 'pending', name } end
   seen[id] = true
   local there = redis.call('EXISTS', messages .. id) == 1
   if there and redis.call('LPOS', pending, id) then return { 'pending', name } end

@@ -25,6 +25,12 @@ local function now_ms()
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 `,
+  now_us: `
+local function now_us()
+  local time = redis.call('TIME')
+  return time[1] * 1e6 + time[2]
+end
+`,
   int: `
 local function int(number)
   return string.format('%.0f', number)
@@ -78,11 +84,18 @@ local function masters_word()
   redis.call('HDEL', deliveries, '')
 end
 `,
+  has_newer: `
+-- Whether an id that is being processed also has a pending generation.
+local function has_newer(id, r)
+  return redis.call('HEXISTS', held, id) == 1 or
+    string.match(redis.call('HGET', delayed_data, id) or '', '^%d+|(%d+)|') == r.n
+end
+`,
   superseded: `
 -- Ends the delivery of an older generation where a newer one is pending.
 local function superseded(id, member)
   redis.call('ZREM', processing, member)
-  redis.call('HDEL', held, id)
+  if redis.call('HDEL', held, id) == 0 then redis.call('DEL', messages .. id) end
   redis.call('HDEL', deliveries, id)
 end
 `,
@@ -200,7 +213,7 @@ end
 -- message is listed for place_back, uncounted. Otherwise it goes to the back and the attempt is counted.
 local function give_back(id, r, back, members)
   local member = id .. '|' .. r.owner
-  if redis.call('HEXISTS', held, id) == 1 then
+  if has_newer(id, r) then
     superseded(id, member)
     return 2
   end

@@ -17,15 +17,10 @@ return {}
 `,
 );
 
-/**
- * Like ENQUEUE_NEW, for ids that may already exist. Returns the ids that a program without leases is processing. If
- * there are any, nothing is enqueued.
- */
-export const ENQUEUE_GIVEN = queueScript(
-  "enqueue",
-  `
+/** Lua fragment that ends the script if an id cannot be enqueued. Each message has `width` arguments. */
+const admitIds = (width: number) => `
 local refused = {}
-for i = 3, #ARGV, 2 do
+for i = 3, #ARGV, ${width} do
   local id = ARGV[i]
   if redis.call('EXISTS', messages .. id) == 1 then
     local r = record(id)
@@ -40,7 +35,39 @@ for i = 3, #ARGV, 2 do
 end
 if #refused > 0 then return refused end
 touch(ARGV[2])
-for i = 3, #ARGV, 2 do put(ARGV[i], ARGV[i + 1]) end
+`;
+
+/**
+ * Like ENQUEUE_NEW, for ids that may already exist. Returns the ids that a program without leases is processing. If
+ * there are any, nothing is enqueued.
+ */
+export const ENQUEUE_GIVEN = queueScript(
+  "enqueue",
+  `
+${admitIds(2)}
+for i = 3, #ARGV, 2 do
+  put(ARGV[i], ARGV[i + 1])
+  if any_delayed then drop_delayed(ARGV[i]) end
+end
+return refused
+`,
+);
+
+/** Like ENQUEUE_GIVEN, with a third argument for each message: its delay in milliseconds, which may be 0. */
+export const ENQUEUE_DELAYED = queueScript(
+  "enqueue",
+  `
+${admitIds(3)}
+for i = 3, #ARGV, 3 do
+  local id, ms = ARGV[i], tonumber(ARGV[i + 2])
+  if ms > 0 then
+    delay(id, ARGV[i + 1], 0, is_out(id) and record(id).n or '0', ms)
+    drop_pending(id)
+  else
+    put(id, ARGV[i + 1])
+    drop_delayed(id)
+  end
+end
 return refused
 `,
 );
@@ -52,6 +79,11 @@ local count, owner, length = tonumber(ARGV[2]), ARGV[3], ARGV[4]
 local time = redis.call('TIME')
 local at = time[1] * 1000 + math.floor(time[2] / 1000)
 local till = '|' .. int(at + length) .. '|' .. length .. '|'
+if any_delayed and count > 0 then
+  local now = time[1] * 1e6 + time[2]
+  local first = redis.call('ZRANGE', delayed, '0', '0', 'WITHSCORES')
+  if tonumber(first[2]) <= now then promote(now, count) end
+end
 local answer, taken, skipped = {}, 0, 0
 while taken < count do
   local id = redis.call('LINDEX', pending, skipped)
@@ -159,7 +191,8 @@ return { outcomes, answer }
 
 /**
  * Like ACK_DEQUEUE, for any ending. Each receipt is preceded by the ending's name ("untried" is a "fail" that counts no
- * attempt) and a reason ("" except for failures). Released messages return to their old positions together.
+ * attempt) and the reason of a failure, the delay of a requeue in milliseconds, or "".
+ * Released messages return to their old positions together.
  */
 export const SETTLE_DEQUEUE = queueScript(
   "settle and dequeue",
@@ -175,7 +208,7 @@ for j = 6, #ARGV, 5 do
     local r, outcome = current(id, ARGV[i + 1], ARGV[i + 2]), 0
     if r and how == 'fail' then outcome = fail(id, r, ARGV[j + 1], now_ms()) end
     if r and how == 'untried' then outcome = fail(id, r, ARGV[j + 1], now_ms(), 0) end
-    if r and how == 'requeue' then outcome = give_back(id, r) end
+    if r and how == 'requeue' then outcome = retry_later(id, r, tonumber(ARGV[j + 1]) or 0) end
     if r and how == 'release' then outcome = give_back(id, r, back, members) end
     outcomes[#outcomes + 1] = outcome
   end
@@ -298,7 +331,7 @@ for i = 2, #ARGV, 3 do
     same = redis.call('HGET', deliveries, id) == seen
   end
   if same and redis.call('ZSCORE', processing, member) then
-    if seen ~= '' and redis.call('HEXISTS', held, id) == 1 then
+    if seen ~= '' and has_newer(id, r) then
       outcome = 2
       superseded(id, member)
     else

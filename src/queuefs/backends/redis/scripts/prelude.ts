@@ -6,6 +6,7 @@
 import { createHash } from "node:crypto";
 import type { RedisKeys } from "../keys.ts";
 import { LIBRARY } from "./library.ts";
+import { DELAY_LIBRARY } from "./delays.ts";
 
 /**
  * A Lua script. When it is called with one extra key, it first checks that the user may run all its commands, and fails
@@ -89,6 +90,8 @@ const VARIABLES: Record<keyof RedisKeys, string> = {
   instances: "instances",
   deliveries: "deliveries",
   held: "held",
+  delayed: "delayed",
+  delayedData: "delayed_data",
   failed: "failed",
   failedData: "failed_data",
   failedOrder: "failed_order",
@@ -104,6 +107,8 @@ const TYPE_ASKED: Partial<Record<keyof RedisKeys, string>> = {
   processing: "redis.call('ZCARD', processing)\n",
   deliveries: "redis.call('HEXISTS', deliveries, '')\n",
   held: "redis.call('HEXISTS', held, '')\n",
+  delayed: "local any_delayed = redis.call('ZCARD', delayed) > 0\n",
+  delayedData: "redis.call('HEXISTS', delayed_data, '')\n",
   failed: "redis.call('HEXISTS', failed, '')\n",
   failedData: "redis.call('HEXISTS', failed_data, '')\n",
   failedOrder: "redis.call('ZCARD', failed_order)\n",
@@ -115,17 +120,18 @@ function uses(source: string, word: string): boolean {
 
 /** Returns the source of the functions that `body` calls, directly or indirectly, in library order. */
 function libraryFor(body: string): string {
-  const names = Object.keys(LIBRARY);
+  const functions = { ...LIBRARY, ...DELAY_LIBRARY };
+  const names = Object.keys(functions);
   const needed = new Set<string>();
   const add = (source: string) => {
     for (const name of names) {
       if (needed.has(name) || !source.includes(`${name}(`)) continue;
       needed.add(name);
-      add(LIBRARY[name]!);
+      add(functions[name]!);
     }
   };
   add(body);
-  return names.filter((name) => needed.has(name)).map((name) => LIBRARY[name]).join("");
+  return names.filter((name) => needed.has(name)).map((name) => functions[name]).join("");
 }
 
 const REQUIRE = `

@@ -34,6 +34,7 @@ for _, queue in ipairs(redis.call('SMEMBERS', KEYS[2])) do
       keys[#keys + 1] = own .. 'msg:' .. string.match(member, '^([^|]*)')
     end
     for _, name in ipairs({ 'meta', 'pending', 'processing', 'agentq:deliveries', 'agentq:held',
+                            'agentq:delayed', 'agentq:delayed:data',
                             'agentq:failed', 'agentq:failed:data', 'agentq:failed:order' }) do
       keys[#keys + 1] = own .. name
     end
@@ -67,7 +68,8 @@ return answer
 export const STATUSES = statuses(
   "statuses",
   `
-  local waiting = redis.call('LLEN', KEYS[1] .. queue .. ':pending')
+  local waiting = redis.call('LLEN', KEYS[1] .. queue .. ':pending') +
+    redis.call('ZCARD', KEYS[1] .. queue .. ':agentq:delayed')
   local out = redis.call('ZCARD', KEYS[1] .. queue .. ':processing')`,
 );
 
@@ -77,10 +79,15 @@ export const STATUSES_EACH = statuses(
   `
   local waiting = redis.pcall('LLEN', KEYS[1] .. queue .. ':pending')
   local out = redis.pcall('ZCARD', KEYS[1] .. queue .. ':processing')
-  for _, each in ipairs({ waiting, out }) do
+  local later = redis.pcall('ZCARD', KEYS[1] .. queue .. ':agentq:delayed')
+  for _, each in ipairs({ waiting, out, later }) do
     if type(each) == 'table' and not string.find(each.err, 'WRONGTYPE', 1, true) then return each end
   end
-  if type(waiting) == 'table' or type(out) == 'table' then waiting, out = -1, -1 end`,
+  if type(waiting) == 'table' or type(out) == 'table' or type(later) == 'table' then
+    waiting, out = -1, -1
+  else
+    waiting = waiting + later
+  end`,
 );
 
 function statuses(name: string, counts: string) {
@@ -132,6 +139,7 @@ local parts = {
   { 'meta', 'HEXISTS', 'hash', '' }, { 'agentq:deliveries', 'HEXISTS', 'hash', '' },
   { 'agentq:held', 'HEXISTS', 'hash', '' }, { 'agentq:failed', 'HEXISTS', 'hash', '' },
   { 'agentq:failed:data', 'HEXISTS', 'hash', '' }, { 'agentq:failed:order', 'ZCARD', 'zset' },
+  { 'agentq:delayed', 'ZCARD', 'zset' }, { 'agentq:delayed:data', 'HEXISTS', 'hash', '' },
 }
 for _, queue in ipairs(queues) do
   local own = KEYS[1] .. queue .. ':'
@@ -168,7 +176,8 @@ for i = 2, #ARGV do
 end
 for i = 2, #ARGV do
   local own = KEYS[1] .. ARGV[i]
-  if redis.call('LLEN', own .. ':pending') + redis.call('ZCARD', own .. ':processing') > 0 then
+  if redis.call('LLEN', own .. ':pending') + redis.call('ZCARD', own .. ':processing') +
+      redis.call('ZCARD', own .. ':agentq:delayed') > 0 then
     return { 0, server_role(ARGV[1]) }
   end
 end
@@ -184,7 +193,8 @@ return { 1, server_role(ARGV[1]) }
 export const STATUS = queueScript(
   "status",
   `
-local waiting, out = redis.call('LLEN', pending), redis.call('ZCARD', processing)
+local waiting = redis.call('LLEN', pending) + redis.call('ZCARD', delayed)
+local out = redis.call('ZCARD', processing)
 return { waiting, out, waiting == 0 and server_role(ARGV[2]) or ${MASTER} }
 `,
   { readOnly: true },
@@ -203,16 +213,20 @@ keys[#keys + 1] = pending
 keys[#keys + 1] = processing
 keys[#keys + 1] = deliveries
 keys[#keys + 1] = held
+keys[#keys + 1] = delayed
+keys[#keys + 1] = delayed_data
+local later = redis.call('ZCARD', delayed)
 local last = redis.call('HGET', deliveries, '#')
 delete_all(keys)
 if last then redis.call('HSET', deliveries, '#', last) end
-return #waiting + #out
+return #waiting + #out + later
 `,
 );
 
 /**
  * ARGV: queue, whether to query the role if there are no messages. Returns the role, then four values per message: id,
  * payload or false, ORDER, state. Messages in processing come first. Pending ones follow in order, with ORDER 0.
+ * Delayed ones are last, with their due time in Unix microseconds as ORDER.
  */
 export const MESSAGES = queueScript(
   "messages",
@@ -234,6 +248,8 @@ for _, id in ipairs(redis.call('LRANGE', pending, 0, -1)) do
   local payload = payload_of(id)
   add(id, payload, '0', 'pending')
 end
+local later = redis.call('ZRANGE', delayed, 0, -1, 'WITHSCORES')
+for i = 1, #later, 2 do add(later[i], read_delayed(later[i]), later[i + 1], 'pending') end
 if #answer == 1 then answer[1] = server_role(ARGV[2]) end
 return answer
 `,
@@ -247,11 +263,18 @@ export const PEEK = queueScript(
 local place = tonumber(ARGV[2])
 while true do
   local id = redis.call('LINDEX', pending, place)
-  if not id then return { server_role(ARGV[3]) } end
+  if not id then break end
   if redis.call('HEXISTS', held, id) == 0 then
     local payload = payload_of(id)
     if payload then return { place, id, payload } end
   end
+  place = place + 1
+end
+local length = redis.call('LLEN', pending)
+while true do
+  local id, due = unpack(redis.call('ZRANGE', delayed, place - length, place - length, 'WITHSCORES'))
+  if not id or tonumber(due) > now_us() then return { server_role(ARGV[3]) } end
+  if not is_out(id) then return { place, id, (read_delayed(id)) } end
   place = place + 1
 end
 `,

@@ -1,0 +1,41 @@
+/** Builds the messages that backends return, so that payloads have one type everywhere. */
+import { Buffer } from "node:buffer";
+import { AgentqError } from "../errors.ts";
+import type { Message } from "./contract.ts";
+import { quoted } from "./names.ts";
+import { textOf } from "./payload.ts";
+
+/** Views bytes as a Buffer without copying them. */
+export function asBuffer(data: Uint8Array): Buffer {
+  return Buffer.isBuffer(data) ? data : Buffer.from(data.buffer, data.byteOffset, data.length);
+}
+
+/** Adds `text` and `json` to `fields`. They are not enumerable, so a message can still be sent to a thread. */
+export function toMessage<T extends { id: string; data: Uint8Array }>(fields: T): T & Message {
+  fields.data = asBuffer(fields.data);
+  Object.defineProperty(fields, "text", { value: () => text(fields.id, fields.data) });
+  Object.defineProperty(fields, "json", { value: () => json(fields.id, fields.data) });
+  return fields as T & Message;
+}
+
+function text(id: string, data: Uint8Array): string {
+  const decoded = textOf(data);
+  if (decoded === null) throw wrongFormat(id, "UTF-8");
+  return decoded.replace(/^\ufeff/, "");
+}
+
+function json(id: string, data: Uint8Array): unknown {
+  const source = text(id, data);
+  try {
+    return JSON.parse(source);
+  } catch (cause) {
+    throw wrongFormat(id, "JSON", cause);
+  }
+}
+
+function wrongFormat(id: string, format: string, cause?: unknown): AgentqError {
+  return new AgentqError("payload-invalid", `the payload of ${quoted(id)} is not ${format}`, {
+    cause,
+    hint: "Read its bytes from message.data.",
+  });
+}

@@ -1,0 +1,23 @@
+/** Describes why a job failed, in a text of bounded length. */
+
+/** In characters. The store keeps every reason in its state file, which has a size limit. */
+const MAX_REASON = 2000;
+const MAX_CAUSES = 4;
+const GAP = "\n…\n";
+
+/** Shortens a text by leaving out its middle. Some programs print the error first, and others last. */
+export function excerpt(text: string, length: number = MAX_REASON): string {
+  if (text.length <= length) return text;
+  const half = Math.floor((length - GAP.length) / 2);
+  return (text.slice(0, half) + GAP + text.slice(-half)).toWellFormed();
+}
+
+/** The message of what a handler threw, followed by those of its causes. */
+export function failureReason(error: unknown): string {
+  const messages: string[] = [];
+  do {
+    messages.push(error instanceof Error ? error.message : String(error));
+    error = error instanceof Error ? error.cause : undefined;
+  } while (error !== undefined && messages.length <= MAX_CAUSES);
+  return excerpt(messages.join("\ncaused by: "));
+}
