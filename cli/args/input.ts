@@ -21,12 +21,19 @@ function standardInput(): Readable {
   }
 }
 
-/** Reads all of stdin. Throws like {@link standardInput}, or the signal's reason as soon as it is aborted. */
+/** No backend accepts a larger message. */
+const MAX_INPUT_BYTES = 256 * 2 ** 20;
+
+/** Reads all of stdin. Throws like {@link standardInput}, `limit-exceeded`, or the reason of an aborted signal. */
 export async function readStandardInput(signal: AbortSignal): Promise<Uint8Array> {
   const stream = standardInput();
   const chunks: Uint8Array[] = [];
+  let size = 0;
   const read = async () => {
-    for await (const chunk of stream) chunks.push(Buffer.from(chunk));
+    for await (const chunk of stream) {
+      if ((size += chunk.length) > MAX_INPUT_BYTES) break;
+      chunks.push(Buffer.from(chunk));
+    }
   };
   const { stopped, forget } = stopping(signal);
   try {
@@ -36,7 +43,16 @@ export async function readStandardInput(signal: AbortSignal): Promise<Uint8Array
   } finally {
     forget();
   }
-  return Buffer.concat(chunks);
+  if (size <= MAX_INPUT_BYTES) return Buffer.concat(chunks);
+  throw new AgentqError(
+    "limit-exceeded",
+    `standard input has more than ${MAX_INPUT_BYTES / 2 ** 20} MiB`,
+    {
+      hint:
+        "Save the data in a file and enqueue the file's name. With --lines, send fewer lines at a time.",
+      details: { limit: MAX_INPUT_BYTES },
+    },
+  );
 }
 
 /** Yields the lines of stdin as they arrive. Throws like {@link readStandardInput}, also between lines. */

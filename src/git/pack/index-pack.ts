@@ -16,6 +16,7 @@ import { throwIfAborted } from "../../platform/clock.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { TYPES } from "./pack-entry.ts";
 import {
+  MAX_COMMIT_BYTES,
   type OnObject,
   resolveAll,
   type ResolvedPack,
@@ -67,7 +68,7 @@ export async function indexPack(
 export async function readPackObjects(
   stream: AsyncIterable<Uint8Array>,
   limit: number,
-  options: Pick<IndexOptions, "signal" | "from"> = {},
+  options: Pick<IndexOptions, "signal" | "from" | "commitsOnly"> = {},
 ): Promise<Map<Oid, RawObject>> {
   const chunks: Uint8Array[] = [];
   let size = 0;
@@ -79,11 +80,13 @@ export async function readPackObjects(
     }
   }
   const objects = new Map<Oid, RawObject>();
-  await resolveAll(
-    memorySource(chunks, options),
-    options,
-    (oid, object) => objects.set(oid, object),
-  );
+  let inflated = 0;
+  await resolveAll(memorySource(chunks, options), options, (oid, object) => {
+    if (options.commitsOnly && (inflated += object.data.length) > MAX_COMMIT_BYTES) {
+      throw corrupt(options.from, `has more than ${MAX_COMMIT_BYTES} bytes of commits`);
+    }
+    objects.set(oid, object);
+  });
   return objects;
 }
 
@@ -93,7 +96,7 @@ const SCANNED_IN_MEMORY = 8 * 1024 * 1024;
 /** Calls `onObject` for every object in a pack of any size, without storing the pack. */
 export async function scanPack(
   stream: AsyncIterable<Uint8Array>,
-  options: Pick<IndexOptions, "signal" | "from">,
+  options: Pick<IndexOptions, "signal" | "from" | "commitsOnly">,
   onObject: OnObject,
 ): Promise<void> {
   const rest = stream[Symbol.asyncIterator]();

@@ -7,6 +7,7 @@ import { inflateQuickly } from "../../platform/compress.ts";
 import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
 import { corrupt, type PackSource, WINDOW } from "./pack-source.ts";
 import type { ObjectType, Oid } from "../types.ts";
+import { throwIfAborted } from "../../platform/clock.ts";
 
 /** Object types, indexed by their type number in a pack. Number 0 is invalid. */
 export const TYPES: readonly (ObjectType | null)[] = [null, "commit", "tree", "blob", "tag"];
@@ -65,10 +66,11 @@ export function inflate(
   entry: Entry,
   from: string | undefined,
 ): { data: Buffer; consumed: number } {
-  if (entry.size > MAX_OBJECT) {
-    const isThere = entry.size <= (source.size - entry.stream) * MAX_INFLATION;
-    throw isThere ? objectTooLarge(entry.size) : corrupt(from, "has an entry of the wrong size");
+  // The declared size is allocated at once, so it must be possible.
+  if (entry.size > (source.size - entry.stream) * MAX_INFLATION) {
+    throw corrupt(from, "has an entry of the wrong size");
   }
+  if (entry.size > MAX_OBJECT) throw objectTooLarge(entry.size);
   let room = entry.size + (entry.size >>> 9) + 64;
   for (;;) {
     const input = source.read(entry.stream, room);
@@ -114,30 +116,34 @@ export async function hashStreamed(
   source: PackSource,
   entry: Entry,
   from: string | undefined,
+  signal?: AbortSignal,
 ): Promise<{ oid: Oid; end: number }> {
   const hash: Hash = createHash("sha1").update(`${TYPES[entry.type]} ${entry.size}\0`);
   const inflater = zlib.createInflate({ chunkSize: WINDOW });
+  let readError: unknown;
+  // Nothing waits for a write, because zlib does not call back after an error.
+  const feed = (at: number): void => {
+    // The inflater leaves the bytes after the end of the stream unused.
+    if (inflater.destroyed || inflater.bytesWritten < at - entry.stream) return;
+    try {
+      const chunk = source.read(at, WINDOW);
+      if (chunk.length === 0) inflater.end();
+      else inflater.write(chunk, () => feed(at + chunk.length));
+    } catch (error) {
+      inflater.destroy(readError = error as Error);
+    }
+  };
   let produced = 0;
-  let failure: unknown;
-  let ended = false;
-  inflater.on("data", (chunk: Buffer) => {
-    produced += chunk.length;
-    hash.update(chunk);
-  });
-  inflater.on("error", (cause: unknown) => failure = cause);
-  inflater.on("end", () => ended = true);
-  for (let at = entry.stream; !ended && !failure && at < source.size - 20;) {
-    const chunk = Buffer.from(source.read(at, WINDOW));
-    at += chunk.length;
-    await new Promise<void>((resume) => inflater.write(chunk, () => resume()));
-    // Wait until this chunk's output has been delivered before writing the next chunk.
-    await new Promise((resume) => setTimeout(resume));
-    if (produced > entry.size) break;
+  try {
+    feed(entry.stream);
+    for await (const chunk of inflater) {
+      if (signal?.aborted || (produced += chunk.length) > entry.size) break;
+      hash.update(chunk);
+    }
+  } catch (cause) {
+    throw readError ?? corrupt(from, "has an entry that does not inflate", cause);
   }
-  if (failure || !ended || produced !== entry.size) {
-    throw corrupt(from, "has an entry that does not inflate", failure);
-  }
-  const end = entry.stream + inflater.bytesWritten;
-  inflater.destroy();
-  return { oid: hash.digest("hex"), end };
+  throwIfAborted(signal);
+  if (produced !== entry.size) throw corrupt(from, "has an entry of the wrong size");
+  return { oid: hash.digest("hex"), end: entry.stream + inflater.bytesWritten };
 }

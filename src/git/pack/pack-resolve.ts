@@ -5,10 +5,10 @@
 import { Buffer } from "node:buffer";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { pacer } from "../repository/pacer.ts";
-import { applyDelta } from "./delta.ts";
+import { applyDelta, deltaResultSize } from "./delta.ts";
 import { hashObject, oidAt } from "../objects/oid.ts";
 import { entryAt, hashStreamed, inflate, TYPES } from "./pack-entry.ts";
-import { corrupt, crcOf, type PackSource } from "./pack-source.ts";
+import { corrupt, crcOf, type PackSource, WINDOW } from "./pack-source.ts";
 import type { EntryTable } from "./pack-write.ts";
 import type { ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
 
@@ -16,6 +16,8 @@ import type { ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
 const STREAMED = 16 * 1024 * 1024;
 /** The memory budget for delta bases, in bytes. An evicted base is rebuilt when it is needed again. */
 const BASE_BUDGET = 128 * 1024 * 1024;
+/** With `commitsOnly`, the limit on the inflated commits that are held in memory at once. */
+export const MAX_COMMIT_BYTES = 128 * 1024 * 1024;
 
 export interface ResolveOptions {
   /** The source of the delta bases that a thin pack omits. */
@@ -23,6 +25,8 @@ export interface ResolveOptions {
   readonly signal?: AbortSignal;
   /** The sender's name, for error messages. */
   readonly from?: string;
+  /** Hands out only commits, so that large files need not be held in memory. */
+  readonly commitsOnly?: boolean;
 }
 
 /** A callback that receives each object of a pack with its content. */
@@ -60,22 +64,30 @@ export async function resolveAll(
   /** The type number of each entry, or 0 for a delta. */
   const types = new Uint8Array(count);
   let unresolved = 0;
+  const isWanted = (type: ObjectType) =>
+    onObject !== null && (!options.commitsOnly || type === "commit");
+  const checkSize = (type: ObjectType, size: number) => {
+    if (options.commitsOnly && type === "commit" && size > MAX_COMMIT_BYTES) {
+      throw corrupt(from, `has a commit of more than ${MAX_COMMIT_BYTES} bytes`);
+    }
+  };
   const found = (row: number, object: RawObject): Oid => {
     const oid = hashObject(object.type, object.data);
     table.ids.write(oid, row * 20, "hex");
-    onObject?.(oid, object);
+    if (isWanted(object.type)) onObject!(oid, object);
     return oid;
   };
   // A large pack must not keep timers, such as a lock's renewal, from running.
   const pause = pacer(signal);
   let offset = 12;
   for (let row = 0; row < count; row++) {
-    if ((row & 255) === 255) await pause();
     const entry = entryAt(source, offset, from);
+    if ((row & 255) === 255 || entry.size > WINDOW) await pause();
     const type = TYPES[entry.type];
+    if (type) checkSize(type, entry.size);
     let end: number;
-    if (type && entry.size > STREAMED && onObject === null) {
-      const streamed = await hashStreamed(source, entry, from);
+    if (type && entry.size > STREAMED && !isWanted(type)) {
+      const streamed = await hashStreamed(source, entry, from, signal);
       table.ids.write(streamed.oid, row * 20, "hex");
       end = streamed.end;
     } else {
@@ -101,46 +113,50 @@ export async function resolveAll(
     inflate(source, entryAt(source, table.offsets[row]!, from), from).data;
 
   /** Resolves, depth first, the deltas `first` of one base and everything that is based on them. */
-  function resolve(first: number[], type: ObjectType, make: () => Uint8Array): void {
-    const stack: Frame[] = [{ make, data: null, pending: first }];
-    let held = 0;
-    const dataOf = (frame: Frame): Uint8Array => {
-      if (frame.data === null) {
-        frame.data = frame.make();
-        held += frame.data.length;
+  async function resolve(first: number[], type: ObjectType, make: () => Uint8Array): Promise<void> {
+    const stack: Frame[] = [{ row: NONE, data: null, pending: first }];
+    // Only the frames from `lowest` up hold their data.
+    let [held, lowest] = [0, 0];
+    /** Computes the data of a frame, and evicts lower frames to stay within the budget. */
+    const build = (depth: number): Uint8Array => {
+      const frame = stack[depth]!;
+      if (depth === 0) frame.data = make();
+      else {
+        const delta = contentOf(frame.row);
+        checkSize(type, deltaResultSize(delta) ?? 0);
+        frame.data = applyDelta(stack[depth - 1]!.data!, delta);
+        if (!frame.data) throw corrupt(from, "has a delta that does not fit its base");
+      }
+      for (held += frame.data.length; held > BASE_BUDGET && lowest < depth - 1; lowest++) {
+        held -= stack[lowest]!.data!.length;
+        stack[lowest]!.data = null;
       }
       return frame.data;
     };
     while (stack.length > 0) {
-      const frame = stack.at(-1)!;
-      const row = frame.pending.pop();
+      const base = stack.at(-1)!;
+      const row = base.pending.pop();
       if (row === undefined) {
-        if (frame.data) held -= frame.data.length;
-        stack.pop();
+        held -= stack.pop()!.data?.length ?? 0;
         continue;
       }
-      const apply = (): Buffer => {
-        const result = applyDelta(dataOf(frame), contentOf(row));
-        if (!result) throw corrupt(from, "has a delta that does not fit its base");
-        return result;
-      };
-      const data = apply();
-      const pending = deltas.take(row, found(row, { type, data }));
-      unresolved--;
-      if (pending.length === 0) continue;
-      stack.push({ make: apply, data, pending });
-      held += data.length;
-      for (const lower of stack) {
-        if (held <= BASE_BUDGET || lower === stack.at(-1)) break;
-        if (lower.data) held -= lower.data.length;
-        lower.data = null;
+      if (base.data === null) {
+        lowest = 0;
+        for (let depth = 0; depth < stack.length; depth++) {
+          if (build(depth).length > WINDOW) await pause();
+        }
       }
+      const frame: Frame = { row, data: null, pending: [] };
+      const data = build(stack.push(frame) - 1);
+      frame.pending = deltas.take(row, found(row, { type, data }));
+      if ((--unresolved & 255) === 255 || data.length > WINDOW) await pause();
     }
   }
 
   for (let row = 0; row < count && unresolved > 0; row++) {
     const type = TYPES[types[row]!];
-    if (type) resolve(deltas.take(row, oidAt(table.ids, row * 20)), type, () => contentOf(row));
+    const first = type ? deltas.take(row, oidAt(table.ids, row * 20)) : [];
+    if (first.length > 0) await resolve(first, type!, () => contentOf(row));
     throwIfAborted(signal);
     if ((row & 255) === 255) await pause();
   }
@@ -150,7 +166,7 @@ export async function resolveAll(
     if (!options.bases?.has(base)) continue;
     const object = options.bases.read(base);
     missingBases.set(base, object);
-    resolve(deltas.take(NONE, base), object.type, () => object.data);
+    await resolve(deltas.take(NONE, base), object.type, () => object.data);
   }
   if (unresolved > 0) {
     const [base] = deltas.byId.keys();
@@ -161,10 +177,11 @@ export async function resolveAll(
 }
 
 interface Frame {
-  readonly make: () => Uint8Array;
+  /** The delta that makes this object from the frame below. */
+  readonly row: number;
   data: Uint8Array | null;
   /** The rows of the deltas that are still to be applied to this object. */
-  readonly pending: number[];
+  pending: number[];
 }
 
 /** Finds the row before `end` whose entry starts at `offset`. Returns NONE if there is none. */

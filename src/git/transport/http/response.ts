@@ -133,7 +133,11 @@ async function* chunked(
     if (await line() !== "") throw malformed(where, "sent a malformed chunk");
   }
   // Skip the trailers.
-  while (await line() !== "");
+  for (let size = 0, trailer; (trailer = await line()) !== "";) {
+    if ((size += trailer.length + 2) > MAX_HEAD) {
+      throw malformed(where, "sent trailers that are too large");
+    }
+  }
   connection.unread(data);
 }
 
