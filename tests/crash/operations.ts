@@ -15,6 +15,8 @@ import { storePaths } from "../../src/store/layout.ts";
 import { errno, type SimulatedFiles } from "./simulated-files.ts";
 
 export const ROOT = "/data/store";
+/** The simulated time, which stands still. */
+const NOW = 1000;
 
 /** Process `pid` on simulated boot `boot`; everything it needs is deterministic. */
 export interface World {
@@ -36,6 +38,7 @@ export function options(world: World, changes: Partial<StoreOptions> = {}): Stor
       probe: probe(world.pid, world.boot),
       token: () => (world.tokens++).toString(16).padStart(32, "0"),
       sleep: () => Promise.resolve(),
+      now: () => NOW,
     },
   };
 }
@@ -130,6 +133,15 @@ export const OTHER_OPERATIONS: Readonly<Record<string, Operation>> = {
     const endings = receipt === null ? [] : [{ how: "ack" as const, receipt }];
     await store.finishAndClaim("jobs", endings, { owner: { worker: 1 } });
   }),
+  "enqueue with a delay": on((store) => store.enqueue("jobs", "m0", 5, { notBefore: NOW })),
+  "requeue with a delay": on(async (store) => {
+    const [{ receipt }] = await store.messages({ queue: "later", state: "claimed" });
+    await store.finishAndClaim("later", [{ how: "requeue", receipt, notBefore: NOW }], {
+      count: 0,
+    });
+  }),
+  // Both due messages lose their delay, and one of them is claimed.
+  "claim after a delay": on((store) => store.claim("later")),
   clear: on((store) => store.clear("jobs", { claimed: true })),
   "create queue": on((store) => store.createQueue("more")),
   // With what is below it and the dead letters of both: one commit.
@@ -211,7 +223,7 @@ export const THOROUGH_GC: Operation = {
 
 /**
  * A store with something of everything: pending, claimed, pending beside claimed, failed, a queue below with
- * a dead letter of its own, an orphan.
+ * a dead letter of its own, delayed messages, an orphan.
  */
 export async function populated(world: World): Promise<void> {
   await initStore(ROOT, options(world));
@@ -227,6 +239,11 @@ export async function populated(world: World): Promise<void> {
   const [nested] = await store.claim("jobs/more", { id: "bad" });
   await store.quarantine(nested!.receipt, { failedId: "nested", reason: "bad" });
   await store.enqueue("jobs/more", "n1", { n: 4 });
+  await store.enqueueMany(
+    "later",
+    ["d0", "d1", "d2"].map((id) => ({ id, payload: 5, notBefore: NOW })),
+  );
+  await store.claim("later", { id: "d0" });
   const orphan = `${ROOT}/.fs-safe-queue-v2/objects/${"e".repeat(32)}`;
   world.disk.files.mkdir("", orphan, 0o700);
   world.disk.files.close(world.disk.files.create("", `${orphan}/payload.json`, 0o600));

@@ -20,6 +20,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { tempDir } from "../helpers/git.ts";
 import { bytes } from "./helpers/redis.ts";
+import { needs } from "../helpers/groups.ts";
 
 const bootId = processIdentity().bootId;
 const granted = (owner: string | null, lengthMs: number | null = 1000) => ({
@@ -116,6 +117,7 @@ describe("owners", () => {
 
 describe("the time since boot in a time namespace", () => {
   test("equals the host's uptime", { timeout: 60_000 }, () => {
+    needs("namespaces");
     const clock = new URL("../../src/queuefs/clock.ts", import.meta.url).href;
     const script = join(tempDir(), "clock.ts");
     writeFileSync(

@@ -24,6 +24,7 @@ import { sqliteBackend } from "../../src/queuefs/backends/sqlite/backend.ts";
 import { workerOwner } from "../../src/queuefs/owner.ts";
 import { tempDir } from "../helpers/git.ts";
 import { bytes } from "./helpers/redis.ts";
+import { needs } from "../helpers/groups.ts";
 
 const take = { owner: workerOwner(), leaseMs: 60_000 };
 
@@ -41,6 +42,7 @@ describe("SQLite", () => {
   test("opening a database on a completely full disk is backend-full", async () => {
     const dir = join(tempDir(), "small");
     mkdirSync(dir);
+    needs("mounts");
     const mounted = spawnSync("mount", ["-t", "tmpfs", "-o", "size=256k", "tmpfs", dir]);
     assert.equal(mounted.status, 0, `this test mounts a small disk: ${mounted.stderr}`);
     try {
@@ -70,6 +72,7 @@ describe("SQLite", () => {
     mkdirSync(dir);
     // Few inodes, so that none is left for the -wal and -shm files.
     const small = ["-t", "tmpfs", "-o", "size=4m,nr_inodes=5", "tmpfs", dir];
+    needs("mounts");
     const mounted = spawnSync("mount", small);
     assert.equal(mounted.status, 0, `this test mounts a small disk: ${mounted.stderr}`);
     try {
@@ -99,6 +102,7 @@ describe("SQLite", () => {
   test("a full disk rejects further messages and keeps every confirmed one", async () => {
     const dir = join(tempDir(), "small");
     mkdirSync(dir);
+    needs("mounts");
     const mounted = spawnSync("mount", ["-t", "tmpfs", "-o", "size=2m", "tmpfs", dir]);
     assert.equal(mounted.status, 0, `this test mounts a small disk: ${mounted.stderr}`);
     try {

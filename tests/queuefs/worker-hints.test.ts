@@ -44,7 +44,7 @@ test("a worker prints the unlock hint for a stale lock only at the first outage"
   worker.stderr!.on("data", (chunk) => said += chunk);
   const times = (words: string) => said.split(words).length - 1;
   const outage = async (nth: number) => {
-    await until(() => times("retrying until the backend is available") === nth);
+    await until(() => times("no job can run until the lock is removed") === nth);
     await until(() => times("hint: ") === 1);
     await unlockStore(root);
     await until(() => times("is available again") === nth);
@@ -58,7 +58,7 @@ test("a worker prints the unlock hint for a stale lock only at the first outage"
   worker.kill("SIGTERM");
   await ended;
   const [away, hint] = said.split("\n") as [string, string];
-  assert.match(away, /has exited; retrying until the backend is available$/);
+  assert.match(away, /has exited; no job can run until the lock is removed$/);
   assert.match(hint, /^hint: .*agentq store unlock --store .*--recover-stale/);
   assert.equal(times("hint: "), 1, said);
 });

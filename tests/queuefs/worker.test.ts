@@ -362,7 +362,7 @@ describe("startWorker()", () => {
     assert.deepEqual(out.map(({ data, attempts }) => [text(data), attempts]), [["a", 0], ["b", 0]]);
   });
 
-  test("stop() during a backoff requeues the message immediately and counts the attempt", async () => {
+  test("a message in backoff is pending, and stop() does not end its delay", async () => {
     const backend = await filled("a");
     const events: string[] = [];
     const worker = startWorker(backend, "q", () => {
@@ -373,10 +373,9 @@ describe("startWorker()", () => {
       onEvent: ({ type }) => events.push(type),
     });
     await until(() => events.includes("requeued"));
-    assert.deepEqual(await backend.status("q"), { pending: 0, processing: 1 });
+    assert.deepEqual(await backend.status("q"), { pending: 1, processing: 0 });
     await worker.stop();
-    const [again] = await backend.dequeue("q", { owner: workerOwner(), leaseMs: 1000 });
-    assert.equal(again!.attempts, 1);
+    assert.deepEqual(await backend.dequeue("q", { owner: workerOwner(), leaseMs: 1000 }), []);
   });
 
   test("waits for an unreachable backend, and stops on a corrupt one", async () => {

@@ -24,6 +24,7 @@ import { storePaths } from "../../src/store/layout.ts";
 import { initStore, openStore, type Store, unlockStore } from "../../src/store/mod.ts";
 import { storePlatform } from "../../src/store/platform.ts";
 import { tempDir } from "../helpers/git.ts";
+import { needs } from "../helpers/groups.ts";
 
 const NAMESPACE = ".fs-safe-queue-v2";
 
@@ -231,6 +232,7 @@ describe("an incomplete initialisation", () => {
     const disk = join(tempDir(), "a small disk");
     mkdirSync(disk);
     const options = ["-t", "tmpfs", "-o", `size=64k,mode=700${more}`, "tmpfs", disk];
+    needs("mounts");
     const mounted = spawnSync("mount", options, { encoding: "utf8" });
     assert.equal(mounted.status, 0, `this test mounts a small disk: ${mounted.stderr}`);
     try {

@@ -1,22 +1,15 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import {
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from "node:fs";
+import { lstatSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import process from "node:process";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { openV1Queue } from "../../src/store/v1/adapter.ts";
 import { tempDir } from "../helpers/git.ts";
 import { LONG } from "../helpers/size.ts";
 import { runWithoutLinks } from "../helpers/seccomp.ts";
+import { needs } from "../helpers/groups.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const BUN = join(ROOT, "node_modules/.bin/bun");
@@ -127,6 +120,7 @@ describe("strace", () => {
   });
 
   test("detects no link call in the v2 tests", { timeout: 300_000 }, async () => {
+    needs("mounts");
     const suite = ["store", "init", "lock"].map((name) => `./tests/store/${name}.test.ts`);
     const calls = await linkCalls([BUN, "test", "--timeout", "120000", ...suite]);
     assert.deepEqual(calls, []);
@@ -134,20 +128,8 @@ describe("strace", () => {
 });
 
 describe("exFAT, which has no hardlinks and keeps no permissions", () => {
-  /** Why this machine can't mount one, or null. */
-  function obstacle(): string | null {
-    if (process.getuid?.() !== 0) return "only root can mount";
-    if (!existsSync("/dev/fuse")) return "there is no /dev/fuse";
-    if (spawnSync("losetup", ["-f"]).status !== 0) return "there is no loop device";
-    return null;
-  }
-
   test("v1 is refused by type, and v2 works with open modes", async () => {
-    const why = obstacle();
-    if (why !== null) {
-      console.log(`not mounted here: ${why}`);
-      return;
-    }
+    needs("fuse");
     const directory = tempDir();
     const image = join(directory, "exfat.img");
     const mount = join(directory, "mount");

@@ -72,6 +72,20 @@ const isDetached = /parent \\d/.test(result.report) && !result.report.includes("
 console.log(result.outcome, isDetached, Object.keys(store).length > 0);
 `;
 
+const JOBS = `
+import { namedQueue, openBackend } from "agentq";
+console.log("node " + parseInt(process.versions.node));
+for (const kind of ["memory", "store", "sqlite"]) {
+  await openBackend(kind + ":" + process.argv[2] + "/" + kind, { create: true }).then(async (backend) => {
+    const jobs = namedQueue(backend, "jobs", { handler: (message) => console.log(message.text()) });
+    jobs.start();
+    await jobs.enqueue({ json: 1 }, { delayMs: 1 });
+    await jobs.waitComplete();
+    await jobs.stop();
+  }, (error) => console.log(error.code + ": " + error.hint));
+}
+`;
+
 /** Starts the checkout thread as checkout-share.ts does. A checkout hides it if the thread fails. */
 const THREAD = `
 import { startHelper } from "agentq/src/git/checkout/checkout-share.ts";
@@ -85,7 +99,7 @@ for (let i = 0; helper && i < 3000 && !fs.existsSync(directory + "/f0"); i++) {
 console.log(helper === null || (await helper.finish()).size > 0);
 `;
 
-scenario("from the tarball: the command, and the library under Bun and Deno", async () => {
+scenario("from the tarball: the command, and the library under Bun, Deno and Node", async () => {
   const source = copyOfSource();
   fs.symlinkSync(join(root, "node_modules"), join(source, "node_modules"));
   const [{ filename, files }] = JSON.parse(await npm(source, "pack", "--json"));
@@ -97,9 +111,24 @@ scenario("from the tarball: the command, and the library under Bun and Deno", as
   write(project, "main.ts", PROGRAM);
   write(project, "thread.js", THREAD);
   const agent = makeAgent(makeOrigin(), { env });
-  for (const runtime of [[tool("bun")], [tool("deno"), "run", "-A", "--check"]]) {
+  write(project, "jobs.js", JOBS);
+  await exec(project, [tool("bun"), "build", "--no-bundle", "main.ts", "--outfile=main.js"]);
+  const nodes = (process.env.AGENTQ_TEST_NODES || "node").split(":");
+  for (
+    const runtime of [
+      [tool("bun")],
+      [tool("deno"), "run", "-A", "--check"],
+      ...nodes.map((node) => [node]),
+    ]
+  ) {
+    const main = nodes.includes(runtime[0]) ? "main.js" : "main.ts";
+    const jobs = await exec(project, [...runtime, "jobs.js", tempDir()], env);
+    assert.match(
+      jobs,
+      /^(node 20\n1\n1\nbackend-unsupported: Use Node 22.*|node (?!20)\d+\n1\n1\n1)\n$/,
+    );
     agentCommit(agent, { file: runtime[0] });
-    const output = await exec(project, [...runtime, "main.ts", agent.dir, agent.state], {
+    const output = await exec(project, [...runtime, main, agent.dir, agent.state], {
       ...env,
       NO_COLOR: "1",
     });

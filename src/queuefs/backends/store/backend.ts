@@ -75,10 +75,11 @@ export async function storeBackend(
     list: (prefix) => store.listQueues(prefix),
     enqueue: async (queue, messages) => {
       checkQueueName(queue);
+      const at = now();
       const entries = messages.map(({ id, data, delayMs }) => ({
         id: id === undefined ? randomUUID() : checkMessageId(id),
         ...toStorePayload(data),
-        notBefore: dueAfter(delayMs, now()) ?? undefined,
+        notBefore: dueAfter(delayMs, at) ?? undefined,
       }));
       if (entries.length === 0) await requireQueue(queue);
       // `existing` checks for the queue in the same commit, so a queue that was just removed is not recreated.
