@@ -70,6 +70,14 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     description: "the commit to land (default: HEAD)",
   },
   {
+    name: "pr",
+    kind: "integer",
+    value: "N",
+    min: 1,
+    argvOnly: true,
+    description: "land the current head of pull request N",
+  },
+  {
     name: "verify-cmd",
     kind: "text",
     value: "CMD",

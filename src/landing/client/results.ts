@@ -7,7 +7,7 @@ import type { Oid } from "../../git/types.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import { isBehindGap } from "../chain/messages.ts";
 import { documentOfResult, withWarnings } from "../documents.ts";
-import { REASONS } from "../lander/result.ts";
+import { REASONS } from "../chain/reasons.ts";
 import type { RunSubject } from "../runs/types.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { updateTrackingRef } from "../working-copy/tracking.ts";

@@ -51,6 +51,7 @@ export interface Prepared {
   /** An earlier call made the commit, so its result may exist already. */
   readonly isRepeat: boolean;
   readonly warnings: string[];
+  /** The queue, if the caller has chosen it already. */
   readonly session?: LandingSession;
   /** What to do after a conflict, for a commit that does not come from the working copy. */
   readonly conflictAdvice?: string;
@@ -62,8 +63,31 @@ export async function run(
 ): Promise<ResultDocument> {
   const warnings: string[] = [];
   context.rateLimitWaitMs = options.noWait ? 0 : options.waitTimeout * 1000;
+  if (options.pr !== undefined) return await submitPullRequest(context, options, options.pr);
   const prepared = await prepareRequest(context, options, warnInto(context, warnings));
   return await submitPrepared(context, options, { ...prepared, warnings });
+}
+
+/** @throws `usage`, `pull-request-unusable` */
+async function submitPullRequest(
+  context: Call<ResultDocument>,
+  options: Options,
+  pr: number,
+): Promise<ResultDocument> {
+  if (options.message !== undefined || options.candidate !== undefined || options.offline) {
+    throw new AgentqError("usage", "--pr cannot be combined with -m, --candidate or --offline", {
+      hint: "--pr asks the host for the pull request's head, and submits that commit.",
+    });
+  }
+  const { pullRequestHead } = await import("../hosts/pull-head.ts");
+  const session = await openSession(context);
+  const { candidate, title } = await pullRequestHead(context, session.queue, pr);
+  const warnings: string[] = [];
+  const asked = { ...options, candidate, title: options.title ?? title };
+  const prepared = await prepareRequest(context, asked, warnInto(context, warnings));
+  const conflictAdvice =
+    `no merge was started here. Resolve the conflict on the branch of pull request ${pr}, push it, and submit again.`;
+  return await submitPrepared(context, options, { ...prepared, warnings, session, conflictAdvice });
 }
 
 /** Queues a request or saves it offline, unless an earlier result answers it. */

@@ -9,7 +9,7 @@ import { findResult } from "../chain/early.ts";
 import { isBehindGap } from "../chain/messages.ts";
 import { isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { REASONS } from "../lander/result.ts";
+import { REASONS } from "../chain/reasons.ts";
 import { readControl } from "../lease/control.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
 import { delivering } from "../outbox/in-flight.ts";
@@ -65,10 +65,8 @@ export async function resume(
     const isCancelled = result
       ? result.reason === REASONS.cancelled
       : (await readControl(queue, snapshot.lock, signal)).cancelled.includes(number);
-    // A request that allows more than before is a response to the refusal, so the submitter has already seen it.
-    const isAnswered = result && !result.landed &&
-      (request?.accepts?.some((id) => !record.accepts?.includes(id)) ||
-        (request?.allowProtected && !record.allowProtected));
+    const isAnswered = result && !result.landed && request &&
+      answers(request, record, result.reason);
     const isUnseen = async () =>
       (await submissions.list({ candidate: record.candidate, reported: false }))
         .some(({ submission }) => submission === record.submission);
@@ -79,6 +77,14 @@ export async function resume(
   // Either the queue was recreated without this ticket, or the ticket will never land.
   await submissions.forget([record]);
   return null;
+}
+
+/** True if a request responds to the refusal of `record`, so that it needs a new ticket and not that result. */
+function answers(request: SubmitRequest, record: SubmissionRecord, reason: string): boolean {
+  // A pull request can gain its approval without a change to the commit.
+  if (reason === "pull request refused") return true;
+  if (request.allowProtected && !record.allowProtected) return true;
+  return request.accepts?.some((id) => !record.accepts?.includes(id)) ?? false;
 }
 
 /** Adds the recorded submission (`details.submission`) to an error, with the commands that deliver or withdraw it. */

@@ -111,7 +111,7 @@ scenario("commit refuses to amend what has landed, and submit warns if git did",
   amend();
   await runJson(agent, ["sync"]);
   const { warnings } = await runJson(agent, ["submit"]);
-  assert.match(warnings[0], new RegExp(`amends ${landed.slice(0, 12)}, but that has already`));
+  assert.match(warnings.at(-1), new RegExp(`amends ${landed.slice(0, 12)}, but that has already`));
   agentCommit(agent, { b: "b\n" });
   assert.equal((await runJson(agent, ["submit"])).warnings, undefined);
 });

@@ -36,6 +36,14 @@ overOne("https", "--urgent says how to stop older landers", async (make) => {
   assert.match(warnings[0], /takes no urgent tickets/);
 });
 
+scenario("--pr refuses the flags that name another commit or need no host", async () => {
+  const agent = makeAgent(makeOrigin());
+  for (const flags of [["-m", "Work"], ["--candidate", "HEAD"], ["--offline"]]) {
+    const { error } = await runJson(agent, ["submit", "--pr", "3", ...flags], 64);
+    assert.match(error.message, /--pr cannot be combined/);
+  }
+});
+
 scenario("a saved submission takes the latest flags, and a ticket keeps its own", async () => {
   const origin = makeOrigin({ files });
   const agent = makeAgent(origin);

@@ -9,7 +9,7 @@ import * as z from "zod/mini";
 import { hash } from "../../../platform/hash.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
 import { count, oid } from "../../chain/message-schemas.ts";
-import { REASONS } from "../../lander/result.ts";
+import { REASONS } from "../../chain/reasons.ts";
 import { isForQueue, type SubmitPlace } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/record.ts";
 
