@@ -16,7 +16,9 @@ export interface Gitea {
   readonly home: string;
   /** Where the owner's bare repositories lie. */
   readonly repositories: string;
-  api(method: string, path: string, body?: unknown): Promise<unknown>;
+  api(method: string, path: string, body?: unknown, token?: string): Promise<unknown>;
+  /** Creates an ordinary account, and returns a token for each of `scopes`. */
+  addUser(name: string, ...scopes: string[]): string[];
   stop(): Promise<void>;
 }
 
@@ -38,6 +40,7 @@ HTTP_ADDR = 127.0.0.1
 HTTP_PORT = ${port}
 ROOT_URL = http://127.0.0.1:${port}/
 OFFLINE_MODE = true
+GRACEFUL_HAMMER_TIME = 1s
 LFS_START_SERVER = true
 START_SSH_SERVER = true
 BUILTIN_SSH_SERVER_USER = git
@@ -48,6 +51,7 @@ SSH_SERVER_HOST_KEYS = ${dir}/host
 [database]
 DB_TYPE = sqlite3
 SQLITE_TIMEOUT = 20000
+SQLITE_JOURNAL_MODE = WAL
 [repository]
 ROOT = ${dir}/repositories
 [security]
@@ -72,20 +76,26 @@ ENABLED = false
   };
   configure(3000);
   gitea("migrate");
-  gitea(
-    "admin user create --username ada --email ada@example.com --random-password --must-change-password=false",
-  );
-  const token = gitea("admin user generate-access-token --username ada --scopes all --raw").slice(
-    -40,
-  );
+  const addUser: Gitea["addUser"] = (name, ...scopes) => {
+    const user = `--username ${name}`;
+    gitea(
+      `admin user create ${user} --email ${name}@example.com --random-password --must-change-password=false`,
+    );
+    return scopes.map((scope) =>
+      gitea(`admin user generate-access-token ${user} -t ${scope} --scopes ${scope} --raw`).slice(
+        -40,
+      )
+    );
+  };
+  const [token] = addUser("ada", "all");
   const { port, stop } = await startOn((port) => {
     configure(port);
     return ["env", [...command, "web"]];
   });
-  const api: Gitea["api"] = async (method, path, body) => {
+  const api: Gitea["api"] = async (method, path, body, as = token) => {
     const answer = await fetch(`http://127.0.0.1:${port}/api/v1${path}`, {
       method,
-      headers: { authorization: `token ${token}`, "content-type": "application/json" },
+      headers: { authorization: `token ${as}`, "content-type": "application/json" },
       body: JSON.stringify(body),
     });
     const text = await answer.text();
@@ -105,6 +115,7 @@ ENABLED = false
     token,
     home,
     api,
+    addUser,
     stop,
   };
 }

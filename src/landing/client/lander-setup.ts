@@ -8,7 +8,7 @@ import { hash } from "../../platform/hash.ts";
 import { expectMuchWork } from "../../platform/jit.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Queue } from "../chain/snapshot.ts";
-import type { DutyOptions } from "../lander/election.ts";
+import type { DutyOptions } from "../lander/lander-options.ts";
 import { landerLiveness } from "../lease/lander-liveness.ts";
 import { isOwn } from "../outbox/matching.ts";
 import { openOutbox } from "../outbox/submissions.ts";

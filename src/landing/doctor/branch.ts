@@ -9,7 +9,8 @@ import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { readControl } from "../lease/control.ts";
-import { anchorOf, isRewound, lastLanded, unfinishedPublication } from "../lander/decide.ts";
+import { anchorOf, isRewound, lastLanded, unfinishedPublication } from "../lease/branch-state.ts";
+import { newestResult } from "../chain/early.ts";
 import { type Check, check, failed } from "./check.ts";
 import { assertBranchExists } from "../submit/new-branch.ts";
 import {
@@ -105,7 +106,7 @@ async function rewoundCheck(
   let snapshot = first;
   try {
     for (let looks = 1;; looks++) {
-      const landed = await lastLanded(queue.chains, snapshot.done, signal);
+      const landed = await lastLanded(queue.chains, newestResult(snapshot), signal);
       const control = await readControl(queue, snapshot.lock, signal);
       const anchor = anchorOf(snapshot, control, landed);
       if (anchor === null) return check("rewound", "ok", "the queue has landed nothing yet");
@@ -173,7 +174,10 @@ async function pinsChecks(
     `${message}; ${CONFIG_FILE} has unknown keys: ${unknown.slice(0, 5).join(", ")}`,
     "Correct or remove them, or upgrade agentq. Run agentq schema agentq.json to see the settings.",
   );
-  return [said, ...sandboxCheck(pins), ...signingCheck(pins, options.clone)];
+  const ineffective = pins.warnings.map((text) =>
+    check("settings", "warn", text, `Correct ${CONFIG_FILE} and submit it.`)
+  );
+  return [said, ...ineffective, ...sandboxCheck(pins), ...signingCheck(pins, options.clone)];
 }
 
 const countChecks = (config: BranchConfig | null): number =>

@@ -18,6 +18,7 @@ import { hooksDirectory } from "../../git/transport/file/hook-files.ts";
 import type { Oid } from "../../git/types.ts";
 import { filterDoubt } from "../../git/worktree/status.ts";
 import { workTreeFiles } from "../../git/worktree/work-tree-settings.ts";
+import { environmentWarnings } from "../checks/environment-warnings.ts";
 import { isInstalled } from "../checks/sandbox.ts";
 import { checkedOutChanges } from "../client/candidate.ts";
 import type { Context, FoundClone } from "../client/context.ts";
@@ -36,6 +37,9 @@ export function cloneChecks(context: Context, { repository, problem }: FoundClon
       ...workTreeCheck(repository),
       ...cloneDiskChecks(repository, stateOrNull(context)),
       ...limitationChecks(repository),
+      ...environmentWarnings(repository).map((text) =>
+        check("environment", "warn", text, "Correct this before you land from this clone.")
+      ),
     ];
   } catch (error) {
     return [failed("clone", error)];
