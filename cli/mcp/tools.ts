@@ -169,7 +169,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       async run({ outgoing, patch }, _, options) {
         const parts: Uint8Array[] = [];
         const onPatch = patch ? (part: Uint8Array) => void parts.push(part) : undefined;
-        const document = await client.diff({ ...(outgoing && { outgoing }), onPatch, ...options });
+        const document = await client.diff({ outgoing, onPatch, ...options });
         return patch ? { ...document, patch: Buffer.concat(parts).toString() } : document;
       },
     }),

@@ -15,6 +15,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
       "Detects the test command (npm, pnpm, yarn, bun, cargo, go, pytest or make) and makes it a required\n" +
       "check in agentq.json, which also gets the method squash. Adds instructions to AGENTS.md and CLAUDE.md,\n" +
       "and a skill in .agents/skills/agentq, and in .claude/skills/agentq if the project uses Claude Code.\n" +
+      "If the host protects the branch, the checks that it requires replace the detected ones.\n" +
       "In a repository without a remote, it creates a bare origin inside .git and adds it as the remote.\n" +
       "It never overwrites a file and commits nothing, so you can run it again.",
     flags: [{

@@ -10,6 +10,8 @@ import { repositoryIgnores, workTreeFiles } from "../../git/worktree/work-tree-s
 import { ioError } from "../../platform/fs/durable.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { CONFIG_FILE, configProblem, parseBranchConfig } from "../checks/branch-config.ts";
+import { hostedSettings } from "../hosts/suggest.ts";
+import { type InitialSettings, initialSettings } from "../setup/initial-settings.ts";
 import { detectSettings, type Project } from "../setup/detect.ts";
 import { AGENTS_SECTION, CLAUDE_IMPORT, SECTION_MARKER, SKILL } from "../setup/instructions.ts";
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
@@ -18,7 +20,6 @@ import { type Call, text } from "./options.ts";
 
 export const OPTIONS = z.object({ verifyCmd: z.optional(text.check(z.minLength(1))) });
 
-type Settings = { readonly verify: readonly object[] };
 type Action = InitDocument["files"][number]["action"];
 
 const AGENTS_FILE = "AGENTS.md";
@@ -37,9 +38,15 @@ export async function run(
     });
   }
   const isIgnored = ignoredPaths(repository, top);
-  const settings = detectSettings(projectIn(top, isIgnored), verifyCmd);
-  const config = `${JSON.stringify({ ...settings, method: "squash", parallel: 4, batch: 8 }, null, 2)}\n`;
-  const warnings: string[] = [];
+  const { check, warnings } = await hostedSettings(context);
+  const settings = initialSettings(
+    detectSettings(projectIn(top, isIgnored), verifyCmd),
+    check,
+    verifyCmd !== undefined,
+  );
+  const config = `${
+    JSON.stringify({ ...settings, method: "squash", parallel: 4, batch: 8 }, null, 2)
+  }\n`;
   const origin = await ensureOrigin(context, warnings);
   const contents = [[CONFIG_FILE, config] as const, ...instructionFiles(top)];
   const files = contents.map(([path, content]) => {
@@ -53,11 +60,11 @@ export async function run(
     }
     return { path, action };
   });
-  const checks = requiredChecks(top, settings, warnings);
+  const required = requiredChecks(top, settings, warnings);
   const document: InitDocument = {
     schema: "agentq.init/1",
     directory: top,
-    checks,
+    ...required,
     ...(origin && { origin }),
     files,
     warnings,
@@ -104,21 +111,37 @@ function instructionFiles(top: string): (readonly [string, string])[] {
 }
 
 /** The checks that the file has now. Warns if they are not what the user would expect. */
-function requiredChecks(top: string, wanted: Settings, warnings: string[]): string[] {
+function requiredChecks(
+  top: string,
+  wanted: InitialSettings,
+  warnings: string[],
+): Pick<InitDocument, "checks" | "hosted"> {
   try {
-    const { verify } = parseBranchConfig(readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"));
-    if (verify.length === 0 && wanted.verify.length === 0) {
-      warnings.push(`No test command was found. Add yours to "verify" in ${CONFIG_FILE}.`);
+    const { verify, hosted } = parseBranchConfig(
+      readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"),
+    );
+    if (hosted) {
+      return { checks: [...verify], hosted: { host: hosted.host, checks: [...hosted.checks] } };
+    }
+    const missing = wanted.verify.find((check) => "host" in check);
+    if (missing) {
+      warnings.push(
+        `The branch is protected. Add ${JSON.stringify(missing)} to "verify" in ${CONFIG_FILE}.`,
+      );
+    } else if (verify.length === 0 && wanted.verify.length === 0) {
+      warnings.push(
+        `No test command was found. Add {"run": "COMMAND"} to "verify" in ${CONFIG_FILE}.`,
+      );
     } else if (verify.length === 0) {
       warnings.push(
         `${CONFIG_FILE} has no required checks. Add these settings: ${JSON.stringify(wanted)}`,
       );
     }
-    return [...verify];
+    return { checks: [...verify] };
   } catch (error) {
     if (!isAgentqError(error, "pins-invalid")) throw error;
     warnings.push(configProblem(error));
-    return [];
+    return { checks: [] };
   }
 }
 

@@ -10,10 +10,9 @@ import { quoteConfig } from "../../git/config/config-file.ts";
 import { isRefName } from "../../git/refs/ref-name.ts";
 import { setSymbolicRef, updateRef, withLock } from "../../git/refs/ref-update.ts";
 import { initRepository } from "../../git/repository/init.ts";
-import { readHead, type Repository } from "../../git/repository/repository.ts";
+import { openRepository, readHead, type Repository } from "../../git/repository/repository.ts";
 import { userWorktrees } from "../../git/repository/user-worktrees.ts";
 import { openOrigin } from "../../git/transport/origin.ts";
-import type { Oid } from "../../git/types.ts";
 import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
 import { temporaryDirectory } from "../../platform/fs/temporary.ts";
 
@@ -29,7 +28,7 @@ export interface LocalOrigin {
  * Creates the origin, copies the shared branch to it, and adds it as the remote `origin`. The remote comes
  * last, so repeating an interrupted call completes it. An origin that exists keeps its branch and its queue.
  * @param wanted the shared branch; null to choose one
- * @throws `usage`, `io-error`, `push-refused`
+ * @throws `usage`, `io-error`
  */
 export async function createLocalOrigin(
   repository: Repository,
@@ -42,22 +41,19 @@ export async function createLocalOrigin(
   }
   const path = join(commonDir, "agentq-origin.git");
   if (!fs.existsSync(path)) {
-    writingTo(path, () => {
-      const made = temporaryDirectory(commonDir, "agentq-origin-", 0o777);
-      initRepository(made, { bare: true, branch: wanted ?? sharedBranch(repository) });
-      if (repository.shallow.size > 0) {
-        fs.copyFileSync(join(commonDir, "shallow"), join(made, "shallow"));
-      }
-      fs.renameSync(made, path);
-    });
+    const made = writingTo(path, () => temporaryDirectory(commonDir, "agentq-origin-", 0o777));
+    try {
+      await cloneBranch(repository, made, wanted ?? sharedBranch(repository), signal);
+      writingTo(path, () => fs.renameSync(made, path));
+    } finally {
+      fs.rmSync(made, { recursive: true, force: true });
+    }
   }
   const head = readHead(path, path);
   const branch = head.branch?.slice(HEADS.length) ?? "main";
-  const tip = refs.get(HEADS + branch) ?? repository.head().oid;
-  if (head.oid === null && tip !== null) {
-    await pushBranch(repository, path, HEADS + branch, tip, signal);
+  if (head.oid !== null && repository.objects.has(head.oid)) {
     const ref = TRACKING + branch;
-    updateRef(repository, { ref, old: refs.get(ref), new: tip, message: "agentq init" });
+    updateRef(repository, { ref, old: refs.get(ref), new: head.oid, message: "agentq init" });
     setSymbolicRef(repository, `${TRACKING}HEAD`, ref);
   }
   addRemote(repository, { path, branch });
@@ -71,22 +67,28 @@ function sharedBranch({ config, refs, commonDir, refStorage }: Repository): stri
   return usual ?? readHead(commonDir, commonDir, refStorage).branch?.slice(HEADS.length) ?? "main";
 }
 
-async function pushBranch(
+/** Makes `path` a bare repository with one branch. A branch that does not exist yet starts at HEAD. */
+async function cloneBranch(
   repository: Repository,
   path: string,
-  ref: string,
-  tip: Oid,
+  branch: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const origin = await openOrigin(path, { repository });
+  initRepository(path, { bare: true, branch });
+  const ref = HEADS + branch;
+  const tip = repository.refs.get(ref) ?? repository.head().oid;
+  if (tip === null) return;
+  const [source, bare] = [await openOrigin(repository.commonDir), openRepository(path)];
   try {
-    const outcome = await origin.push([{ ref, old: null, new: tip }], repository.objects, {
-      signal,
-    });
-    if (outcome.status === "won") return;
-    throw new AgentqError("push-refused", `could not copy ${ref} to ${path}: ${outcome.message}`);
+    await source.fetch([tip], bare.objects, { signal });
+    const boundary = [...repository.shallow].filter((oid) => bare.objects.has(oid));
+    if (boundary.length > 0) {
+      replaceFileDurable(join(path, "shallow"), `${boundary.join("\n")}\n`, { mode: 0o644 });
+    }
+    updateRef(bare, { ref, old: null, new: tip, message: "agentq init" });
   } finally {
-    origin.close();
+    source.close();
+    bare.close();
   }
 }
 

@@ -8,6 +8,8 @@ export const initDocument = z.object({
   directory: z.string(),
   /** The required checks in `agentq.json`. */
   checks: z.array(z.string()),
+  /** The checks that the host's CI must pass. */
+  hosted: z.optional(z.object({ host: z.string(), checks: z.array(z.string()) })),
   /** The bare repository that this call added as the remote `origin`, and its default branch. */
   origin: z.optional(z.object({ path: z.string(), branch: z.string() })),
   files: z.array(z.object({

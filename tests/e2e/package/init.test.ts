@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { openClient } from "../../../mod.ts";
+import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
 import { initDocument } from "../../../src/landing/setup/schemas.ts";
 import { git, makeRepo, tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
@@ -35,9 +36,33 @@ test("it writes the detected settings, and ignores files that a checkout would l
   assert.match((await init({ Makefile: "all:\n" })).warnings.join(), /^No test command/);
 });
 
+test("the host's required checks replace detected commands, but not a chosen one", () => {
+  const [local, regenerate] = [{ run: "npm test" }, [{ paths: ["lock"], run: "relock" }]];
+  const detected = {
+    setup: { run: "npm ci", inputs: [] },
+    cache: ["x"],
+    verify: [local],
+    regenerate,
+  };
+  const [ci, none] = [["build"], []].map((checks) => ({ host: "gitea", checks }));
+  assert.deepEqual(initialSettings(detected, ci, false), {
+    requires: "0.3",
+    verify: [ci],
+    regenerate,
+  });
+  assert.deepEqual(initialSettings(detected, ci, true).verify, [local, ci]);
+  assert.deepEqual(initialSettings(detected, none, false), {
+    requires: "0.3",
+    ...detected,
+    verify: [local, none],
+  });
+});
+
 test("an agent that reads only CLAUDE.md gets the instructions once", async () => {
   assert.equal(String((await init({})).read("CLAUDE.md")), "@AGENTS.md\n");
-  for (const [path, imported] of [["CLAUDE.md", "AGENTS.md"], [".claude/CLAUDE.md", "../AGENTS.md"]]) {
+  for (
+    const [path, imported] of [["CLAUDE.md", "AGENTS.md"], [".claude/CLAUDE.md", "../AGENTS.md"]]
+  ) {
     const { read } = await init({ [path]: "Use tabs.\n" });
     assert.equal(String(read(path)), `Use tabs.\n\n${read("AGENTS.md")}`);
     assert.equal((await init({ [path]: `\ufeff@${imported}\r\n` })).actions[path], "kept");
