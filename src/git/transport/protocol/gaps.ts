@@ -110,7 +110,7 @@ async function parentsWithin(
       "commits",
       (used) => ({ wants: tips(used), haves, depth, filter: COMMITS_ONLY, thin: false }),
       signal,
-      (pack) => scanPack(pack, { signal, from: wire.name }, take),
+      (pack) => scanPack(pack, { signal, from: wire.name, commitsOnly: true }, take),
     );
     return commits;
   } catch (error) {

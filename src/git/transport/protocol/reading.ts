@@ -101,7 +101,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     if (oids.length === 0) return;
     const limit = generations > 1 ? MAX_PREFETCH_PACK : MAX_COMMITS_PACK;
     try {
-      const options = { signal, from: wire.name };
+      const options = { signal, from: wire.name, commitsOnly: true };
       const objects = await fetchPack(
         wire,
         "commits",

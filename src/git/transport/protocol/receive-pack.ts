@@ -18,7 +18,7 @@ import {
   sideband,
 } from "../pkt-line.ts";
 import type { RefUpdate } from "../../types.ts";
-import { broken, errPacketError } from "./advertisement.ts";
+import { broken, errPacketError, listLimit } from "./advertisement.ts";
 import { contentionOf } from "./contention.ts";
 
 type Capabilities = ReadonlyMap<string, string>;
@@ -117,6 +117,7 @@ export async function readPushReport(
     ? pktReader(sideband(reader, say, from), from)
     : reader;
   let unpack: string | null = null;
+  const count = listLimit(from);
   const ok: string[] = [];
   const refused: { ref: string; reason: string }[] = [];
   for (;;) {
@@ -124,6 +125,7 @@ export async function readPushReport(
     if (packet === null) throw cutOff(from, "stopped in the middle of its report");
     if (packet.kind === "flush") break;
     const text = pktText(packet);
+    count(text);
     if (text.startsWith("ERR ")) throw errPacketError(from, text);
     if (unpack === null) {
       if (!text.startsWith("unpack ")) throw broken(from, "sends a malformed report");

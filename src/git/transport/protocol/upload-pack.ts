@@ -171,11 +171,13 @@ export async function readNegotiation(
   from: string,
 ): Promise<Oid[]> {
   const common: Oid[] = [];
+  const count = listLimit(from);
   for (;;) {
     const packet = await reader.packet();
     if (packet === null) throw cutOff(from, "stopped in the middle of its response");
     if (packet.kind === "flush") return common;
     const text = pktText(packet);
+    count(text);
     if (text.startsWith("ERR ")) throw errPacketError(from, text);
     if (version !== 2 && text === "NAK") return common;
     // Before protocol 2, an ACK with "ready" may name a commit that the server does not have.
