@@ -5,6 +5,8 @@
  *   npm test -- PATH... [-t PATTERN]  only these test files or folders, without the static checks
  *   npm test -- --fast                everything but the end-to-end tests
  *   npm test -- --disk                with scratch files on disk instead of in memory
+ *   npm test -- --all-groups          a test that this machine cannot run counts as failed
+ *   npm run test:extra                the files that the quick suite leaves out, at their quick size
  *   npm run test:long                 every test, at its full size
  *
  * A skipped test counts as a failure, and a failed test is never retried. Generated cases are the
@@ -21,6 +23,7 @@ import { scratchRoot } from "./test/scratch.ts";
 
 const totals = { passed: 0, failed: 0 };
 const failures: { job: Job; outcome: Outcome }[] = [];
+const notRun: string[] = [];
 
 /** Runs a job, counts its results, and prints its progress line and any failure at once. */
 async function report(job: Job, progress: () => string): Promise<boolean> {
@@ -30,6 +33,7 @@ async function report(job: Job, progress: () => string): Promise<boolean> {
   const failed = outcome.failures.length;
   totals.passed += outcome.passed;
   totals.failed += failed;
+  notRun.push(...outcome.notRun ?? []);
   const counts = `${outcome.passed} passed${failed ? `, ${failed} failed` : ""}`;
   console.log(`${failed ? "FAILED" : "ok    "} ${progress()}${job.name}: ${counts} (${seconds} s)`);
   if (failed) {
@@ -53,25 +57,28 @@ function prepareEnvironment(long: boolean): void {
 }
 
 async function main(): Promise<void> {
-  const { values: { long = false, fast = false, disk = false, name }, positionals } = parseArgs({
+  const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
       long: { type: "boolean" },
       fast: { type: "boolean" },
+      extra: { type: "boolean" },
+      "all-groups": { type: "boolean" },
       disk: { type: "boolean" },
       name: { type: "string", short: "t" },
     },
   });
+  const { long = false, fast = false, disk = false, extra, name, "all-groups": allGroups } = values;
   process.chdir(resolve(import.meta.dirname!, ".."));
   prepareEnvironment(long);
-  const tests = plan({ paths: positionals, long, fast });
+  const tests = plan({ paths: positionals, long, fast, extra });
   const needsLongTools = tests.some(({ file }) => file.startsWith("tests/long/"));
 
   const scratch = scratchRoot(disk);
   console.log(`seed ${process.env.AGENTQ_TEST_SEED} (AGENTQ_TEST_SEED), scratch in ${scratch}`);
   if (!await report(checkJob("compile", ["sh", "compile.sh"]), () => "")) return;
 
-  const checks = positionals.length > 0 || name ? [] : Object.entries(STATIC_CHECKS);
+  const checks = positionals.length > 0 || name || extra ? [] : Object.entries(STATIC_CHECKS);
   let finished = 0;
   const progress = () => `[${++finished}/${checks.length + tests.length}] `;
   const runAll = (jobs: Job[]) => runInLanes(jobs.map((job) => () => report(job, progress)));
@@ -81,9 +88,13 @@ async function main(): Promise<void> {
   await installDebianPackages(needsLongTools).finally(() => checking);
   if (needsLongTools) process.env.NEW_GIT ??= installNewGit();
   await runAll(
-    tests.map((test) => testJob(test, { scratch: scratchRoot(disk || test.disk), long, name })),
+    tests.map((test) =>
+      testJob(test, { scratch: scratchRoot(disk || test.disk), long, name, allGroups })
+    ),
   );
-  if (totals.passed + totals.failed === 1) throw new Error(`No test has "${name}" in its name.`);
+  if (totals.passed + totals.failed + notRun.length === 1) {
+    throw new Error(`No test has "${name}" in its name.`);
+  }
 }
 
 /** Repeats the failures, because the end of a long log is the part that is kept and read. */
@@ -94,6 +105,11 @@ function printSummary(): void {
   for (const reason of reasons.slice(0, 20)) console.log(reason);
   if (failures.length > 0) console.log("\nFailed:");
   for (const { job } of failures) console.log(`  ${job.name}`);
+  for (const group of new Set(notRun)) {
+    console.log(
+      `Could not run ${notRun.filter((one) => one === group).length} of the tests: group ${group}.`,
+    );
+  }
   console.log(`\nTook ${Math.round(performance.now() / 1000)} s.`);
   console.log(`${totals.passed} passed, ${totals.failed} failed`);
 }

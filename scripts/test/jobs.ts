@@ -12,6 +12,8 @@ export interface Outcome {
   readonly passed: number;
   /** One entry for each failure: what failed, and the start of its error. */
   readonly failures: readonly string[];
+  /** For each test that this machine cannot run, its group and the reason. */
+  readonly notRun?: readonly string[];
   readonly output: string;
 }
 
@@ -128,6 +130,8 @@ export interface TestOptions {
   readonly long: boolean;
   /** Runs only the tests that have this text in their name. */
   readonly name?: string;
+  /** A test that this machine cannot run counts as failed. */
+  readonly allGroups?: boolean;
 }
 
 function testCommand({ file, runtime }: PlannedTest, report: string, options: TestOptions) {
@@ -143,6 +147,10 @@ function testCommand({ file, runtime }: PlannedTest, report: string, options: Te
   return [runtime, "test", "--preload=./tests/helpers/seed.ts", ...flags, `./${file}`];
 }
 
+/** Recognizes the error of `needs` in tests/helpers/groups.ts. */
+const missingGroup = (failure: string): string | undefined =>
+  /^.*\n.*Cannot run the group (\w+ \(.*?\))/.exec(failure)?.[1];
+
 /** A test file under one runtime. A crash, or a file without tests, counts as one failure. */
 export function testJob(test: PlannedTest, options: TestOptions): Job {
   return {
@@ -155,8 +163,15 @@ export function testJob(test: PlannedTest, options: TestOptions): Job {
         const xml = existsSync(report) ? readFileSync(report, "utf8") : "";
         const { passed, failures } = countReport(xml, Boolean(options.name));
         const problem = run.problem ?? (passed === 0 && !options.name ? "no test ran" : null);
-        const unreported = problem !== null && failures.length === 0;
-        return { passed, failures: unreported ? [problem] : failures, output: run.output };
+        if (problem !== null && failures.length === 0) {
+          return { passed, failures: [problem], output: run.output };
+        }
+        return {
+          passed,
+          failures: failures.filter((failure) => options.allGroups || !missingGroup(failure)),
+          notRun: failures.flatMap((failure) => missingGroup(failure) ?? []),
+          output: run.output,
+        };
       }),
   };
 }

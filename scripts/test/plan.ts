@@ -15,41 +15,94 @@ export const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
 
 // An entry of the lists below is the start of a path below tests/.
 
-/** Only the long suite runs these, which keeps `npm test` under 15 minutes on two cores. */
-export const LONG_ONLY: readonly string[] = [
+/** `npm run test:extra` runs these, which keeps `npm test` under 15 minutes on two cores. */
+export const EXTRA: readonly string[] = [
   "long/",
+  // Further combinations of the acceptance story, and installations of the package.
+  "acceptance/extra/",
+  "e2e/package/install.",
   // How much is transferred or kept open.
+  "e2e/checks/large-checkout.",
   "e2e/cli/fetched-in-clone.",
   "e2e/lander/fetched-once.",
+  "e2e/lander/large-file.",
   "e2e/lander/shallow-costs.",
   "e2e/lander/steady.",
   "e2e/origins/old-protocol-costs.",
   "e2e/origins/wire-costs.",
   // Unusual servers and clones.
   "e2e/checks/sparse-index.",
+  "e2e/checks/sparse-lander.",
+  "e2e/cli/clones.",
+  "e2e/cli/fork.",
   "e2e/cli/lfs-changed-origin.",
+  "e2e/cli/lfs-extension.",
+  "e2e/cli/lfs-logins.",
+  "e2e/doctor/doctor-abilities.",
+  "e2e/doctor/doctor-clone.",
+  "e2e/doctor/doctor-foresees.",
+  "e2e/doctor/doctor-lacks.",
+  "e2e/doctor/doctor-noexec.",
   "e2e/doctor/doctor-refs.",
+  "e2e/lander/clock.",
   "e2e/lander/partial-filter.",
+  "e2e/lander/partial.",
+  "e2e/lander/shallow-checkout-settings.",
+  "e2e/lander/shallow-meanwhile.",
   "e2e/lander/shallow-origin.",
+  "e2e/merge/shallow-conflict.",
+  "e2e/origins/gitfile-origin.",
+  "e2e/origins/hook-environment.",
+  "e2e/origins/hooks.",
   "e2e/origins/http-fronts.",
+  "e2e/origins/http-routes.",
+  "e2e/origins/origin-settings.",
   "e2e/origins/protocol-matrix.",
   "e2e/origins/rejected-filters.",
+  "e2e/origins/ssh-logins.",
+  "e2e/origins/transport-advice.",
+  "e2e/outbox/flush-",
+  "e2e/outbox/home-paths.",
+  "e2e/outbox/moved-",
   "git/transport-file/enter.",
   "git/transport-file/fsck.",
   "git/transport-file/receive-settings.",
+  "git/transport-http/tls-",
+  "git/transport-stream/ssh-",
+  "git/worktree-sparse-index.",
+  "queuefs/redis-cluster.",
   "queuefs/redis-permissions.",
   // Recovery from rare damage.
   "e2e/checks/check-debris.",
   "e2e/checks/check-submodules.",
   "e2e/checks/checkouts-apart.",
   "e2e/lander/absent-candidate.",
+  "e2e/lander/clone-obstacles.",
   "e2e/lander/containers.",
+  "e2e/lander/deleted-chains.",
+  "e2e/lander/full-disk.",
   "e2e/lander/killed-leftovers.",
   "e2e/lander/lost-branch.",
   "e2e/lander/own-damage.",
   "e2e/lander/pruned-pack.",
+  "e2e/lander/unfetchable.",
   "e2e/lander/unread.",
+  "e2e/lander/vanishing.",
+  "e2e/origins/origin-unsynced.",
+  "e2e/origins/ref-lock-unremoved.",
+  "e2e/origins/unreadable-refs.",
+  "e2e/outbox/kept-",
+  "e2e/queues/failed-removal.",
+  "e2e/queues/half-made-state.",
+  "e2e/queues/queue-vanishing.",
+  "e2e/queues/store-remedies.",
+  "e2e/queues/v1-ending-uncertain.",
   "e2e/queues/v1-killed.",
+  "git/transport-file/displaced.",
+  "git/transport-file/other-container.",
+  "queuefs/redis-faults.",
+  "queuefs/shortage.",
+  "store/other-container.",
 ];
 
 /** Every file runs under Bun. These also run under Deno, because the runtimes differ in them. */
@@ -61,6 +114,7 @@ export const UNDER_DENO: readonly string[] = [
   "git/repository.",
   "git/text-encoding.",
   "git/transport-file/push.",
+  "git/transport-packs/mutations.",
   "store/store.",
   "store/v1.",
   // Sockets and TLS.
@@ -84,6 +138,7 @@ export const ON_DISK: readonly string[] = ["platform/", "store/identity.", "stor
 /** These take longest, so they start first. The other files follow, the largest first. */
 const SLOWEST: readonly string[] = [
   "long/",
+  "acceptance/",
   "e2e/package/install.",
   "e2e/lander/killed.",
   "e2e/origins/hostile-server.",
@@ -110,6 +165,8 @@ export interface Selection {
   readonly paths: readonly string[];
   readonly long: boolean;
   readonly fast: boolean;
+  /** Selects the files of {@link EXTRA} in place of the others. */
+  readonly extra?: boolean;
 }
 
 /** The place of the file's entry in the list, or -1. */
@@ -117,12 +174,13 @@ function placeIn(list: readonly string[], file: string): number {
   return list.findIndex((start) => file.startsWith(`tests/${start}`));
 }
 
-function selectFiles({ paths, long, fast }: Selection): string[] {
+function selectFiles({ paths, long, fast, extra = false }: Selection): string[] {
   const all = readdirSync("tests", { recursive: true }).map((name) => join("tests", String(name)))
     .filter((file) => file.endsWith(".test.ts")).sort();
   // tests/services/ needs servers that Debian does not package: `npm run test:services`.
-  const leftOut = ["services/", ...long ? [] : LONG_ONLY, ...fast ? ["e2e/"] : []];
-  const suite = all.filter((file) => placeIn(leftOut, file) < 0);
+  const leftOut = ["services/", ...fast ? ["e2e/", "acceptance/"] : []];
+  const suite = all.filter((file) => placeIn(leftOut, file) < 0)
+    .filter((file) => long || (placeIn(EXTRA, file) >= 0) === extra);
   if (paths.length === 0) return suite;
   return paths.map((path) => relative(".", path)).flatMap((path) => {
     const found = (path === "tests" ? suite : all)

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { test } from "node:test";
 import { git, tempDir } from "../helpers/git.ts";
+import { needs } from "../helpers/groups.ts";
 
 // The demo starts its own binary again, so the kernel must know to hand arm64 programs to qemu.
 // A user namespace has its own table of such rules, which leaves the machine's table unchanged.
@@ -12,6 +13,7 @@ const WITH_QEMU = 'mount -t binfmt_misc none "$0" && printf %s "$1" > "$0/regist
   'exec "$@"';
 
 test("the arm64 binary runs the demo", { timeout: 900_000 }, () => {
+  needs("namespaces");
   const binary = execFileSync("./compile.sh", ["--target", "linux-arm64"], { encoding: "utf8" })
     .trim();
   const ARM64 = 0xb7;

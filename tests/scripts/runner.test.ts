@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
-import { relative } from "node:path";
+import { relative, resolve } from "node:path";
 import { test } from "node:test";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
-import { LONG_ONLY, ON_DISK, plan, UNDER_DENO } from "../../scripts/test/plan.ts";
+import { EXTRA, ON_DISK, plan, UNDER_DENO } from "../../scripts/test/plan.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const files = (selection) =>
   plan({ paths: [], long: false, fast: false, ...selection }).map(({ file }) => file);
 
-function run(body, runtime = "bun") {
+function run(body, runtime = "bun", options = {}) {
   const scratch = tempDir();
   write(scratch, "one.test.ts", `import { test } from "node:test";\n${body}`);
   const file = relative(".", `${scratch}/one.test.ts`);
-  return testJob({ file, runtime, disk: false }, { scratch, long: false }).run();
+  return testJob({ file, runtime, disk: false }, { scratch, long: false, ...options }).run();
 }
 
 for (const runtime of ["bun", "deno"]) {
@@ -27,6 +27,15 @@ for (const runtime of ["bun", "deno"]) {
     assert.equal(passed, 1);
     assert.deepEqual(failures.map((text) => text.split("\n")[0]).sort(), ["bad", "left out"]);
   });
+
+  test(`a group that cannot run is named, and fails only on demand, under ${runtime}`, async () => {
+    const body = `import { needs } from "${resolve("tests/helpers/groups.ts")}";
+      test("old", () => { process.env.GIT_DIR = "/nonexistent"; needs("history"); });`;
+    const { passed, failures, notRun } = await run(body, runtime);
+    assert.deepEqual([passed, failures], [0, []]);
+    assert.deepEqual(notRun, ["history (this checkout lacks the commit of version 0.2.0)"]);
+    assert.equal((await run(body, runtime, { allGroups: true })).failures.length, 1);
+  });
 }
 
 test("a file that crashes or has no tests counts as one failure", async () => {
@@ -37,15 +46,15 @@ test("a file that crashes or has no tests counts as one failure", async () => {
 
 test("the lists of the plan name tests that exist", () => {
   const all = files({ long: true });
-  for (const start of [...UNDER_DENO, ...ON_DISK, ...LONG_ONLY]) {
+  for (const start of [...UNDER_DENO, ...ON_DISK, ...EXTRA]) {
     assert.ok(all.some((file) => file.startsWith(`tests/${start}`)), start);
   }
 });
 
-test("only the long suite runs tests/long/, and a wrong path is an error", () => {
+test("each file is either quick or extra, and a wrong path is an error", () => {
   const isLong = (file) => file.startsWith("tests/long/");
   assert.ok(!files({}).some(isLong));
-  assert.ok(files({ long: true }).some(isLong));
+  assert.deepEqual([...files({}), ...files({ extra: true })].sort(), files({ long: true }).sort());
   assert.throws(() => files({ paths: ["tests/missing"] }), /no test file/);
 });
 

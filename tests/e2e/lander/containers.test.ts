@@ -15,8 +15,7 @@ import { checkLaws, leftovers } from "../harness/laws.ts";
 import { makeOrigin, type TestOrigin, verifyCommand } from "../harness/origin.ts";
 import { scenario, sleep } from "../harness/scenario.ts";
 
-const [unshare, ...flags] = contained();
-const wrapper = [`/usr/bin/${unshare}`, ...flags];
+const container = () => ["/usr/bin/unshare", ...contained().slice(1)];
 
 const refLocks = (origin: TestOrigin) =>
   leftovers(origin.dir).filter((path) => path.endsWith(".lock") && !path.endsWith(".agentq.lock"));
@@ -43,11 +42,15 @@ scenario("after SIGKILL at a durable call of submit, another container can submi
   let locks = 0;
   for (const place of sampleUntil(spread(places, 24), 2, () => kills > 10 && locks > 0)) {
     freshCommit(victim);
-    const killed = await killAtCall(anew(victim), ["submit", "--no-wait"], place, { wrapper });
+    const killed = await killAtCall(anew(victim), ["submit", "--no-wait"], place, {
+      wrapper: container(),
+    });
     if (killed.status !== 0) kills++;
     if (refLocks(origin).length > 0) locks++;
     freshCommit(rescuer);
-    const { outcome } = await runJson(anew(rescuer), ["submit", "--no-wait"], 0, { wrapper });
+    const { outcome } = await runJson(anew(rescuer), ["submit", "--no-wait"], 0, {
+      wrapper: container(),
+    });
     assert.equal(outcome, "queued", `after a kill at ${place.call} ${place.nth}`);
     assert.deepEqual(refLocks(origin), [], `after a kill at ${place.call} ${place.nth}`);
   }
@@ -73,16 +76,18 @@ scenario("an outbox lock left by a killed container does not block the next one"
     for (const place of sampleUntil(spread(places, 28), 3, () => held.length > 1)) {
       if (!found) rmSync(agent.state, { recursive: true, force: true });
       freshCommit(agent);
-      await killAtCall(agent, ["submit", "--no-wait"], place, { wrapper });
+      await killAtCall(agent, ["submit", "--no-wait"], place, { wrapper: container() });
       const where = `${place.call} ${place.nth}`;
       if (transfer().includes(".state-transfer.lock")) held.push(where);
       freshCommit(agent);
-      const { outcome } = await runJson(agent, ["submit", "--no-wait"], 0, { wrapper });
+      const { outcome } = await runJson(agent, ["submit", "--no-wait"], 0, {
+        wrapper: container(),
+      });
       assert.equal(outcome, "queued", `after a kill at ${where}`);
     }
     assert.ok(held.length > 1, `only a kill at ${held} left the lock`);
     const gc = ["store", "gc", "--store", join(agent.state, "submissions")];
-    await runJson(agent, gc, 0, { wrapper });
+    await runJson(agent, gc, 0, { wrapper: container() });
     assert.deepEqual(transfer(), []);
   }
 });
@@ -108,11 +113,11 @@ scenario(
     // The clone is written in the last calls of the submit.
     for (const place of sampleUntil(places.slice(-26), 3, () => locks > 0)) {
       restore();
-      await killAtCall(anew(agent), ["submit"], place, { wrapper });
+      await killAtCall(anew(agent), ["submit"], place, { wrapper: container() });
       // A merge that is already in progress is for the user to finish.
       if (existsSync(join(agent.dir, ".git/MERGE_HEAD"))) continue;
       if (lstatSync(lock, { throwIfNoEntry: false })) locks++;
-      const { json } = await run(anew(agent), ["submit", "--json"], { wrapper });
+      const { json } = await run(anew(agent), ["submit", "--json"], { wrapper: container() });
       const where = `after a kill at ${place.call} ${place.nth}`;
       // A merge that lacked only MERGE_HEAD is completed, then reported as in progress.
       const said = json.outcome ?? json.error.code;
@@ -136,7 +141,7 @@ scenario(
     const landed = fleet.map(async (agent) => {
       for (let round = 0; round < ROUNDS; round++) {
         freshCommit(agent);
-        const { outcome } = await runJson(agent, ["submit"], 0, { wrapper });
+        const { outcome } = await runJson(agent, ["submit"], 0, { wrapper: container() });
         assert.equal(outcome, "landed");
       }
     });
@@ -144,7 +149,7 @@ scenario(
     const killed = victims.map(async (agent) => {
       for (let round = 0; busy > 0; round++) {
         freshCommit(agent);
-        const running = start(anew(agent), ["submit"], { wrapper });
+        const running = start(anew(agent), ["submit"], { wrapper: container() });
         await sleep(40 + Math.random() * 200);
         // This kills every process in the container.
         running.kill("SIGKILL");
@@ -154,10 +159,10 @@ scenario(
     await Promise.all([...landed, ...killed]);
     const last = makeAgent(origin);
     freshCommit(last);
-    assert.equal((await runJson(last, ["submit"], 0, { wrapper })).outcome, "landed");
+    assert.equal((await runJson(last, ["submit"], 0, { wrapper: container() })).outcome, "landed");
     for (let i = 0; i < 20 && signs(origin).length > 0; i++) {
       freshCommit(last);
-      await runJson(last, ["submit", "--no-wait"], 0, { wrapper });
+      await runJson(last, ["submit", "--no-wait"], 0, { wrapper: container() });
     }
     assert.deepEqual(signs(origin), []);
     assert.deepEqual(refLocks(origin), []);
@@ -172,7 +177,7 @@ scenario(
 /** Runs in a container of its own, with `clone` mounted at `place` and nothing else different. */
 const mounted = (clone: string, place: string) => ({
   wrapper: [
-    ...wrapper,
+    ...container(),
     "/bin/sh",
     "-c",
     '/usr/bin/mount --bind "$0" "$1" && cd "$1" && shift && exec "$@"',
@@ -239,7 +244,7 @@ for (const command of [["submit"], ["land"], ["flush"]]) {
         const mount = `/usr/bin/mount --bind '${origins[i].dir}' '${at}' && `;
         const enter = '/usr/bin/mount --bind "$0" "$1" && cd "$1" && shift && exec "$@"';
         const script = (isThere ? mount : "") + enter;
-        return { wrapper: [...wrapper, "/bin/sh", "-c", script, clone!, ...rest] };
+        return { wrapper: [...container(), "/bin/sh", "-c", script, clone!, ...rest] };
       };
       await runJson(both, ["submit", "--no-wait", "--offline"], 0, inside(0, false));
       const code = command[0] === "flush" ? 2 : 0;
