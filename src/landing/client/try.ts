@@ -13,6 +13,7 @@ import { landerOptionsOf } from "./lander-setup.ts";
 import { type Call, flag, landerOptions } from "./options.ts";
 import { findReplaced } from "./rewrites/mod.ts";
 import { openSession, workingRepository } from "./session.ts";
+import { assertBranchIsClear } from "./tickets/branch.ts";
 
 export const OPTIONS = z.extend(
   z.pick(requestOptions, {
@@ -37,6 +38,7 @@ export async function run(
   const session = await openSession(context, { cached: true });
   const { queue, snapshot } = session;
   const { tip } = snapshot;
+  await assertBranchIsClear(context, queue);
   await assertBranchExists(queue, snapshot, signal);
   let { origin } = session;
   const repository = await workingRepository(context, origin, await origin.shallow?.(signal));
