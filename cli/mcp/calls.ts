@@ -37,7 +37,7 @@ export function createCaller(limit: number, chooseWorktree: WorktreeChooser): Ca
   const inProgress = new Map<string, Work>();
 
   function start(key: string, tool: Tool, input: Input, worktree: Worktree): Work {
-    const { repo, ...own } = input;
+    const { repo, branch, ...own } = input;
     const abort = new AbortController();
     const waiters = new Set<AbortSignal>();
     const remarks: Remarks = { repo: worktree.path, warnings: [...worktree.warnings], notices: [] };
@@ -46,6 +46,7 @@ export function createCaller(limit: number, chooseWorktree: WorktreeChooser): Ca
       tool.paged ? fitPage(document, tool.paged, offset) : fit(document);
     const result = tool.run(own, limit * WAIT_SHARE, {
       repo: repo === undefined ? undefined : worktree.path!,
+      branch: branch as string | undefined,
       signal: abort.signal,
       onProgress({ kind, text }) {
         if (kind === "line") remarks.notices.push(text);

@@ -108,8 +108,8 @@ scenario("every command in the instructions does what they say", async () => {
   await follow(ada, "agentq doctor");
 
   // The tests of hosts land pull requests. This origin has none.
-  const { error } = await follow(ada, "agentq submit --pr N --wait-timeout 60", 64);
-  assert.match(error.message + error.hint, /host/);
+  const { error } = await follow(ada, "agentq submit --pr N --wait-timeout 60", 2);
+  assert.equal(error.code, "host-unsupported");
 
   assert.deepEqual(followed, TAUGHT);
   assert.equal(git(origin.path, "log", "--merges", "main"), "");

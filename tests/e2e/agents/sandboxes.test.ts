@@ -59,7 +59,7 @@ overOne("https", "with a read-only .git too, committed work is tried and lands",
   assert.equal((await runJson(agent, ["submit"], 2, box)).error.code, "state-unavailable");
   fs.rmdirSync(state);
   await runJson(agent, ["try"], 0, box);
-  await runJson(agent, ["submit"], 0, box);
+  await runJson(agent, ["submit", "-m", "Committed already"], 0, box);
   assert.equal(git(origin.dir, "ls-tree", "--name-only", "main"), "added\nagentq.json\ntheirs");
   assert.equal(typeof (await runJson(agent, ["show", "0", "--log"], 0, box)).log, "string");
 });

@@ -63,8 +63,12 @@ scenario("a landing, then a conflict that is resolved without git", async () => 
     });
     assert.match((await call("show", { ticket: 0, log: true })).log, /noise/);
     assert.equal((await call("status")).next, 1);
+    assert.equal((await call("status", { branch: "release" })).next, 0);
   }, { versionNegotiation: { mode: "auto" } });
-  await withServer(second, [], async (call) => {
+  await withServer(second, ["--branch", "main"], async (call, client) => {
+    assert.ok(
+      (await client.callTool({ name: "status", arguments: { branch: "release" } })).isError,
+    );
     write(second.dir, "file", "second\n");
     const refused = await call("submit", { message: "Change it too" });
     assert.deepEqual([refused.reason, refused.files], ["merge refused", ["file"]]);
