@@ -63,10 +63,11 @@ test("a landing that is partly undone and partly replaced gets a warning", () =>
   assert.deepEqual(judgeOn([old, landed], { ...landed, config: candidate.config }), { ok: true });
 });
 
-test("only a message that says so makes a commit a revert", () => {
+test("a message that mentions a revert turns the refusal into a warning", () => {
   const saying = ["fix(ui): revert L1", "Undo\n\nThis reverts commit 1", "L1 is reverted"];
   for (const message of saying) {
-    assert.deepEqual(judgeOn([before, after], stale, message), { ok: true }, message);
+    const verdict = judgeOn([before, after], stale, message);
+    assert.match(verdict.ok && verdict.warnings![0] || "", /^f, g: allowed because/, message);
   }
   for (const message of ["Add a revert button to the cart", "feat: add revert()"]) {
     refusal(judgeOn([before, after], stale, message));
@@ -79,9 +80,23 @@ test("a candidate that only undoes a landing passes, with a warning unless it sa
   assert.deepEqual(judgeOn([before, after], before, "Revert L1"), { ok: true });
 });
 
+test("a recorded landing is protected behind the second parent of a merge", () => {
+  const { commit, judge } = history();
+  const root = commit(before);
+  const first = commit(after, [root]);
+  const second = commit({ ...after, h: "h\n" }, [first]);
+  const others = { h: "h\n", i: "i\n" };
+  const tip = commit({ ...after, ...others }, [commit({ ...before, i: "i\n" }, [root]), second]);
+  const candidate = commit({ ...stale, ...others }, [tip]);
+  const earlier = [{ tip: first, landed: second }, { tip: root, landed: first }];
+  // The merge was pushed directly, or it landed as a fast-forward.
+  for (const landings of [earlier, [{ tip: second, landed: tip }, ...earlier]]) {
+    assert.deepEqual(refusal(judge(tip, candidate, { landings })).files, ["f", "g"]);
+  }
+});
+
 const body = numbered("body", 4);
 const passing: Record<string, Parameters<typeof judgeOn>> = {
-  "a commit that says it is a revert": [[before, after], stale, 'Revert "L1"'],
   "a deletion that is undone in part": [
     [{ f: `a\n${body}b\n` }, { f: body }],
     { f: `a\n${body}`, own: "own\n" },
