@@ -5,6 +5,7 @@
  *   enqueue+dequeue+ack, one message     at most 1.25× the plainest correct loop's time
  *   batches of 100                       at least 5× one at a time, per message
  *   dequeue+ack with 100, 10,000 and 1,000,000 pending     flat
+ *   the same with none and with 100,000 delayed            flat
  *   beside plainjob, liteque (SQLite), bullmq (Redis)      ahead, step by step and as workers
  *
  * "Step by step" calls enqueue, dequeue and ack one after the other. A worker is what programs run: each
@@ -21,7 +22,7 @@
  * for the others `npm ci --prefix bench/rivals --ignore-scripts`; without them those lines are left out,
  * with a word.
  *
- * Usage: bun bench/queuefs.ts [ROUNDS [WORD]]. WORD: only comparisons with that in their titles. Set TMPDIR
+ * Usage: bun bench/queuefs.ts [ROUNDS [PATTERN]]. Runs only comparisons whose titles match. Set TMPDIR
  * to choose the disk.
  */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
@@ -39,7 +40,7 @@ import { startWorker } from "../src/queuefs/worker.ts";
 import { BATCH, bullmq, liteque, PAYLOAD, plainjob, type Subject, TEXT } from "./queuefs-rivals.ts";
 
 const rounds = Number(process.argv[2] ?? 31);
-const only = process.argv[3] ?? "";
+const only = new RegExp(process.argv[3] ?? "");
 const work = fs.mkdtempSync(join(tmpdir(), "agentq-bench-"));
 const CYCLES = 50;
 const owner = workerOwner();
@@ -86,7 +87,8 @@ function plainSqlite(): Subject {
     "INSERT INTO m (queue, message, data, status) VALUES (?, ?, ?, 'pending')",
   );
   const take = db.prepare(`UPDATE m SET status = 'processing', started = ? WHERE id =
-    (SELECT id FROM m WHERE queue = ? AND status = 'pending' ORDER BY id LIMIT 1) RETURNING id, message, data`);
+    (SELECT id FROM m WHERE queue = CAST(? AS TEXT) AND status = 'pending' ORDER BY id LIMIT 1)
+    RETURNING id, message, data`);
   const remove = db.prepare("DELETE FROM m WHERE id = ?");
   return (count) => {
     for (let i = 0; i < count; i++) {
@@ -164,7 +166,7 @@ async function compare(
   target: string,
   turns = 10,
 ): Promise<void> {
-  if (!title.includes(only)) return;
+  if (!only.test(title)) return;
   const names = Object.keys(subjects);
   const times = new Map<string, number[]>(names.map((name) => [name, []]));
   for (const name of names) await time(subjects[name]![0], subjects[name]![1]); // Warm.
@@ -188,7 +190,10 @@ async function compare(
   console.log(`${title} (load average ${load})\n  ${line.join(" · ")}\n  held to: ${target}`);
 }
 
-const SIZES = [100, 10_000, 1_000_000];
+const BACKLOGS = [
+  { state: "pending", sizes: [100, 10_000, 1_000_000], delayMs: 0 },
+  { state: "delayed", sizes: [0, 100_000], delayMs: 86_400_000 },
+];
 
 /**
  * Fills a queue to each size, in a place of its own, waits until nothing of that is still being
@@ -196,20 +201,21 @@ const SIZES = [100, 10_000, 1_000_000];
  */
 async function flat(
   name: string,
+  { state, sizes, delayMs }: typeof BACKLOGS[number],
   open: (size: number) => Promise<QueueBackend>,
   settle: () => Promise<void>,
 ): Promise<void> {
-  const title = `${name} by messages pending: enqueue+dequeue+ack`;
-  if (!title.includes(only)) return;
+  const title = `${name} by messages ${state}: enqueue+dequeue+ack`;
+  if (!only.test(title)) return;
   const subjects: Record<string, [Subject, number]> = {};
   const backends: QueueBackend[] = [];
-  for (const size of SIZES) {
+  for (const size of sizes) {
     const backend = await open(size);
     backends.push(backend);
     await backend.create("q");
     for (let pending = 0; pending < size;) {
       const count = Math.min(1000, size - pending);
-      await backend.enqueue("q", Array.from({ length: count }, () => ({ data: PAYLOAD })));
+      await backend.enqueue("q", Array.from({ length: count }, () => ({ data: PAYLOAD, delayMs })));
       pending += count;
     }
     subjects[size.toLocaleString("en")] = [agentq(backend, "q"), CYCLES];
@@ -293,11 +299,14 @@ try {
     );
   }
   await sqlite.close();
-  await flat(
-    "sqlite",
-    (size) => openBackend(`sqlite:${join(work, `deep-${size}.db`)}`, { create: true }),
-    async () => void spawnSync("sync", ["-f", work]),
-  );
+  for (const backlog of BACKLOGS) {
+    await flat(
+      "sqlite",
+      backlog,
+      (size) => openBackend(`sqlite:${join(work, `deep-${size}.db`)}`, { create: true }),
+      async () => void spawnSync("sync", ["-f", work]),
+    );
+  }
 
   for (const sync of ["always", "everysec"]) {
     const port = await startRedis(sync);
@@ -356,11 +365,14 @@ try {
     await redis.close();
     client.disconnect();
   }
-  await flat(
-    "redis",
-    async () => openBackend(`redis://127.0.0.1:${await startRedis("everysec")}?timeout=60000`),
-    () => new Promise((resolve) => setTimeout(resolve, 5000)),
-  );
+  for (const backlog of BACKLOGS) {
+    await flat(
+      "redis",
+      backlog,
+      async () => openBackend(`redis://127.0.0.1:${await startRedis("everysec")}?timeout=60000`),
+      () => new Promise((resolve) => setTimeout(resolve, 5000)),
+    );
+  }
 } finally {
   for (const child of children) child.kill("SIGKILL");
   fs.rmSync(work, { recursive: true, force: true });

@@ -16,6 +16,8 @@ export type ControlName = typeof CONTROL_NAMES[number];
 
 const SEGMENT = /^[A-Za-z0-9_-](?:[A-Za-z0-9._-]{0,98}[A-Za-z0-9_-])?$/;
 const MAX_SEGMENTS = 8;
+/** Every call of a backend checks the name, and most programs use a single queue. */
+let lastValidName = "jobs";
 
 export function isControlName(name: string): name is ControlName {
   return (CONTROL_NAMES as readonly string[]).includes(name);
@@ -27,6 +29,7 @@ export function isControlName(name: string): name is ControlName {
  * `queue-name-invalid`.
  */
 export function checkQueueName(name: string): string {
+  if (name === lastValidName) return name;
   const problem = queueNameProblem(name);
   if (problem !== null) {
     throw new AgentqError(
@@ -34,7 +37,7 @@ export function checkQueueName(name: string): string {
       `invalid queue name ${quoted(String(name))}: ${problem}`,
     );
   }
-  return name;
+  return lastValidName = name;
 }
 
 /** True for a name that {@link checkQueueName} accepts. */

@@ -10,6 +10,7 @@ import { openBackend } from "../../src/queuefs/open.ts";
 import { workerOwner } from "../../src/queuefs/owner.ts";
 import { tempDir } from "../helpers/git.ts";
 import { bytes, startRedis } from "./helpers/redis.ts";
+import { DUE_ROWS } from "../../src/queuefs/backends/sqlite/delays.ts";
 
 const owner = workerOwner();
 
@@ -30,6 +31,7 @@ test("SQLite finds the next message by its index, at any depth", async () => {
     if (depth > 0) db.exec("ANALYZE"); // Also check the plan with table statistics.
     const statements = [
       [PENDING, ["q", 5, 1], "idx_queue_status (queue_name=? AND status=? AND id>?)"],
+      [`SELECT id ${DUE_ROWS}`, ["q", 5], "agentq_delayed (queue_name=? AND agentq_due<?)"],
       [BLOCKED, ["q", "id"], "idx_queue_message_id (queue_name=? AND message_id=?)"],
     ] as const;
     for (const [statement, values, index] of statements) {

@@ -1,12 +1,11 @@
 /** Decodes script replies, and encodes receipts as script arguments. */
-import { Buffer } from "node:buffer";
 import * as z from "zod/mini";
 import type { DeadLetter, Delivery, Receipt, Settlement } from "../../contract.ts";
 import { callerPrefix } from "../../owner.ts";
 import { decodeEnvelope, textOf } from "../../payload.ts";
 import type { Argument } from "./call.ts";
 import { ofOtherType } from "./faults.ts";
-import { toMessage } from "../../message.ts";
+import { asBuffer, toMessage } from "../../message.ts";
 
 /** A Redis reply, with bulk strings as bytes. */
 export type Reply = Uint8Array | number | null | Reply[];
@@ -76,7 +75,7 @@ function parseJson(json: string): unknown {
 
 export function text(reply: Reply | undefined): string {
   if (!(reply instanceof Uint8Array)) return String(reply ?? "");
-  return Buffer.from(reply.buffer, reply.byteOffset, reply.byteLength).toString("utf8");
+  return asBuffer(reply).toString("utf8");
 }
 
 /** Splits a flat reply into rows of `width` values. */

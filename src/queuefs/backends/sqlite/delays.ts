@@ -5,11 +5,15 @@
 import { PROMOTION_BATCH } from "../shared.ts";
 import type { Database } from "./database.ts";
 
-/** Selects due rows, earliest first. If another program has used the id meanwhile, the row waits for that message. */
+/**
+ * Selects due rows, earliest first. If another program has used the id meanwhile, the row waits for that message.
+ * The CAST keeps SQLite from compiling the statement again for every call.
+ */
 export const DUE_ROWS = `FROM queue_messages AS d INDEXED BY agentq_delayed
-  WHERE queue_name = ?1 AND agentq_due <= ?2 AND NOT EXISTS (
+  WHERE queue_name = CAST(?1 AS TEXT) AND agentq_due <= ?2 AND NOT EXISTS (
     SELECT 1 FROM queue_messages INDEXED BY idx_queue_message_id
-    WHERE queue_name = ?1 AND message_id = d.message_id AND (status = 'pending' OR id > d.id))
+    WHERE queue_name = d.queue_name AND message_id = d.message_id
+      AND (status = 'pending' OR id > d.id))
   ORDER BY agentq_due, id`;
 const NEXT_DUE = `SELECT id ${DUE_ROWS} LIMIT 1`;
 

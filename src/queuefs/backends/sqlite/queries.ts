@@ -24,12 +24,13 @@ export interface Pending {
 
 /**
  * Selects pending rows. The index is named explicitly because some SQLite versions would scan the table after an
- * ANALYZE that found almost all rows pending.
+ * ANALYZE that found almost all rows pending. Without the CAST and the `+ 0`, the plan would depend on the values of
+ * the parameters, and SQLite would compile the statement again for every call.
  */
 export const PENDING =
   `SELECT id, message_id, CAST(data AS BLOB) AS data, agentq_attempts AS attempts
   FROM queue_messages INDEXED BY idx_queue_status
-  WHERE queue_name = ?1 AND status = 'pending' AND id > ?2 ORDER BY id LIMIT ?3`;
+  WHERE queue_name = CAST(?1 AS TEXT) AND status = 'pending' AND id > ?2 ORDER BY id LIMIT ?3 + 0`;
 export const BLOCKED = `SELECT 1 FROM queue_messages
   WHERE queue_name = ?1 AND message_id = ?2 AND status = 'processing' LIMIT 1`;
 

@@ -69,6 +69,8 @@ end
 local function promote(now, count)
   -- An older version leaves these keys behind when it removes the queue.
   if redis.call('SISMEMBER', names, ARGV[1]) == 0 then return end
+  -- Fail on a key of the wrong type before anything is moved.
+  redis.call('LLEN', pending)
   local limit = int(math.min(count, 1e9) + ${PROMOTION_BATCH})
   for _, id in ipairs(redis.call('ZRANGEBYSCORE', delayed, '-inf', int(now), 'LIMIT', '0', limit)) do
     local payload, attempts, older = read_delayed(id)

@@ -126,7 +126,7 @@ end
 export const DEQUEUE = queueScript(
   "dequeue",
   `${take} ${noQueueUnless("taken > 0")} return answer`,
-  { asksItself: true },
+  { asksItself: true, unprobed: ["deliveries", "pending", "delayedData"] },
 );
 
 /** Like DEQUEUE, but also writes the owner's heartbeat. ARGV[5] is its TTL in milliseconds. */
@@ -137,7 +137,7 @@ ${take} ${noQueueUnless("taken > 0")}
 if taken > 0 then keep_alive(owner, ARGV[5]) end
 return answer
 `,
-  { asksItself: true },
+  { asksItself: true, unprobed: ["deliveries", "pending", "delayedData"] },
 );
 
 /** Lua fragment that acks `id` with the receipt that ends at ARGV[i + 2]. Sets `outcome` to 1 or 0. */
@@ -165,7 +165,7 @@ ${noQueueUnless("any")}
 if not any then masters_word() end
 return answer
 `,
-  { asksItself: true },
+  { asksItself: true, unprobed: ["deliveries", "processing"] },
 );
 
 /**
@@ -175,6 +175,7 @@ return answer
 export const ACK_DEQUEUE = queueScript(
   "ack and dequeue",
   `
+if any_delayed then redis.call('HEXISTS', delayed_data, '') end
 local outcomes, any = {}, false
 for i = 6, #ARGV, 3 do
   local id = ARGV[i]
@@ -186,7 +187,7 @@ ${take} ${noQueueUnless("any or taken > 0")}
 if taken > 0 then keep_alive(owner, ARGV[5]) end
 return { outcomes, answer }
 `,
-  { asksItself: true },
+  { asksItself: true, unprobed: ["deliveries", "delayedData"] },
 );
 
 /**

@@ -24,12 +24,13 @@ export interface Script {
 
 /**
  * Builds a script for one queue, which fails with NOQUEUE if the queue is not registered. With `asksItself`, the body
- * makes that check, and can skip it when it finds a message.
+ * makes that check, and can skip it when it finds a message. The `unprobed` keys need no type check, because the body
+ * uses each of them before it changes anything, or not at all.
  */
 export function queueScript(
   name: string,
   body: string,
-  { readOnly = false, asksItself = false } = {},
+  { readOnly = false, asksItself = false, unprobed = [] as readonly (keyof RedisKeys)[] } = {},
 ): Script {
   const first = asksItself ? "" : REQUIRE;
   const plainly = (text: string) => text.replace(/^\s*--.*\n/gm, "");
@@ -37,7 +38,9 @@ export function queueScript(
   const keys = (Object.keys(VARIABLES) as (keyof RedisKeys)[]).filter((key) =>
     uses(library + first + own, VARIABLES[key])
   );
-  const types = readOnly ? "" : keys.map((key) => TYPE_ASKED[key] ?? "").join("");
+  const types = readOnly
+    ? ""
+    : keys.filter((key) => !unprobed.includes(key)).map((key) => TYPE_ASKED[key] ?? "").join("");
   const source = `${library}${first}${types}${own}`;
   const heads = keys.map((key) => VARIABLES[key]);
   const head = `local ${heads.join(", ")} = ${keys.map((_, i) => `KEYS[${i + 1}]`).join(", ")}\n`;
