@@ -122,7 +122,7 @@ function upstreamOf(context: Context): string | null {
  */
 export async function assertBranchIsClear(
   context: Context,
-  { origin, names }: Queue,
+  { origin, names }: Pick<Queue, "origin" | "names">,
 ): Promise<void> {
   const upstream = upstreamOf(context);
   if (upstream === null || upstream === names.branchName) return;
