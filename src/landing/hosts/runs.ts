@@ -32,6 +32,7 @@ export function createRuns(
   const controls = new Map<Oid, Watch>();
   /** Refs that belong to somebody else or cannot be deleted. */
   const ignored = new Set<string>();
+  const seenOpen = new WeakSet<Staged>();
   let listDue = -Infinity;
   const unread = (): Watch => ({ reports: [], round: LATE_ROUND, due: -Infinity });
 
@@ -70,6 +71,14 @@ export function createRuns(
     );
     const report = `${status.report}\nPull request: ${oneLine(pull.url)}`.trimStart();
     return { ...status, report, commit, startedAt };
+  }
+
+  /** A push needs an open pull request, so each is read once when it passes. A publisher reopens by itself. */
+  async function wasClosed(run: Staged, signal: AbortSignal): Promise<boolean> {
+    if (host.fastForward || run.inPlace || seenOpen.has(run)) return false;
+    if ((await host.pull(run.pull.number, signal))?.state === "closed") return true;
+    seenOpen.add(run);
+    return false;
   }
 
   async function remove(staged: StageRef, signal: AbortSignal): Promise<void> {
@@ -121,7 +130,11 @@ export function createRuns(
     async poll(signal) {
       if (clock.monotonic() >= listDue) await discover(signal);
       const found: HostedRun[] = [];
-      for (const run of runs.values()) found.push(await describe(run, signal));
+      for (const run of runs.values()) {
+        const described = await describe(run, signal);
+        if (described.state === "passed" && await wasClosed(run, signal)) await remove(run, signal);
+        else found.push(described);
+      }
       return found;
     },
     async cancel({ commit }, signal) {

@@ -1,0 +1,123 @@
+/** GitHub Enterprise Server with a ruleset. Replies have only some of the fields in its OpenAPI description. */
+import * as z from "zod";
+import {
+  type Answer,
+  type Dialect,
+  type FakePull,
+  type FakeState,
+  PAGED,
+  type Route,
+} from "./fake-host.ts";
+import { jobUrl } from "./hosted-repository.ts";
+
+const REPO = "/api/v3/repos/acme/app";
+const NOT_FOUND: Answer = [404, { message: "Not Found" }];
+
+const pullJson = (pull: FakePull, tip: string) => ({
+  number: pull.number,
+  title: pull.title,
+  body: pull.body || null,
+  html_url: `https://github.example/acme/app/pull/${pull.number}`,
+  state: pull.state === "open" ? "open" : "closed",
+  merged_at: pull.state === "merged" ? pull.createdAt : null,
+  draft: false,
+  base: { ref: "main", sha: tip, repo: { id: 1 } },
+  head: { ref: pull.source, sha: pull.head, repo: { id: 1 } },
+  created_at: pull.createdAt,
+});
+
+function rules({ protection, canFastForward }: FakeState): object[] {
+  if (protection === null) return [];
+  const approvals = protection.approvals ?? 0;
+  return [
+    { type: "pull_request", parameters: { required_approving_review_count: approvals } },
+    { type: "required_status_checks", parameters: { required_status_checks: [{ context: "ci" }] } },
+    ...canFastForward ? [] : [{ type: "merge_queue" }],
+  ].map((rule) => ({ ...rule, ruleset_id: 7 }));
+}
+
+function routes(state: FakeState): Route[] {
+  const json = (pull: FakePull) => pullJson(pull, state.resolve("main"));
+  const invalid = (
+    message: string,
+  ): Answer => [422, { message: "Validation Failed", errors: [{ code: "custom", message }] }];
+  const text = z.string();
+  const main = z.literal("main");
+  const variables = z.looseObject({ owner: z.literal("acme"), name: z.literal("app") });
+  // The job `ci` is a check run, and all others are commit statuses.
+  return [
+    [`GET ${REPO}/branches/main`, {}, () => [200, {
+      protection: { required_status_checks: { enforcement_level: "off", contexts: [] } },
+    }]],
+    [`GET ${REPO}/rules/branches/main`, PAGED, ({ page }) => [200, page(rules(state))]],
+    [`GET ${REPO}/rulesets/7`, {}, () => [200, {
+      current_user_can_bypass: state.protection?.exempt ? "always" : "never",
+    }]],
+    [`GET ${REPO}/commits/*/check-runs`, PAGED, ({ id, page }) => {
+      if (!state.resolve(id)) return [422, { message: `No commit found for SHA: ${id}` }];
+      const runs = state.jobs.filter(({ commit, name }) => commit === id && name === "ci")
+        .reverse();
+      const check_runs = page(runs).map((job) => ({
+        id: job.id,
+        name: job.name,
+        html_url: jobUrl(job.name),
+        conclusion: job.state === "pending" ? null : job.state,
+        completed_at: job.state === "pending" ? null : job.at,
+      }));
+      return [200, { total_count: runs.length, check_runs }];
+    }],
+    [`GET ${REPO}/commits/*/status`, PAGED, ({ id, page }) => {
+      const statuses = page(state.newestJobs(id).filter(({ name }) => name !== "ci")).map((
+        job,
+      ) => ({
+        context: job.name,
+        state: job.state,
+        target_url: jobUrl(job.name),
+        updated_at: job.at,
+      }));
+      return [200, { statuses }];
+    }],
+    [`GET ${REPO}/pulls`, { ...PAGED, state: text, base: main, head: text }, ({ input, page }) => {
+      const found = state.pulls.filter((pull) =>
+        pull.state === input.state && `acme:${pull.source}` === input.head
+      );
+      return [200, page(found).map(json)];
+    }],
+    [`POST ${REPO}/pulls`, { head: text, base: main, title: text, body: text }, ({ input }) => {
+      const pull = state.open(input.head, input.title, input.body);
+      if (pull === "invalid") return invalid(`No commits between main and ${input.head}`);
+      return pull === "duplicate" ? invalid("A pull request already exists") : [201, json(pull)];
+    }],
+    [`GET ${REPO}/pulls/*`, {}, ({ id }) => {
+      const pull = state.pulls[Number(id) - 1];
+      return pull ? [200, json(pull)] : NOT_FOUND;
+    }],
+    [`PATCH ${REPO}/pulls/*`, { state: z.literal("closed") }, ({ id }) => {
+      const pull = state.pulls[Number(id) - 1];
+      if (pull.state === "merged") return invalid("The pull request is merged");
+      pull.state = "closed";
+      return [200, json(pull)];
+    }],
+    ["POST /api/graphql", { query: text, variables }, ({ input }) => {
+      if (input.query.includes("refUpdateRule")) {
+        return [200, { data: { repository: { ref: { refUpdateRule: null } } } }];
+      }
+      const pull = state.pulls[Number(variables.parse(input.variables).number) - 1];
+      const decision = state.lacksApproval(pull) ? "REVIEW_REQUIRED" : "APPROVED";
+      const pullRequest = {
+        reviewDecision: state.protection?.approvals ? decision : null,
+        latestOpinionatedReviews: { nodes: pull.isApproved ? [{ state: "APPROVED" }] : [] },
+      };
+      return [200, { data: { repository: { pullRequest } } }];
+    }],
+  ];
+}
+
+export const github: Dialect = {
+  kind: "github",
+  headers: { "x-github-request-id": "1" },
+  unauthorized: { message: "Bad credentials" },
+  forbidden: { message: "Resource not accessible by integration" },
+  acceptsGreenPush: true,
+  routes,
+};

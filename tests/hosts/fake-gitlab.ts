@@ -1,0 +1,130 @@
+/** GitLab Premium. Replies have only some of the fields in its OpenAPI description. */
+import * as z from "zod";
+import { git } from "../helpers/git.ts";
+import { type Dialect, type FakePull, type FakeState, PAGED, type Route } from "./fake-host.ts";
+import { jobUrl } from "./hosted-repository.ts";
+
+const PROJECT = "/api/v4/projects/acme%2Fapp";
+const PULLS = `${PROJECT}/merge_requests`;
+const STATUS = { pending: "running", success: "success", failure: "failed", skipped: "skipped" };
+
+const pullJson = (pull: FakePull) => ({
+  iid: pull.number,
+  title: pull.title,
+  description: pull.body || null,
+  web_url: `https://gitlab.example/acme/app/-/merge_requests/${pull.number}`,
+  state: pull.state === "open" ? "opened" : pull.state,
+  draft: false,
+  target_branch: "main",
+  source_branch: pull.source,
+  target_project_id: 1,
+  source_project_id: 1,
+  sha: pull.head,
+  created_at: pull.createdAt,
+});
+
+function routes(state: FakeState): Route[] {
+  const pullOf = (id: string): FakePull => state.pulls[Number(id) - 1];
+  /** A merge request keeps the pipeline of an earlier head until its new head has one. */
+  const tested = new Map<number, string>();
+
+  function pipeline(sha: string) {
+    const jobs = state.newestJobs(sha);
+    if (jobs.length === 0) return null;
+    const worst = (["pending", "failure", "success", "skipped"] as const)
+      .find((one) => jobs.some((job) => job.state === one))!;
+    const updated_at = jobs.map(({ at }) => at).sort().at(-1);
+    return { id: jobs[0].id, sha, status: STATUS[worst], web_url: jobUrl("pipeline"), updated_at };
+  }
+
+  function mergeStatus(pull: FakePull): string {
+    if (pull.state !== "open") return "not_open";
+    if (state.lacksApproval(pull)) return "not_approved";
+    if (state.protection && pipeline(pull.head)?.status !== "success") return "ci_must_pass";
+    return state.contains(pull.head, "main") ? "mergeable" : "need_rebase";
+  }
+
+  const text = z.string();
+  const branches = { source_branch: text, target_branch: z.literal("main") };
+  const squash = z.literal(false);
+  const newestFirst = { order_by: z.literal("id"), sort: z.literal("desc") };
+  return [
+    [`GET ${PROJECT}`, {}, () => [200, {
+      merge_method: state.canFastForward ? "ff" : "merge",
+      squash_option: "default_on",
+      only_allow_merge_if_pipeline_succeeds: state.protection !== null,
+      automatic_rebase_enabled: false,
+      merge_trains_enabled: false,
+    }]],
+    [`GET ${PROJECT}/repository/branches/main`, {}, () => [200, {
+      protected: state.protection !== null,
+      can_push: state.protection === null || state.protection.exempt === true,
+    }]],
+    [`GET ${PROJECT}/approval_rules`, PAGED, () => [200, [{
+      rule_type: "any_approver",
+      approvals_required: state.protection?.approvals ?? 0,
+      applies_to_all_protected_branches: false,
+      protected_branches: [{ name: "ma*" }],
+    }]]],
+    [`GET ${PROJECT}/pipelines`, { ...PAGED, ...newestFirst, sha: text }, ({ input }) => {
+      return [200, [pipeline(input.sha)].filter(Boolean)];
+    }],
+    [`GET ${PROJECT}/repository/commits/*`, {}, ({ id }) => [200, {
+      parent_ids: git(state.dir, "rev-parse", `${id}^@`).split("\n"),
+    }]],
+    [`GET ${PROJECT}/repository/commits/*/statuses`, PAGED, ({ id, page }) => {
+      const jobs = page(state.newestJobs(id)).map((job) => ({
+        id: job.id,
+        name: job.name,
+        status: STATUS[job.state],
+        target_url: jobUrl(job.name),
+        finished_at: job.state === "pending" ? null : job.at,
+        allow_failure: false,
+      }));
+      return [200, jobs];
+    }],
+    [`GET ${PULLS}`, { ...PAGED, ...branches }, ({ input, page }) => {
+      const found = state.pulls.filter(({ source }) => source === input.source_branch);
+      return [200, page(found).map(pullJson)];
+    }],
+    [`POST ${PULLS}`, { ...branches, title: text, description: text, squash }, ({ input }) => {
+      const pull = state.open(input.source_branch, input.title, input.description);
+      if (pull === "invalid") return [422, { message: ["Source branch is invalid"] }];
+      if (pull === "duplicate") return [409, { message: ["Another open merge request exists"] }];
+      return [201, pullJson(pull)];
+    }],
+    [`GET ${PULLS}/*`, {}, ({ id }) => {
+      const pull = pullOf(id);
+      if (!pull) return [404, { message: "404 Not found" }];
+      if (pipeline(pull.head)) tested.set(pull.number, pull.head);
+      const head_pipeline = pipeline(tested.get(pull.number) ?? "");
+      return [200, { ...pullJson(pull), detailed_merge_status: mergeStatus(pull), head_pipeline }];
+    }],
+    [`PUT ${PULLS}/*`, { state_event: z.literal("close") }, ({ id }) => {
+      if (pullOf(id).state === "open") pullOf(id).state = "closed";
+      return [200, pullJson(pullOf(id))];
+    }],
+    [`GET ${PULLS}/*/approvals`, {}, ({ id }) => [200, {
+      approvals_required: state.protection?.approvals ?? 0,
+      approvals_left: Number(state.lacksApproval(pullOf(id))),
+    }]],
+    [`PUT ${PULLS}/*/merge`, { sha: text, squash }, ({ id, input }) => {
+      const pull = pullOf(id);
+      if (!state.canFastForward) throw new Error("this would have made an untested merge commit");
+      if (mergeStatus(pull) !== "mergeable") return [405, { message: "405 Method Not Allowed" }];
+      if (input.sha !== pull.head) return [409, { message: "SHA does not match HEAD" }];
+      git(state.dir, "update-ref", "refs/heads/main", pull.head);
+      state.followBranches();
+      return [200, pullJson(pull)];
+    }],
+  ];
+}
+
+export const gitlab: Dialect = {
+  kind: "gitlab",
+  headers: {},
+  unauthorized: { message: "401 Unauthorized" },
+  forbidden: { error: "insufficient_scope" },
+  acceptsGreenPush: false,
+  routes,
+};

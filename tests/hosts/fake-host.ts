@@ -1,0 +1,202 @@
+/**
+ * What the GitHub and GitLab fakes share: a real bare repository behind git http-backend, with pull requests,
+ * jobs and branch protection. An unknown route, parameter or field fails the test when the server closes.
+ */
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import * as z from "zod";
+import { type Exchange, serveGit } from "../git/transport-http/server.ts";
+import { git, tempDir, tryGit } from "../helpers/git.ts";
+import type { HostedRepository, JobState, Protection, Pull } from "./hosted-repository.ts";
+
+export interface FakePull extends Pull {
+  readonly createdAt: string;
+  head: string;
+  isApproved: boolean;
+}
+
+export interface FakeJob {
+  readonly id: number;
+  readonly commit: string;
+  readonly name: string;
+  readonly state: JobState;
+  readonly at: string;
+}
+
+export interface Call {
+  /** The path's variable segment, decoded. */
+  readonly id: string;
+  /** The query or the JSON body. */
+  readonly input: Record<string, string>;
+  /** Cuts out the requested page, and links to the next one. */
+  page<T>(items: readonly T[]): T[];
+}
+
+export type Answer = [status: number, body: unknown];
+
+/** A route such as `GET /pulls/*`, the input that it accepts, and its handler. */
+export type Route = [route: string, input: z.ZodRawShape, handle: (call: Call) => Answer];
+
+export interface Dialect {
+  readonly kind: "github" | "gitlab";
+  readonly headers: Record<string, string>;
+  readonly unauthorized: object;
+  readonly forbidden: object;
+  /** Whether the head of a green, approved pull request may be pushed to main. */
+  readonly acceptsGreenPush: boolean;
+  routes(state: FakeState): Route[];
+}
+
+export const PAGED = { page: z.string().optional(), per_page: z.string().optional() };
+
+const now = (): string => new Date().toISOString().replace(/\.\d+/, "");
+
+export class FakeState {
+  readonly pulls: FakePull[] = [];
+  readonly jobs: FakeJob[] = [];
+  protection: Protection | null = null;
+  canFastForward = true;
+  constructor(readonly dir: string) {}
+
+  resolve(name: string): string {
+    return tryGit(this.dir, ["rev-parse", "-q", "--verify", `${name}^{commit}`]).stdout.trim();
+  }
+
+  contains(commit: string, ancestor: string): boolean {
+    return tryGit(this.dir, ["merge-base", "--is-ancestor", ancestor, commit]).status === 0;
+  }
+
+  newestJobs(commit: string): FakeJob[] {
+    const jobs = this.jobs.filter((job) => job.commit === commit);
+    return [...new Map(jobs.map((job) => [job.name, job])).values()];
+  }
+
+  lacksApproval(pull: FakePull): boolean {
+    return (this.protection?.approvals ?? 0) > Number(pull.isApproved);
+  }
+
+  isGreen({ head }: FakePull): boolean {
+    return this.newestJobs(head).some(({ name, state }) => name === "ci" && state === "success");
+  }
+
+  open(source: string, title: string, body: string): FakePull | "invalid" | "duplicate" {
+    if (!this.resolve(source) || this.contains("main", source)) return "invalid";
+    if (this.pulls.some((one) => one.source === source && one.state === "open")) return "duplicate";
+    const fresh = { state: "open", createdAt: now(), head: "", isApproved: false } as const;
+    this.pulls.push({ ...fresh, number: this.pulls.length + 1, source, title, body });
+    this.followBranches();
+    return this.pulls.at(-1)!;
+  }
+
+  /** Does what a host does after a push. */
+  followBranches(): void {
+    for (const pull of this.pulls.filter(({ state }) => state === "open")) {
+      const head = this.resolve(pull.source);
+      if (head && head !== pull.head) {
+        git(this.dir, "update-ref", `refs/pull/${pull.number}/head`, pull.head = head);
+      }
+      if (this.contains("main", pull.head)) pull.state = "merged";
+      else if (!head) pull.state = "closed";
+    }
+  }
+}
+
+const PRE_RECEIVE = `#!/bin/sh
+while read -r old new ref; do
+  if [ -n "$REMOTE_USER" ] && [ "$ref" = refs/heads/main ] && ! grep -qe any -e "$new" pushable; then
+    echo "main is a protected branch" >&2; exit 1
+  fi
+done
+`;
+
+export async function startFake(dialect: Dialect): Promise<HostedRepository> {
+  const root = tempDir();
+  const dir = join(root, "acme/app.git");
+  git(root, "init", "-q", "--bare", "-b", "main", dir);
+  writeFileSync(join(dir, "hooks/pre-receive"), PRE_RECEIVE, { mode: 0o755 });
+  const state = new FakeState(dir);
+  const routes = dialect.routes(state);
+  const server = await serveGit(root, { basic: "agent:write-token" });
+  const mistakes: string[] = [];
+
+  function answer({ method, url, headers, body }: Exchange, out: Record<string, string>): Answer {
+    const { pathname, searchParams } = new URL(url, server.url);
+    const api = dialect.kind === "github" ? /^\/api\/(v3\/|graphql)/ : /^\/api\/v4\//;
+    if (!api.test(pathname)) return [404, { error: "404 Not Found" }];
+    const access = /^Bearer (read|write)-token$/.exec(headers.authorization ?? "")?.[1];
+    if (!access) return [401, dialect.unauthorized];
+    const writes = method !== "GET" && !pathname.endsWith("graphql");
+    if (writes && access === "read") return [403, dialect.forbidden];
+    assert.ok(headers["user-agent"]);
+    if (method !== "GET") assert.equal(headers["content-type"], "application/json");
+    for (const [route, shape, handle] of routes) {
+      const match = new RegExp(`^${route.replace("*", "([^/]+)")}$`).exec(`${method} ${pathname}`);
+      if (!match) continue;
+      const input = method === "GET" ? Object.fromEntries(searchParams) : JSON.parse(`${body}`);
+      z.strictObject(shape).parse(input);
+      const [number, size] = [Number(input.page ?? 1), Math.min(input.per_page ?? 20, 100)];
+      const page: Call["page"] = (items) => {
+        const next = `<${server.url}${pathname}?page=${number + 1}>; rel="next"`;
+        if (items.length > number * size) out.link = next;
+        return items.slice((number - 1) * size, number * size);
+      };
+      state.followBranches();
+      return handle({ id: decodeURIComponent(match[1] ?? ""), input, page });
+    }
+    assert.fail("no such route");
+  }
+
+  function pushable(): string {
+    if (state.protection === null || state.protection.exempt) return "any";
+    if (!dialect.acceptsGreenPush || !state.canFastForward) return "";
+    state.followBranches();
+    return state.pulls
+      .filter((pull) => pull.state === "open" && state.isGreen(pull) && !state.lacksApproval(pull))
+      .map(({ head }) => head).join("\n");
+  }
+
+  server.intercept = (exchange, response) => {
+    if (exchange.url.endsWith("/git-receive-pack")) {
+      writeFileSync(join(dir, "pushable"), pushable());
+    }
+    if (!exchange.url.startsWith("/api/")) return false;
+    const headers: Record<string, string> = { "content-type": "application/json" };
+    try {
+      const [status, body] = answer(exchange, headers);
+      const text = JSON.stringify(body);
+      const etag = `W/"${createHash("sha1").update(text).digest("hex")}"`;
+      if (exchange.headers["if-none-match"] === etag) response.writeHead(304, { etag }).end();
+      else response.writeHead(status, { ...dialect.headers, ...headers, etag }).end(text);
+    } catch (error) {
+      mistakes.push(`${exchange.method} ${exchange.url}: ${error}`);
+      response.writeHead(400).end();
+    }
+    return true;
+  };
+  const { close } = server;
+  server.close = () => close().then(() => assert.deepEqual(mistakes, []));
+
+  const urlWith = (token: string) => `http://agent:${token}@127.0.0.1:${server.port}/acme/app.git`;
+  return {
+    kind: dialect.kind,
+    dir,
+    url: urlWith("write-token"),
+    readOnlyUrl: urlWith("read-token"),
+    ownerUrl: dir,
+    server,
+    protect: async (protection = {}) => void (state.protection = protection),
+    forbidFastForward: async () => void (state.canFastForward = false),
+    async report(commit, result, name = "ci") {
+      state.jobs.push({ id: state.jobs.length + 1, commit, name, state: result, at: now() });
+    },
+    openPull: async (source, title = source) => (state.open(source, title, "") as FakePull).number,
+    closePull: async (number) => void (state.pulls[number - 1].state = "closed"),
+    review: async (number, approves) => void (state.pulls[number - 1].isApproved = approves),
+    async pulls() {
+      state.followBranches();
+      return state.pulls;
+    },
+  };
+}
