@@ -63,7 +63,7 @@ export function sandbox(place: Place): Promise<Caller> {
 /** The server starts in the main working copy, and each call names the agent's own. */
 export async function mcp({ dir, clone, env }: Place): Promise<Caller> {
   const client = new Client({ name: "test", version: "1" });
-  const args = ["mcp", "--wait-timeout", "2"];
+  const args = ["mcp", "--call-timeout", "2"];
   await client.connect(new StdioClientTransport({ command: binary(), args, cwd: clone, env }));
   async function call(name: string, input: object) {
     const result = await client.callTool({ name, arguments: { ...input, repo: dir } });

@@ -32,6 +32,8 @@ export interface LawOptions {
   rewound?: boolean;
   /** Tickets whose verify command isn't the harness's own script. */
   foreignVerify?: boolean;
+  /** One move of the branch may land several tickets. */
+  batches?: boolean;
 }
 
 /** Throws an assertion error that names the first broken law. */
@@ -181,10 +183,10 @@ function checkMoves(
   for (const line of logged) {
     const [from, to] = line.split(" ") as [string, string];
     assert.ok(isAncestor(origin.dir, from, to), `the branch moved ${line}: not a fast-forward`);
-    const ours = moves.some(([tip, landed]) => tip === from && landed === to);
+    const ours = moves.some(([tip, landed]) => (options.batches || tip === from) && landed === to);
     assert.ok(ours || outside.has(to), `the branch moved ${line}: no result says so`);
   }
-  if (options.killed) return;
+  if (options.killed || options.batches) return;
   for (const [tip, landed] of moves) {
     assert.ok(logged.includes(`${tip} ${landed}`), `post-receive saw no move ${tip} ${landed}`);
   }
