@@ -5,7 +5,7 @@ import fs from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { git, tempDir, write } from "../../helpers/git.ts";
-import { agentCommit, binary, makeAgent, run, runJson } from "../harness/agent.ts";
+import { agentCommit, binary, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { overOne } from "../harness/transports.ts";
@@ -72,6 +72,25 @@ scenario("a check that dies with its call is reported, and a longer wait lands",
   assert.match((await wait()).warnings.join(), /killed.*--wait-timeout.*MCP.*land --watch/);
   pass();
   await runJson(agent, ["wait", "0"], 0, sandbox());
+});
+
+scenario("a lander outside the sandbox takes over a check that died with its call", async () => {
+  const { agent, sandbox, runs, pass } = setUp();
+  await runJson(agent, ["submit", "--no-wait"], 0, sandbox());
+  const wait = () => runJson(agent, ["wait", "0", "--wait-timeout", "1"], 3, sandbox());
+  await until("the check to start", async () => await wait() && runs() > 0);
+  const lander = start(agent, ["land", "--watch"]);
+  try {
+    await until("the second run", () => runs() === 2);
+    await wait();
+    pass();
+    await runJson(agent, ["wait", "0"], 0, sandbox());
+    assert.equal(runs(), 2);
+  } finally {
+    pass();
+    lander.kill("SIGTERM");
+    await lander.done;
+  }
 });
 
 scenario("a check outlives a call that was started through the dynamic loader", async () => {

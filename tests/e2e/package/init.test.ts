@@ -7,6 +7,9 @@ import { openClient } from "../../../mod.ts";
 import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
 import { initDocument } from "../../../src/landing/setup/schemas.ts";
 import { git, makeRepo, tempDir, write } from "../../helpers/git.ts";
+import { github } from "../../hosts/fake-github.ts";
+import { startFake } from "../../hosts/fake-host.ts";
+import { agentOf, seed } from "../../hosts/hosted-repository.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -116,6 +119,20 @@ test("the skill has the front matter that the specification requires", async () 
     skill,
     /^---\nname: agentq\ndescription: (?:(?!: | #).){1,1024}\n(?:\w+: .+\n)*---\n/,
   );
+});
+
+scenario("it copies the required checks of a protected branch", async () => {
+  const repository = await startFake(github);
+  seed(repository, null);
+  await repository.protect();
+  const agent = agentOf(repository);
+  const hosted = { host: "github", checks: ["ci"] };
+  const { stdout, stderr } = await run(agent, ["init"]);
+  assert.match(stdout, /^Required on github: ci$/m);
+  assert.equal(stderr, "");
+  assert.deepEqual(JSON.parse(fs.readFileSync(join(agent.dir, "agentq.json"))).verify, [hosted]);
+  write(agent.dir, "agentq.json", '{"verify":["true"]}');
+  assert.ok((await runJson(agent, ["init"])).warnings[0].includes(JSON.stringify(hosted)));
 });
 
 scenario("its files land, and the detected check then refuses a broken commit", async () => {
