@@ -74,7 +74,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "try --allow-protected",
   ]);
   const enqueue = COMMANDS.find(({ path }) => path.join(" ") === "queue enqueue")!;
-  assert.match(commandHelp(enqueue), /only on the command line: --id\.\n/);
+  assert.match(commandHelp(enqueue), /only on the command line: --id, --delay\.\n/);
 });
 
 test("every name in RUN_SETTINGS is the environment variable of a flag", () => {
