@@ -3,6 +3,7 @@ import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import * as workingCopy from "../working-copy/mod.ts";
 import type { OutgoingOptions } from "../working-copy/outgoing.ts";
+import type { UpstreamOptions } from "../working-copy/upstream.ts";
 import { type Call, callback, flag, integer, text } from "./options.ts";
 
 /** Builds a method that passes its document's warnings to `onProgress` and the document to `onResult`. */
@@ -17,6 +18,27 @@ function method<Schema extends z.ZodMiniObject, Document extends { warnings: str
     return document;
   }
   return { OPTIONS, run };
+}
+
+/** Selects the branch as `submit` does, so that a clone never catches up with one that it would not land on. */
+function upstreamOptions(context: Call<unknown>): UpstreamOptions {
+  const { remote, branch, namespace, signal, progress } = context;
+  async function checkBranch(chosen: string): Promise<void> {
+    const { queueNames } = await import("../chain/names.ts");
+    const { assertBranchIsClear } = await import("./tickets/branch.ts");
+    await assertBranchIsClear(context, {
+      origin: await context.origin(),
+      names: queueNames(namespace, chosen),
+    });
+  }
+  return {
+    remote,
+    branch,
+    namespace,
+    signal,
+    onProgress: progress.update,
+    ...(branch === null && { checkBranch }),
+  };
 }
 
 export const clone = method(
@@ -34,12 +56,13 @@ export const diff = method(
     onCommits: callback<OutgoingOptions["onCommits"]>(),
   }),
   async (
-    { repository, origin, remote, branch, namespace, signal },
+    context,
     { outgoing, onPatch, onCommits },
   ) => {
+    const { repository, origin, signal } = context;
     if (!outgoing) return await workingCopy.diff(repository(), { signal, onPatch });
     const { diffOutgoing } = await import("../working-copy/outgoing.ts");
-    const options = { remote, branch, namespace, signal, onPatch, onCommits };
+    const options = { ...upstreamOptions(context), onProgress: undefined, onPatch, onCommits };
     return await diffOutgoing(repository(), await origin(), options);
   },
 );
@@ -71,18 +94,9 @@ export const sync = method(
         hint: "--abort abandons only the merge. --discard also sets your commits and edits aside.",
       });
     }
-    const { remote, branch, namespace, signal, progress } = context;
     const repository = context.repository();
     if (abort) return await workingCopy.abortSync(repository);
-    const options = {
-      remote,
-      branch,
-      namespace,
-      signal,
-      discard,
-      onProgress: progress.update,
-      onNote: progress.line,
-    };
+    const options = { ...upstreamOptions(context), discard, onNote: context.progress.line };
     return await workingCopy.sync(repository, await context.origin(), options);
   },
 );

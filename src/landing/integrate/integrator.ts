@@ -18,7 +18,7 @@ import { inFront, type WorkingObjects } from "../workspace/working-objects.ts";
 import type { Landings, ReadyMerge, Refusal, Workspace } from "../workspace/workspace.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { linearize } from "./linear.ts";
-import { needsRecords, recentLandings } from "./recent-landings.ts";
+import { needsRecords, recentLandings, touchesRecentWork } from "./recent-landings.ts";
 import { findRewrites, withRewrites } from "./rewritten.ts";
 import { createSealer } from "./seal.ts";
 import { commitThatStartsCi } from "./skip-ci.ts";
@@ -54,11 +54,13 @@ export function createIntegrator(
     const run = <T>(steps: () => Steps<T>): Promise<T> =>
       objects.withLazyFetch(() => inTurns(steps(), pacer(signal)), signal);
 
-    const isRecorded = tip !== null && landings !== undefined && await objects.withLazyFetch(
-      () => needsRecords(objects, tip, branchConfigAt(objects, tip)),
+    const readsRecords = tip !== null && landings !== undefined && await objects.withLazyFetch(
+      () =>
+        needsRecords(objects, tip, branchConfigAt(objects, tip)) &&
+        touchesRecentWork(objects, history, tip, candidate),
       signal,
     );
-    const recent = isRecorded ? await recentLandings(landings()) : [];
+    const recent = readsRecords ? await recentLandings(landings()) : [];
     const gated = await run(() => landingMerge(history, ticket, tip, recent));
     if (gated.verdict === "refused" || tip === null) return gated;
     const config = await configAt(tip);

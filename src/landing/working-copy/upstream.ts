@@ -13,6 +13,8 @@ export interface UpstreamOptions {
   readonly branch?: string | null | undefined;
   /** Where the queue's refs live. Default: `refs/weave`. */
   readonly namespace?: string | undefined;
+  /** May refuse the chosen branch by throwing, before anything is fetched. */
+  readonly checkBranch?: ((branch: string) => Promise<void>) | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
@@ -35,6 +37,7 @@ export async function fetchUpstream(
 ): Promise<Upstream> {
   const { remote = "origin", signal } = options;
   const { branch, tip } = await readTip(repository, origin, options);
+  await options.checkBranch?.(branch);
   const upstream = `${/[/:]/.test(remote) ? "origin" : remote}/${branch}`;
   const fetch = (oids: readonly Oid[]) =>
     origin.fetch(oids, repository.objects, signal ? { signal } : {});

@@ -80,3 +80,13 @@ scenario(
     assert.equal(git(origin.dir, "show", "main:one", "main:two", "main:own"), "first\nsecond\nown");
   },
 );
+
+scenario("sync asks for --branch if HEAD tracks another branch with a queue", async () => {
+  const agent = await cloned(makeOrigin());
+  await committed(agent, { a: "1\n" });
+  await runJson(agent, ["submit", "--branch", "next", "--create-branch"]);
+  git(agent.dir, "config", "branch.main.merge", "refs/heads/next");
+  const { error } = await runJson(agent, ["sync", "--discard"], 64);
+  assert.deepEqual(error.details.branches, ["next", "main"]);
+  assert.equal((await runJson(agent, ["sync", "--branch", "next"])).outcome, "up-to-date");
+});
