@@ -112,6 +112,8 @@ const ENTITIES = { lt: "<", gt: ">", amp: "&", quot: '"', apos: "'", "#10": "\n"
 /** Counts a JUnit report. A skipped test fails, unless a name filter is what skipped it. */
 export function countReport(xml: string, filtered: boolean): Omit<Outcome, "output"> {
   const cases = xml.split("<testcase").slice(1)
+    // Deno reports a failed test a second time, as a failure of the suite around it.
+    .filter((one) => !/>\d+ test steps? failed\.\s*</.test(one))
     .filter((one) => !(filtered && one.includes("<skipped")));
   const failures = cases.filter((one) => /<(failure|error|skipped)/.test(one)).map((one) => {
     const name = /\bname="([^"]*)"/.exec(one)?.[1] ?? "";

@@ -30,7 +30,9 @@ for (const runtime of ["bun", "deno"]) {
 
   test(`a group that cannot run is named, and fails only on demand, under ${runtime}`, async () => {
     const body = `import { needs } from "${resolve("tests/helpers/groups.ts")}";
-      test("old", () => { process.env.GIT_DIR = "/nonexistent"; needs("history"); });`;
+      import { describe } from "node:test";
+      process.env.GIT_DIR = "/nonexistent";
+      describe("suite", () => { test("old", () => needs("history")); });`;
     const { passed, failures, notRun } = await run(body, runtime);
     assert.deepEqual([passed, failures], [0, []]);
     assert.deepEqual(notRun, ["history (this checkout lacks the commit of version 0.2.0)"]);

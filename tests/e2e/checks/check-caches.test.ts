@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir, write } from "../../helpers/git.ts";
+import { needs } from "../../helpers/groups.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { results } from "../harness/chains.ts";
 import { makeOrigin } from "../harness/origin.ts";
@@ -65,6 +66,7 @@ scenario("a worktree that a failed check added is pruned, and the user's is kept
 scenario(
   "git worktree prune where the checkout can't be seen leaves a running check alone",
   async () => {
+    needs("namespaces");
     const agent = agentOf({ a: "a\n" });
     const hidden =
       'unshare -Urm sh -c \'cd "$AGENTQ_REPO" && mount -t tmpfs none "$0" && git worktree prune\' "$PWD"';
