@@ -56,7 +56,7 @@ export { submit, type SubmitOptions } from "./src/landing/submit/submit.ts";
 export { createOutbox, type Outbox } from "./src/landing/outbox/submissions.ts";
 export { systemClock } from "./src/platform/clock.ts";
 export type { SubmitRequest } from "./src/landing/submit/submit-request.ts";
-export type { DutyOptions } from "./src/landing/lander/election.ts";
+export type { DutyOptions } from "./src/landing/lander/lander-options.ts";
 export { landQueue } from "./src/landing/lander/land-queue.ts";
 export { waitForTicket } from "./src/landing/lander/wait-for-ticket.ts";
 export { statusOf } from "./src/landing/status.ts";

@@ -2,6 +2,8 @@
  * An in-memory origin with compare-and-swap pushes. `interference` injects faults before and after
  * every operation.
  */
+import assert from "node:assert/strict";
+import { isAncestor } from "../../src/git/history/history.ts";
 import { AgentqError } from "../../src/errors.ts";
 import { parseCommit, serializeCommit } from "../../src/git/objects/commit.ts";
 import { hashObject } from "../../src/git/objects/oid.ts";
@@ -134,8 +136,16 @@ function apply(
   if (typeof fault === "object" && "locked" in fault) {
     throw new AgentqError("ref-locked", `${fault.locked} is locked`);
   }
-  const known = new Set(options.remoteHas ?? []);
+  const known = new Set([...options.remoteHas ?? [], ...updates.flatMap(({ old }) => old ?? [])]);
   for (const update of updates) receive(fake, from, update.new, known);
+  // Like a server with receive.denyNonFastForwards.
+  for (const { ref, old, new: next } of updates) {
+    assert.equal(updates.filter((other) => other.ref === ref).length, 1, `${ref} is updated twice`);
+    const isForward = old === null ||
+      parseCommit(fake.objects.get(next).data).parents.includes(old) ||
+      isAncestor(fake.reader(), old, next);
+    assert.ok(isForward, `the update of ${ref} is not a fast-forward`);
+  }
   const chosen = typeof fault === "object" ? fault.half : updates.map((_, i) => i);
   updates.forEach((update, i) => {
     if (!chosen.includes(i)) return;
@@ -148,7 +158,13 @@ function apply(
 
 /** Copies `oid` and everything it reaches into the origin. Throws if an object is missing. */
 function receive(fake: FakeOrigin, from: ObjectReader, oid: Oid, known: ReadonlySet<Oid>): void {
-  if (fake.objects.has(oid)) return;
+  // A real client builds its pack without seeing the origin, so it must read or vouch for every parent.
+  if (fake.objects.has(oid)) {
+    const isAdvertised = [...fake.refs].some(([ref, at]) =>
+      ref.startsWith("refs/heads/") && at === oid
+    );
+    return void (known.has(oid) || isAdvertised || from.read(oid));
+  }
   if (known.has(oid)) throw new Error(`${oid} was said to be in the origin and isn't`);
   const object = from.read(oid);
   if (object.type === "commit") {

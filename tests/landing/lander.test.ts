@@ -9,7 +9,7 @@ import { pauseQueue, resumeQueue } from "../../src/landing/lease/operator.ts";
 import { landQueue } from "../../src/landing/lander/land-queue.ts";
 import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
 import { enqueue } from "../../src/landing/submit/enqueue.ts";
-import { MAX_DEATHS } from "../../src/landing/lander/evaluate.ts";
+import { MAX_DEATHS } from "../../src/landing/lander/observe-work.ts";
 import { holderOf } from "../../src/landing/lease/held-lock.ts";
 import { acquireLock, createLockWatch } from "../../src/landing/lease/lock.ts";
 import type { Result } from "../../src/landing/chain/messages.ts";

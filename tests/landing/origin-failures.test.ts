@@ -5,7 +5,7 @@ import { describe, test } from "node:test";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import type { Origin, PushOutcome } from "../../src/git/types.ts";
 import { examineOrigin } from "../../src/landing/doctor/doctor.ts";
-import type { DutyOptions } from "../../src/landing/lander/election.ts";
+import type { DutyOptions } from "../../src/landing/lander/lander-options.ts";
 import { landQueue } from "../../src/landing/lander/land-queue.ts";
 import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
 import { enqueue } from "../../src/landing/submit/enqueue.ts";

@@ -15,7 +15,7 @@ import {
   type TicketEntry,
 } from "../../src/landing/chain/chain.ts";
 import { cancelTicket, pauseQueue, resumeQueue } from "../../src/landing/lease/operator.ts";
-import type { DutyOptions } from "../../src/landing/lander/election.ts";
+import type { DutyOptions } from "../../src/landing/lander/lander-options.ts";
 import { landQueue } from "../../src/landing/lander/land-queue.ts";
 import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
 import { enqueue } from "../../src/landing/submit/enqueue.ts";

@@ -1,7 +1,7 @@
 /** Shared fixture: an in-memory origin, one queue and a virtual clock. */
 import type { Oid } from "../../src/git/types.ts";
 import type { ResultEntry } from "../../src/landing/chain/chain.ts";
-import type { DutyOptions } from "../../src/landing/lander/election.ts";
+import type { DutyOptions } from "../../src/landing/lander/lander-options.ts";
 import { landQueue } from "../../src/landing/lander/land-queue.ts";
 import { enqueue } from "../../src/landing/submit/enqueue.ts";
 import { openQueue, type Queue, readSnapshot } from "../../src/landing/chain/snapshot.ts";

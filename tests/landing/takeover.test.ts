@@ -1,7 +1,7 @@
 /** When a waiter takes over the lock, depending on what it knows of the holder's liveness. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { createParticipant } from "../../src/landing/lander/election.ts";
+import { createParticipant } from "../../src/compat/landing/lander/election.ts";
 import { holderOf } from "../../src/landing/lease/held-lock.ts";
 import type { LanderLiveness } from "../../src/landing/lease/lander-liveness.ts";
 import { acquireLock } from "../../src/landing/lease/lock.ts";

@@ -1,2 +1,188 @@
-/** Compares the branch with the results. */
-export * from "../lease/branch-state.ts";
+/**
+ * Decides the next step from one view. It does no I/O. The first line that applies wins:
+ *
+ *     the branch lacks a recorded landing ──────────▶ roll it forward, or fail if it was rewound
+ *     results are known without a run ──────────────▶ record them
+ *     the host has a move to make ──────────────────▶ ask it
+ *     the call is done, or the queue is paused ─────▶ release the lock
+ *     runs can no longer matter ────────────────────▶ stop them
+ *     the front of the train is decided ────────────▶ publish
+ *     the first ticket cannot be checked here ──────▶ count that, or leave it to others
+ *     otherwise ────────────────────────────────────▶ start a run, post, or sleep (decide-runs.ts)
+ *
+ * A step that needs the lock takes it first, and is then decided again.
+ */
+import { AgentqError } from "../../errors.ts";
+import { numberOf, type TicketEntry } from "../chain/chain.ts";
+import { acceptedTip } from "../lease/branch-state.ts";
+import { spanOf } from "../train/cars.ts";
+import { covers, HOST, isRunning } from "../train/facts.ts";
+import { obstaclesIn } from "../train/obstacles.ts";
+import { isOpen, type Open, type Place } from "../train/train.ts";
+import { unfitHere } from "../train/unfit.ts";
+import { cleanUp, decideRuns, type Front, planOf } from "./decide-runs.ts";
+import { faultOf } from "./faults.ts";
+import { isStuck, linesToOffer } from "./rejected.ts";
+import type { Action, View, Work } from "./view.ts";
+import { releaseAndSleep, waitForLock, withLock } from "./with-lock.ts";
+
+export function decide(view: View): Action[] {
+  const { snapshot, control, branch } = view;
+  if (branch === null) return decideTickets(view);
+  const locked = (action: Action) => withLock(view, [action]) ?? waitForLock(view);
+  if (branch.state === "behind") return locked({ do: "roll-forward", landed: branch.landed });
+  if (branch.state === "rewound") return locked({ do: "fail", error: branch.error });
+
+  const { announced, unrecorded } = branch;
+  const announcement = announced.find(({ byHost, results }) =>
+    byHost && !view.rejected.has(results.at(-1)!.ticket)
+  );
+  const actions = unrecorded.length > 0
+    ? locked({ do: "record", line: unrecorded })
+    : announcement
+    ? locked({ do: "ask-host", announcement })
+    : decideTickets(view);
+  if (view.lock.state !== "ours") return actions;
+  const confirmed = snapshot.next === 0 ? null : snapshot.next - 1;
+  return [{
+    do: "note",
+    control: { confirmed, acceptedTip: acceptedTip(snapshot, control), announced },
+  }, ...actions];
+}
+
+function decideTickets(view: View): Action[] {
+  const { work, end } = view;
+  if (work === null) {
+    return end ? releaseAndSleep(view, end) : withLock(view, []) ?? waitForLock(view);
+  }
+  if (work.trouble && !end) {
+    const { ticket, error, isFinal } = work.trouble;
+    return (isFinal ? giveUp(view, ticket, error) : onError(view, ticket, error, [])) ??
+      waitForLock(view);
+  }
+  const plan = planOf(view, work);
+  const cleaning = work.trouble ? [] : cleanUp(view, work, plan);
+  if (end) return [...cleaning, ...releaseAndSleep(view, end)];
+  if (cleaning.length > 0) return cleaning;
+  if (isStuck(view, work.train)) return [{ do: "report-rejection" }];
+  const publishing = publish(view, work);
+  if (publishing) return publishing;
+  const front = examineFront(view, work);
+  if (Array.isArray(front)) return front;
+  return decideRuns(view, work, plan, front);
+}
+
+function publish(view: View, work: Work): Action[] | null {
+  const lines = linesToOffer(work.train);
+  const [line] = lines;
+  if (line === undefined || work.machine.cannotPublish) return null;
+  const isShared = work.mode === "shared";
+  const isOurs = (place: Place) => {
+    const runs = place.state === "passed"
+      ? place.by
+      : place.state === "failed"
+      ? [place.finding.failure]
+      : [];
+    return runs.length > 0
+      ? runs.some(({ id }) => work.attended.includes(id))
+      : numberOf(place.ticket) === view.own;
+  };
+  // Every waiter sees the same verdicts, and only one of their pushes could win.
+  const isBestPlaced = !isShared || view.lock.state === "ours" || view.own === undefined ||
+    line.some(isOurs);
+  if (!isBestPlaced && work.quietMs < work.graceMs) return null;
+  // After a partial ref update, only an earlier lock entry tells a fast-forward from a push by hand.
+  const fastForwards = line.some((place) =>
+    place.state === "passed" && place.car.merge.commit === place.ticket.message.candidate
+  );
+  return withLock(view, [{ do: "publish", lines }], isShared && !fastForwards);
+}
+
+/** The actions for a first ticket that cannot be checked here, or else what `decideRuns` has to know about it. */
+function examineFront(view: View, work: Work): Action[] | Front {
+  const { train, machine } = work;
+  const [first] = train.places;
+  if (first && machine.cannotPublish) {
+    if (work.config.sign || work.quietMs < view.ttl) return { left: machine.cannotPublish };
+    const error = new AgentqError(
+      "signing-failed",
+      `the ticket turns on "sign", but ${machine.cannotPublish}`,
+    );
+    return giveUp(view, first.ticket, error) ?? {};
+  }
+  // Behind a rejected ticket, no result can be recorded until one lands.
+  const place = first?.state === "rejected" ? train.places.find(isOpen) : first;
+  if (place === undefined || !isOpen(place)) return {};
+  const front = examineOpen(view, work, place);
+  return place !== first && (Array.isArray(front) || front.left)
+    ? [{ do: "report-rejection" }]
+    : front;
+}
+
+function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Front {
+  const { train: { facts }, machine, config } = work;
+  const { ticket, car } = place;
+  const running = facts.filter((fact) => isRunning(fact) && covers(fact, car.number));
+  const silent = work.staged.filter(({ commit, startedAt }) =>
+    view.now - startedAt > config.verifyTimeout * 1000 &&
+    running.some((fact) => fact.machine === HOST && fact.subject.commit === commit)
+  );
+  if (silent[0]) {
+    const message = `the host's CI gave no verdict within ${config.verifyTimeout} s: ${
+      silent[0].checks.join(", ")
+    }`;
+    const hint =
+      "Check that CI runs for pull requests and reports under these names, or raise verifyTimeout.";
+    const error = new AgentqError("command-not-started", message, { hint });
+    return onError(view, ticket, error, [{ do: "unstage", runs: silent }]) ?? {};
+  }
+  if (running.some((fact) => fact.machine !== HOST)) return {};
+
+  const obstacle = obstaclesIn(work.runs, machine.name).find(({ subject }) =>
+    subject.first === car.number && subject.target === car.target
+  );
+  if (obstacle?.cause.kind === "left") return { left: obstacle.cause.why };
+  if (obstacle) {
+    return onError(view, ticket, obstacle.cause.error, [{ do: "stop", runs: obstacle.runs }]) ?? {};
+  }
+  if (car.left) return { left: car.left };
+  const span = spanOf([car]);
+  if (machine.jobs === 0 && span.checks.length > 0) {
+    return { left: "its checks have to be run, and --jobs is 0" };
+  }
+  const unfit = unfitHere(place, {
+    ...view,
+    machine: machine.name,
+    facts,
+    running: view.control.running,
+  });
+  if (unfit?.state === "expired") return giveUp(view, ticket, unfit.error) ?? {};
+  return unfit === null ? {} : unfit.state === "retry" ? { retry: span } : { left: unfit.why };
+}
+
+function giveUp(view: View, ticket: TicketEntry, error: unknown): Action[] | null {
+  const line = [{ ticket, verdict: { kind: "failed", error }, startedAt: view.now }] as const;
+  return withLock(view, [{ do: "record", line }]);
+}
+
+/**
+ * The checks of a ticket could not be run. A fault of this machine, of agentq or of the origin ends the
+ * call, because it says nothing about the ticket. Anything else is counted in the lock chain, so that other
+ * machines get their chance. After `attempts` failures the ticket is given up, or it would block the queue.
+ * @param reset the actions that allow another attempt
+ */
+function onError(view: View, entry: TicketEntry, error: unknown, reset: Action[]): Action[] | null {
+  const { ticket, candidate, agentq } = entry.message;
+  const fault = faultOf(error, [candidate, agentq?.replaces?.candidate]);
+  if (fault === "machine" || fault === "origin") {
+    return view.lock.state === "taken" ? null : [...reset, { do: "fail", error }];
+  }
+  const { failures } = view.control;
+  const count = 1 + (failures?.ticket === ticket ? failures.count : 0);
+  if (fault === "ticket" || count >= view.attempts) return giveUp(view, entry, error);
+  return withLock(view, [
+    ...reset,
+    { do: "note", control: { failures: { ticket, count } } },
+    ...releaseAndSleep(view, { why: "failed", ticket, error }),
+  ]);
+}

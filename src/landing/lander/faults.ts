@@ -5,15 +5,16 @@ import type { Oid } from "../../git/types.ts";
 
 /**
  * - `ticket`: no machine can check it (unsafe paths, files too large). It is refused at once.
- * - `machine`: this machine cannot work (disk full, no permission). The ticket is not affected.
+ * - `machine`: this machine cannot work (disk full, no permission, a defect in agentq). The ticket is not affected.
  * - `origin`: the origin is unreachable, or its chains or branch configuration are broken.
- * - `unclear`: it could be either (a broken sandbox, a bug in agentq). The failure is counted.
+ * - `unclear`: it could be either (a broken sandbox). The failure is counted.
  */
 export type Fault = "ticket" | "machine" | "origin" | "unclear";
 
 const BY_CODE: Partial<Record<ErrorCode, Fault>> = {
   "unsafe-path": "ticket",
   "object-too-large": "ticket",
+  "internal": "machine",
   "io-error": "machine",
   "signing-failed": "machine",
   "durability-unavailable": "machine",
@@ -70,7 +71,7 @@ export function faultOf(error: unknown, commits: readonly (Oid | undefined)[] = 
     if (error.retryable) return "origin";
     return "unclear";
   }
-  return errno === null ? "unclear" : "machine";
+  return "machine";
 }
 
 /**

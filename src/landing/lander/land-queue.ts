@@ -1,24 +1,8 @@
 /** Lands the queued tickets, whoever submitted them. */
-import type { AgentqError } from "../../errors.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import {
-  createParticipant,
-  type ElectionOptions,
-  isProgress,
-  isUnfinished,
-  type Turn,
-} from "./election.ts";
+import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { holderOf } from "../lease/held-lock.ts";
-import {
-  createReader,
-  createRetryPolicy,
-  isOutage,
-  isOutOfSpace,
-  isRefusal,
-  isTransient,
-} from "./polling.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { createProgressReporter } from "./progress.ts";
+import { runLander } from "./lander.ts";
+import type { ElectionOptions } from "./lander-options.ts";
 
 /** Why `landQueue` returned. */
 export type LandEnd =
@@ -53,57 +37,20 @@ export async function landQueue(
     readonly beforeTurn?: () => Promise<void>;
   },
 ): Promise<LandEnd> {
-  let count = 0;
-  const counting: ElectionOptions = {
-    ...options,
-    onResult: (entry) => {
-      count++;
-      options.onResult?.(entry);
-    },
-  };
-  const participant = createParticipant(queue, counting);
-  const landing = createRetryPolicy(
-    counting,
-    (error): error is AgentqError =>
-      isTransient(error) ||
-      options.watch && (isOutage(error) || isRefusal(error) || isOutOfSpace(error)),
-  );
-  // A watching lander must survive an outage. Each failed read restarts the interrupted landing's minute of retries.
-  const read = createReader(queue, counting, options.watch ? landing.reset : undefined);
-  const say = createProgressReporter(options);
-  try {
-    for (;;) {
-      const left = options.max === undefined ? undefined : options.max - count;
-      if (left !== undefined && left <= 0) return { why: "max" };
-      if (options.beforeTurn) await options.beforeTurn();
-      let fresh: Snapshot | null = null;
-      let pause = 0;
-      try {
-        const nothing = snapshot.unacked === 0 &&
-          !await isUnfinished(queue, snapshot, options.signal);
-        // With nothing to land there is no push that would remove a dead holder's ref locks.
-        if (nothing && holderOf(snapshot.lock) !== null) await queue.origin.tidy?.(refsOf(queue));
-        const turn: Turn = nothing
-          ? { why: "idle" }
-          : await participant.turn(snapshot, left === undefined ? {} : { max: left });
-        if (!options.watch) {
-          if (turn.why === "paused" || turn.why === "left") return turn;
-          if (turn.why === "idle") return { why: "idle" };
-        }
-        say(turn, snapshot, null);
-        if (nothing) await participant.rest(snapshot);
-        throwIfAborted(options.signal);
-        if (isProgress(turn) && !nothing) fresh = await readSnapshot(queue, options.signal);
-        landing.reset();
-      } catch (error) {
-        pause = landing.retry(error);
+  const ends = options.watch ? ["max"] : ["max", "idle", "paused", "left"];
+  const { turn } = await runLander(queue, snapshot, options, {
+    endsAt: ({ why }) => ends.includes(why),
+    async onSnapshot({ unacked, lock }) {
+      await options.beforeTurn?.();
+      // With nothing to land there is no push that would remove a dead holder's ref locks.
+      const holder = holderOf(lock);
+      if (unacked === 0 && holder !== null && holder !== options.me) {
+        await queue.origin.tidy?.(refsOf(queue));
       }
-      if (fresh === null && pause === 0) await participant.sleep(snapshot, {}, Infinity);
-      snapshot = fresh ?? await read(pause);
-    }
-  } finally {
-    await participant.close(snapshot.next);
-  }
+      return true;
+    },
+  });
+  return turn as LandEnd;
 }
 
 const refsOf = ({ names }: Queue): string[] => [names.branch, names.queue, names.done, names.lock];

@@ -1,13 +1,11 @@
 /** The options of a process that waits for the queue and lands, and the reasons why a lander stops. */
 import type { Clock } from "../../platform/clock.ts";
 import type { ResultEntry } from "../chain/chain.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
 import type { LanderLiveness } from "../lease/lander-liveness.ts";
 import type { LockReservation } from "../lease/reservation.ts";
-import type { Dispatcher } from "../train/dispatcher.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 
-interface CommonOptions {
+export interface CommonOptions {
   readonly clock: Clock;
   /** This process's participant id. */
   readonly me: string;
@@ -51,15 +49,6 @@ export interface Bounds {
   readonly until?: number;
   /** Stop after this many results. */
   readonly max?: number;
-}
-
-/** The options of the lock holder. */
-export interface LanderOptions extends CommonOptions, Bounds {
-  readonly workspace: Workspace;
-  /** Null for a workspace that has no runner. */
-  readonly dispatcher: Dispatcher | null;
-  /** Milliseconds to wait before reading the origin again. */
-  readonly pace: (snapshot: Snapshot) => number;
 }
 
 /** Why a lander stopped. */

@@ -1,208 +1,202 @@
 /**
- * The lander holds the lock and publishes results in ticket order. Each publication is one atomic push
- * of the branch (leased on the tip that was merged onto), `done` (leased on its head) and a lock
- * renewal (leased on the lock's head).
+ * The loop of every process that waits for the queue or lands it.
  *
- *     read ─▶ decide ─▶ evaluate ─▶ push ──won──▶ next tickets
- *      ▲                  │          │
- *      └── waiting, control changed, lost, unknown
- *                                    └─rejected─▶ skip-rejected.ts
+ *     read the refs ─▶ observe ─▶ View ─▶ decide ─▶ Action[] ─▶ perform ─┐
+ *          ▲              ▲                                               │
+ *          └── sleep ─────┴───────────────────────────────────────────────┘
  *
- * If the lock is lost at any time, the lander stops and publishes nothing. Whatever happened to a push,
- * it is correct to read the refs and decide again.
+ * Whatever happened to a push, it is correct to read the refs and decide again. If the lock is lost at
+ * any time, the step is abandoned and nothing more is published.
  */
-import type { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { type AgentqError, isAgentqError } from "../../errors.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import type { PushedNot } from "../chain/push.ts";
-import { createRetry } from "../chain/push-retry.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { Control } from "../lease/control.ts";
-import type { HeldLock } from "../lease/held-lock.ts";
-import { type BaseMoves, countMove, describeMove } from "./base-moved.ts";
-import { acceptedTip, anchorOf, isRewound, lastLanded, unfinishedPublication } from "./decide.ts";
-import { evaluate } from "./evaluate.ts";
-import type { LanderOptions, Stop } from "./lander-options.ts";
-import { assertPublication } from "./partial-update.ts";
-import { publish, type Published, rollForward } from "./publish.ts";
-import type { Evaluated } from "./result.ts";
-import { branchRewound } from "./rewound.ts";
-import { onRejection } from "./skip-rejected.ts";
-import { unrecordedResults } from "./unrecorded.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { decide } from "./decide.ts";
+import { observe } from "./observe.ts";
+import { pollRuns } from "./observe-work.ts";
+import { type Next, perform, post } from "./perform.ts";
+import * as polling from "./polling.ts";
+import { describeTurn } from "./progress.ts";
+import { ordersOf } from "./publish.ts";
+import { createSession, release, type Session } from "./session.ts";
+import type { Action, Turn } from "./view.ts";
 
-/** The ticket that was evaluated last, and its verdict if it was evaluated alone and not yet published. */
-interface Last {
-  readonly ticket: Oid;
-  readonly tip: Oid | null;
-  readonly result?: Evaluated;
+export interface Caller {
+  /** Sees each snapshot first. Returns false to wait for the next one. */
+  onSnapshot(snapshot: Snapshot): Promise<boolean>;
+  /** Whether the call returns at this turn, or sleeps and goes on. */
+  endsAt(turn: Turn): boolean;
 }
 
-/**
- * Lands tickets until there is a reason to stop. The caller releases the lock.
- * @throws `branch-rewound`, `push-refused`, `corrupt-chain`, and errors of the machine or the transport
- */
-export async function landTickets(
+/** Sleeps, in milliseconds: the shortest while nothing is due on a network origin, and the longest of a holder. */
+const CALM_MS = 4000;
+const HOLDER_MS = 4500;
+/** How long an ending call may spend updating the lanes, in milliseconds. */
+const HAND_OVER_MS = 5000;
+
+/** @throws `branch-rewound`, `push-refused`, `corrupt-chain`, and errors of the machine or the transport */
+export async function runLander(
   queue: Queue,
-  held: HeldLock,
-  given: LanderOptions,
-): Promise<Stop> {
-  const { clock, signal, workspace, max = Infinity } = given;
-  const retry = createRetry(clock, {
-    what: "land",
-    start: null,
-    onFault: (fault) => given.onProgress?.(`${fault.message.replace(/\.$/, "")}; trying again`),
-  });
-  let last = null as Last | null;
-  let moves = null as BaseMoves | null;
-  /** The last ticket whose publication the origin rejected during this call. */
-  let rejected = null as { readonly ticket: Oid; readonly error: AgentqError } | null;
-  /** Tickets up to this number are published one by one, to find the one that the origin rejects. */
-  let singlyUntil = -1;
-  let results = 0;
-  const options: LanderOptions = {
+  first: Snapshot | null,
+  given: Session["options"],
+  caller: Caller,
+): Promise<{ turn: Turn; snapshot: Snapshot }> {
+  let said = "";
+  const options = {
     ...given,
-    onResult: (entry) => {
-      results++;
-      given.onResult?.(entry);
-    },
+    onProgress: (text: string) => text !== said && given.onProgress?.(said = text),
   };
-  for (;;) {
-    throwIfAborted(signal);
-    const snapshot = await reread(held, signal);
-    if (snapshot === null) return lostLock(held);
-    const { tip, next: number } = snapshot;
-    const control = held.control();
-    if (control.paused) {
-      return { why: "paused", by: control.paused.by, reason: control.paused.reason };
-    }
-
-    const unfinished = unfinishedPublication(snapshot, control);
-    if (unfinished !== null) {
-      await assertPublication(queue, { snapshot, control, landed: unfinished }, workspace, signal);
-      options.onProgress?.(`ticket ${number - 1}: finishing an interrupted publication`);
-      const objects = await workspace.reading(unfinished, signal);
-      const asked = clock.monotonic();
-      const pushed = await rollForward(queue, held, { snapshot, landed: unfinished, objects });
-      if (pushed.status !== "won") {
-        await retry.again(progressOf(snapshot, held, pushed), pushed, signal, asked);
+  const { clock, signal, watch, until } = options;
+  const session = createSession(queue, options);
+  const { isTransient, isOutage, isRefusal, isOutOfSpace } = polling;
+  const errors = polling.createRetryPolicy(
+    options,
+    (error): error is AgentqError =>
+      isTransient(error) ||
+      watch === true && (isOutage(error) || isRefusal(error) || isOutOfSpace(error)),
+    // The host's API can be down while its git server answers.
+    (error) => watch === true && session.seen?.mode === "hosted" && isOutage(error),
+  );
+  // A watching lander must survive an outage. Each failed read restarts the interrupted step's minute of retries.
+  const read = polling.createReader(
+    queue,
+    options,
+    watch ? errors.reset : undefined,
+    session.seat.read,
+  );
+  const pace = polling.createPace(queue, options);
+  let snapshot = first;
+  try {
+    for (let isFirst = true;; isFirst = false) {
+      const now = clock.wall();
+      if (!isFirst || snapshot === null) snapshot = await read();
+      try {
+        const next = await caller.onSnapshot(snapshot) ? await step(session, snapshot, now) : null;
+        if (next === "read") continue;
+        if (next && caller.endsAt(next.turn)) return { turn: next.turn, snapshot };
+        const text = next && describeTurn(next.turn, snapshot, until ?? null);
+        if (text) options.onProgress(text);
+        errors.reset();
+        await sleep(session, snapshot, next, pace(snapshot, session.seat.held() ? 0 : until));
+      } catch (error) {
+        await release(session);
+        const isRejection = watch && isAgentqError(error, "push-refused") && error.details?.refused;
+        if (isRejection) {
+          (options.onWarning ?? options.onProgress)?.(`${error.message}; trying again`);
+        }
+        await clock.sleep(
+          isRejection ? options.ttl / 4 : errors.retry(error) || pace(snapshot),
+          signal,
+        );
       }
-      continue;
     }
-    const landed = await assertNotRewound(queue, snapshot, control, options);
-    held.setControl({
-      ...held.control(),
-      confirmed: number === 0 ? null : number - 1,
-      acceptedTip: acceptedTip(snapshot, control),
-    });
-    if (snapshot.unacked === 0) return { why: "idle" };
-    if (options.until !== undefined && number > options.until) return { why: "until" };
-    if (results >= max) return { why: "max" };
-
-    const ticket = await queue.chains.find("queue", snapshot.queue!, number, signal);
-    const before = last?.ticket === ticket.oid ? last : null;
-    const reused = before && reusable(before, tip, control);
-    let line = reused
-      ? [reused]
-      : await unrecordedResults(queue, { snapshot, landed, control }, options);
-    if (line === null) {
-      if (before !== null && before.tip !== tip) {
-        moves = countMove(moves, ticket.oid, clock.monotonic());
-        options.onProgress?.(`ticket ${number}: ${describeMove(moves)}`);
-      }
-      last = { ticket: ticket.oid, tip };
-      const limit = number <= singlyUntil || control.refusals?.ticket === number
-        ? 1
-        : max - results;
-      const outcome = await evaluate(
-        queue,
-        held,
-        { snapshot, landed, ticket, limit, moves },
-        options,
-      );
-      if (outcome === "again") continue;
-      if (outcome === "lost") return lostLock(held);
-      if (outcome.kind === "stop") return outcome.stop;
-      line = outcome.line;
-      if (line.length === 1) last = { ...last, result: line[0]! };
-    }
-
-    const asked = clock.monotonic();
-    const final = line.at(-1)!;
-    // If the branch keeps moving, do not push an already rejected ticket again for each new tip.
-    const known = final.verdict.kind === "landed" && rejected?.ticket === ticket.oid
-      ? rejected
-      : null;
-    let outcome: Published = known
-      ? { status: "refused", error: known.error }
-      : await publish(queue, held, { snapshot, line, lastLanded: landed, options });
-    if (outcome.status === "refused" && line.length > 1) {
-      singlyUntil = final.ticket.message.ticket;
-      continue;
-    }
-    if (outcome.status === "refused") {
-      const { error } = outcome;
-      rejected = { ticket: ticket.oid, error };
-      outcome = await onRejection(queue, held, {
-        snapshot,
-        landed,
-        result: final,
-        error,
-        counted: known !== null,
-      }, options);
-    }
-    if (outcome.status === "won") {
-      last = null;
-      await options.dispatcher?.settle(final.ticket.message.ticket + 1);
-    } else if (outcome.status !== "again") {
-      await retry.again(progressOf(snapshot, held, outcome), outcome, signal, asked);
-    }
+  } finally {
+    await Promise.all([release(session), snapshot && leave(session, snapshot)]);
   }
 }
 
-/** The last verdict, if it is still valid. If our own push moved the branch, only the result needs recording. */
-function reusable(
-  { result, tip: then }: Last,
-  tip: Oid | null,
-  control: Control,
-): Evaluated | null {
-  if (result === undefined) return null;
-  const { verdict, ticket } = result;
-  if (then === tip) return control.cancelled.includes(ticket.message.ticket) ? null : result;
-  if (verdict.kind !== "landed" || verdict.merge.commit !== tip) return null;
-  return {
-    ...result,
-    verdict: { kind: "recovered", tip: then ?? NO_TIP, landed: tip, by: verdict },
-  };
-}
-
-/** Returns the commit that the queue landed last. @throws `branch-rewound` if the branch lacks it */
-async function assertNotRewound(
-  queue: Queue,
+/** Observes, decides and performs until the refs have to be read again. */
+async function step(
+  session: Session,
   snapshot: Snapshot,
-  control: Control,
-  { workspace, signal }: LanderOptions,
-): Promise<Oid | null> {
-  const landed = await lastLanded(queue.chains, snapshot.done, signal);
-  const contains = (commit: Oid, ancestor: Oid) => workspace.contains(commit, ancestor, signal);
-  if (!await isRewound(snapshot, control, landed, contains)) return landed;
-  throw branchRewound(queue, snapshot, { anchor: anchorOf(snapshot, control, landed)!, landed });
+  now: number,
+): Promise<Exclude<Next, Snapshot>> {
+  for (;;) {
+    const lock = await session.seat.look(snapshot);
+    const next = await whileValid(session, async (signal) => {
+      const view = await observe(session, snapshot, lock, now, signal);
+      let next: Next = snapshot;
+      for (const action of decide(view)) {
+        next = await perform(session, { ...view, snapshot: next }, action, signal);
+        if (next === "read" || "do" in next) break;
+      }
+      return next;
+    });
+    if (next === "read" || "do" in next) return next;
+    snapshot = next;
+  }
 }
 
-function lostLock(held: HeldLock): Stop {
-  return { why: "lost", because: (held.signal.reason as Error).message };
+/** Aborts `work` with the call. It also ends early if the lock is lost, or at a pause or a cancellation. */
+async function whileValid<T>(
+  session: Session,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T | "read"> {
+  const { signal, onProgress } = session.options;
+  const held = session.seat.held();
+  throwIfAborted(signal);
+  if (held === null) return await work(signal);
+  if (held.signal.aborted) {
+    onProgress?.(`stopped landing: ${(held.signal.reason as Error).message}`);
+    await release(session);
+    return "read";
+  }
+  const [abort, ended] = [new AbortController(), new AbortController()];
+  for (const source of [signal, held.signal]) {
+    source.addEventListener("abort", () => abort.abort(source.reason), { signal: ended.signal });
+  }
+  const orders = ordersOf(held.control());
+  held.onControl((control) => ordersOf(control) !== orders && abort.abort());
+  try {
+    return await work(abort.signal);
+  } catch (error) {
+    throwIfAborted(signal);
+    if (!abort.signal.aborted) throw error;
+    return "read";
+  } finally {
+    held.onControl(null);
+    ended.abort();
+  }
 }
 
-/** A value that changes when any client makes progress. After an unknown outcome, our renewals do not count. */
-function progressOf({ tip, doneHead }: Snapshot, held: HeldLock, { status }: PushedNot): string {
-  return `${tip} ${doneHead} ${status === "lost" ? held.head() : ""}`;
+/** Sleeps until the next poll is due, or until a run on this machine ends. */
+async function sleep(
+  session: Session,
+  snapshot: Snapshot,
+  asked: Action & { do: "sleep" } | null,
+  usual: number,
+): Promise<void> {
+  const { queue, seat, tools, options: { clock, signal, poll, adaptivePoll } } = session;
+  const { turn, isCalm, yieldMs = 0, atMostMs = Infinity } = asked ?? {};
+  const yields = turn?.why === "failed" ? poll * (2 + clock.random() * 2) : yieldMs;
+  if (yields > 0) session.yieldUntil = clock.monotonic() + yields;
+  const hasNews = tools?.local.hasChanged();
+  if (tools) await pollRuns(session, snapshot, signal);
+  if (turn?.why === "idle") {
+    // An open pack that `git gc` has deleted keeps its disk space.
+    queue.origin.closeFiles?.();
+    tools?.workspace.closeFiles?.();
+    await seat.releaseAgain(snapshot);
+  }
+  const least = isCalm && adaptivePoll && queue.chains.isRemote()
+    ? CALM_MS * (0.8 + clock.random() * 0.4)
+    : 0;
+  const ms = Math.min(Math.max(usual, least), atMostMs, seat.held() ? HOLDER_MS : Infinity);
+  if (!hasNews) {
+    await whileValid(
+      session,
+      (signal) => polling.sleepOrWake(clock, ms, signal, tools?.local.untilEnd),
+    );
+  }
 }
 
-/** Reads the refs while no renewal is in progress. Null if the lock is lost. */
-async function reread(held: HeldLock, signal: AbortSignal): Promise<Snapshot | null> {
-  return await held.exclusive(async () => {
-    if (held.signal.aborted) return null;
-    const snapshot = await held.read(signal);
-    return await held.observe(snapshot) ? snapshot : null;
-  });
+/** Stops the runs that are tied to this process, and brings the lanes up to date so that nobody waits for it. */
+async function leave(session: Session, last: Snapshot): Promise<void> {
+  if (session.tools === null) return;
+  const { board, workspace } = session.tools;
+  await workspace.runner.leave(session.options.signal.reason);
+  const signal = AbortSignal.timeout(HAND_OVER_MS);
+  const runs = await pollRuns(session, last, signal);
+  if (session.claimed < last.next && runs.length === 0 || !session.seen?.isParallel) return;
+  try {
+    for (let tries = 0; tries < 4 && !board.isReadOnly(); tries++) {
+      const snapshot = await readSnapshot(session.queue, signal);
+      const { unposted, abandoned: remove } = await board.read(snapshot, runs, true, signal);
+      const add = unposted.filter(({ machine }) => machine === workspace.runner.machine);
+      if (add.length + remove.length === 0) return;
+      if (await post(session, snapshot, { do: "post", add, remove }, signal) !== "read") return;
+    }
+  } catch {
+    // The claims expire by themselves.
+  }
 }

@@ -9,6 +9,10 @@ import type { HeldLock } from "../lease/held-lock.ts";
 import { corruptChain, NO_TIP } from "../chain/messages.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Landings, Workspace } from "../workspace/workspace.ts";
+import { newestResult } from "../chain/early.ts";
+import { claimedCandidate } from "../integrate/merge-commit.ts";
+
+export type LockHistory = Pick<HeldLock, "control" | "interrupted">;
 
 export interface NextTicket {
   readonly snapshot: Snapshot;
@@ -23,14 +27,14 @@ export interface NextTicket {
  * Otherwise returns null. Any of these counts as evidence:
  *
  * 1. The newest lock entry says that its push published exactly this.
- * 2. The branch is the deterministic merge of its first parent and this ticket.
+ * 2. The branch is the deterministic merge or squash of its first parent and this ticket.
  * 3. The branch is the candidate, and a holder that stopped responding last saw it at an ancestor.
  * 4. The branch is the candidate, contains the last landing, and was elsewhere when the ticket was
  *    queued. Whether another kind of lander or a person moved it, the request has been fulfilled.
  */
 export async function alreadyPublished(
   at: NextTicket,
-  held: HeldLock,
+  held: LockHistory,
   workspace: Workspace,
   signal: AbortSignal,
 ): Promise<Oid | null> {
@@ -50,10 +54,20 @@ export async function alreadyPublished(
     }
     return null;
   }
-  const parents = await workspace.parents(tip, signal);
-  const first = parents[0];
-  if (parents.length !== 2 || first === undefined || parents[1] !== candidate) return null;
-  return await workspace.mergedCommit(ticket, first, signal, at.landings) === tip ? first : null;
+  return await madeOnto(tip, at, workspace, signal);
+}
+
+/** The first parent of `commit`, if landing the ticket on it makes exactly `commit`. Otherwise null. */
+async function madeOnto(
+  commit: Oid,
+  { ticket, landings }: NextTicket,
+  workspace: Workspace,
+  signal: AbortSignal,
+): Promise<Oid | null> {
+  const [first, second] = await workspace.parents(commit, signal);
+  const candidate = second ?? claimedCandidate(await workspace.reading(commit, signal), commit);
+  if (first === undefined || candidate !== ticket.message.candidate) return null;
+  return await workspace.mergedCommit(ticket, first, signal, landings) === commit ? first : null;
 }
 
 /** How many first-parent commits below the tip are searched for a publication. */
@@ -65,7 +79,7 @@ export const MAX_BURIED = 256;
  */
 export async function buriedPublication(
   at: NextTicket,
-  held: HeldLock,
+  held: LockHistory,
   workspace: Workspace,
   signal: AbortSignal,
 ): Promise<{ readonly tip: Oid; readonly landed: Oid } | null> {
@@ -80,12 +94,10 @@ export async function buriedPublication(
       const before = await forwardedFrom(commit, held, workspace, signal);
       return before === null ? null : { tip: before, landed: commit };
     }
-    const [first, second, ...more] = await workspace.parents(commit, signal);
-    if (first !== undefined && second === ticket.message.candidate && more.length === 0) {
-      const made = await workspace.mergedCommit(ticket, first, signal, at.landings);
-      return made === commit ? { tip: first, landed: commit } : null;
-    }
-    commit = first ?? null;
+    if (commit === ticket.message.agentq?.tip) return null;
+    const tip = await madeOnto(commit, at, workspace, signal);
+    if (tip !== null) return { tip, landed: commit };
+    commit = (await workspace.parents(commit, signal))[0] ?? null;
   }
   return null;
 }
@@ -93,7 +105,7 @@ export async function buriedPublication(
 /** Where an unresponsive holder last saw the branch, if `candidate` descends from that commit. Otherwise null. */
 async function forwardedFrom(
   candidate: Oid,
-  held: HeldLock,
+  held: LockHistory,
   workspace: Workspace,
   signal: AbortSignal,
 ): Promise<Oid | null> {
@@ -127,7 +139,7 @@ export async function assertPublication(
   workspace: Workspace,
   signal: AbortSignal,
 ): Promise<void> {
-  const { oid, message } = snapshot.done!;
+  const { oid, message } = newestResult(snapshot)!;
   const ticket = await queue.chains.find("queue", snapshot.queue!, message.ticket, signal);
   const { candidate } = ticket.message;
   if (message.candidate !== candidate) {
@@ -137,8 +149,10 @@ export async function assertPublication(
       `is the result of ${message.candidate}, but ticket ${message.ticket} is for ${candidate}`,
     );
   }
-  // A squash or a rebase does not contain its candidate. Its lander announced it in the lock chain.
-  const isRewritten = message.agentq?.method !== undefined && control.published?.landed === landed;
+  // A squash or a rebase does not contain its candidate. It names it, or the lock chain announced it.
+  const isRewritten = message.agentq?.method !== undefined &&
+    (control.published?.landed === landed ||
+      claimedCandidate(await workspace.reading(landed, signal), landed) === candidate);
   const parts = [message.tip, message.agentq?.from ?? NO_TIP, isRewritten ? NO_TIP : candidate];
   for (const part of parts.filter((oid) => oid !== NO_TIP)) {
     if (!await workspace.contains(landed, part, signal)) {

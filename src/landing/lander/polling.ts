@@ -101,6 +101,7 @@ export function createPace(
       tip,
       queueHead,
       doneHead,
+      snapshot.earlyHead,
       lanes,
       holder,
       agentq?.paused,
@@ -144,6 +145,7 @@ export function createReader(
   queue: Queue,
   options: ElectionOptions,
   onOutage?: () => void,
+  read: () => Promise<Snapshot> = () => readSnapshot(queue, options.signal),
 ): (ms?: number) => Promise<Snapshot> {
   const { clock, signal } = options;
   const policy = onOutage
@@ -157,7 +159,7 @@ export function createReader(
     for (;;) {
       if (ms > 0) await clock.sleep(ms, signal);
       try {
-        const snapshot = await readSnapshot(queue, signal);
+        const snapshot = await read();
         policy.reset();
         return snapshot;
       } catch (error) {

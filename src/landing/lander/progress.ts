@@ -1,20 +1,12 @@
 /** Describes what a waiter or lander is waiting for. */
-import type { ElectionOptions, Turn } from "./election.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
+import type { RunSubject } from "../runs/types.ts";
+import type { Turn } from "./view.ts";
 
-/** Returns a function that reports each new state once. */
-export function createProgressReporter(
-  options: ElectionOptions,
-): (turn: Turn, snapshot: Snapshot, ticket: number | null) => void {
-  let last = "";
-  return (turn: Turn, snapshot: Snapshot, ticket: number | null) => {
-    const text = describe(turn, snapshot, ticket);
-    if (text !== null && text !== last) options.onProgress?.(text);
-    last = text ?? last;
-  };
-}
-
-function describe(turn: Turn, snapshot: Snapshot, ticket: number | null): string | null {
+export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | null): string | null {
+  if (ticket !== null && snapshot.lock?.message.agentq?.cancelled.includes(ticket)) {
+    return `ticket ${ticket} is cancelled; the result is recorded when it reaches the front of the queue`;
+  }
   const ahead = ticket === null ? snapshot.unacked : ticket - snapshot.next;
   const waiting = ticket === null
     ? `${ahead} queued`
@@ -24,6 +16,8 @@ function describe(turn: Turn, snapshot: Snapshot, ticket: number | null): string
       return `${waiting}; landing is paused by ${turn.by}${turn.reason ? `: ${turn.reason}` : ""}`;
     case "not-now":
       return `${waiting}; ${turn.because}`;
+    case "running":
+      return describeRun(turn.subject);
     case "left":
       return `ticket ${turn.ticket} is left to another lander: ${turn.because}`;
     case "failed": {
@@ -36,4 +30,9 @@ function describe(turn: Turn, snapshot: Snapshot, ticket: number | null): string
     default:
       return null;
   }
+}
+
+export function describeRun({ first, last, control }: RunSubject): string {
+  if (control) return `ticket ${last}: a required check failed; running it without the ticket`;
+  return `${first === last ? `ticket ${last}` : `tickets ${first} to ${last}`}: verifying`;
 }

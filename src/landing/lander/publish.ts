@@ -1,232 +1,218 @@
 /**
- * The one push that publishes. It moves the branch (leased on the tip that was merged onto), `done`
- * (leased on its head) and the lock (leased on its head). A holder that has lost any of the three
- * publishes nothing. `done` gets one entry for each ticket, and each entry records its own step.
+ * The pushes of the lock holder. One atomic push moves the branch (leased on the tip that was merged onto),
+ * the results (leased on their head) and the lock (leased on its head). A holder that has lost any of the
+ * three publishes nothing. Where the host moves the branch, the leased push only announces the move.
  */
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { ObjectReader, Oid, RefUpdate } from "../../git/types.ts";
-import type { ResultEntry } from "../chain/chain.ts";
-import { chainCommit, genesisOf, type NewCommit } from "../chain/chain-commit.ts";
-import { listsAfter } from "../chain/lists.ts";
+import type { Oid } from "../../git/types.ts";
 import { NO_TIP } from "../chain/messages.ts";
-import { chainHolds, type Pushed, pushOnce } from "../chain/push.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { type Pushed, pushOnce, type PushRequest } from "../chain/push.ts";
+import { findResult } from "../chain/early.ts";
+import { readSnapshot } from "../chain/snapshot.ts";
 import { serverRuleHint } from "../integrate/server-rules.ts";
-import { type Control, type PublishedStep, settled } from "../lease/control.ts";
-import type { HeldLock } from "../lease/held-lock.ts";
-import type { Sealed } from "../workspace/workspace.ts";
-import type { LanderOptions } from "./lander-options.ts";
-import { type Evaluated, resultMessage, type Verdict } from "./result.ts";
+import { type Control, settled } from "../lease/control.ts";
+import { digest } from "../train/facts.ts";
+import type { Publisher, PublishOutcome } from "../workspace/hosted.ts";
+import { entriesOf, fitted, isCopy, messagesOf } from "./entries.ts";
+import { assertPublication } from "./partial-update.ts";
+import type { Evaluated } from "./result.ts";
+import { openTools, type Session } from "./session.ts";
+import type { View } from "./view.ts";
 
-/** Moves the branch to where `done` says it is. Like every publication, it is leased on the lock. */
-export async function rollForward(
-  queue: Queue,
-  held: HeldLock,
-  what: { readonly snapshot: Snapshot; readonly landed: Oid; readonly objects: ObjectReader },
-): Promise<Pushed> {
-  const { snapshot, landed, objects } = what;
-  return await held.exclusive(async () => {
-    const control = held.control();
-    // A pause may have been adopted since the caller read the control state.
-    if (control.paused || held.signal.aborted) return { status: "lost" };
-    // This push too may be applied in part, so only the next lock entry confirms it.
-    const lock = await held.renewal(control);
+/** Pushes a lock entry with `control`, together with other updates. */
+type PushWithLock = (control: Control, more?: PushRequest) => Promise<Pushed>;
+
+/** Runs `work` between two renewals, unless a pause or a cancellation has arrived since `view`. */
+async function asHolder(
+  { queue, seat, tenure, options: { clock, signal } }: Session,
+  view: View,
+  work: (push: PushWithLock, control: Control) => Promise<Pushed>,
+): Promise<PublishOutcome> {
+  const held = seat.held()!;
+  const push: PushWithLock = async (control, more) => {
+    const entry = await held.renewal(control);
     const pushed = await pushOnce(queue, {
-      updates: [
-        { ref: queue.names.branch, old: snapshot.tip, new: landed },
-        { ref: queue.names.lock, old: held.head(), new: lock.oid },
-      ],
-      commits: [lock],
-      objects,
-      remoteHas: [landed, snapshot.doneHead!],
+      ...more,
+      updates: [...more?.updates ?? [], {
+        ref: queue.names.lock,
+        old: held.head(),
+        new: entry.oid,
+      }],
+      commits: [...more?.commits ?? [], entry],
     });
-    if (pushed.status === "won") {
-      const confirmed = snapshot.done!.message.ticket;
-      await held.renewed(lock, { ...control, confirmed, acceptedTip: null });
-    }
+    if (pushed.status === "won") await held.renewed(entry, control);
     return pushed;
-  });
+  };
+  const asked = clock.monotonic();
+  const pushed = await held.exclusive(async () =>
+    held.signal.aborted || ordersOf(held.control()) !== ordersOf(view.control)
+      ? null
+      : await work(push, held.control())
+  );
+  if (pushed === null) return { status: "stale" };
+  if (pushed.status === "won") return { status: "published" };
+  // After an unknown outcome, our own renewals do not count as progress.
+  const { tip, doneHead } = view.snapshot;
+  await tenure.retry.again(
+    `${tip} ${doneHead} ${pushed.status === "lost" ? held.head() : ""}`,
+    pushed,
+    signal,
+    asked,
+  );
+  return pushed.status === "lost"
+    ? { status: "stale" }
+    : { status: "pending", why: "the origin did not answer" };
 }
 
-export interface Publication {
-  readonly snapshot: Snapshot;
-  /** Consecutive tickets, starting with the next one. If any of them lands, the last one does. */
-  readonly line: readonly Evaluated[];
-  readonly lastLanded: Oid | null;
-  readonly options: LanderOptions;
+/** A value that changes with each pause, resumption and cancellation. */
+export const ordersOf = ({ paused, cancelled }: Control): string => digest(paused, cancelled);
+
+/** Moves the branch to where the newest result says it is. */
+export async function rollForward(
+  session: Session,
+  view: View,
+  landed: Oid,
+  signal: AbortSignal,
+): Promise<void> {
+  const { workspace } = await openTools(session);
+  await assertPublication(session.queue, { ...view, landed }, workspace, signal);
+  const objects = await workspace.reading(landed, signal);
+  const updates = [{ ref: session.queue.names.branch, old: view.snapshot.tip, new: landed }];
+  await asHolder(
+    session,
+    view,
+    (push, control) => push(control, { updates, commits: [], objects, remoteHas: [landed] }),
+  );
 }
 
-/** The origin rejected the update of the branch with `push-refused`. */
-export interface Rejected {
-  readonly status: "refused";
-  readonly error: AgentqError;
-}
+/** Publishes consecutive tickets. If any of them lands, the last one does. */
+export function atomicPublisher(session: Session, view: View): Publisher<readonly Evaluated[]> {
+  const { queue, options, seat } = session;
+  const { snapshot, work } = view;
 
-/** `again`: nothing was pushed, and the refs have to be read again. */
-export type Published = Pushed | Rejected | { readonly status: "again" };
-
-export async function publish(
-  queue: Queue,
-  held: HeldLock,
-  publication: Publication,
-): Promise<Published> {
-  const { snapshot, line, options } = publication;
-  const { workspace, signal } = options;
-  const { names } = queue;
-  const { verdict, ticket: { message: { ticket: number } } } = line.at(-1)!;
-  const merges = line.flatMap(({ verdict }) => verdict.kind === "landed" ? [verdict.merge] : []);
-  const merged = merges.at(-1);
-  const sealed: Sealed | undefined = merged &&
-    (await workspace.seal?.(snapshot.tip, merges, signal) ??
+  async function publish(line: readonly Evaluated[], signal: AbortSignal): Promise<PublishOutcome> {
+    const { workspace } = await openTools(session);
+    const held = seat.held()!;
+    const merges = mergesOf(line);
+    const merged = merges.at(-1);
+    const sealed = merged && (await workspace.seal?.(snapshot.tip, merges, signal) ??
       { commits: merges.map(({ commit }) => commit), objects: merged.objects });
-  const newTip = sealed?.commits.at(-1);
-  const objects = verdict.kind === "recovered"
-    ? await workspace.reading(verdict.landed, signal)
-    : sealed?.objects;
-  // A single plain merge can be recognised by recomputing it. Anything else is first announced in the lock chain.
-  const needsIntent = merged &&
-    (line.length > 1 || merged.method !== undefined || newTip !== merged.commit);
-
-  return await held.exclusive(async () => {
-    const before = held.control();
-    // A pause or a cancellation may have been adopted since the verdicts were found.
-    const isCancelled = ({ ticket, verdict }: Evaluated) =>
-      verdict.kind !== "cancelled" && before.cancelled.includes(ticket.message.ticket);
-    if (held.signal.aborted || before.paused || merged && line.some(isCancelled)) {
-      return { status: "again" };
-    }
-
-    const { commits, entries, steps } = await resultsOf(queue, publication, sealed?.commits ?? []);
-    const done = entries.at(-1)!;
-    const published = steps.length === 0 ? null : {
-      ...steps.at(-1)!,
-      ...(steps.length > 1 && { earlier: steps.slice(0, -1) }),
-    };
-    if (needsIntent) {
-      const intent = await held.renewal({ ...before, published });
-      const pushed = await pushOnce(queue, {
-        updates: [{ ref: names.lock, old: held.head(), new: intent.oid }],
-        commits: [intent],
-      });
-      if (pushed.status !== "won") return pushed;
-      await held.renewed(intent, { ...before, published });
-    }
-    const control: Control = {
-      // Keep the control state of this push's tickets, because the origin may apply only the lock's update.
-      ...settled(before, snapshot.next - 1),
-      ...(published && { published }),
-      tip: newTip ?? snapshot.tip ?? NO_TIP,
-      running: null,
-    };
-    const lock = await held.renewal(control);
-    const updates: RefUpdate[] = [
-      ...(newTip ? [{ ref: names.branch, old: snapshot.tip, new: newTip }] : []),
-      { ref: names.done, old: snapshot.doneHead, new: done.oid },
-      { ref: names.lock, old: held.head(), new: lock.oid },
-    ];
-    let outcome: Pushed;
-    try {
-      outcome = await pushOnce(queue, {
-        updates,
-        commits: [...commits, lock],
-        ...(objects && { objects }),
-        // The origin received each candidate and its history with the ticket.
-        remoteHas: [
-          ...line.map(({ ticket }) => ticket.message.candidate),
-          snapshot.tip,
-          snapshot.queueHead,
-          snapshot.doneHead,
-        ].filter((oid) => oid !== null),
-      });
-    } catch (error) {
-      if (!merged || !isAgentqError(error, "push-refused")) throw error;
-      held.setControl({ ...held.control(), published: before.published });
-      return { status: "refused", error: await withRuleHint(error, publication) };
-    }
-    if (outcome.status === "won") {
-      await held.renewed(lock, {
-        ...settled(control, number),
-        confirmed: number,
-        ...(published && { acceptedTip: null }),
-      });
-      held.settle();
-    } else if (outcome.status === "unknown") {
-      if (published) held.attempted(published);
-      const now = await readSnapshot(queue);
-      // If the push was applied at least in part, the next read of the refs shows what is left to do.
-      if (await chainHolds(queue, "done", now.done, done.oid, snapshot.doneHead)) {
-        outcome = { status: "won" };
-      }
-    }
-    if (outcome.status === "won") { for (const entry of entries) options.onResult?.(entry); }
-    return outcome;
-  });
-}
-
-/** Names the setting that satisfies the server's rule, if the rejection is about a known one. */
-async function withRuleHint(
-  error: AgentqError,
-  { snapshot, options }: Publication,
-): Promise<AgentqError> {
-  const config = await options.workspace.config?.(snapshot.tip, options.signal);
-  const ruleHint = config && serverRuleHint(error.message, config);
-  if (!ruleHint) return error;
-  return new AgentqError(error.code, error.message, {
-    hint: ruleHint,
-    details: { ...error.details, ruleHint },
-  });
-}
-
-/** The new entries of `done`. `sealed` has the commit of each ticket that lands in this push. */
-async function resultsOf(
-  { chains }: Queue,
-  { snapshot, line, lastLanded, options }: Publication,
-  sealed: readonly Oid[],
-): Promise<{ commits: NewCommit[]; entries: ResultEntry[]; steps: PublishedStep[] }> {
-  const { clock, signal } = options;
-  const commits: NewCommit[] = snapshot.doneHead === null
-    ? [await genesisOf("done", clock.wall())]
-    : [];
-  const entries: ResultEntry[] = [];
-  const steps: PublishedStep[] = [];
-  const full = options.dispatcher?.config?.batch ?? 1;
-  let batch = Math.min(full, snapshot.done?.message.agentq?.batch || full);
-  for (const one of line) {
-    const { verdict } = one;
-    const previous = steps.at(-1)?.landed;
-    const tip = verdict.kind === "recovered" ? verdict.tip : previous ?? snapshot.tip ?? NO_TIP;
-    const landed = verdict.kind === "recovered"
-      ? verdict.landed
-      : verdict.kind === "landed"
-      ? sealed[steps.length]!
-      : null;
-    if (landed !== null) steps.push({ ticket: one.ticket.message.ticket, tip, landed });
-    batch = Math.min(full, nextBatch(batch, verdict));
-    const message = resultMessage({
-      ...one,
-      lander: options.me,
-      tip,
-      landed,
-      ...(verdict.kind === "landed" && previous && { from: snapshot.tip ?? NO_TIP }),
-      ...(batch < full && { batch }),
-      endedAt: clock.wall(),
-      lastLanded: landed ?? previous ?? lastLanded,
-      lists: await listsAfter(chains, "done", entries.at(-1) ?? snapshot.done, signal),
-    });
-    const parent = commits.at(-1)?.oid ?? snapshot.doneHead!;
-    const made = await chainCommit(
-      landed === null ? [parent] : [parent, landed],
-      message,
-      clock.wall() / 1000,
+    const commit = sealed?.commits.at(-1);
+    const results = await messagesOf(session, view, line, sealed?.commits ?? []);
+    const { update, commits, entries } = await entriesOf(session, snapshot, results);
+    const present = results.flatMap(({ landed }) =>
+      landed && !sealed?.commits.includes(landed) ? [landed] : []
     );
-    commits.push(made);
-    entries.push(await chains.remember("done", made));
+    const readers = await Promise.all(present.map((landed) => workspace.reading(landed, signal)));
+    const request: PushRequest = {
+      updates: [
+        ...commit ? [{ ref: queue.names.branch, old: snapshot.tip, new: commit }] : [],
+        update,
+      ],
+      commits,
+      objects: sealed?.objects ?? readers.at(-1),
+      // The origin received each candidate and its history with the ticket.
+      remoteHas: [
+        ...results.map(({ candidate }) => candidate),
+        ...present,
+        snapshot.tip,
+        snapshot.queueHead,
+      ]
+        .filter((oid) => oid !== null),
+    };
+    const isEarly = update.ref !== queue.names.done;
+    const steps = results.filter((result) => result.landed && !isCopy(result) && !isEarly)
+      .map(({ ticket, tip, landed }) => ({ ticket, tip, landed: landed! }));
+    const published = steps[0] &&
+      { ...steps.at(-1)!, ...(steps[1] && { earlier: steps.slice(0, -1) }) };
+    // A single merge can be recognised by making it again, and since version 0.3 so can a squash.
+    const isRecognisable = line.length === 1 && !isEarly && commit === merged?.commit &&
+      (!merged?.method || merged.method === "squash" && work?.config.stopsOldLanders);
+
+    return await asHolder(session, view, async (push, before) => {
+      const others = (before.announced ?? []).filter((one) =>
+        one.byHost || one.results[0]!.ticket !== results[0]!.ticket
+      );
+      const intent: Control = commit && isEarly
+        ? {
+          ...before,
+          announced: [...others, {
+            tip: snapshot.tip!,
+            commit,
+            byHost: false,
+            results: fitted(results),
+          }],
+        }
+        : { ...before, ...(published && { published }) };
+      if (commit && !isRecognisable) {
+        const pushed = await push(intent);
+        if (pushed.status !== "won") return pushed;
+      }
+      // The control state of these tickets stays, because the origin may apply only the lock's update.
+      const control = {
+        ...settled(intent, snapshot.next - 1),
+        tip: commit ?? snapshot.tip ?? NO_TIP,
+        running: null,
+      };
+      const pushed = await push(control, request).catch((error) => {
+        if (isAgentqError(error, "push-refused")) held.setControl(before);
+        throw error;
+      });
+      const last = results.at(-1)!.ticket;
+      if (pushed.status === "won") {
+        const hasLanded = results.some((result) => result.landed && !isCopy(result));
+        const seen = isEarly
+          ? { ...control, announced: others }
+          : { ...settled(control, last), confirmed: last };
+        held.setControl({ ...seen, ...(hasLanded && { acceptedTip: null }) });
+        held.settle();
+      } else {
+        if (pushed.status === "lost") return pushed;
+        if (published) held.attempted(published);
+        // If the push was applied at least in part, the next read of the refs shows what is left to do.
+        if ((await findResult(queue, await readSnapshot(queue), last))?.oid !== update.new) {
+          return pushed;
+        }
+      }
+      for (const entry of entries.filter((_, i) => !isCopy(results[i]!))) {
+        session.results++;
+        options.onResult?.(entry);
+      }
+      return { status: "won" };
+    });
   }
-  return { commits, entries, steps };
+
+  return {
+    publish: (line, signal) =>
+      publish(line, signal).catch((error) => {
+        if (mergesOf(line).length === 0 || !isAgentqError(error, "push-refused")) throw error;
+        const ruleHint = serverRuleHint(error.message, work!.config);
+        if (!ruleHint) return { status: "rejected", error };
+        const details = { ...error.details, ruleHint };
+        return {
+          status: "rejected",
+          error: new AgentqError(error.code, error.message, { hint: ruleHint, details }),
+        };
+      }),
+  };
 }
 
-/** A failed check halves the batch size, and each landing adds one to it. */
-function nextBatch(size: number, verdict: Verdict): number {
-  if (verdict.kind === "refused" && verdict.blame) return Math.ceil(size / 2);
-  return verdict.kind === "landed" ? size + 1 : size;
+/** Announces that the host will move the branch. This push is the decision: any later holder carries it out. */
+export async function announce(
+  session: Session,
+  view: View,
+  line: readonly Evaluated[],
+): Promise<PublishOutcome> {
+  const commits = mergesOf(line).map(({ commit }) => commit);
+  const results = fitted(await messagesOf(session, view, line, commits));
+  const announcement = { tip: view.snapshot.tip!, commit: commits.at(-1)!, byHost: true, results };
+  return await asHolder(
+    session,
+    view,
+    (push, control) =>
+      push({ ...control, running: null, announced: [...control.announced ?? [], announcement] }),
+  );
 }
+
+const mergesOf = (line: readonly Evaluated[]) =>
+  line.flatMap(({ verdict }) => verdict.kind === "landed" ? [verdict.merge] : []);

@@ -27,6 +27,8 @@ export type Verdict =
     readonly landed: Oid;
     readonly by: (Verdict & { kind: "landed" }) | null;
   }
+  /** The result was written before, to `early` or in an announcement. */
+  | { readonly kind: "copy"; readonly result: Result }
   /** The checks could not be run. */
   | { readonly kind: "failed"; readonly error: unknown };
 
@@ -70,6 +72,13 @@ const MAX_LABEL = 200;
 
 export function resultMessage(facts: ResultFacts): Result {
   const { ticket, verdict, run, from, batch } = facts;
+  if (verdict.kind === "copy") {
+    const { uncopied: _, ...agentq } = verdict.result.agentq!;
+    return {
+      ...verdict.result,
+      agentq: { ...agentq, batch, lastLanded: facts.lastLanded, ...facts.lists },
+    };
+  }
   const outcome = outcomeOf(verdict);
   const { drops = [], accepts = [], title, subject, author, submittedAt } = ticket.message.agentq ??
     {};
@@ -139,7 +148,7 @@ const NOTHING: Omit<Outcome, "reason"> = {
   verify: null,
 };
 
-function outcomeOf(verdict: Verdict): Outcome {
+function outcomeOf(verdict: Exclude<Verdict, { kind: "copy" }>): Outcome {
   switch (verdict.kind) {
     case "landed": {
       const { merge, verified } = verdict;
@@ -181,6 +190,7 @@ function outcomeOf(verdict: Verdict): Outcome {
 const COULD_NOT_RUN = "The checks could not be run";
 const WHAT_FAILED: Partial<Record<AgentqError["code"], string>> = {
   "push-refused": "The checks passed, but the result could not be published",
+  "signing-failed": "No machine could sign",
   "overtaken": "The ticket was checked repeatedly, but could not be published",
 };
 

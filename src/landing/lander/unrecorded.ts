@@ -5,15 +5,18 @@
  */
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { type Landing, landingsBefore } from "../chain/landings.ts";
+import { earlyResult, landingsOf } from "../chain/early.ts";
+import type { Landing } from "../chain/landings.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Control } from "../lease/control.ts";
-import type { Landings } from "../workspace/workspace.ts";
-import type { LanderOptions } from "./lander-options.ts";
+import type { Landings, Workspace } from "../workspace/workspace.ts";
+import type { CommonOptions } from "./lander-options.ts";
 import { MAX_BURIED } from "./partial-update.ts";
 import type { Evaluated, Verdict } from "./result.ts";
-import { MAX_BEHIND, skipped } from "./skip-rejected.ts";
+import { MAX_BEHIND, skipped } from "./rejected.ts";
+
+type LanderOptions = CommonOptions & { readonly workspace: Workspace };
 
 interface State {
   readonly snapshot: Snapshot;
@@ -50,7 +53,7 @@ export async function unrecordedResults(
         yield { ticket, candidate, tip: verdict.tip, landed: verdict.landed };
       }
     }
-    yield* landingsBefore(queue.chains, snapshot.done, signal);
+    yield* landingsOf(queue.chains, snapshot, signal);
   }
   for (let number = next; number <= last; number++) {
     const ticket = await queue.chains.find("queue", snapshot.queue!, number, signal);
@@ -58,6 +61,11 @@ export async function unrecordedResults(
     if (step.ticket === number) {
       const verdict = { kind: "recovered", tip: step.tip, landed: step.landed, by: null } as const;
       line.push({ ticket, startedAt, verdict });
+      continue;
+    }
+    const early = earlyResult(snapshot, number);
+    if (early) {
+      line.push({ ticket, startedAt, verdict: { kind: "copy", result: early.message } });
       continue;
     }
     // If the branch contains the ticket, it was not skipped. Instead, `done` was rewound to before it.

@@ -2,11 +2,11 @@
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
-import { readControl } from "../lease/control.ts";
-import { createParticipant, type ElectionOptions, isProgress, isUnfinished } from "./election.ts";
-import { createReader, createRetryPolicy, isTransient } from "./polling.ts";
-import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
-import { createProgressReporter } from "./progress.ts";
+import { findResult } from "../chain/early.ts";
+import { type Queue, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
+import { runLander } from "./lander.ts";
+import type { ElectionOptions } from "./lander-options.ts";
+import type { Session } from "./session.ts";
 
 /** A ticket counts as lost after it has been missing for this long. */
 const MISSING_MS = 10_000;
@@ -46,8 +46,10 @@ export async function waitForTicket(
   const timeUp = new AbortController();
   const ended = new AbortController();
   const signal = AbortSignal.any([options.signal, timeUp.signal]);
-  const bounded: ElectionOptions = {
+  let result = null as ResultEntry | null;
+  const bounded: Session["options"] = {
     ...options,
+    until: ticket,
     signal,
     onProgress: (text) => {
       options.onProgress?.(text);
@@ -55,93 +57,49 @@ export async function waitForTicket(
     },
     onResult: (entry) => {
       options.onResult?.(entry);
-      if (numberOf(entry) !== ticket && !entry.message.landed) {
+      if (numberOf(entry) === ticket) result = entry;
+      else if (!entry.message.landed) {
         options.onNote?.(refusal(queue, entry));
       }
     },
   };
-  const participant = createParticipant(queue, bounded);
-  const read = createReader(queue, bounded);
-  const landing = createRetryPolicy(bounded, isTransient);
-  const report = createProgressReporter(bounded);
-  void clock.sleep(options.timeout, ended.signal).then(() => timeUp.abort(new TimeUp()), () => {});
-  const sleep = (snapshot: Snapshot) =>
-    participant.sleep(snapshot, { until: ticket }, Math.max(0, deadline - clock.monotonic()));
-  let snapshot = begin;
-  try {
-    snapshot ??= await read();
-    if (ticket > numberOf(snapshot.queue) && options.candidate === undefined) {
-      throw unknownTicket(ticket, snapshot);
-    }
-    let candidate = options.candidate;
-    let missingSince: number | null = null;
-    /** The queue's head when the number was last known to belong to this ticket. */
-    let seen = ticket <= numberOf(snapshot.queue) ? snapshot.queue : null;
-    for (;;) {
+  let { candidate } = options;
+  let missingSince: number | null = null;
+  /** The queue's head when the number was last known to belong to this ticket. */
+  let seen: Snapshot["queue"] = null;
+
+  async function onSnapshot(snapshot: Snapshot): Promise<boolean> {
+    const head = snapshot.queue;
+    const isLate = clock.monotonic() >= deadline;
+    if (head === null || ticket > numberOf(head)) {
+      if (candidate === undefined) throw unknownTicket(ticket, snapshot);
       // Replicas and caches in front of a server may be behind for a while.
-      if (ticket <= numberOf(snapshot.queue)) missingSince = null;
-      else {
-        missingSince ??= clock.monotonic();
-        seen = null;
-        const missing = clock.monotonic() - missingSince;
-        const late = clock.monotonic() >= deadline;
-        if (missing >= (late ? MISSING_MS / 2 : MISSING_MS)) {
-          throw lostTicket(ticket, snapshot.queueHead === null);
-        }
-        if (late) return null;
-        await sleep(snapshot);
-        snapshot = await read();
-        continue;
-      }
-      let fresh: Snapshot | null = null;
-      let pause = 0;
-      try {
-        const late = clock.monotonic() >= deadline;
-        if (
-          numberOf(snapshot.done) > ticket ||
-          (numberOf(snapshot.done) === ticket &&
-            (late || !await isUnfinished(queue, snapshot, options.signal)))
-        ) {
-          const result = await queue.chains.find("done", snapshot.done!, ticket, options.signal);
-          if (candidate !== undefined && result.message.candidate !== candidate) {
-            throw lostTicket(ticket);
-          }
-          return result;
-        }
-        // If the queue was restored from a backup, another submission may have this number now.
-        const head = snapshot.queue!;
-        const wasRewound = seen === null ||
-          head.oid !== seen.oid && numberOf(head) <= numberOf(seen);
-        if (candidate !== undefined && wasRewound) {
-          const entry = await queue.chains.find("queue", head, ticket, options.signal);
-          if (entry.message.candidate !== candidate) throw lostTicket(ticket);
-        }
-        seen = head;
-        if (late) return null;
-        candidate ??= (await queue.chains.find("queue", snapshot.queue!, ticket, options.signal))
-          .message.candidate as Oid;
-        const turn = await participant.turn(snapshot, { until: ticket });
-        const { cancelled } = await readControl(queue, snapshot.lock, signal);
-        if (cancelled.includes(ticket)) {
-          bounded.onProgress?.(
-            `ticket ${ticket} is cancelled; the result is recorded when it reaches the front of the queue`,
-          );
-        } else report(turn, snapshot, ticket);
-        if (isProgress(turn)) fresh = await readSnapshot(queue, signal);
-        landing.reset();
-      } catch (error) {
-        pause = landing.retry(error);
-      }
-      if (fresh === null && pause === 0) await sleep(snapshot);
-      snapshot = fresh ?? await read(pause);
+      [missingSince, seen] = [missingSince ?? clock.monotonic(), null];
+      if (clock.monotonic() - missingSince < MISSING_MS / (isLate ? 2 : 1)) return false;
+      throw lostTicket(ticket, snapshot.queueHead === null);
     }
+    const found = await findResult(queue, snapshot, ticket, options.signal);
+    // If the queue was restored from a backup, another submission may have this number now.
+    const isDoubtful = seen === null || head.oid !== seen.oid && numberOf(head) <= numberOf(seen);
+    const entry = found ??
+      (isDoubtful ? await queue.chains.find("queue", head, ticket, options.signal) : null);
+    if (entry && entry.message.candidate !== (candidate ??= entry.message.candidate)) {
+      throw lostTicket(ticket);
+    }
+    [result, missingSince, seen] = [found, null, head];
+    if (isLate) timeUp.abort(new TimeUp());
+    return true;
+  }
+
+  void clock.sleep(options.timeout, ended.signal).then(() => timeUp.abort(new TimeUp()), () => {});
+  try {
+    await runLander(queue, begin, bounded, { onSnapshot, endsAt: ({ why }) => why === "until" });
   } catch (error) {
     if (!timeUp.signal.aborted || options.signal.aborted) throw error;
-    return null;
   } finally {
     ended.abort();
-    await participant.close(snapshot?.next ?? 0);
   }
+  return result;
 }
 
 function refusal(queue: Queue, { message: { ticket, candidate, reason } }: ResultEntry): string {

@@ -91,6 +91,7 @@ export function hold(
   let { head, control, interrupted } = state;
   let attempt: Control["published"] = null;
   let renewedAt = state.started;
+  let readAt = -Infinity;
   let listener: ((control: Control) => void) | null = null;
   let turn: Promise<unknown> = Promise.resolve();
   /** Whether the origin's lock is known to no longer name us. */
@@ -135,6 +136,7 @@ export function hold(
       const until = clock.monotonic() + Math.min(REPLICA_MS, ttl / 3);
       for (;;) {
         const snapshot = await readSnapshot(queue, signal);
+        readAt = clock.monotonic();
         if (!isStale(snapshot) || clock.monotonic() >= until) return snapshot;
         await clock.sleep(REPLICA_AGAIN_MS, signal);
       }
@@ -245,6 +247,7 @@ export function hold(
 
   /** Checks for a takeover or a control entry. */
   async function poll(): Promise<void> {
+    if (clock.monotonic() - readAt < POLL_MS) return;
     try {
       const snapshot = await readSnapshot(queue);
       if (!isStale(snapshot)) await lock.observe(snapshot);

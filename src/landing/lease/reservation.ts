@@ -49,7 +49,9 @@ export function createLockReservation(
 
   return {
     take,
-    async prepare({ lock, lockHead, doneHead, tip }) {
+    async prepare({ lock, lockHead, doneHead, tip, lanes, unacked }) {
+      // In a parallel queue, whoever finishes the run of the tickets ahead takes the lock to publish them.
+      if (lanes && unacked > 0) return null;
       // A lock chain that was deleted has to be reported by a lander that sees it missing.
       if (holderOf(lock) !== null || lockHead === null && doneHead !== null) {
         return null;

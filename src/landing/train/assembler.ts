@@ -1,27 +1,27 @@
-/** Reads the waiting tickets and merges them for `assembleTrain`. Merges are cached between steps. */
+/** Merges the waiting tickets for `assembleTrain`. Merges are cached between steps. */
+import type { AgentqError } from "../../errors.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import type { Oid } from "../../git/types.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { landingsBefore } from "../chain/landings.ts";
-import { ticketsFrom } from "../chain/read-ahead.ts";
+import { earlyResult, landingsOf } from "../chain/early.ts";
+import { resultsInTime } from "../chain/landings.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
-import type { Control } from "../lease/control.ts";
+import { type Control, isAnnounced } from "../lease/control.ts";
+import type { HostedBranch } from "../workspace/hosted.ts";
 import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
-import { buildCar, type Car } from "./cars.ts";
-import { assembleTrain, type Train, type TrainSource } from "./train.ts";
+import { buildCar, type Car, withHostedCheck } from "./cars.ts";
+import { HOST } from "./facts.ts";
+import { assembleTrain, type LeftOut, type Train, type TrainSource } from "./train.ts";
 
-/** The longest train, whatever `parallel` and `batch` are. */
-const MAX_TICKETS = 128;
-
-export interface AssembleRequest extends Pick<TrainSource, "facts" | "isPresent"> {
+export interface AssembleRequest extends Omit<TrainSource, "build" | "tipPasses"> {
   readonly snapshot: Snapshot;
   readonly control: Control;
-  readonly landed: Oid | null;
   readonly config: BranchConfig;
-  readonly only?: number;
-  readonly limit?: number;
+  readonly host: HostedBranch | null;
+  readonly isHosted: boolean;
+  readonly rejected: ReadonlyMap<number, AgentqError>;
 }
 
 export interface Assembler {
@@ -29,7 +29,6 @@ export interface Assembler {
   assemble(request: AssembleRequest, signal: AbortSignal): Promise<Train>;
   /** The tree of the tip or of a car. */
   treeOf(commit: Oid, signal: AbortSignal): Promise<Oid>;
-  clear(): void;
 }
 
 export function createAssembler(
@@ -37,82 +36,91 @@ export function createAssembler(
   workspace: Workspace,
   onProgress?: (text: string) => void,
 ): Assembler {
-  let cache = new Map<string, Car | Refusal>();
+  const cache = new Map<string, Car | Refusal>();
 
-  async function treeOf(
-    commit: Oid,
-    signal: AbortSignal,
-    cars = [...cache.values()],
-  ): Promise<Oid> {
-    for (const car of cars) {
+  async function treeOf(commit: Oid, signal: AbortSignal): Promise<Oid> {
+    for (const car of cache.values()) {
       if ("merge" in car && car.merge.commit === commit) return car.merge.tree;
     }
     return parseCommit((await workspace.reading(commit, signal)).read(commit).data, commit).tree;
   }
 
   async function assemble(request: AssembleRequest, signal: AbortSignal): Promise<Train> {
-    const { snapshot, config, only, limit = Infinity } = request;
+    const { snapshot, control, config, host, tickets } = request;
     const { tip } = snapshot;
-    const first = only ?? snapshot.next;
-    const length = only === undefined
-      ? Math.min(config.parallel * config.batch, MAX_TICKETS, limit)
-      : 1;
-    const used = new Map<string, Car | Refusal>();
+    const unused = new Set(cache.keys());
+
+    async function merge(ticket: TicketEntry, ahead: readonly Car[]): Promise<Car | Refusal> {
+      const base = ahead.at(-1)?.merge.commit ?? tip;
+      const key = `${ticket.oid} ${base}`;
+      async function* landings(): AsyncGenerator<Landing> {
+        for (
+          const { number, ticket: { message: { candidate } }, base, merge } of ahead.toReversed()
+        ) {
+          yield { ticket: number, candidate, tip: base, landed: merge.commit };
+        }
+        yield* landingsOf(queue.chains, snapshot, signal);
+      }
+      const onMerge = () =>
+        ticket === tickets[0] && onProgress?.(`ticket ${numberOf(ticket)}: merging`);
+      const parts = { ticket, tip, base, config, landings, onMerge };
+      const car = cache.get(key) ??
+        await buildCar(workspace, { ...parts, treeOf: (commit) => treeOf(commit, signal) }, signal);
+      unused.delete(key);
+      cache.set(key, car);
+      return car;
+    }
 
     async function build(
       ticket: TicketEntry,
       ahead: readonly Car[],
-    ): Promise<Car | Refusal | null> {
-      const base = ahead.at(-1)?.merge.commit ?? tip;
-      const key = `${ticket.oid} ${base}`;
-      const isFirst = numberOf(ticket) === first;
-      async function* landings(): AsyncGenerator<Landing> {
-        for (const { number, ticket, base, merge } of ahead.toReversed()) {
-          yield {
-            ticket: number,
-            candidate: ticket.message.candidate,
-            tip: base,
-            landed: merge.commit,
-          };
-        }
-        yield* landingsBefore(queue.chains, snapshot.done, signal);
-      }
-      const onMerge = () => isFirst && onProgress?.(`ticket ${first}: merging`);
-      try {
-        const car = cache.get(key) ??
-          await buildCar(workspace, {
-            ticket,
-            tip,
-            base,
-            config,
-            landings,
-            onMerge,
-            treeOf: (commit) => treeOf(commit, signal, [...ahead]),
-          }, signal);
-        used.set(key, car);
-        return car;
-      } catch (error) {
-        throwIfAborted(signal);
-        if (isFirst) throw error;
-        return null;
-      }
+    ): Promise<Car | LeftOut | null> {
+      const number = numberOf(ticket);
+      const [result, error] = [earlyResult(snapshot, number), request.rejected.get(number)];
+      if (result) return { state: "recorded", result };
+      if (isAnnounced(control, number)) return error ? { state: "rejected", error } : null;
+      if (control.cancelled.includes(number)) return { state: "cancelled" };
+      const admitted = await host?.admit(ticket, false, signal) ?? null;
+      const car = admitted === null || admitted === "alone" ? await merge(ticket, ahead) : admitted;
+      if ("verdict" in car) return { state: "refused", refusal: car };
+      // A ticket that turns on signing or a hosted check has to meet that setting itself.
+      const isAlone = admitted === "alone" || car.proposed?.sign && !config.sign ||
+        car.proposed?.hosted && !config.hosted;
+      if (isAlone && (admitted ? ahead.length > 0 : ticket !== tickets[0])) return null;
+      return {
+        ...request.isHosted ? withHostedCheck(car) : car,
+        ...(isAlone && { endsTrain: true }),
+      };
     }
 
+    async function tipPasses(check: string): Promise<boolean> {
+      if (check === HOST) return (await host!.statusOf(tip!, signal)).state !== "failed";
+      for await (
+        const { message } of resultsInTime(queue.chains, snapshot.done, snapshot.early, signal)
+      ) {
+        if (message.landed) return message.landed === tip && !message.agentq?.skipped?.length;
+        if (message.tip !== tip) break;
+      }
+      return false;
+    }
+
+    const candidates = tickets.filter((ticket) => !control.cancelled.includes(numberOf(ticket)))
+      .map(({ message }) => message.candidate);
+    // If this fails, the merges find out which ticket is the cause.
+    if (candidates.length > 1) await workspace.prefetch?.(candidates, signal).catch(() => {});
     const train = await assembleTrain({
       ...request,
-      tip,
-      tipIsVerified: tip !== null && tip === request.landed,
-      tickets: await ticketsFrom(queue, snapshot, first, length, signal),
-      cancelled: request.control.cancelled,
-      build,
+      tipPasses,
+      build: (ticket, ahead) =>
+        build(ticket, ahead).catch((error) => {
+          throwIfAborted(signal);
+          if (ticket === tickets[0]) throw error;
+          return null;
+        }),
     });
-    cache = used;
+    for (const key of unused) cache.delete(key);
     return train;
   }
 
-  return {
-    assemble,
-    treeOf,
-    clear: () => cache.clear(),
-  };
+  return { assemble, treeOf };
 }

@@ -1,73 +1,99 @@
 /**
- * Decides who is at fault when a ticket was the only unverified change in a run that failed.
+ * Decides who is at fault when a run failed and all tickets in it but the last have passed.
  *
- *     exit 126 or 127, not on the submitter's machine ───────────────▶ that machine is unfit
- *     the ticket's own check failed ─────────────────────────────────▶ the ticket
- *     a required check failed that has passed on that machine, and the base is known to pass ▶ the ticket
- *     otherwise that machine runs the check on the base, as a control:
- *         it passes ─────────────────────────────────────────────────▶ the ticket
- *         it fails, and the base passed elsewhere ───────────────────▶ that machine is unfit
- *         it fails, and the base never passed ───────────────────────▶ the branch
+ *     the ticket's own check failed ───────────────────────────────────▶ the ticket
+ *     a required check failed, and the base is known to pass it:
+ *         on the submitter's machine, which has passed it before ──────▶ the ticket
+ *         on two machines, or on one that has passed it since ─────────▶ the ticket
+ *     otherwise the ticket is a suspect, and that machine runs the check on the base, as a control:
+ *         it passes ───────────────────────────────────────────────────▶ the ticket
+ *         it fails with caches of earlier runs ────────────────────────▶ once more without them
+ *         it fails, and the base passed elsewhere or a program is missing ▶ that machine is unfit
+ *         it fails, and the base never passed ─────────────────────────▶ the branch
  */
 import type { Check } from "../runs/types.ts";
 import type { Car } from "./cars.ts";
-import { type Fact, hasFailed, hasPassed, isRunning, isSingle, lacksProgram } from "./facts.ts";
+import { type Fact, hasFailed, hasPassed, HOST, isRunning, lacksProgram } from "./facts.ts";
 
-interface Failure {
+export interface Failure {
   readonly failure: Fact;
   readonly check: Check;
 }
 
-export type Blame =
-  | Failure & { readonly on: "ticket" | "branch" }
-  /** The machine of `failure` has to finish a control run first. */
-  | Failure & { readonly on: "control"; readonly isRunning: boolean }
-  /** Only unfit machines have tried, or none: another run is needed. */
-  | { readonly on: "nobody"; readonly unfit: readonly Failure[] };
-
-export interface BlameContext {
-  /** The base was landed by the queue, or has passed in this train. */
-  readonly baseIsVerified: boolean;
-  /** Whether the machine of a failure can still be expected to run its control. */
-  readonly isPresent: (failure: Fact) => boolean;
+/** The conclusion from one machine's newest failure. `cache` means that its caches caused the failure. */
+export interface Finding extends Failure {
+  readonly on: "ticket" | "branch" | "suspect" | "machine" | "cache";
+  readonly basePasses: boolean;
 }
 
-/** @param facts the live runs that end with `car` */
-export function blame(car: Car, facts: readonly Fact[], context: BlameContext): Blame {
-  const controls = facts.filter((fact) => fact.subject.control && !fact.local?.obstacle);
-  const unfit: Failure[] = [];
-  let waiting: Blame | null = null;
-  for (const found of newestFailures(car, facts)) {
-    const { failure, check } = found;
-    const ofCheck = controls.filter(({ subject }) => subject.checks.includes(check.id));
-    const basePasses = context.baseIsVerified || ofCheck.some(hasPassed);
-    const control = ofCheck.findLast(({ machine, startedAt }) =>
-      machine === failure.machine && startedAt >= failure.startedAt
-    );
-    if (lacksProgram(failure)) unfit.push(found);
-    else if (check.by !== "branch" || car.base === null) return { on: "ticket", ...found };
-    else if (control === undefined && failure.verdict!.passedBefore && context.baseIsVerified) {
-      return { on: "ticket", ...found };
-    } else if (control === undefined || isRunning(control)) {
-      if (control || context.isPresent(failure)) {
-        waiting ??= { on: "control", ...found, isRunning: control !== undefined };
-      }
-    } else if (hasPassed(control)) return { on: "ticket", ...found };
-    else if (basePasses) unfit.push(found);
-    else return { on: "branch", ...found };
+export interface Evidence {
+  /** The runs that end with the car, and its control runs. */
+  readonly own: readonly Fact[];
+  /** Every known run. */
+  readonly all: readonly Fact[];
+  /** Whether the commit that the car was merged onto is known to pass the check. */
+  basePasses(check: Check): boolean;
+}
+
+/** One finding for each machine on which the car failed. */
+export function blame(car: Car, evidence: Evidence): Finding[] {
+  const newest = new Map(failuresOf(car, evidence.own).map((one) => [one.failure.machine, one]));
+  const findings = [...newest.values()].map((one) => ({
+    ...one,
+    on: judge(car, one, evidence),
+    basePasses: evidence.basePasses(one.check),
+  }));
+  // Two machines may well lack the same program.
+  const witnesses = findings.filter(({ on, failure, basePasses }) =>
+    on === "suspect" && basePasses &&
+    (!lacksProgram(failure) || failure.verdict!.passedBefore)
+  );
+  const siteOf = ({ failure }: Failure) => failure.site ?? failure.machine;
+  const isConfirmed = (one: Finding) =>
+    witnesses.includes(one) &&
+    witnesses.some((other) => other.check.id === one.check.id && siteOf(other) !== siteOf(one));
+  return findings.map((one) => isConfirmed(one) ? { ...one, on: "ticket" } : one);
+}
+
+function judge(car: Car, found: Failure, evidence: Evidence): Finding["on"] {
+  const { failure, check } = found;
+  if (check.id === HOST) return evidence.basePasses(check) ? "ticket" : "branch";
+  if (check.by !== "branch" || car.base === null) {
+    return lacksProgram(failure) ? "machine" : "ticket";
   }
-  return waiting ?? { on: "nobody", unfit };
+  const { bySubmitter, passedBefore, usedCache } = failure.verdict!;
+  const controls = evidence.own.filter((fact) =>
+    fact.subject.control && fact.subject.checks.includes(check.id) && !isRunning(fact)
+  );
+  const basePasses = evidence.basePasses(check) || controls.some(hasPassed);
+  const since = runsSince(found, evidence.all);
+  const [first, second] = since.filter((fact) => controls.includes(fact));
+  const control = second ?? first;
+  if (control === undefined) {
+    const isHealthy = bySubmitter && passedBefore ||
+      since.some((fact) => hasPassed(fact) && !fact.verdict!.reused);
+    return basePasses && isHealthy ? "ticket" : "suspect";
+  }
+  if (hasPassed(control)) return second && usedCache ? "cache" : "ticket";
+  if (!second && control.verdict!.usedCache) return "suspect";
+  return basePasses || lacksProgram(control) ? "machine" : "branch";
 }
 
-/** The runs in which `car` alone failed one of its checks. */
-export function singleFailures(car: Car, facts: readonly Fact[]): Failure[] {
+/** The runs of the same check that the machine began after its failure, oldest first. */
+export function runsSince({ failure, check }: Failure, facts: readonly Fact[]): Fact[] {
+  return facts.filter((fact) =>
+    fact !== failure && fact.machine === failure.machine &&
+    fact.subject.checks.includes(check.id) &&
+    fact.startedAt >= (fact.subject.control ? failure.startedAt : failure.at)
+  ).sort((a, b) => a.startedAt - b.startedAt);
+}
+
+/** The runs that ended with `car` and failed one of its checks, oldest first. */
+export function failuresOf(car: Car, facts: readonly Fact[]): Failure[] {
   return facts.flatMap((failure) => {
-    if (failure.subject.control || !isSingle(failure) || !hasFailed(failure)) return [];
+    const { control, last } = failure.subject;
+    if (control || last !== car.number || !hasFailed(failure)) return [];
     const check = car.checks.find(({ id }) => id === failure.verdict!.failed!.check);
     return check ? [{ failure, check }] : [];
   }).sort((a, b) => a.failure.startedAt - b.failure.startedAt);
-}
-
-function newestFailures(car: Car, facts: readonly Fact[]): Iterable<Failure> {
-  return new Map(singleFailures(car, facts).map((one) => [one.failure.machine, one])).values();
 }

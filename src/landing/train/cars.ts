@@ -4,7 +4,8 @@ import type { TicketEntry } from "../chain/chain.ts";
 import type { Check, RunSubject } from "../runs/types.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
 import type { Landings, ReadyMerge, Refusal, Workspace } from "../workspace/workspace.ts";
-import { digest } from "./facts.ts";
+import type { HostedRun } from "../workspace/hosted.ts";
+import { digest, type Fact, HOST } from "./facts.ts";
 
 export interface Car {
   readonly ticket: TicketEntry;
@@ -19,6 +20,10 @@ export interface Car {
   readonly left: string | null;
   /** The ticket changes `agentq.json`, so the tickets behind it land under different rules. */
   readonly endsTrain: boolean;
+  /** The configuration once the ticket has landed. */
+  readonly proposed?: BranchConfig;
+  /** The required checks that do not apply to it. */
+  readonly skipped?: readonly string[];
 }
 
 export interface CarRequest {
@@ -44,7 +49,7 @@ export async function buildCar(
   onMerge();
   const merge = await workspace.merge(ticket, base, signal, landings);
   if (merge.verdict === "refused") return merge;
-  const isLong = config.parallel * config.batch > 1;
+  const proposed = await workspace.config!(merge.commit, signal);
   return {
     ticket,
     number: ticket.message.ticket,
@@ -56,7 +61,9 @@ export async function buildCar(
       ? digest(ticket.oid, base && await treeOf(base), merge.tree)
       : digest(ticket.oid, base, merge.commit),
     left: admitted?.why ?? null,
-    endsTrain: isLong && digest(await workspace.config!(merge.commit, signal)) !== digest(config),
+    endsTrain: digest(proposed) !== digest(config),
+    proposed,
+    skipped: await workspace.runner!.skippedOf?.(ticket, base, merge.tree, signal),
   };
 }
 
@@ -67,7 +74,7 @@ export function checksFor(cars: readonly Car[]): Check[] {
   return [...distinct.values()].sort((a, b) => order.indexOf(a.by) - order.indexOf(b.by));
 }
 
-/** A run that is needed: `checks` on the last of `cars`, or for a control run on the base of its car. */
+/** A local run that is needed: `checks` on the last of `cars`, or for a control run on the base of its car. */
 export interface Span {
   readonly cars: readonly Car[];
   readonly checks: readonly Check[];
@@ -76,7 +83,7 @@ export interface Span {
 
 export function spanOf(cars: readonly Car[], control?: Check): Span {
   const [first, last] = [cars[0]!, cars.at(-1)!];
-  const checks = control ? [control] : checksFor(cars);
+  const checks = control ? [control] : checksFor(cars).filter(({ id }) => id !== HOST);
   const ids = checks.map(({ id }) => id);
   const subject: RunSubject = {
     key: digest(first.target, last.target, ids, control !== undefined),
@@ -89,4 +96,31 @@ export function spanOf(cars: readonly Car[], control?: Check): Span {
     control: control !== undefined,
   };
   return { cars, checks, subject };
+}
+
+export function withHostedCheck(car: Car): Car {
+  const ticket = { number: car.number, candidate: car.ticket.message.candidate };
+  const check: Check = {
+    id: HOST,
+    command: "the host's CI",
+    timeoutMs: 0,
+    sandbox: [],
+    by: "branch",
+    ticket,
+  };
+  return { ...car, checks: [...car.checks, check] };
+}
+
+/** The host tests a whole commit, so its run covers all `cars` up to that commit. */
+export function hostedFact(
+  { state, checks, report, startedAt }: HostedRun,
+  cars: readonly Car[],
+): Fact {
+  const failed = state === "failed" ? { check: HOST, exit: 1, timedOut: false } : null;
+  const verify = failed && { cmd: checks.join(", "), exit: 1, ms: 0 };
+  const verdict = state === "pending"
+    ? null
+    : { failed, flaky: [], verify, bySubmitter: false, passedBefore: false };
+  const subject = { ...spanOf(cars).subject, key: HOST, checks: [HOST] };
+  return { id: "", machine: HOST, subject, startedAt, at: startedAt, verdict, report };
 }

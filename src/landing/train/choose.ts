@@ -1,58 +1,82 @@
-/** Picks the run that this machine starts next, from those that the train needs. */
-import type { Clock } from "../../platform/clock.ts";
+/** Picks the run that this process starts next, from those that the train needs. */
+import { type Finding, runsSince } from "./blame.ts";
 import { type Span, spanOf } from "./cars.ts";
-import type { Train } from "./train.ts";
-import type { Unfit } from "./unfit.ts";
+import { type Fact, hasFailed, isRunning } from "./facts.ts";
+import type { Plan } from "./plan.ts";
+import { isOpen, type Open, type Train } from "./train.ts";
 
-/** A waiter takes another ticket's run only if nobody has claimed it for this many milliseconds. */
-const OWNER_FIRST_MS = 2500;
-
-export interface Choice {
-  readonly train: Train;
-  readonly wanted: readonly Span[];
-  readonly unfit: Unfit | null;
+export interface Chooser {
+  readonly machine: string;
   /** The ticket that this process waits for. */
   readonly own: number | undefined;
-  readonly role: "holder" | "candidate" | "helper";
+  /** It starts no run behind this ticket, because it would leave before that run ends. */
+  readonly upTo: number;
+  /** Whether it takes the runs of other tickets without waiting for their submitters. */
+  readonly isLeading: boolean;
+  /** The process that is best placed for the next step has had its time to take it. */
+  readonly isGraceOver: boolean;
+  /** Every known run. */
+  readonly facts: readonly Fact[];
+  canRun(span: Span): boolean;
+}
+
+export interface Choice {
+  readonly span: Span;
+  /** Start without caches. */
+  readonly fresh: boolean;
+  /** No other waiter prefers this run, so it can start before it is claimed. */
+  readonly isUncontested: boolean;
 }
 
 /**
- * A control run comes first, because only this machine can do it. Next, a waiter prefers the run of its own ticket,
- * because no other waiter prefers that run and the submitter's machine has the right tools.
+ * Suspects come first, because they hold up every result. Next, a waiter prefers the run of its own
+ * ticket, because the submitter's machine has the right tools.
  */
-export function createChooser(
-  machine: string,
-  clock: Clock,
-  ttl: number,
-): (choice: Choice) => Span | null {
-  let wantedSince = new Map<string, number>();
-  /** Checks that this machine has turned out to be unfit for, and until when it leaves them to others. */
-  const unfitUntil = new Map<string, number>();
-
-  return ({ train, wanted, unfit, own, role }) => {
-    const now = clock.monotonic();
-    wantedSince = new Map(wanted.map(({ subject: { key } }) => [key, wantedSince.get(key) ?? now]));
-    if (unfit) unfitUntil.set(unfit.check, now + ttl);
-    const isBlocked = ({ subject }: Span) =>
-      train.facts.some((fact) => fact.local?.obstacle && fact.subject.key === subject.key);
-    for (const place of train.places) {
-      if (place.state !== "failed" || place.blame.on !== "control" || place.blame.isRunning) {
-        continue;
-      }
-      const control = spanOf([place.car], place.blame.check);
-      if (place.blame.failure.machine === machine && !isBlocked(control)) return control;
-    }
-    const [head] = train.unverified;
-    if (unfit?.state === "retry" && !isBlocked(spanOf([head!]))) return spanOf([head!]);
-    const possible = wanted.filter((span) =>
-      !isBlocked(span) && span.cars.every((car) => car.left === null && !(unfit && car === head)) &&
-      (role !== "helper" || !span.checks.some(({ id }) => now < (unfitUntil.get(id) ?? -Infinity)))
+export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | null {
+  const { machine, own, isLeading, isGraceOver, canRun } = chooser;
+  const open = train.places.filter(isOpen);
+  const foundHere = (on: Finding["on"], { cars }: Span) =>
+    open.some(({ car, findings }) =>
+      cars.includes(car) && findings.some((one) => one.on === on && one.failure.machine === machine)
     );
-    if (own === undefined) return possible[0] ?? null;
-    const isUnclaimed = (key: string) =>
-      role === "holder" || now - wantedSince.get(key)! >= OWNER_FIRST_MS;
-    return possible.find(({ subject }) => subject.last === own) ??
-      possible.find(({ subject }) => subject.first <= own && own <= subject.last) ??
-      possible.find(({ subject }) => subject.first <= own && isUnclaimed(subject.key)) ?? null;
-  };
+  const isPossible = (span: Span) => canRun(span) && !foundHere("machine", span);
+  const possible = plan.wanted.filter(isPossible);
+  for (const place of open.filter(({ state }) => state === "suspect")) {
+    const choice = examine(place, possible, chooser);
+    if (choice === "keep the slot free") return null;
+    if (choice !== null && canRun(choice.span)) return choice;
+  }
+  const span = own === undefined
+    ? possible[0] ?? [plan.spare ?? []].flat().find(isPossible)
+    : possible.find(({ subject }) => subject.first <= own && own <= subject.last) ??
+      possible.find(({ subject }) => subject.first <= chooser.upTo && (isLeading || isGraceOver));
+  if (span === undefined) return null;
+  const isUncontested = span.subject.first === own && span.subject.last === own;
+  return { span, fresh: foundHere("cache", span), isUncontested };
+}
+
+/** The machine on which a suspect failed shows that it is healthy. If it does not, another one runs the ticket. */
+function examine(
+  { car, findings }: Open,
+  following: readonly Span[],
+  { machine, facts, isGraceOver }: Chooser,
+): Choice | "keep the slot free" | null {
+  const here = findings.find(({ failure }) => failure.machine === machine);
+  if (here?.on === "suspect") {
+    const since = runsSince(here, facts);
+    if (since.some(isRunning)) return null;
+    const next = following.find(({ subject }) => subject.checks.includes(here.check.id));
+    if (next && here.basePasses && since.length === 0) {
+      return { span: next, fresh: false, isUncontested: false };
+    }
+    const fresh = since.some((fact) => fact.subject.control && hasFailed(fact));
+    return { span: spanOf([car], here.check), fresh, isUncontested: true };
+  }
+  const suspicions = findings.filter(({ on }) => on === "suspect");
+  const isExamined = suspicions.some((one) => runsSince(one, facts).some(isRunning)) ||
+    facts.some((fact) => isRunning(fact) && fact.subject.target === car.target);
+  if (here?.on === "machine" || isExamined) return null;
+  if (isGraceOver) return { span: spanOf([car]), fresh: here !== undefined, isUncontested: false };
+  // Another clone in this state directory has its own environment, so only its pass would count.
+  return suspicions.some(({ failure }) => failure.local) ? "keep the slot free" : null;
 }

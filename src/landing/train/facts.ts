@@ -2,6 +2,7 @@
 import * as z from "zod/mini";
 import { hash } from "../../platform/hash.ts";
 import { count, oid, verifySchema } from "../chain/message-schemas.ts";
+import type { RunSummary } from "./states.ts";
 
 const name = z.string().check(z.maxLength(200));
 
@@ -9,6 +10,8 @@ export const factSchema = z.object({
   /** The run's id on its machine; empty in a claim, which is made before the run starts. */
   id: name,
   machine: name,
+  /** The same for clones that share a host and a state directory. */
+  site: z.optional(name),
   subject: z.object({
     key: name,
     commit: oid,
@@ -35,6 +38,9 @@ export const factSchema = z.object({
     bySubmitter: z.boolean(),
     /** The failed check had passed on that machine before. */
     passedBefore: z.boolean(),
+    /** See `RunVerdict`. */
+    usedCache: z.optional(z.boolean()),
+    reused: z.optional(z.boolean()),
     /** The commit in the lane that holds the report. */
     reportAt: z.optional(oid),
   })),
@@ -43,14 +49,21 @@ export const factSchema = z.object({
 export type PostedFact = z.infer<typeof factSchema>;
 
 export interface Fact extends PostedFact {
+  /** Set for a run of the host's CI. */
+  readonly report?: string;
   /** Set for a run in this state directory. */
   readonly local?: {
     readonly report: string;
-    /** Why the checks could not be run. Such a run is never posted and is never a verdict. */
+    /** Only the dispatcher in src/compat sets this. */
     readonly obstacle?: { readonly error: unknown } | { readonly why: string };
   };
 }
 
+/** The id of the hosted check, and the machine of its runs. */
+export const HOST = "the host";
+
+export const covers = ({ subject }: PostedFact, ticket: number): boolean =>
+  subject.first <= ticket && ticket <= subject.last;
 export const isRunning = ({ verdict }: PostedFact): boolean => verdict === null;
 export const hasPassed = ({ verdict }: PostedFact): boolean => verdict?.failed === null;
 export const hasFailed = ({ verdict }: PostedFact): boolean => Boolean(verdict?.failed);
@@ -60,6 +73,12 @@ export const isSingle = ({ subject }: PostedFact): boolean => subject.first === 
 export function lacksProgram({ verdict }: PostedFact): boolean {
   const exit = verdict?.failed?.exit;
   return (exit === 126 || exit === 127) && !verdict!.bySubmitter;
+}
+
+export function summaryOf(
+  { subject: { first, last, control }, machine, startedAt, verdict }: PostedFact,
+): RunSummary {
+  return { first, last, control, machine, startedAt, ...(verdict && { passed: !verdict.failed }) };
 }
 
 /** A short hash of `parts` that is the same on every machine. */

@@ -8,7 +8,7 @@
  */
 import * as z from "zod/mini";
 import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import type { Oid, RefUpdate } from "../../git/types.ts";
 import { type Clock, throwIfAborted } from "../../platform/clock.ts";
 import { chainCommit, type NewCommit, parseChainCommit } from "../chain/chain-commit.ts";
 import { MAX_REPORT_BYTES } from "../chain/messages.ts";
@@ -45,11 +45,17 @@ export interface Lanes {
     runs: readonly Fact[],
     options: { readonly clock: Clock; readonly signal: AbortSignal },
   ): Promise<Snapshot | null>;
+  /** Like `write`, for several lanes in one push. */
+  writeAll(
+    snapshot: Snapshot,
+    lists: ReadonlyMap<number, readonly Fact[]>,
+    options: { readonly clock: Clock; readonly signal: AbortSignal },
+  ): Promise<Snapshot | null>;
 }
 
 /** @param warn receives a sentence about each entry that is ignored */
 export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
-  const known: { head: Oid; runs: readonly PostedFact[] }[] = [];
+  let known: { head: Oid; runs: readonly PostedFact[] }[] = [];
 
   /** Reads the commits that the origin has. One bad id must not prevent reading the others. */
   async function commits(
@@ -87,6 +93,32 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
     known[lane] = { head, runs: runs.filter(({ subject }) => laneOf(subject.last) === lane) };
   }
 
+  const writeAll: Lanes["writeAll"] = async (snapshot, lists, { clock, signal }) => {
+    const lanes = queue.names.lanes.map((_, lane) => snapshot.lanes?.[lane] ?? null);
+    const made: NewCommit[] = [];
+    async function append<T extends { kind: string }>(lane: number, message: T): Promise<Oid> {
+      made.push(await chainCommit([lanes[lane] ?? []].flat(), message, clock.wall() / 1000));
+      return lanes[lane] = made.at(-1)!.oid;
+    }
+    const updates: RefUpdate[] = [];
+    const written = [...known];
+    for (const [lane, facts] of lists) {
+      const old = lanes[lane]!;
+      const runs: PostedFact[] = [];
+      for (const { local, ...fact } of facts) {
+        const reportAt = local?.report &&
+          await append(lane, { kind: "report", text: local.report });
+        runs.push(reportAt ? { ...fact, verdict: { ...fact.verdict!, reportAt } } : fact);
+      }
+      while (JSON.stringify(runs).length > MAX_LANE_BYTES / 2) runs.shift();
+      written[lane] = { head: await append(lane, { kind: "runs", v: 1, runs }), runs };
+      updates.push({ ref: queue.names.lanes[lane]!, old, new: written[lane].head });
+    }
+    if ((await pushOnce(queue, { updates, commits: made, signal })).status !== "won") return null;
+    known = written;
+    return { ...snapshot, lanes };
+  };
+
   return {
     async read({ lanes = [], next }, signal) {
       const moved = lanes.flatMap((head, lane) =>
@@ -106,34 +138,8 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
       return reportSchema.safeParse(message).data?.text.slice(0, MAX_REPORT_BYTES) ??
         "The output of this run could not be read from the origin.";
     },
-    async write(snapshot, lane, facts, { clock, signal }) {
-      const old = snapshot.lanes?.[lane] ?? null;
-      const made: NewCommit[] = [];
-      async function append<T extends { kind: string }>(message: T): Promise<Oid> {
-        const parent = made.at(-1)?.oid ?? old;
-        made.push(await chainCommit(parent === null ? [] : [parent], message, clock.wall() / 1000));
-        return made.at(-1)!.oid;
-      }
-      const runs: PostedFact[] = [];
-      for (const { local, ...fact } of facts) {
-        const reportAt = local?.report
-          ? await append({ kind: "report", text: local.report })
-          : null;
-        runs.push(reportAt ? { ...fact, verdict: { ...fact.verdict!, reportAt } } : fact);
-      }
-      while (JSON.stringify(runs).length > MAX_LANE_BYTES / 2) runs.shift();
-      const head = await append({ kind: "runs", v: 1, runs });
-      const pushed = await pushOnce(queue, {
-        updates: [{ ref: queue.names.lanes[lane]!, old, new: head }],
-        commits: made,
-        signal,
-      });
-      if (pushed.status !== "won") return null;
-      known[lane] = { head, runs };
-      const lanes = queue.names.lanes.map((_, i) =>
-        i === lane ? head : snapshot.lanes?.[i] ?? null
-      );
-      return { ...snapshot, lanes };
-    },
+    write: (snapshot, lane, facts, options) =>
+      writeAll(snapshot, new Map([[lane, facts]]), options),
+    writeAll,
   };
 }

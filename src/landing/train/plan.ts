@@ -1,18 +1,22 @@
 /**
- * Chooses the runs that a train needs next. Every machine computes this from the same facts, so they
+ * Lists the runs that a train needs next. Every machine computes this from the same facts, so they
  * mostly agree without talking.
  *
- * While nothing has failed, the unverified cars are covered front to back in batches. After a failure,
- * the cars behind it wait, and the failed range is bisected until one ticket fails alone. Machines that
- * are left over split the longest range in progress, which finds a bad ticket sooner.
+ * The waiting cars are covered front to back in batches. After a failure, the cars behind it wait, and
+ * the failed range is bisected until all its cars but the last have passed. A range is split once at a
+ * time, so that only a machine that is still idle after the others have started splits it further.
  */
 import { type Span, spanOf } from "./cars.ts";
-import { type Fact, hasFailed, isRunning, isSingle, lacksProgram } from "./facts.ts";
-import type { Train } from "./train.ts";
+import { type Fact, hasFailed, HOST, isRunning, lacksProgram } from "./facts.ts";
+import { isOpen, type Train, waitingCars } from "./train.ts";
 
 export interface Plan {
-  /** The runs that may start now, most urgent first. */
+  /** The local runs that may start now, most urgent first. */
   readonly wanted: readonly Span[];
+  /** Half of a run in progress. It only helps to find a bad ticket sooner. */
+  readonly spare: Span | null;
+  /** The commits that the host should test now. */
+  readonly toStage: readonly Span[];
   /** The number of the last ticket that is worth verifying before a failure is explained. */
   readonly horizon: number;
 }
@@ -21,73 +25,89 @@ export interface PlanOptions {
   readonly machine: string;
   readonly parallel: number;
   readonly batch: number;
+  /** The host's runs set the ranges, and local runs follow them. */
+  readonly isHosted: boolean;
 }
 
-/** The unverified cars from index `start` up to, but not including, `end`. */
+/** The waiting cars from index `start` up to, but not including, `end`. */
 type Range = readonly [start: number, end: number];
 
-export function planRuns(train: Train, { machine, parallel, batch }: PlanOptions): Plan {
-  const { unverified: cars } = train;
+export function planRuns(train: Train, { machine, parallel, batch, isHosted }: PlanOptions): Plan {
+  const cars = waitingCars(train);
   const rangeOf = ({ subject }: Fact): Range => [
     Math.max(0, cars.findIndex(({ number }) => number >= subject.first)),
     cars.findIndex(({ number }) => number === subject.last) + 1,
   ];
+  const spanAt = (range: Range) => spanOf(cars.slice(...range));
   const facts = train.facts.filter((fact) => !fact.subject.control && rangeOf(fact)[1] > 0);
-  // Another machine's missing program says nothing about the tickets. A lone failure of the first car
-  // has been examined already: it is still in the train because only unfit machines have tried it.
-  const failures = facts.filter((fact) =>
-    hasFailed(fact) && (fact.machine === machine || !lacksProgram(fact)) &&
-    !(isSingle(fact) && rangeOf(fact)[1] === 1)
-  );
-  const limit = Math.min(cars.length, ...failures.map((fact) => rangeOf(fact)[1]));
-  const horizon = failures.length > 0 ? cars[limit - 1]!.number : Infinity;
-  const taken = facts.filter((fact) => !hasFailed(fact) && rangeOf(fact)[1] <= limit);
-  const busy = train.facts.filter((fact) => isRunning(fact) && fact.subject.last <= horizon);
-  const free = Math.max(0, parallel - busy.length);
+  // A failure of the first car has been examined already, and one on an unfit machine says nothing.
+  const unfit = train.places.filter(isOpen).flatMap(({ findings }) => findings)
+    .filter(({ on }) => on === "machine").map(({ failure }) => failure.machine);
+  const [failed] = facts.filter((fact) =>
+    hasFailed(fact) &&
+    (fact.machine === machine || !lacksProgram(fact) && !unfit.includes(fact.machine))
+  ).map(rangeOf).filter(([, end]) => end > 1).sort((a, b) => a[1] - b[1] || b[0] - a[0]);
+  const limit = failed?.[1] ?? cars.length;
+  const horizon = failed ? cars[limit - 1]!.number : Infinity;
 
+  const useful = facts.filter((fact) =>
+    !hasFailed(fact) && rangeOf(fact)[1] <= limit - (failed ? 1 : 0) &&
+    (fact.machine === HOST ||
+      spanAt(rangeOf(fact)).checks.every(({ id }) => fact.subject.checks.includes(id)))
+  );
+  const setsRange = (fact: Fact) => (fact.machine === HOST) === isHosted;
+  const taken = useful.filter(setsRange);
+  const busy = train.facts.filter((fact) =>
+    setsRange(fact) && isRunning(fact) && fact.subject.last <= horizon
+  );
+  const free = parallel - busy.length;
   const ranges = taken.map(rangeOf);
-  const passed = taken.filter((fact) => !isRunning(fact)).map(rangeOf);
-  const wanted: Span[] = [];
-  /** Adds a run. It is cut short so that it never mixes cars that this machine may run with cars that it may not. */
-  const want = ([start, upTo]: Range): void => {
+  const spans: Span[] = [];
+  /** A run is cut short so that it never mixes cars that this machine may run with cars that it may not. */
+  function cover([start, upTo]: Range): Span[] {
     let end = start + 1;
     while (end < upTo && (cars[end]!.left === null) === (cars[start]!.left === null)) end++;
     ranges.push([start, end]);
-    const span = spanOf(cars.slice(start, end));
-    if (span.checks.length > 0) wanted.push(span);
-  };
-  if (failures.length === 0) {
-    for (let start = 0; start < limit && wanted.length < free; start++) {
-      if (!isCovered(ranges, start)) {
-        want([start, batchEnd(ranges, start, Math.min(limit, start + batch))]);
-      }
-    }
+    return [spanAt([start, end])].filter(({ checks }) => isHosted || checks.length > 0);
   }
-  const failedAlone = failures.some((fact) => isSingle(fact) && rangeOf(fact)[1] === limit);
-  while (wanted.length < free) {
-    const open = segments(ranges, limit).filter(([start, end]) =>
-      end - start > 1
-        ? !isCovered(passed, start)
-        : !isCovered(ranges, start) && !(end === limit && failedAlone)
-    );
-    if (open.length === 0) break;
-    const [start, end] = open.find(([start]) => start === 0 && !isCovered(ranges, 0)) ??
-      open.reduce((best, one) => one[1] - one[0] > best[1] - best[0] ? one : best);
-    want([start, start + Math.min(batch, Math.max(1, (end - start) >> 1))]);
+  const unsuspected = failed?.[0] ?? limit;
+  for (let start = 0; start < unsuspected && spans.length < free; start++) {
+    if (isCovered(ranges, start)) continue;
+    const taken = ranges.map(([from]) => from).filter((from) => from > start);
+    spans.push(...cover([start, Math.min(unsuspected, start + batch, ...taken)]));
   }
-  return { wanted, horizon };
+  const passed = taken.filter((fact) => !isRunning(fact)).map(rangeOf);
+  let half: Span | undefined;
+  while (half === undefined && spans.length === 0 && free > 0) {
+    const range = nextToSplit(ranges, passed, limit);
+    if (range === null) break;
+    const [start, end] = range;
+    [half] = cover([start, start + Math.min(batch, Math.max(1, (end - start) >> 1))]);
+  }
+  if (failed && half) spans.push(half);
+  if (!isHosted) return { wanted: spans, spare: !failed && half || null, toStage: [], horizon };
+
+  const hasLocalRun = ({ subject }: Span) =>
+    useful.some((fact) => !setsRange(fact) && fact.subject.last === subject.last);
+  const wanted = taken.map(rangeOf).map(spanAt).filter((span) =>
+    span.checks.length > 0 && !hasLocalRun(span)
+  );
+  return { wanted, spare: null, toStage: spans, horizon };
 }
 
 const isCovered = (ranges: readonly Range[], index: number): boolean =>
   ranges.some(([start, end]) => start <= index && index < end);
 
-/** A batch ends at `upTo`, or before a car that is covered already. */
-function batchEnd(ranges: readonly Range[], start: number, upTo: number): number {
-  return Math.min(upTo, ...ranges.map(([from]) => from).filter((from) => from > start));
-}
-
-/** The cars before `limit`, cut wherever one of `ranges` starts or ends. */
-function segments(ranges: readonly Range[], limit: number): Range[] {
+/** Cuts the cars before `limit` wherever a range starts or ends, and picks the part to run half of. */
+function nextToSplit(
+  ranges: readonly Range[],
+  passed: readonly Range[],
+  limit: number,
+): Range | null {
   const cuts = [...new Set([0, ...ranges.flat(), limit])].sort((a, b) => a - b);
-  return cuts.slice(1).map((end, i) => [cuts[i]!, end]);
+  const open = cuts.slice(1).map((end, i): Range => [cuts[i]!, end]).filter(([start, end]) =>
+    end - start > 1 ? !isCovered(passed, start) : !isCovered(ranges, start) && end < limit
+  );
+  if (open[0]?.[0] === 0 && !isCovered(ranges, 0)) return open[0];
+  return open.sort((a, b) => b[1] - b[0] - (a[1] - a[0]))[0] ?? null;
 }

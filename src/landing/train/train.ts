@@ -1,101 +1,134 @@
 /**
  * The train is the tip with the waiting tickets merged onto it in order. Tickets that conflict, are
- * cancelled or have failed their checks are left out, so the cars behind them are built without them.
+ * cancelled or have failed a check are left out, so the cars behind them are built without them.
  *
  *     tip ── 4 ── 5 ──────── 7 ── 8 ── 9
- *            └ verified ┘  6 refused  └ unverified ┘
+ *            └ passed ┘  6 refused  └ waiting ┘
  *
- * A car is verified when a passed run ends with it or behind it, and that run covers every car back
- * to the previous verified one. This module assembles the train from the known runs; plan.ts says
- * which runs are missing.
+ * Cars have passed when each of their checks has passed on the last of them. This module gives each
+ * ticket its state from the known runs; plan.ts says which runs are missing.
  */
-import type { Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
+import type { AgentqError } from "../../errors.ts";
+import type { ResultEntry, TicketEntry } from "../chain/chain.ts";
+import type { Check } from "../runs/types.ts";
+import type { HostedRun } from "../workspace/hosted.ts";
 import type { Refusal } from "../workspace/workspace.ts";
-import { type Blame, blame, type BlameContext } from "./blame.ts";
-import { type Car, checksFor } from "./cars.ts";
-import { type Fact, hasPassed } from "./facts.ts";
+import { blame, type Finding } from "./blame.ts";
+import { type Car, checksFor, hostedFact } from "./cars.ts";
+import { type Fact, hasPassed, HOST } from "./facts.ts";
 
-/** One ticket's place in the train. `base` is the commit that it was, or would have been, merged onto. */
-export type Place =
-  & { readonly ticket: TicketEntry; readonly base: Oid | null }
-  & (
-    | { readonly state: "cancelled" }
-    | { readonly state: "refused"; readonly refusal: Refusal }
-    /** `by` is the passed run that covers it, or null if it has no checks. */
-    | { readonly state: "verified"; readonly car: Car; readonly by: Fact | null }
-    | { readonly state: "unverified"; readonly car: Car }
-    /** It failed alone, and is left out of the train. */
-    | {
-      readonly state: "failed";
-      readonly car: Car;
-      readonly blame: Exclude<Blame, { readonly on: "nobody" }>;
-    }
-  );
+/** A ticket that needs no merge or has none. */
+export type LeftOut =
+  | { readonly state: "cancelled" }
+  | { readonly state: "refused"; readonly refusal: Refusal }
+  /** It was urgent, and its result is in `early`. */
+  | { readonly state: "recorded"; readonly result: ResultEntry }
+  /** The origin does not accept it. With `passed`, it can be offered again. */
+  | { readonly state: "rejected"; readonly error: AgentqError; readonly passed?: Passed };
+
+/** `by` has the runs that cover the car, and is empty if it has no checks. */
+export type Passed = { readonly state: "passed"; readonly car: Car; readonly by: readonly Fact[] };
+
+/** A ticket that needs another run. A suspect is left out of the train meanwhile. */
+export type Open = {
+  readonly state: "waiting" | "suspect";
+  readonly car: Car;
+  readonly findings: readonly Finding[];
+};
+
+type Failed = { readonly state: "failed"; readonly car: Car; readonly finding: Finding };
+
+export type Place = { readonly ticket: TicketEntry } & (LeftOut | Passed | Open | Failed);
 
 export interface Train {
   readonly places: readonly Place[];
-  readonly unverified: readonly Car[];
-  /** The failures of the first unverified car on machines that turned out to be unfit. */
-  readonly unfit: (Blame & { readonly on: "nobody" })["unfit"];
   /** The runs that cover cars of this train. All others are obsolete. */
   readonly facts: readonly Fact[];
 }
 
-export interface TrainSource extends Pick<BlameContext, "isPresent"> {
-  readonly tip: Oid | null;
-  readonly tipIsVerified: boolean;
+export interface TrainSource {
   readonly tickets: readonly TicketEntry[];
-  readonly cancelled: readonly number[];
   readonly facts: readonly Fact[];
+  readonly staged: readonly HostedRun[];
+  /** The origin's errors, by ticket. If there is one, the train has a single car. See lander/rejected.ts. */
+  readonly rejected: ReadonlyMap<number, AgentqError>;
+  /** Whether the tip is known to pass the check. It is asked only after a failure. */
+  tipPasses(check: string): Promise<boolean>;
   /** Builds the car of a ticket behind `ahead`. Returns null to end the train before that ticket. */
-  build(ticket: TicketEntry, ahead: readonly Car[]): Promise<Car | Refusal | null>;
+  build(ticket: TicketEntry, ahead: readonly Car[]): Promise<Car | LeftOut | null>;
 }
 
+export const isOpen = (place: Place): place is Place & Open =>
+  place.state === "waiting" || place.state === "suspect";
+
+/** The cars of the train that have not passed yet. */
+export const waitingCars = ({ places }: Pick<Train, "places">): Car[] =>
+  places.flatMap((place) => place.state === "waiting" ? [place.car] : []);
+
 export async function assembleTrain(source: TrainSource): Promise<Train> {
-  const places: Place[] = [];
+  let places: Place[] = [];
   const cars: Car[] = [];
   const facts: Fact[] = [];
-  let unverified: Car[] = [];
-  let unfit: Train["unfit"] = [];
   for (const ticket of source.tickets) {
-    const base = cars.at(-1)?.merge.commit ?? source.tip;
-    if (source.cancelled.includes(ticket.message.ticket)) {
-      places.push({ ticket, base, state: "cancelled" });
-      continue;
-    }
     const car = await source.build(ticket, cars);
     if (car === null) break;
-    if ("verdict" in car) {
-      places.push({ ticket, base, state: "refused", refusal: car });
+    if ("state" in car) {
+      places.push({ ticket, ...car });
       continue;
     }
-    const own = source.facts.filter((fact) => endsWith(fact, car, places));
+    const covered = [...waitingCars({ places }), car];
+    const own = [
+      ...source.facts.filter((fact) => endsWith(fact, car, places)),
+      ...source.staged.filter(({ commit }) => commit === car.merge.commit)
+        .map((run) => hostedFact(run, covered)),
+    ];
     facts.push(...own);
-    const covered = [...unverified, car];
-    const by = checksFor(covered).length === 0 ? null : own.find((fact) => covers(fact, covered));
-    if (by === undefined && unverified.length === 0) {
-      const baseIsVerified = cars.length > 0 || source.tipIsVerified;
-      const found = blame(car, own, { baseIsVerified, isPresent: source.isPresent });
-      if (found.on !== "nobody") {
-        places.push({ ticket, base, state: "failed", car, blame: found });
-        continue;
-      }
-      unfit = found.unfit;
-    }
-    cars.push(car);
-    places.push({ ticket, base, state: "unverified", car });
-    unverified = covered;
-    if (by !== undefined) {
-      places.forEach((place, i) => {
-        if (place.state === "unverified") places[i] = { ...place, state: "verified", by };
+    const by = passesOf(covered, own);
+    const error = source.rejected.get(car.number);
+    // A commit that could not even be staged will never pass.
+    if (error && (by || car.checks.some(({ id }) => id === HOST))) {
+      places.push({
+        ticket,
+        state: "rejected",
+        error,
+        ...(by && { passed: { state: "passed", car, by } }),
       });
-      unverified = [];
-      unfit = [];
+      continue;
     }
-    if (car.endsTrain) break;
+    const findings = by || covered.length > 1 ? [] : await findingsOf(car, own, places, source);
+    const place = placeOf(car, findings);
+    places.push({ ticket, ...place });
+    if (place.state !== "waiting") continue;
+    cars.push(car);
+    if (by) {
+      places = places.map((one) => one.state === "waiting" ? { ...one, state: "passed", by } : one);
+    }
+    if (car.endsTrain || source.rejected.size > 0) break;
   }
-  return { places, unverified, unfit, facts };
+  return { places, facts };
+}
+
+function placeOf(car: Car, findings: readonly Finding[]): Open | Failed {
+  const find = (on: Finding["on"]) => findings.find((one) => one.on === on);
+  const finding = find("ticket") ?? find("branch");
+  if (finding) return { state: "failed", car, finding };
+  return { state: find("suspect") ? "suspect" : "waiting", car, findings };
+}
+
+async function findingsOf(
+  car: Car,
+  own: readonly Fact[],
+  ahead: readonly Place[],
+  source: TrainSource,
+): Promise<Finding[]> {
+  const base = ahead.findLast((place) => place.state === "passed");
+  const passing = new Set(base?.by.flatMap(({ subject }) => subject.checks));
+  for (const { verdict } of base ? [] : own) {
+    if (verdict?.failed && await source.tipPasses(verdict.failed.check)) {
+      passing.add(verdict.failed.check);
+    }
+  }
+  return blame(car, { own, all: source.facts, basePasses: ({ id }) => passing.has(id) });
 }
 
 /** True if the run verified exactly `car`, starting at a car of this train or at a ticket that has left it. */
@@ -105,27 +138,30 @@ function endsWith({ subject }: Fact, car: Car, ahead: readonly Place[]): boolean
   return first === undefined || "car" in first && first.car.target === subject.from;
 }
 
-function covers(fact: Fact, cars: readonly Car[]): boolean {
-  const { control, first, checks } = fact.subject;
-  return hasPassed(fact) && !control && first <= cars[0]!.number &&
-    checksFor(cars).every(({ id }) => checks.includes(id));
+/** The runs that together passed every check of `cars`, or null if a check has no pass. */
+function passesOf(cars: readonly Car[], facts: readonly Fact[]): Fact[] | null {
+  const passOf = ({ id }: Check) =>
+    facts.find((fact) =>
+      hasPassed(fact) && !fact.subject.control && fact.subject.first <= cars[0]!.number &&
+      fact.subject.checks.includes(id)
+    );
+  const passes = checksFor(cars).map(passOf);
+  return passes.every((pass) => pass !== undefined) ? [...new Set(passes)] : null;
 }
 
 /**
- * The places whose results one push can publish: either the refusals at the front, or the verified
- * cars at the front with the conflicts and cancellations between them. A push that moves the branch
- * ends with a landing and holds no failed check, so that a partial ref update can be completed
- * without running anything.
+ * The places whose results one push can publish: either the refusals at the front, or the passed cars
+ * at the front with the conflicts and cancellations between them. A push that moves the branch ends with
+ * a landing and holds no failed check, so that a partial ref update can be completed without a run.
  */
 export function decided({ places }: Train): readonly Place[] {
-  const isRefusal = (place: Place) =>
-    place.state === "failed" ? place.blame.on !== "control" : !("car" in place);
-  const until = (isEnd: (place: Place) => boolean) => {
-    const end = places.findIndex(isEnd);
+  const leading = (...states: Place["state"][]) => {
+    const allowed = [...states, "cancelled", "refused", "recorded"];
+    const end = places.findIndex(({ state }) => !allowed.includes(state));
     return end < 0 ? places : places.slice(0, end);
   };
-  const refusals = until((place) => !isRefusal(place));
+  const refusals = leading("failed");
   if (refusals.length > 0) return refusals;
-  const front = until(({ state }) => state === "unverified" || state === "failed");
-  return front.slice(0, front.findLastIndex(({ state }) => state === "verified") + 1);
+  const front = leading("passed");
+  return front.slice(0, front.findLastIndex(({ state }) => state === "passed") + 1);
 }

@@ -4,81 +4,56 @@
  * are retried by each new call and at the end of that wait, in case the machine has been repaired.
  */
 import { AgentqError } from "../../errors.ts";
-import type { Evaluated } from "../lander/result.ts";
+import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Control } from "../lease/control.ts";
-import type { Runner } from "../runs/types.ts";
-import { singleFailures } from "./blame.ts";
-import { type Fact, isRunning } from "./facts.ts";
-import { whyUnfit } from "./outcomes.ts";
-import type { Train } from "./train.ts";
+import { type Failure, failuresOf, runsSince } from "./blame.ts";
+import { type Fact, lacksProgram } from "./facts.ts";
+import type { Open } from "./train.ts";
 
-export interface Unfit {
-  readonly state: "waiting" | "retry" | "running" | "expired";
-  /** The id of the check. */
-  readonly check: string;
-  readonly why: string;
-  /** The result to publish once the state is `expired`. */
-  readonly outcome: Evaluated;
-}
+export type Unfit =
+  | { readonly state: "retry" }
+  | { readonly state: "waiting"; readonly why: string }
+  | { readonly state: "expired"; readonly error: AgentqError };
 
 export interface UnfitContext {
-  readonly runner: Runner;
-  readonly control: Control;
+  readonly machine: string;
+  readonly facts: readonly Fact[];
+  /** In a serial queue, the run that the lock records. */
+  readonly running: Control["running"];
   readonly ttl: number;
   /** Wall times: the start of this call, and now. */
   readonly createdAt: number;
   readonly now: number;
-  reportOf(fact: Fact): Promise<string>;
 }
 
-/** Null unless this machine is unfit for the first unverified car. */
-export async function unfitHere(train: Train, context: UnfitContext): Promise<Unfit | null> {
-  const { runner: { machine }, control: { running }, ttl, now } = context;
-  const found = train.unfit.find(({ failure }) => failure.machine === machine);
+/** Null unless this machine is unfit for the ticket. */
+export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit | null {
+  const { machine, facts, running, ttl, now } = context;
+  const found = findings.find(({ on, failure }) => on === "machine" && failure.machine === machine);
   if (found === undefined) return null;
-  const { failure, check } = found;
-  const car = train.unverified[0]!;
-  const facts = train.facts.filter(({ subject }) =>
-    subject.first <= car.number && car.number <= subject.last
-  );
-  const attempts = singleFailures(car, facts).filter((one) => one.failure.machine === machine);
-  const endOf = (run: Fact) =>
-    Math.max(
-      run.at,
-      ...facts.filter((one) => one.machine === machine && one.subject.control).slice(0, 1).map((
-        { at },
-      ) => at),
-    );
-  // In a serial queue the lock says whether another machine has a run. Its clock may be far ahead.
-  const elsewhere =
-    running && running.machine !== machine && running.first <= car.number && running.at < now + ttl
-      ? running.at
-      : 0;
-  const isOver = now - Math.max(endOf(attempts[0]!.failure), elsewhere) >= ttl;
-  const report = await context.reportOf(failure);
-  const why = whyUnfit(failure, check, report);
-  const error = new AgentqError(
-    "command-not-started",
-    `${why}, and no other machine has run the checks\n${report}`,
-    {
-      hint:
-        "Install what the check needs on a lander, or run agentq land on a machine that has it. Then submit again.",
-    },
-  );
-  return {
-    state: facts.some(isRunning)
-      ? "running"
-      : isOver
-      ? attempts.length > 1 ? "expired" : "retry"
-      : endOf(failure) < context.createdAt
-      ? "retry"
-      : "waiting",
-    check: check.id,
-    why,
-    outcome: {
-      ticket: car.ticket,
-      startedAt: failure.startedAt,
-      verdict: { kind: "failed", error },
-    },
-  };
+  const attempts = failuresOf(car, facts).filter(({ failure }) => failure.machine === machine);
+  const endOf = (attempt: Failure) =>
+    runsSince(attempt, facts).find(({ subject }) => subject.control)?.at ?? attempt.failure.at;
+  // The other machine's clock may be far ahead.
+  const isElsewhere = running && running.machine !== machine && running.first <= car.number &&
+    running.at < now + ttl;
+  const isOver = now - Math.max(endOf(attempts[0]!), isElsewhere ? running.at : 0) >= ttl;
+  if (isOver ? attempts.length === 1 : endOf(found) < context.createdAt) return { state: "retry" };
+  const report = found.failure.local?.report ?? "";
+  const why = whyUnfit(found, report);
+  if (!isOver) return { state: "waiting", why };
+  const hint =
+    "Install what the check needs on a lander, or run agentq land on a machine that has it. Then submit again.";
+  const message = `${why}, and no other machine has run the checks\n${report}`;
+  return { state: "expired", error: new AgentqError("command-not-started", message, { hint }) };
+}
+
+export function whyUnfit({ failure, check }: Failure, report: string): string {
+  const command = shellWord(check.command.slice(0, 200));
+  if (!lacksProgram(failure)) {
+    return `${command} fails on ${failure.machine} even without the ticket, although it has passed elsewhere`;
+  }
+  const named = /([^\s:]+): (?:command )?(?:not found|Permission denied)/.exec(report)?.[1];
+  const [program, exit] = [named?.slice(0, 200) ?? "a program", failure.verdict!.failed!.exit];
+  return `${program} is missing or not executable on ${failure.machine} (${command} exited ${exit})`;
 }

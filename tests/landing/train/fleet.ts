@@ -7,6 +7,7 @@ import { enqueue } from "../../../src/landing/submit/enqueue.ts";
 import { createFakeOrigin } from "../fake-origin.ts";
 import { createWorld } from "../world.ts";
 import { createMachine, createObjects } from "./machine.ts";
+import { createHost } from "./host.ts";
 
 export const BRANCH = "refs/heads/main";
 export const TTL = 10_000;
@@ -34,6 +35,7 @@ export function createFleet(seed, settings, files = ["base"]) {
     return made;
   }
   const base = push(files);
+  const host = settings.hosted && createHost({ world, fake, objects, finished, started });
   const open = (who) => openQueue(fake.as(who), { namespace: "refs/weave", branch: "main" });
   const optionsOf = (who, machine, process) => {
     const workspace = machine.workspace(who, process);
@@ -54,6 +56,7 @@ export function createFleet(seed, settings, files = ["base"]) {
     fake,
     objects,
     base,
+    host,
     finished,
     started,
     messages,
@@ -63,6 +66,7 @@ export function createFleet(seed, settings, files = ["base"]) {
     run: (work) => world.run(work, { orderly: true, maxSteps: 100_000 }),
     machine: (name, options) =>
       createMachine(name, world, objects, settings, {
+        host,
         onRun: (run) => finished.push(run),
         onStart: (run) => started.push(run),
         ...options,
@@ -71,14 +75,15 @@ export function createFleet(seed, settings, files = ["base"]) {
     async submit(
       who,
       file,
-      { submitter = who, verifyCmd = null, parent = base, reservation } = {},
+      { submitter = who, verifyCmd = null, parent = base, reservation, urgent } = {},
     ) {
       const { queue, snapshot } = await open(who);
       const candidate = objects.commit([parent], [...objects.files(parent), file], `${file}\n`);
       const draft = { candidate, submitter, verifyCmd, verifyTimeout: 60, submission: file };
       const entry = await enqueue(queue, snapshot, {
         ...draft,
-        submittedAt: 1,
+        submittedAt: world.clock(who).wall(),
+        urgent,
         title: null,
         drops: [],
       }, {

@@ -1,13 +1,15 @@
 /**
  * A simulated machine: a workspace whose trees are sets of file names, and a runner whose runs take
  * simulated time. A name decides what a file does: `bad…` fails the required check, `ownbad…` fails
- * its ticket's own check, and two files whose names start with `clash` conflict.
+ * its ticket's own check, and two files whose names start with `clash` conflict. `strict…` changes the
+ * configuration, so that tickets' own checks are refused from then on.
  */
 import { isAncestor } from "../../../src/git/history/history.ts";
 import { parseCommit, serializeCommit } from "../../../src/git/objects/commit.ts";
 import { hashObject } from "../../../src/git/objects/oid.ts";
 import { DEFAULT_CONFIG } from "../../../src/landing/checks/branch-config.ts";
 import { REASONS } from "../../../src/landing/lander/result.ts";
+import { admitChecks } from "../../../src/landing/checks/check-list.ts";
 
 export const REQUIRED = "required";
 export const RUN_MS = 4000;
@@ -39,11 +41,14 @@ export function createObjects() {
 export const ownCheck = (ticket) => ticket.message.verify_cmd;
 
 /**
- * @param options.fault "missing" (every check exits 127), "stray" (the required check fails) or null
+ * @param options.fault "missing" (every check exits 127), "stray" (the required check fails), "cache" (it fails
+ *   until the caches are dropped), "killed" (runs are interrupted) or null. A test may change it later.
  * @param options.onRun receives every finished run
  */
 export function createMachine(name, world, objects, settings, options = {}) {
   const config = { ...DEFAULT_CONFIG, ...settings };
+  const isStrict = (commit) => objects.files(commit).some((file) => file.startsWith("strict"));
+  const configAt = (commit) => isStrict(commit) ? { ...config, ticketCommands: "refuse" } : config;
   const runs = [];
   const passed = new Set();
   let changed = Promise.withResolvers();
@@ -62,10 +67,14 @@ export function createMachine(name, world, objects, settings, options = {}) {
     const files = objects.files(commit);
     if (options.fault === "missing") return 127;
     if (check.id !== REQUIRED) return files.includes(`ownbad-${check.id}`) ? 1 : 0;
-    if (options.fault === "stray" || world.random() < (options.flaky ?? 0)) return 1;
+    if (["stray", "cache"].includes(options.fault) || world.random() < (options.flaky ?? 0)) {
+      return 1;
+    }
     return files.some((file) => file.startsWith("bad")) ? 1 : 0;
   }
-  function execute({ subject, base, checks, retries }) {
+  function execute({ subject, base, checks, retries, fresh }) {
+    if (options.fault === "killed") return { kind: "interrupted", why: "killed by SIGKILL" };
+    if (options.fault === "cache" && fresh) options.fault = null;
     for (let attempt = 0;; attempt++) {
       let failed = null;
       for (const check of checks) {
@@ -82,6 +91,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
         kind: "verdict",
         endedAt: world.clock(name).wall(),
         failed,
+        usedCache: options.fault === "cache",
         flaky: attempt > 0 && !failed ? [REQUIRED] : [],
         verify: { cmd: REQUIRED, exit: failed?.exit ?? 0, ms: RUN_MS },
         report: failed?.exit === 127 ? "sh: 1: tool: not found" : `output on ${name}`,
@@ -89,7 +99,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
     }
   }
   const checksOf = (ticket) =>
-    [REQUIRED, ownCheck(ticket)].filter(Boolean).map((id) => ({
+    [!config.hosted && REQUIRED, ownCheck(ticket)].filter(Boolean).map((id) => ({
       id,
       command: id,
       timeoutMs: 60_000,
@@ -111,7 +121,8 @@ export function createMachine(name, world, objects, settings, options = {}) {
       hasPassed: (check) => passed.has(check),
       isSubmittedHere: async (ticket) => ticket.message.submitter === name,
       forget: async (id) => drop(runs.find((run) => run.id === id)),
-      leave: async () => killRuns((run) => run.tiedTo === who),
+      leave: async () =>
+        runs.filter((run) => run.outcome === null && run.tiedTo === who).forEach(drop),
       async start(request, signal) {
         await world.turn(who);
         signal.throwIfAborted();
@@ -130,7 +141,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
         runs.push(run);
         options.onStart?.(run);
         void clock.sleep(options.runMs ?? RUN_MS).then(() => {
-          if (!runs.includes(run)) return;
+          if (!runs.includes(run) || run.outcome) return;
           run.outcome = execute(request);
           wake();
         });
@@ -148,7 +159,8 @@ export function createMachine(name, world, objects, settings, options = {}) {
   }
 
   function killRuns(select) {
-    runs.filter((run) => run.outcome === null && select(run)).forEach(drop);
+    for (const run of runs.filter(select)) run.outcome ??= { kind: "interrupted", why: "killed" };
+    wake();
   }
 
   function merge(ticket, tip) {
@@ -164,9 +176,11 @@ export function createMachine(name, world, objects, settings, options = {}) {
     if (files.length === objects.files(tip).length) return refused(REASONS.nothing);
     if (files.filter((file) => file.startsWith("clash")).length > 1) return refused(REASONS.merge);
     const isSquash = config.method === "squash";
-    const commit = !isSquash && objects.contains(candidate, tip)
-      ? candidate
-      : objects.commit(isSquash ? [tip] : [tip, candidate], files, `ticket ${number}\n`);
+    const commit = !isSquash && objects.contains(candidate, tip) ? candidate : objects.commit(
+      isSquash ? [tip] : [tip, candidate],
+      files,
+      `Land\n\nAgentq-Ticket: ${number}\nAgentq-Candidate: ${candidate}\n`,
+    );
     const { tree } = objects.parse(commit);
     const ready = { verdict: "ready", commit, tree, base: null, objects: objects.reader };
     return isSquash ? { ...ready, method: "squash" } : ready;
@@ -178,13 +192,16 @@ export function createMachine(name, world, objects, settings, options = {}) {
       contains: async (commit, ancestor) => objects.contains(commit, ancestor),
       parents: async (commit) => objects.parse(commit).parents,
       reading: async () => objects.reader,
-      admit: async () => null,
+      admit: async (ticket, tip) =>
+        admitChecks(ticket, configAt(tip), process?.noTicketCommands ?? false),
       merge: async (ticket, tip) => merge(ticket, tip),
       mergedCommit: async (ticket, tip) => merge(ticket, tip).commit ?? null,
       async seal(tip, merges) {
         const commits = [];
         for (const { commit, method } of merges) {
-          const signature = `signed by ${name} ${signatures++}\n`;
+          const signature = `signed by ${name} ${signatures++}\n${
+            new TextDecoder().decode(objects.reader.read(commit).data).split("\n\n").at(-1)
+          }`;
           const parents = [commits.at(-1) ?? tip];
           commits.push(
             config.sign && method
@@ -211,9 +228,14 @@ export function createMachine(name, world, objects, settings, options = {}) {
           }
           : { verdict: "verified", report: "", verify };
       },
-      ...(process && { config: async () => config, runner: runner(who, process) }),
+      ...(process &&
+        {
+          config: async (commit) => configAt(commit),
+          openHost: options.host?.as(who),
+          runner: runner(who, process),
+        }),
     };
   }
 
-  return { name, workspace, killRuns, runs };
+  return { name, workspace, killRuns, runs, options };
 }

@@ -1,32 +1,47 @@
 /**
  * One random schedule of a fleet: kills, pauses, lost responses, partial ref updates, cancellations,
- * pushes past the queue, flaky checks and unfit machines. Afterwards the invariants must hold.
+ * pushes past the queue, flaky checks, unfit machines, urgent tickets and hosted CI.
+ * Afterwards the invariants must hold.
  * As a program it runs the schedules `FIRST` to `LAST` and exits 1 at the first violation.
  */
 import assert from "node:assert/strict";
 import process from "node:process";
 import { isAgentqError } from "../../../src/errors.ts";
 import { REASONS } from "../../../src/landing/lander/result.ts";
-import { cancelTicket, pauseQueue, resumeQueue } from "../../../src/landing/lease/operator.ts";
+import { pauseQueue, requestCancel, resumeQueue } from "../../../src/landing/lease/operator.ts";
 import { createLockReservation } from "../../../src/landing/lease/reservation.ts";
 import { generator } from "../world.ts";
 import { BRANCH, createFleet, TTL } from "./fleet.ts";
 import { ownCheck, REQUIRED } from "./machine.ts";
+import { createParticipant } from "../../../src/compat/landing/lander/election.ts";
+import { readSnapshot } from "../../../src/landing/chain/snapshot.ts";
 
 function planOf(seed) {
   const random = generator(seed ^ 0x5bd1e995);
   const pick = (...values) => values[Math.floor(random() * values.length)];
   const method = pick("merge", "merge", "squash");
   const sign = method === "squash" && pick(false, true);
+  const stopsOldLanders = pick(false, true, true);
+  const hosted = stopsOldLanders && !sign && pick(null, null, { host: "gitea", checks: ["ci"] }) ||
+    null;
   return {
-    settings: { parallel: pick(1, 2, 4), batch: pick(1, 3, 8), retries: pick(0, 1), method, sign },
+    settings: {
+      stopsOldLanders,
+      hosted,
+      parallel: pick(1, 2, 4),
+      batch: pick(1, 3, 8),
+      retries: pick(0, 1),
+      method,
+      sign,
+    },
     tickets: Array.from({ length: pick(2, 4, 7) }, () => ({
       kind: pick("good", "good", "good", "good", "bad", "ownbad", "clash"),
       calls: pick("long", "short", "none"),
+      urgent: pick(false, false, true),
       jobs: pick(1, 1, 1, 0, 2),
     })),
     landers: pick(0, 1, 2),
-    serialLander: method === "merge" && pick(false, false, true),
+    oldLander: !stopsOldLanders && pick(false, true),
     fault: pick(null, null, "missing", "stray"),
     flaky: pick(0, 0, 0.1),
     kills: pick(0, 1, 3),
@@ -71,7 +86,9 @@ async function live(plan, fleet, seen) {
       const lock = new TextDecoder().decode(
         fake.objects.get(fake.refs.get("refs/weave/main/lock")).data,
       );
-      assert.equal(JSON.parse(lock.split("\n\n")[1]).holder, who, "only the lock holder publishes");
+      const takesLock = updates.some(({ ref }) => ref.endsWith("/lock"));
+      const holder = JSON.parse(lock.split("\n\n")[1]).holder ?? (takesLock && who);
+      assert.equal(holder, who, "only the lock holder publishes");
     }
     if (world.random() < plan.lost) return world.random() < 0.5 ? "lost-answer" : "lost-request";
     if (updates.length === 1 || world.random() >= plan.partial) return "none";
@@ -99,7 +116,7 @@ async function live(plan, fleet, seen) {
   };
   const operator = (who) => ({ clock: world.clock(who), by: who });
 
-  plan.tickets.forEach(({ kind, calls, jobs }, i) => {
+  plan.tickets.forEach(({ kind, calls, jobs, urgent }, i) => {
     const own = machine(`agent${i}`, i === 1 ? plan.fault : null);
     start(own.name, async (who) => {
       const { queue } = await fleet.open(who);
@@ -107,7 +124,11 @@ async function live(plan, fleet, seen) {
         ? createLockReservation(queue, fleet.optionsOf(who, own))
         : undefined;
       const verifyCmd = kind === "ownbad" || i % 3 === 0 ? `check${i}` : null;
-      const ticket = await fleet.submit(who, `${kind}-check${i}`, { verifyCmd, reservation });
+      const ticket = await fleet.submit(who, `${kind}-check${i}`, {
+        verifyCmd,
+        reservation,
+        urgent,
+      });
       for (let call = 0; call < { none: 0, short: 8, long: 1 }[calls]; call++) {
         const timeout = calls === "short" ? 2500 : 120_000;
         const result = await fleet.wait(who, own, ticket, {
@@ -120,11 +141,21 @@ async function live(plan, fleet, seen) {
     }, own);
   });
   for (let i = 0; i < plan.landers; i++) {
-    const own = machine(`lander${i}`, i === 1 ? plan.fault : null);
+    const own = machine(`lander${i}`, i === 1 && plan.fault === "missing" ? plan.fault : null);
     start(own.name, (who) => later(who).then(() => fleet.land(who, own)), own);
   }
-  if (plan.serialLander) {
-    start("serial", (who) => later(who).then(() => fleet.land(who, machine(who), null)));
+  if (plan.oldLander) {
+    start("old", async (who) => {
+      const process = plan.settings.method === "merge" && world.random() < 0.5 ? null : {};
+      const { queue } = await fleet.open(who);
+      const old = createParticipant(queue, fleet.optionsOf(who, machine(who), process));
+      for (let turns = 0; turns < 3; turns++) {
+        await later(who);
+        const snapshot = await readSnapshot(queue);
+        if (snapshot.unacked > 0) await old.turn(snapshot, {});
+      }
+      await old.close(0);
+    });
   }
   for (let i = 0; i < plan.cancels; i++) {
     start(`cancel${i}`, async (who) => {
@@ -132,7 +163,7 @@ async function live(plan, fleet, seen) {
       const { queue, snapshot } = await fleet.open(who);
       if (snapshot.unacked === 0) return;
       const ticket = snapshot.next + Math.floor(world.random() * snapshot.unacked);
-      if (await cancelTicket(queue, snapshot, ticket, operator(who)) === null) {
+      if (await requestCancel(queue, snapshot, ticket, operator(who)) === "cancelled") {
         seen.cancelled.set(ticket, fake.moves.length);
       }
     });
@@ -200,7 +231,21 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
     tickets.length,
     "no ticket is queued twice",
   );
-  for (const entry of seen.answers) assert.equal(entry.oid, entries[entry.message.ticket].oid);
+  const withoutLinks = (result) => ({ ...result, agentq: result.agentq.endedAt });
+  for (const { message } of seen.answers) {
+    assert.deepEqual(
+      withoutLinks(message),
+      withoutLinks(results[message.ticket]),
+      "a ticket has one result",
+    );
+  }
+  for (const { ticket } of results) {
+    const overtakes = results.filter(({ agentq }) => agentq.overtook === ticket);
+    assert.ok(
+      overtakes.length <= (plan.settings.stopsOldLanders ? 3 : 0),
+      `ticket ${ticket} was starved`,
+    );
+  }
 
   for (const { old, new: tip, who } of fake.moves.filter(({ ref }) => ref === BRANCH)) {
     assert.ok(objects.contains(tip, old), "the branch only moves forward");
@@ -235,7 +280,7 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
     "every merge is gated",
   );
 
-  for (const { ticket, tip, landed, reason } of results) {
+  for (const { ticket, tip, landed, reason, agentq } of results) {
     const file = fileOf(ticket);
     if (landed) {
       assert.ok(objects.contains(landed, tip), "a landing builds on its tip");
@@ -250,14 +295,16 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
       );
     } else if (reason === REASONS.verify) {
       assert.ok(
-        finished.some(({ subject, base, failed }) =>
-          failed && subject.first === ticket && subject.last === ticket &&
-          treeOf(base) === treeOf(tip)
+        finished.some(({ subject, failed }) =>
+          failed && subject.last === ticket &&
+          objects.files(subject.commit).join() === [...objects.files(tip), file].sort().join()
         ),
         `ticket ${ticket} was the only unverified change in a failed run`,
       );
+      // One sick machine's word counts only for its own ticket, or against a base that has never passed.
+      const isExcused = plan.fault && (file.endsWith("check1") || agentq.blame === "branch");
       assert.ok(
-        /^(own)?bad/.test(file) || plan.flaky || plan.fault,
+        /^(own)?bad/.test(file) || plan.flaky || isExcused,
         `good ticket ${ticket} was refused`,
       );
     } else if (reason === REASONS.merge) {
@@ -273,7 +320,12 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
   const publications = (from, to) =>
     fake.moves.slice(from, to).filter(({ ref, who }) => ref === BRANCH && who !== "outside");
   for (const [from, to] of seen.paused) {
-    assert.deepEqual(publications(from, to), [], "nothing lands while paused");
+    // The host may still make a move that was announced before the pause.
+    assert.deepEqual(
+      publications(from, to).slice(plan.settings.hosted ? 1 : 0),
+      [],
+      "nothing lands while paused",
+    );
   }
   for (const [ticket, at] of seen.cancelled) {
     const adds = ({ old, new: tip }) =>

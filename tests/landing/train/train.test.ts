@@ -55,7 +55,10 @@ describe("a batch", () => {
         good(16).map((_, i) => i === bad ? FAILED : "landed"),
       );
       assert.ok(fleet.spans().length <= 8, fleet.spans().join(" "));
-      assert.ok(fleet.spans().includes(`${bad}-${bad}`));
+      const commits = fleet.started.filter(({ subject }) => !subject.control).map(({ subject }) =>
+        subject.commit
+      );
+      assert.equal(new Set(commits).size, commits.length, "no commit is run twice");
     }
   });
 
@@ -233,15 +236,15 @@ describe("blame", () => {
     assert.match(report, /without this ticket too/);
   });
 
-  test("a machine that has passed the check needs no control run, and the report says how to reproduce", async () => {
+  test("the submitter's machine, having passed the check, needs no control run, and the report says how to reproduce", async () => {
     const fleet = await queued({}, ["good", "bad"]);
-    await fleet.run(fleet.land("lander", fleet.machine("lander")));
+    await fleet.run(fleet.land("lander", fleet.machine("agent1")));
     const { agentq, report } = (await fleet.results())[1];
     assert.deepEqual(fleet.spans(), ["0-0", "1-1"]);
     assert.equal(agentq.blame, "ticket");
     assert.match(
       report,
-      new RegExp(`on lander, on commit ${agentq.run.commit.slice(0, 12)}.*agentq try`),
+      new RegExp(`on agent1, on commit ${agentq.run.commit.slice(0, 12)}.*agentq try`),
     );
   });
 });

@@ -10,23 +10,24 @@
  * A step is computed from the refs and the state directory, so any call can continue where a killed
  * one stopped. With the default settings the train has one car and only the lock holder takes steps.
  */
-import type { Oid } from "../../git/types.ts";
-import type { Clock } from "../../platform/clock.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import type { Evaluated } from "../lander/result.ts";
-import type { Control } from "../lease/control.ts";
-import type { Runner } from "../runs/types.ts";
-import type { Workspace } from "../workspace/workspace.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../../landing/chain/snapshot.ts";
+import type { BranchConfig } from "../../../landing/checks/branch-config.ts";
+import type { Evaluated } from "../../../landing/lander/result.ts";
+import type { Control } from "../../../landing/lease/control.ts";
+import type { Runner } from "../../../landing/runs/types.ts";
+import type { Workspace } from "../../../landing/workspace/workspace.ts";
 import { createBoard } from "./board.ts";
 import { createAssembler } from "./assembler.ts";
 import { type Choice, createChooser } from "./choose.ts";
-import { type Fact, hasFailed, isRunning, isSingle } from "./facts.ts";
+import { type Fact, hasFailed, isRunning, isSingle } from "../../../landing/train/facts.ts";
 import { createLocalRuns } from "./local-runs.ts";
 import { outcomeOf } from "./outcomes.ts";
 import { planRuns } from "./plan.ts";
 import { decided, type Train } from "./train.ts";
 import { type Unfit, unfitHere } from "./unfit.ts";
+import { AgentqError } from "../../../errors.ts";
 
 export interface DispatcherOptions {
   readonly clock: Clock;
@@ -88,6 +89,18 @@ const MAX_LOSSES = 8;
 /** How long an ending call may spend updating the lanes, in milliseconds. */
 const HAND_OVER_MS = 3000;
 
+/** These steps know nothing of hosted checks or urgent tickets, so they must not land where those can occur. */
+export function assertSupported(config: BranchConfig | undefined): void {
+  if (!config?.stopsOldLanders) return;
+  throw new AgentqError(
+    "pins-invalid",
+    "agentq.json has settings that the 0.2 lander cannot apply",
+    {
+      hint: "Land with landQueue, waitForTicket or openClient.",
+    },
+  );
+}
+
 export function createDispatcher(
   queue: Queue,
   workspace: Workspace,
@@ -127,6 +140,7 @@ export function createDispatcher(
     const began = clock.wall();
     const { snapshot, role } = request;
     const rules = config = await workspace.config!(snapshot.tip, signal);
+    assertSupported(rules);
     const isShared = rules.parallel > 1 && request.only === undefined;
     if (role === "helper" && !isShared) return { kind: "waiting", isShared, running: null };
     const unable = role === "helper" ? null : await workspace.cannotPublish?.(snapshot.tip, signal);

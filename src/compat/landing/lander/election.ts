@@ -10,21 +10,21 @@
  *                     ▼
  *                  land tickets (lander.ts) ─▶ release, whatever happened
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { isLocked } from "../chain/push.ts";
-import { LOCKED_MS } from "../chain/push-retry.ts";
-import { lockLost, type Queue, type Snapshot } from "../chain/snapshot.ts";
-import { type Control, readControl } from "../lease/control.ts";
-import { type HeldLock, holderOf } from "../lease/held-lock.ts";
-import { acquireLock, createLockWatch, ttlOf } from "../lease/lock.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { isLocked } from "../../../landing/chain/push.ts";
+import { LOCKED_MS } from "../../../landing/chain/push-retry.ts";
+import { lockLost, type Queue, type Snapshot } from "../../../landing/chain/snapshot.ts";
+import { type Control, readControl } from "../../../landing/lease/control.ts";
+import { type HeldLock, holderOf } from "../../../landing/lease/held-lock.ts";
+import { acquireLock, createLockWatch, ttlOf } from "../../../landing/lease/lock.ts";
 import { createDispatcher, type Dispatcher, type Step } from "../train/dispatcher.ts";
-import type { Workspace } from "../workspace/workspace.ts";
+import type { Workspace } from "../../../landing/workspace/workspace.ts";
 import { lastLanded, unfinishedPublication } from "./decide.ts";
 import { landTickets } from "./lander.ts";
 import type { Bounds, DutyOptions, ElectionOptions, Stop } from "./lander-options.ts";
-import { createPace, sleepOrWake } from "./polling.ts";
+import { createPace, sleepOrWake } from "../../../landing/lander/polling.ts";
 
 export type { DutyOptions, ElectionOptions };
 

@@ -17,18 +17,18 @@
  * If nothing behind it is accepted either, the ticket stays queued. Nothing good is thrown away in a
  * freeze, and `agentq cancel` removes a ticket that the origin will never accept.
  */
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { numberOf } from "../chain/chain.ts";
+import type { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf } from "../../../landing/chain/chain.ts";
 import { evaluate } from "./evaluate.ts";
 import type { LanderOptions } from "./lander-options.ts";
-import type { HeldLock } from "../lease/held-lock.ts";
+import type { HeldLock } from "../../../landing/lease/held-lock.ts";
 import { publish, type Published, type Rejected } from "./publish.ts";
-import type { Evaluated } from "./result.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import type { Evaluated } from "../../../landing/lander/result.ts";
+import type { Queue, Snapshot } from "../../../landing/chain/snapshot.ts";
+import { MAX_BEHIND, skipped, stuck } from "../../../landing/lander/rejected.ts";
 
-/** How many of the tickets behind a rejected one are tried in its place in one call. */
-export const MAX_BEHIND = 3;
+export { MAX_BEHIND, skipped };
 
 /** How many characters of the origin's message the lock chain keeps. */
 const MAX_WHY = 400;
@@ -117,44 +117,6 @@ function inPlaceOf(
     ...one,
     verdict: { kind: "failed", error: skipped(lands.ticket.message.ticket, error.message) },
   };
-}
-
-export function skipped(by: number, why: string): AgentqError {
-  return new AgentqError("push-refused", why, {
-    hint: `Ticket ${by}, behind it, was let through at the same time, so the branch is open. ` +
-      "Change what the origin objects to, and submit again.",
-  });
-}
-
-function stuck(queue: Queue, refusal: {
-  readonly ticket: number;
-  readonly count: number;
-  readonly behind: number;
-  readonly attempts: number;
-  readonly error: AgentqError;
-}): AgentqError {
-  const { ticket, count, behind, attempts, error } = refusal;
-  const waits = behind === 0 ? "" : `, and ${behind} behind it ${behind === 1 ? "waits" : "wait"}`;
-  const tried = count >= attempts
-    ? behind === 0
-      ? "No other ticket is waiting that could show whether the ticket or the branch is the cause."
-      : "The tickets behind it were rejected too, so the cause is probably the branch or this lander."
-    : `After ${attempts} refusals it is skipped if a ticket behind it can land.`;
-  return new AgentqError(
-    "push-refused",
-    `ticket ${ticket} passed and could not be published (refused ${
-      times(count)
-    }): ${error.message}`,
-    {
-      cause: error,
-      hint:
-        `${
-          error.details?.ruleHint ? `${error.hint} ` : ""
-        }The ticket stays queued${waits}, until the origin accepts a lander's push. ${tried} ` +
-        `To remove it, run agentq cancel ${ticket}${queue.options ?? ""}.`,
-      details: { ...error.details, refused: { ticket, count, behind } },
-    },
-  );
 }
 
 const times = (count: number) => (count === 1 ? "once" : `${count} times`);

@@ -1,20 +1,20 @@
 /** Finds the results at the front of the queue: everything between reading a ticket and publishing. */
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { landingsBefore } from "../chain/landings.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { HeldLock } from "../lease/held-lock.ts";
-import type { Dispatcher } from "../train/dispatcher.ts";
-import type { Landings, Left } from "../workspace/workspace.ts";
-import { type BaseMoves, movedTooOften } from "./base-moved.ts";
-import { faultOf } from "./faults.ts";
-import { landedBefore } from "./landed-before.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import type { TicketEntry } from "../../../landing/chain/chain.ts";
+import { landingsBefore } from "../../../landing/chain/landings.ts";
+import type { Queue, Snapshot } from "../../../landing/chain/snapshot.ts";
+import type { HeldLock } from "../../../landing/lease/held-lock.ts";
+import { assertSupported, type Dispatcher } from "../train/dispatcher.ts";
+import type { Landings, Left } from "../../../landing/workspace/workspace.ts";
+import { type BaseMoves, movedTooOften } from "../../../landing/lander/base-moved.ts";
+import { faultOf } from "../../../landing/lander/faults.ts";
+import { landedBefore } from "../../../landing/lander/landed-before.ts";
 import type { LanderOptions, Stop } from "./lander-options.ts";
-import { alreadyPublished, buriedPublication } from "./partial-update.ts";
-import { sleepOrWake } from "./polling.ts";
-import { type Evaluated, REASONS, type Verdict } from "./result.ts";
+import { alreadyPublished, buriedPublication } from "../../../landing/lander/partial-update.ts";
+import { sleepOrWake } from "../../../landing/lander/polling.ts";
+import { type Evaluated, REASONS, type Verdict } from "../../../landing/lander/result.ts";
 
 /**
  * How many consecutive landers may die on one ticket before it fails. Its merge or its checks may be what kills them,
@@ -182,6 +182,7 @@ async function inTrain(work: Work, dispatcher: Dispatcher): Promise<Evaluation> 
 /** A workspace without a runner verifies one ticket at a time, inside this call. */
 async function alone(work: Work): Promise<Evaluation> {
   const { options: { workspace }, snapshot: { tip }, ticket, signal, only } = work;
+  assertSupported(await workspace.config?.(tip, signal));
   const admitted = await workspace.admit(ticket, tip, signal);
   if (admitted?.verdict === "left") return leave(ticket.message.ticket, admitted);
   if (admitted) return only({ kind: "refused", refusal: admitted });

@@ -1,10 +1,16 @@
 /** Turns the decided places of a train into the verdicts that the lander publishes. */
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { type Evaluated, REASONS, type RunInfo, type Verdict } from "../lander/result.ts";
-import type { Check } from "../runs/types.ts";
-import type { Car } from "./cars.ts";
-import { type Fact, isRunning, lacksProgram } from "./facts.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import {
+  type Evaluated,
+  REASONS,
+  type RunInfo,
+  type Verdict,
+} from "../../../landing/lander/result.ts";
+import type { Check } from "../../../landing/runs/types.ts";
+import type { Car } from "../../../landing/train/cars.ts";
+import { type Fact, isRunning } from "../../../landing/train/facts.ts";
 import type { Place, Train } from "./train.ts";
+import { whyUnfit as describeUnfit } from "../../../landing/train/unfit.ts";
 
 export interface OutcomeContext {
   readonly train: Train;
@@ -86,13 +92,5 @@ function explain(car: Car, { machine, subject }: Fact, check: Check, isBranch: b
 
 /** Why the machine of `failure` cannot verify a ticket. */
 export function whyUnfit(failure: Fact, check: Check, report: string): string {
-  const command = shellWord(check.command.slice(0, 200));
-  if (!lacksProgram(failure)) {
-    return `${command} fails on ${failure.machine} even without the ticket, although it has passed elsewhere`;
-  }
-  const program = /([^\s:]+): (?:command )?(?:not found|Permission denied)/.exec(report)?.[1];
-  const exit = failure.verdict!.failed!.exit;
-  return `${
-    program?.slice(0, 200) ?? "a program"
-  } is missing or not executable on ${failure.machine} (${command} exited ${exit})`;
+  return describeUnfit({ failure, check }, report);
 }

@@ -1,0 +1,2 @@
+/** Compares the branch with the results. */
+export * from "../../../landing/lease/branch-state.ts";

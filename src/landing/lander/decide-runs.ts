@@ -1,0 +1,203 @@
+/** The part of `decide` that starts, stops and posts runs, and that says what a process waits for. */
+import { numberOf } from "../chain/chain.ts";
+import type { Span } from "../train/cars.ts";
+import { type Choice, chooseRun } from "../train/choose.ts";
+import { covers, type Fact, hasFailed, HOST, isRunning, summaryOf } from "../train/facts.ts";
+import { obstaclesIn } from "../train/obstacles.ts";
+import { type Plan, planRuns } from "../train/plan.ts";
+import { stageOf } from "../train/states.ts";
+import { waitingCars } from "../train/train.ts";
+import type { Action, Turn, View, Work } from "./view.ts";
+import { waitForLock, withLock } from "./with-lock.ts";
+
+export interface Front {
+  /** Why this machine cannot bring the first ticket any further. */
+  readonly left?: string;
+  /** The run with which an unfit machine tries the first ticket again. */
+  readonly retry?: Span;
+}
+
+/** A machine that defers waits this many grace periods for another one to take a run. */
+const DEFER_PERIODS = 4;
+
+export function planOf({ snapshot }: View, { train, config, mode, runs, machine }: Work): Plan {
+  // A batch that could not be run is halved, until the ticket that causes it is alone.
+  const halves = obstaclesIn(runs, machine.name)
+    .filter(({ subject }) => waitingCars(train).some(({ target }) => target === subject.target))
+    .map(({ subject: { first, last } }) => Math.max(1, (last - first + 1) >> 1));
+  return planRuns(train, {
+    machine: machine.name,
+    parallel: config.parallel,
+    batch: Math.min(config.batch, snapshot.done?.message.agentq?.batch || Infinity, ...halves),
+    isHosted: mode === "hosted",
+  });
+}
+
+/** Stops the runs that can no longer matter. */
+export function cleanUp({ now, branch }: View, work: Work, { horizon }: Plan): Action[] {
+  const { train, machine, unposted } = work;
+  const isClaimedElsewhere = (fact: Fact) =>
+    unposted.includes(fact) && now - fact.startedAt < work.graceMs * 2 &&
+    train.facts.some((one) => !one.local && isRunning(one) && one.subject.key === fact.subject.key);
+  // A run that began after the refs were read may belong to a newer train.
+  const obsolete = work.facts.filter((fact) =>
+    fact.local && isRunning(fact) && fact.startedAt <= now &&
+    (train.facts.includes(fact)
+      ? fact.machine === machine.name && !fact.subject.control &&
+        (fact.subject.last > horizon || isClaimedElsewhere(fact))
+      : train.places.some(({ ticket }) => numberOf(ticket) === fact.subject.last))
+  );
+  const needed = [
+    ...train.facts.filter((fact) =>
+      fact.machine === HOST && !(isRunning(fact) && fact.subject.last > horizon)
+    )
+      .map(({ subject }) => subject),
+    ...branch?.state === "sound" ? branch.announced : [],
+  ];
+  const actions = [
+    { do: "stop", runs: work.runs.filter(({ id }) => obsolete.some((fact) => fact.id === id)) },
+    {
+      do: "unstage",
+      runs: work.staged.filter((run) => !needed.some(({ commit }) => commit === run.commit)),
+    },
+  ] as const;
+  return actions.filter(({ runs }) => runs.length > 0);
+}
+
+export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Action[] {
+  const { train, machine, mode } = work;
+  if (plan.toStage[0] && !front.left) return [{ do: "stage", span: plan.toStage[0] }];
+  const choice = front.left && mode !== "shared" ? null : choose(view, work, plan, front);
+  if (choice === null) return wait(view, work, front, false);
+  if (!machine.hasFreeSlot) {
+    const overtaken = work.runs.findLast(({ id, outcome }) =>
+      outcome === null && !train.facts.some((fact) => fact.id === id)
+    );
+    if (!work.isUrgent || !overtaken) return wait(view, work, front, true);
+    return [{ do: "stop", runs: [overtaken] }];
+  }
+  const { span, fresh, isUncontested } = choice;
+  const start: Action = { do: "start", span, fresh };
+  if (mode !== "shared") return withLock(view, [start]) ?? waitForLock(view);
+  const actions: Action[] = isUncontested
+    ? [start]
+    : [{ ...news(view, work), claim: span.subject }, start];
+  // A run in this process may kill it, and only the lock counts such deaths.
+  const isRisky = !machine.detached && !front.left &&
+    span.cars[0]!.ticket === train.places[0]!.ticket;
+  return isRisky && withLock(view, actions) || actions;
+}
+
+function choose(view: View, work: Work, plan: Plan, { retry }: Front): Choice | null {
+  const { train, machine, quietMs, graceMs } = work;
+  const isHolder = view.lock.state === "ours";
+  if (view.isYielding || machine.jobs === 0 || work.isClaimImplied && !isHolder) return null;
+  if (retry) return { span: retry, fresh: false, isUncontested: false };
+  const isShared = work.mode === "shared";
+  const defers = isShared && machine.defers && quietMs < graceMs * DEFER_PERIODS;
+  const obstacles = obstaclesIn(work.runs, machine.name);
+  return chooseRun(train, plan, {
+    machine: machine.name,
+    own: view.own,
+    // An urgent or a rejected ticket makes this process wait for tickets with higher numbers.
+    upTo: work.isUrgent || view.rejected.size > 0 ? Infinity : view.own ?? Infinity,
+    facts: work.facts,
+    isLeading: isHolder || !isShared ||
+      train.facts.some((fact) => !isRunning(fact) && work.attended.includes(fact.id)),
+    isGraceOver: quietMs >= graceMs,
+    canRun: ({ cars, subject }) =>
+      (!defers || subject.control) && cars.every(({ left }) => left === null) &&
+      !obstacles.some((obstacle) => obstacle.subject.key === subject.key),
+  });
+}
+
+/** What the lanes lack. A run of another process in this state directory is first left to that process. */
+function news({ now }: View, work: Work): Action & { do: "post" } {
+  const isDue = ({ id, at, startedAt, verdict }: Fact) =>
+    work.attended.includes(id) || now - (verdict ? at : startedAt) >= work.graceMs;
+  const add = work.unposted.filter((fact) =>
+    isDue(fact) && (isRunning(fact) ? !work.isClaimImplied : work.train.facts.includes(fact))
+  );
+  return { do: "post", add, remove: work.abandoned };
+}
+
+/** A holder keeps the lock only while the queue waits for something that the holder has started. */
+function wait(view: View, work: Work, { left }: Front, lacksSlot: boolean): Action[] {
+  const { train, machine, mode, quietMs, graceMs } = work;
+  const { lock, control, own } = view;
+  const post = news(view, work);
+  if (post.add.length + post.remove.length > 0) return [post];
+  const first = numberOf(train.places[0]?.ticket ?? null);
+  const running = train.facts.filter(isRunning);
+  const here = running.filter(({ local }) => local);
+  const isLeft = left && lock.state !== "taken" && !(machine.cannotPublish && running.length > 0);
+  const isMoving = running.some((fact) => covers(fact, first));
+  const sleep: Action & { do: "sleep" } = {
+    do: "sleep",
+    turn: isLeft
+      ? { why: "left", ticket: first, because: left }
+      : describeWait(view, work, here, lacksSlot),
+    isCalm: mode === "shared" && own !== undefined && isMoving &&
+      !train.facts.some((fact) => !isRunning(fact) && covers(fact, own)),
+    ...(quietMs < graceMs && !isMoving && { atMostMs: graceMs - quietMs }),
+  };
+  const isNeeded = mode === "shared"
+    ? lock.state === "ours" &&
+      here.some((fact) => covers(fact, first) && work.attended.includes(fact.id))
+    : here.length > 0 || !lacksSlot;
+  if (isNeeded && !left) {
+    return withLock(view, [noteRun(view, work, here[0] ?? running[0]), sleep]) ?? [sleep];
+  }
+  if (lock.state !== "ours") return [sleep];
+  const notes: Action[] = control.running?.machine === machine.name
+    ? [{ do: "note", control: { running: null } }]
+    : [];
+  // Only the holder sees the host's runs, so this process would take the lock again at once to look.
+  return [...notes, { do: "release" }, {
+    ...sleep,
+    ...(mode === "hosted" && { yieldMs: view.ttl / 8 }),
+  }];
+}
+
+/** Records in the lock that the holder has survived, and which run it watches if no lane says so. */
+function noteRun(
+  { control, now }: View,
+  { machine, mode, train }: Work,
+  run: Fact | undefined,
+): Action {
+  // A detached check cannot kill this process, so the ticket did not cause the earlier deaths.
+  const deaths = run?.local && !machine.detached ? control.deaths : null;
+  // A machine where a check has failed may be unfit. It keeps the record of another machine's run, to wait for it.
+  const isDoubtful = control.running && control.running.machine !== run?.machine &&
+    train.facts.some((fact) => hasFailed(fact) && fact.machine === machine.name);
+  if (run === undefined || mode === "shared" || isDoubtful) {
+    return { do: "note", control: { deaths } };
+  }
+  const { first, last, machine: where, startedAt } = summaryOf(run);
+  return {
+    do: "note",
+    control: { deaths, running: { first, last, machine: where, startedAt, at: now } },
+  };
+}
+
+function describeWait(view: View, work: Work, here: readonly Fact[], lacksSlot: boolean): Turn {
+  const { own, control, snapshot: { next }, lock } = view;
+  const run = here.find((fact) => own === undefined || work.mode !== "shared" || covers(fact, own));
+  if (run) return { why: "running", subject: run.subject };
+  if (work.isClaimImplied && lock.state === "taken") {
+    return { why: "not-now", because: `${lock.holder} is landing` };
+  }
+  const first = numberOf(work.train.places[0]?.ticket ?? null);
+  const ticket = own ?? first;
+  const { stage, waitsFor } = stageOf(ticket, work.isUrgent && ticket === first, {
+    next,
+    control,
+    runs: work.train.facts.map(summaryOf),
+    parallel: work.config.parallel,
+    jobLimit: lacksSlot ? work.machine.jobs : null,
+  });
+  return {
+    why: "not-now",
+    because: `${stage === "waiting" ? "" : `${stage}, `}waiting for ${waitsFor}`,
+  };
+}

@@ -1,0 +1,273 @@
+/** Observes the waiting tickets: their order, their merges, and the runs that cover them. */
+import { AgentqError, isAgentqError } from "../../errors.ts";
+import { throwIfAborted } from "../../platform/clock.ts";
+import { numberOf, type TicketEntry } from "../chain/chain.ts";
+import { hasResult, newestResult, overtakes } from "../chain/early.ts";
+import { isBehindGap } from "../chain/messages.ts";
+import { ticketsFrom } from "../chain/read-ahead.ts";
+import type { Snapshot } from "../chain/snapshot.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import type { Control } from "../lease/control.ts";
+import type { LocalRun } from "../runs/types.ts";
+import { covers, type Fact, isRunning } from "../train/facts.ts";
+import { landingOrder } from "../train/order.ts";
+import { isOpen, type Train } from "../train/train.ts";
+import { countMove, describeMove, movedTooOften } from "./base-moved.ts";
+import { MAX_BEHIND } from "./rejected.ts";
+import { openHost, openTools, type Session } from "./session.ts";
+import type { View, Work } from "./view.ts";
+
+/** The longest train, whatever `parallel` and `batch` are, and how many of the newest tickets can be urgent. */
+const MAX_TICKETS = 128;
+/** How many landers in a row may die on one ticket. Without a limit it could take down every machine in turn. */
+export const MAX_DEATHS = 8;
+/** See `Work.graceMs`. */
+const GRACE_MS = { network: 3000, disk: 1500 };
+const NO_TRAIN: Train = { places: [], facts: [] };
+
+export const lanesOf = ({ lanes = [] }: Snapshot): string => lanes.filter(Boolean).join();
+
+/** Null if only the lock holder can see the work. */
+export async function observeWork(
+  session: Session,
+  view: View,
+  signal: AbortSignal,
+): Promise<Work | null> {
+  const { queue, options: { clock, me } } = session;
+  const { snapshot, control, lock, own, ttl } = view;
+  const { workspace, board, local } = await openTools(session);
+  const { runner } = workspace;
+  if (session.front?.next !== snapshot.next) local.clearErrors();
+  const runs = await pollRuns(session, snapshot, signal);
+  const config = await workspace.config(snapshot.tip, signal);
+  const { tickets, isUrgent } = await nextTickets(session, view, config, signal);
+  const [first] = tickets;
+  const usesHost = config.hosted !== null ||
+    tickets.some(({ message }) => message.agentq?.pr !== undefined);
+  const isShared = config.parallel > 1 && !usesHost && !board.isReadOnly() &&
+    view.rejected.size === 0;
+  session.seen = {
+    mode: isShared ? "shared" : usesHost ? "hosted" : "serial",
+    isParallel: config.parallel > 1 && !usesHost,
+    lanes: lanesOf(snapshot),
+  };
+  if (!isShared && (usesHost ? lock.state !== "ours" : lock.state === "taken")) return null;
+
+  const known = await board.read(snapshot, runs, config.parallel > 1, signal);
+  // A claim is advisory. After one ttl, one more machine may take the run that the queue waits for.
+  const isOverdue = (fact: Fact) =>
+    !fact.local && isRunning(fact) && covers(fact, numberOf(first ?? null)) &&
+    lock.state !== "taken" && runner.jobs > 0 && board.age(fact.startedAt) > ttl &&
+    !known.facts.some((one) =>
+      one !== fact && !one.local && isRunning(one) && covers(one, fact.subject.last)
+    );
+  const facts = known.facts.filter((fact) => !isOverdue(fact));
+
+  let trouble = first ? isFatal(first, control, known.facts) : null;
+  const built = trouble
+    ? undefined
+    : await buildTrain(session, view, { config, tickets, facts, usesHost }, signal)
+      .catch((error) => {
+        throwIfAborted(signal);
+        if (!first || error instanceof HostError) {
+          throw error instanceof HostError ? error.cause : error;
+        }
+        trouble = { ticket: first, error, isFinal: false };
+      });
+  if (built === null) return null;
+  const { train = NO_TRAIN, staged = [], isHosted = false } = built ?? {};
+  if (first) trouble = trackFront(session, snapshot, first, train) ?? trouble;
+  const isUnfit = train.places.filter(isOpen).flatMap(({ findings }) => findings)
+    .some(({ on, failure }) => on === "machine" && failure.machine === runner.machine);
+  if (isUnfit) session.deferUntil = Math.max(session.deferUntil, clock.monotonic() + ttl);
+
+  const finished = facts.filter((fact) =>
+    !isRunning(fact) && !hasResult(snapshot, fact.subject.last)
+  );
+  const events = [
+    newestResult(snapshot)?.message.agentq?.endedAt,
+    first?.message.agentq?.submittedAt,
+  ];
+  const quietMs = Math.min(
+    ...[...events, ...finished.map(({ at }) => at)].map((at) => board.age(at ?? 0)),
+  );
+  const holder = lock.state === "ours" ? me : lock.state === "taken" ? lock.holder : null;
+  const isRemote = queue.chains.isRemote();
+  const [place] = train.places;
+  const signed = place && "car" in place && place.car.proposed?.sign && !config.sign
+    ? place.car.merge.commit
+    : snapshot.tip;
+  return {
+    ...{ config, train, isUrgent, trouble, runs, staged, facts, quietMs },
+    ...isShared
+      ? { unposted: known.unposted, abandoned: known.abandoned }
+      : { unposted: [], abandoned: [] },
+    mode: isHosted ? "hosted" : isShared ? "shared" : "serial",
+    attended: facts.filter((fact) =>
+      fact.local && (local.hasStarted(fact.id) ||
+        fact.startedAt < view.createdAt && (own === undefined || covers(fact, own)))
+    ).map(({ id }) => id),
+    graceMs: Math.min(ttl / 2, isRemote ? GRACE_MS.network : GRACE_MS.disk),
+    isClaimImplied: isShared && isRemote && snapshot.unacked === 1 &&
+      first?.message.submitter === holder &&
+      finished.length === 0 && quietMs < ttl / 3,
+    machine: {
+      ...{ name: runner.machine, jobs: runner.jobs, detached: runner.detached },
+      hasFreeSlot: runner.hasFreeSlot(),
+      defers: clock.monotonic() < session.deferUntil,
+      cannotPublish: lock.state === "taken"
+        ? null
+        : await workspace.cannotPublish?.(signed, signal) ?? null,
+    },
+  };
+}
+
+/** This machine's runs. It forgets those that have served their purpose. */
+export async function pollRuns(
+  session: Session,
+  snapshot: Snapshot,
+  signal: AbortSignal,
+): Promise<LocalRun[]> {
+  const { local } = await openTools(session);
+  const { clock, ttl } = session.options;
+  const runs = await local.poll(signal);
+  const waits = ({ subject }: LocalRun) => !hasResult(snapshot, subject.last);
+  const isUnexplained = runs.some((run) =>
+    waits(run) && run.outcome?.kind === "verdict" && run.outcome.failed
+  );
+  const kept = runs.filter((run) => {
+    const { outcome, startedAt } = run;
+    // A pass shows that this machine was healthy, even once its tickets have landed.
+    if (!waits(run)) return isUnexplained && outcome?.kind === "verdict" && !outcome.failed;
+    return outcome?.kind !== "left" || startedAt >= Math.max(session.createdAt, clock.wall() - ttl);
+  });
+  await Promise.all(
+    runs.filter((run) => !kept.includes(run)).map((run) => local.cancel(run, signal)),
+  );
+  return kept;
+}
+
+/** The urgent tickets that may go first. One that the origin keeps rejecting waits for its number. */
+export async function urgentTickets(
+  session: Session,
+  snapshot: Snapshot,
+  { cancelled, refusals }: Control,
+  signal: AbortSignal,
+): Promise<TicketEntry[]> {
+  const from = snapshot.next + Math.max(0, snapshot.unacked - MAX_TICKETS);
+  const newest = await ticketsFrom(session.queue, snapshot, from, MAX_TICKETS, signal)
+    .catch((error) => isBehindGap(error) ? [] : Promise.reject(error));
+  const urgent = newest.filter(({ message: { ticket, agentq } }) =>
+    agentq?.urgent && !hasResult(snapshot, ticket) && !cancelled.includes(ticket) &&
+    !(refusals?.ticket === ticket && refusals.count >= session.options.attempts)
+  );
+  if (urgent.length === 0) return [];
+  const { workspace } = await openTools(session);
+  return (await workspace.config(snapshot.tip, signal)).stopsOldLanders ? urgent : [];
+}
+
+async function nextTickets(
+  session: Session,
+  { snapshot, control, rejected, end }: View,
+  config: BranchConfig,
+  signal: AbortSignal,
+): Promise<ReturnType<typeof landingOrder>> {
+  const { next } = snapshot;
+  const wanted = end ? Infinity : (session.options.max ?? Infinity) - session.results;
+  const length = rejected.size > 0
+    ? (control.announced?.[0]?.results.length ?? 1) + MAX_BEHIND
+    : next <= session.tenure.singlyUntil || control.refusals?.ticket === next
+    ? 1
+    : Math.min(config.parallel * config.batch, MAX_TICKETS, wanted);
+  const mayOvertake = config.stopsOldLanders && rejected.size === 0;
+  return landingOrder({
+    oldest: await ticketsFrom(session.queue, snapshot, next, length, signal),
+    urgent: mayOvertake ? await urgentTickets(session, snapshot, control, signal) : [],
+    overtakes: overtakes(snapshot).length,
+    urgentOnly: control.paused !== null && !end,
+  });
+}
+
+/** Carries an error of the branch's host past the handling of errors that a ticket may have caused. */
+class HostError extends Error {}
+
+async function buildTrain(
+  session: Session,
+  view: View,
+  parts: {
+    config: BranchConfig;
+    tickets: readonly TicketEntry[];
+    facts: readonly Fact[];
+    usesHost: boolean;
+  },
+  signal: AbortSignal,
+): Promise<Pick<Work, "train" | "staged"> & { isHosted: boolean } | null> {
+  const { assembler } = await openTools(session);
+  const { config } = parts;
+  async function build(hosted: BranchConfig["hosted"], onError: (cause: unknown) => never) {
+    const host = parts.usesHost || hosted
+      ? await openHost(session, { ...config, hosted }, signal).catch(onError)
+      : null;
+    // After the ticket that removes the hosted check, the last connection still has runs to remove.
+    const polled = view.lock.state === "ours" && session.host?.isHosted
+      ? session.host.branch
+      : null;
+    const staged = await polled?.checks.poll(signal).catch(onError) ?? [];
+    const isHosted = hosted !== null;
+    return {
+      staged,
+      isHosted,
+      train: await assembler.assemble({ ...view, ...parts, host, staged, isHosted }, signal),
+    };
+  }
+  const built = await build(config.hosted, (cause) => {
+    throw new HostError("", { cause });
+  });
+  // The ticket that brings the first hosted check lands through the host, which may take no pushes.
+  const [first] = built.train.places;
+  const car = first?.state === "rejected"
+    ? first.passed?.car
+    : first && "car" in first
+    ? first.car
+    : null;
+  if (config.hosted || !car?.proposed?.hosted) return built;
+  return view.lock.state !== "ours" ? null : await build(car.proposed.hosted, (cause) => {
+    if (!isAgentqError(cause) || cause.retryable) throw cause;
+    throw new AgentqError("command-not-started", cause.message, { cause, hint: cause.hint });
+  });
+}
+
+/** A run that has outlived the landers shows that the ticket is not what killed them. */
+function isFatal(
+  ticket: TicketEntry,
+  { deaths }: Control,
+  facts: readonly Fact[],
+): Work["trouble"] {
+  const number = numberOf(ticket);
+  if (
+    deaths?.ticket !== number || deaths.count < MAX_DEATHS ||
+    facts.some((fact) => covers(fact, number))
+  ) return null;
+  const message =
+    `${deaths.count} landers in a row were killed or cut off while they worked on ticket ${number}`;
+  return { ticket, error: new AgentqError("landers-lost", message), isFinal: true };
+}
+
+/** Counts how often the branch moves under the first ticket. */
+function trackFront(
+  session: Session,
+  { tip, next }: Snapshot,
+  ticket: TicketEntry,
+  train: Train,
+): Work["trouble"] {
+  const { front, options: { clock, onProgress } } = session;
+  session.front = { ticket: ticket.oid, tip, next };
+  if (front?.ticket === ticket.oid && front.tip !== tip) {
+    session.moves = countMove(session.moves, ticket.oid, clock.monotonic());
+    onProgress?.(`ticket ${numberOf(ticket)}: ${describeMove(session.moves)}`);
+  }
+  const isUnchecked = train.places[0]?.state === "waiting" && train.facts.length === 0;
+  const error = isUnchecked && session.moves?.ticket === ticket.oid &&
+    movedTooOften(session.moves, clock.monotonic());
+  return error ? { ticket, error, isFinal: true } : null;
+}

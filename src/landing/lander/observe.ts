@@ -1,0 +1,88 @@
+/** Builds the view from a snapshot, the state directory and the clock. It reads no more than a decision can use. */
+import { isAgentqError } from "../../errors.ts";
+import { throwIfAborted } from "../../platform/clock.ts";
+import { numberOf } from "../chain/chain.ts";
+import { hasResult, newestResult } from "../chain/early.ts";
+import type { Snapshot } from "../chain/snapshot.ts";
+import { unfinishedPublication } from "../lease/branch-state.ts";
+import { type Control, readControl } from "../lease/control.ts";
+import type { Stop } from "./lander-options.ts";
+import { observeBranch } from "./observe-branch.ts";
+import { lanesOf, observeWork, urgentTickets } from "./observe-work.ts";
+import { openTools, type Session } from "./session.ts";
+import type { View } from "./view.ts";
+
+/** @param now the wall time just before `snapshot` was read */
+export async function observe(
+  session: Session,
+  snapshot: Snapshot,
+  lock: View["lock"],
+  now: number,
+  signal: AbortSignal,
+): Promise<View> {
+  const { queue, seat, createdAt, options: { clock, ttl, attempts, until } } = session;
+  const control = seat.held()?.control() ?? await readControl(queue, snapshot.lock, signal);
+  const end = await endOf(session, snapshot, control, signal);
+  const view: View = {
+    ...{ snapshot, control, lock, createdAt, now, ttl, attempts, end, own: until },
+    isYielding: clock.monotonic() < session.yieldUntil,
+    rejected: session.tenure.rejected,
+    branch: null,
+    work: null,
+  };
+  const isPaused = end?.why === "paused";
+  // A pause cannot stop a move that the host was asked for, so that is finished first.
+  const isAsked = control.announced?.some(({ byHost }) => byHost) === true;
+  if (end && (isPaused ? !isAsked : lock.state !== "ours")) return view;
+  if (lock.state !== "ours" && !end && !await worksWithoutLock(session, view)) return view;
+  if (lock.state === "taken") {
+    if (end || unfinishedPublication(snapshot, control)) return view;
+    // The holder will meet the same error, and decides what it means.
+    const work = await observeWork(session, view, signal).catch((error) => {
+      throwIfAborted(signal);
+      return isAgentqError(error) ? null : Promise.reject(error);
+    });
+    return { ...view, work };
+  }
+  const branch = await observeBranch(session, view, signal);
+  // A call that is done still removes what it has staged on the host.
+  const hasWork = branch.state === "sound" && branch.unrecorded.length === 0 &&
+    (!end || session.host);
+  if (isPaused && branch.state === "behind") return view;
+  return { ...view, branch, work: hasWork ? await observeWork(session, view, signal) : null };
+}
+
+async function endOf(
+  session: Session,
+  snapshot: Snapshot,
+  control: Control,
+  signal: AbortSignal,
+): Promise<Stop | null> {
+  const { until, max = Infinity } = session.options;
+  const unfinished = unfinishedPublication(snapshot, control) ? newestResult(snapshot) : null;
+  if (until !== undefined && hasResult(snapshot, until)) {
+    // A push that lands several tickets may have recorded them all without moving the branch.
+    const isIncluded = numberOf(unfinished) === until || unfinished?.message.agentq?.from;
+    if (!isIncluded) return { why: "until" };
+  }
+  if (!unfinished && session.results >= max) return { why: "max" };
+  if (!unfinished && snapshot.unacked === 0) return { why: "idle" };
+  if (!control.paused) return null;
+  const { by, reason, allowUrgent } = control.paused;
+  const hasUrgent = allowUrgent &&
+    (unfinished?.message.agentq?.urgent ||
+      (await urgentTickets(session, snapshot, control, signal)).length > 0);
+  return hasUrgent ? null : { why: "paused", by, reason };
+}
+
+/**
+ * Only a parallel queue moves its lanes, so the waiters of a serial queue fetch nothing. One that could take
+ * the lock looks first only if it may be of no use. Otherwise the lock counts a merge that kills it.
+ */
+async function worksWithoutLock(session: Session, { snapshot, lock }: View): Promise<boolean> {
+  const { seen, front } = session;
+  if (seen?.mode === "shared" || lanesOf(snapshot) !== (seen?.lanes ?? "")) return true;
+  if (lock.state === "taken") return false;
+  const hasLooked = front?.next === snapshot.next && front.tip === snapshot.tip;
+  return hasLooked || !(await openTools(session)).workspace.runner.hasFreeSlot();
+}

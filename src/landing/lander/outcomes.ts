@@ -1,0 +1,132 @@
+/** Turns the decided places of a train into the verdicts that the lander publishes. */
+import { shellWord } from "../../platform/process/shell-word.ts";
+import { numberOf } from "../chain/chain.ts";
+import { REASONS } from "../chain/reasons.ts";
+import type { Finding } from "../train/blame.ts";
+import type { Car } from "../train/cars.ts";
+import { type Fact, HOST, isRunning } from "../train/facts.ts";
+import type { Passed, Place } from "../train/train.ts";
+import type { Refusal } from "../workspace/workspace.ts";
+import { landedBefore } from "./landed-before.ts";
+import { skipped } from "./rejected.ts";
+import type { Evaluated, Verdict } from "./result.ts";
+import { openTools, type Session } from "./session.ts";
+import type { View } from "./view.ts";
+
+export async function outcomesOf(
+  session: Session,
+  { snapshot, work, now }: View,
+  line: readonly Place[],
+  signal: AbortSignal,
+): Promise<Evaluated[]> {
+  const { board, workspace } = await openTools(session);
+
+  async function landing({ car, by }: Passed): Promise<Verdict> {
+    const reports = await Promise.all(by.map((fact) => {
+      const { first, last, commit } = fact.subject;
+      return last === car.number || fact.machine === HOST
+        ? board.report(fact, signal)
+        : `Verified in one run with tickets ${first} to ${last}, on commit ${commit}.`;
+    }));
+    const [cmd, recorded] = [car.checks.at(-1)?.command, by[0]?.verdict?.verify ?? null];
+    const verify = cmd ? { cmd, exit: 0, ms: recorded?.ms ?? 0 } : cmd === "" ? recorded : null;
+    return {
+      kind: "landed",
+      merge: car.merge,
+      verified: { verdict: "verified", report: reports.join("\n"), verify },
+    };
+  }
+
+  async function failure(car: Car, finding: Finding): Promise<Verdict> {
+    const { verify, failed } = finding.failure.verdict!;
+    const report = `${await board.report(finding.failure, signal)}\n${explain(car, finding)}`;
+    const reason = failed!.timedOut ? REASONS.timeout : REASONS.verify;
+    const refusal = workspace.refusalOf?.(finding.failure.id) ??
+      { verdict: "refused", reason, files: [], regions: [], report, verify };
+    const blame = finding.on === "branch" ? "branch" : "ticket";
+    return { kind: "refused", refusal, tree: car.merge.tree, base: car.merge.base, blame };
+  }
+
+  /** For a candidate that the branch contains already, names the ticket that landed it. */
+  async function explained(refusal: Refusal, candidate: string): Promise<Refusal> {
+    if (refusal.reason !== REASONS.nothing) return refusal;
+    const by =
+      line.find(({ state, ticket }) => state === "passed" && ticket.message.candidate === candidate)
+        ?.ticket ??
+        await landedBefore(session.queue, snapshot.done, candidate, signal);
+    return by
+      ? { ...refusal, report: `${refusal.report} Ticket ${numberOf(by)} landed it.`.trim() }
+      : refusal;
+  }
+
+  async function verdictOf(place: Place): Promise<Verdict> {
+    switch (place.state) {
+      case "passed":
+        return await landing(place);
+      case "failed":
+        return await failure(place.car, place.finding);
+      case "refused":
+        return {
+          kind: "refused",
+          refusal: await explained(place.refusal, place.ticket.message.candidate),
+        };
+      case "recorded":
+        return { kind: "copy", result: place.result.message };
+      case "rejected":
+        return {
+          kind: "failed",
+          error: skipped(numberOf(line.at(-1)!.ticket), place.error.message),
+        };
+      case "cancelled":
+        return { kind: "cancelled" };
+      default:
+        throw new Error(`ticket ${numberOf(place.ticket)} is not decided`);
+    }
+  }
+
+  // Behind other refusals, "nothing to land" may be a publication that was not recorded. It waits until it is first.
+  const doubtful = line.findIndex((place, i) =>
+    i > 0 && place.state === "refused" && place.refusal.reason === REASONS.nothing
+  );
+  const certain = doubtful > 0 && line.at(-1)!.state !== "passed" ? line.slice(0, doubtful) : line;
+  return await Promise.all(certain.map(async (place) => {
+    const fact = place.state === "passed"
+      ? place.by[0]
+      : place.state === "failed"
+      ? place.finding.failure
+      : null;
+    return {
+      ticket: place.ticket,
+      startedAt: Math.min(now, fact?.startedAt ?? now),
+      verdict: await verdictOf(place),
+      ...(fact && { run: runInfo(numberOf(place.ticket), fact, work!.train.facts) }),
+      ...(place.state === "passed" && { skipped: place.car.skipped }),
+    };
+  }));
+}
+
+function runInfo(ticket: number, fact: Fact, facts: readonly Fact[]): Evaluated["run"] {
+  const { id, machine, subject, startedAt, verdict } = fact;
+  return {
+    run: { id, machine, commit: subject.commit, startedAt },
+    runs: facts.filter((one) => one.subject.last === ticket && !isRunning(one)).length,
+    flaky: subject.last === ticket ? verdict!.flaky : [],
+  };
+}
+
+function explain(
+  { base, ticket }: Car,
+  { failure: { machine, subject }, check, on }: Finding,
+): string {
+  const short = (oid: string) => oid.slice(0, 12);
+  const where = `It ran on ${machine}, on commit ${short(subject.commit)}.`;
+  if (on === "branch") {
+    return `${where} The branch fails this check without this ticket too, at ${short(base!)}. ` +
+      "Submit a commit that repairs the branch, then submit this one again.";
+  }
+  if (machine === HOST) return where;
+  const own = check.by === "ticket" ? ` --verify-cmd ${shellWord(check.command)}` : "";
+  return `${where} To reproduce it: agentq try --candidate ${
+    short(ticket.message.candidate)
+  }${own}`;
+}

@@ -1,0 +1,87 @@
+/**
+ * Handles a ticket whose publication the origin rejects.
+ *
+ * The cause may be the ticket (a hook that inspects files), the pusher (a protected branch) or the time
+ * (a freeze), and the origin's message is only text. The one proof that the ticket is at fault is a later
+ * ticket that the same lander can land at the same moment. So a rejected ticket is refused only in the
+ * push that lands one behind it:
+ *
+ *     rejected ─▶ fewer than `attempts` rejections in the lock chain? ──yes──▶ this lander throws
+ *                  │ no
+ *                  ▼
+ *     check the next ticket behind it, then in quick succession:
+ *                  push the rejected ticket alone          ──won──▶ it landed: the cause was the time
+ *                  push its refusal and the next landing   ──won──▶ the cause was the ticket
+ *                  └── rejected: try the next one behind it, at most MAX_BEHIND, then throw
+ *
+ * If nothing behind it is accepted either, the ticket stays queued. Nothing good is thrown away in a
+ * freeze, and `agentq cancel` removes a ticket that the origin will never accept.
+ */
+import { AgentqError } from "../../errors.ts";
+import type { Queue } from "../chain/snapshot.ts";
+import { decided, isOpen, type Place, type Train } from "../train/train.ts";
+import type { View } from "./view.ts";
+
+/** How many of the tickets behind a rejected one are tried in its place in one call. */
+export const MAX_BEHIND = 3;
+
+/** Whether the origin has rejected a ticket and nothing more is to be tried now. */
+export function isStuck({ rejected, control, attempts }: View, { places }: Train): boolean {
+  if (rejected.size === 0) return false;
+  return (control.refusals?.count ?? 0) < attempts ||
+    places[0]?.state === "rejected" &&
+      !places.some((place) => isOpen(place) || place.state === "passed");
+}
+
+/** The lines of results to offer to the origin, one after the other. */
+export function linesToOffer(train: Train): (readonly Place[])[] {
+  const { places } = train;
+  if (places[0]?.state !== "rejected") return [decided(train)].filter((line) => line.length > 0);
+  if (places.some(isOpen)) return [];
+  return places.flatMap((place, i) => {
+    const passed = place.state === "rejected" ? place.passed : place;
+    return passed?.state === "passed"
+      ? [[...places.slice(0, i), { ticket: place.ticket, ...passed }]]
+      : [];
+  });
+}
+
+export function skipped(by: number, why: string): AgentqError {
+  return new AgentqError("push-refused", why, {
+    hint: `Ticket ${by}, behind it, was let through at the same time, so the branch is open. ` +
+      "Change what the origin objects to, and submit again.",
+  });
+}
+
+export function stuck(queue: Queue, refusal: {
+  readonly ticket: number;
+  readonly count: number;
+  readonly behind: number;
+  readonly attempts: number;
+  readonly error: AgentqError;
+}): AgentqError {
+  const { ticket, count, behind, attempts, error } = refusal;
+  const waits = behind === 0 ? "" : `, and ${behind} behind it ${behind === 1 ? "waits" : "wait"}`;
+  const tried = count >= attempts
+    ? behind === 0
+      ? "No other ticket is waiting that could show whether the ticket or the branch is the cause."
+      : "The tickets behind it were rejected too, so the cause is probably the branch or this lander."
+    : `After ${attempts} refusals it is skipped if a ticket behind it can land.`;
+  return new AgentqError(
+    "push-refused",
+    `ticket ${ticket} passed and could not be published (refused ${
+      times(count)
+    }): ${error.message}`,
+    {
+      cause: error,
+      hint:
+        `${
+          error.details?.ruleHint ? `${error.hint} ` : ""
+        }The ticket stays queued${waits}, until the origin accepts a lander's push. ${tried} ` +
+        `To remove it, run agentq cancel ${ticket}${queue.options ?? ""}.`,
+      details: { ...error.details, refused: { ticket, count, behind } },
+    },
+  );
+}
+
+const times = (count: number) => (count === 1 ? "once" : `${count} times`);

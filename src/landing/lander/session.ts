@@ -1,0 +1,144 @@
+/** What one call holds between its steps. Safety depends on none of it: any call can continue where another died. */
+import { AgentqError } from "../../errors.ts";
+import type { Oid } from "../../git/types.ts";
+import { createRetry, type Retry } from "../chain/push-retry.ts";
+import type { Queue } from "../chain/snapshot.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import { createSeat, type Seat } from "../lease/seat.ts";
+import { type Assembler, createAssembler } from "../train/assembler.ts";
+import { type Board, createBoard } from "../train/board.ts";
+import { digest } from "../train/facts.ts";
+import { createLocalRuns, type LocalRuns } from "../train/local-runs.ts";
+import type { HostedBranch } from "../workspace/hosted.ts";
+import { type FullWorkspace, withRunner } from "../workspace/inline-runner.ts";
+import type { BaseMoves } from "./base-moved.ts";
+import type { Bounds, ElectionOptions } from "./lander-options.ts";
+import type { Evaluated } from "./result.ts";
+import type { Work } from "./view.ts";
+
+export interface Tools {
+  readonly workspace: FullWorkspace;
+  readonly local: LocalRuns;
+  readonly board: Board;
+  readonly assembler: Assembler;
+}
+
+/** What a process remembers only while it holds the lock. */
+export interface Tenure {
+  readonly retry: Retry;
+  readonly rejected: Map<number, AgentqError>;
+  /** Tickets up to this number are published one by one, to find the one that the origin rejects. */
+  singlyUntil: number;
+  /** The last line that was pushed. It has the details of a result that has to be recovered. */
+  offered: readonly Evaluated[];
+}
+
+export interface Session {
+  readonly queue: Queue;
+  readonly options: ElectionOptions & Bounds;
+  readonly seat: Seat;
+  readonly createdAt: number;
+  tenure: Tenure;
+  /** Opened when there is something to land, and not before. */
+  tools: Tools | null;
+  host: { readonly key: string; readonly isHosted: boolean; readonly branch: HostedBranch } | null;
+  /** How many results this call has published. */
+  results: number;
+  /** The mode of the last train, and the lane heads at that time. */
+  seen:
+    | { readonly mode: Work["mode"]; readonly isParallel: boolean; readonly lanes: string }
+    | null;
+  /** The first ticket of the last train, and the tip that it was merged onto. */
+  front: { readonly ticket: Oid; readonly tip: Oid | null; readonly next: number } | null;
+  moves: BaseMoves | null;
+  /** Monotonic times until which this process leaves the queue, or just its runs, to others. */
+  yieldUntil: number;
+  deferUntil: number;
+  /** How many pushes to the lanes have lost in a row. */
+  losses: number;
+  /** The highest ticket of a run that this process has posted, or -1. */
+  claimed: number;
+}
+
+export function createSession(queue: Queue, options: Session["options"]): Session {
+  return {
+    ...{ queue, options, seat: createSeat(queue, options), createdAt: options.clock.wall() },
+    ...{
+      tenure: newTenure(options),
+      tools: null,
+      host: null,
+      seen: null,
+      front: null,
+      moves: null,
+    },
+    ...{
+      results: 0,
+      losses: 0,
+      claimed: -1,
+      yieldUntil: -Infinity,
+      deferUntil: options.deferRuns ? Infinity : -Infinity,
+    },
+  };
+}
+
+function newTenure({ clock, onProgress }: ElectionOptions): Tenure {
+  const onFault = ({ message }: AgentqError) =>
+    onProgress?.(`${message.replace(/\.$/, "")}; trying again`);
+  const retry = createRetry(clock, { what: "land", start: null, onFault });
+  return { retry, rejected: new Map(), singlyUntil: -1, offered: [] };
+}
+
+export async function openTools(session: Session): Promise<Tools> {
+  if (session.tools) return session.tools;
+  const { queue, options } = session;
+  const { clock, ttl, me, onProgress } = options;
+  const workspace = withRunner(await options.workshop(), me, clock);
+  const warn = options.onWarning ?? onProgress ?? (() => {});
+  return session.tools = {
+    workspace,
+    local: createLocalRuns(workspace.runner, clock),
+    board: createBoard(queue, workspace.runner, { clock, ttl, warn }),
+    assembler: createAssembler(queue, workspace, onProgress),
+  };
+}
+
+/** Connects to the host, or returns the connection that was made for the same settings. */
+export async function openHost(
+  session: Session,
+  config: BranchConfig,
+  signal: AbortSignal,
+): Promise<HostedBranch> {
+  const key = digest(config);
+  if (session.host?.key !== key) {
+    const { workspace } = await openTools(session);
+    if (!workspace.openHost) throw noHost();
+    session.host = {
+      key,
+      isHosted: config.hosted !== null,
+      branch: await workspace.openHost(config, signal),
+    };
+  }
+  return session.host.branch;
+}
+
+function noHost(): AgentqError {
+  return new AgentqError(
+    "config-invalid",
+    "this workspace cannot reach the host's CI or pull requests",
+    {
+      hint: "Land with agentq land, or with client.land() from openClient().",
+    },
+  );
+}
+
+/** Releases the lock. Unless the queue is shared, the runs that are tied to this process end with it. */
+export async function release(session: Session): Promise<void> {
+  const { seat, tools, options } = session;
+  if (seat.held() === null) return;
+  session.tenure = newTenure(options);
+  const stopsRuns = session.seen?.mode !== "shared";
+  await Promise.all([
+    stopsRuns && tools?.workspace.runner.leave(options.signal.reason),
+    seat.release(),
+  ]);
+}

@@ -1,0 +1,126 @@
+/** What `observe` finds and `decide` answers. All of it is plain data. */
+import type { AgentqError } from "../../errors.ts";
+import type { Oid } from "../../git/types.ts";
+import type { TicketEntry } from "../chain/chain.ts";
+import type { Announcement } from "../chain/message-schemas.ts";
+import type { Snapshot } from "../chain/snapshot.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import type { Control } from "../lease/control.ts";
+import type { LockState } from "../lease/seat.ts";
+import type { LocalRun, RunSubject } from "../runs/types.ts";
+import type { Known } from "../train/board.ts";
+import type { Span } from "../train/cars.ts";
+import type { Fact, PostedFact } from "../train/facts.ts";
+import type { Place, Train } from "../train/train.ts";
+import type { HostedRun } from "../workspace/hosted.ts";
+import type { Stop } from "./lander-options.ts";
+import type { Evaluated } from "./result.ts";
+
+export interface View {
+  readonly snapshot: Snapshot;
+  readonly control: Control;
+  readonly lock: LockState;
+  /** Wall times: the start of this call, and the moment before the snapshot was read. */
+  readonly createdAt: number;
+  readonly now: number;
+  readonly ttl: number;
+  readonly attempts: number;
+  /** The ticket that this process waits for. */
+  readonly own: number | undefined;
+  /** Set once this call has nothing more to do, at least for now. */
+  readonly end: Stop | null;
+  /** After a step without progress, this process leaves the queue to others for a moment. */
+  readonly isYielding: boolean;
+  /** The tickets that the origin has rejected since this process took the lock. */
+  readonly rejected: ReadonlyMap<number, AgentqError>;
+  /** Null if the branch was not examined, because that is another process's job or needs the lock. */
+  readonly branch: Branch | null;
+  /** Null if the tickets were not merged, because something else comes first. */
+  readonly work: Work | null;
+}
+
+export type Branch =
+  /** `done` or `early` has a landing that the branch has not reached. */
+  | { readonly state: "behind"; readonly landed: Oid }
+  | { readonly state: "rewound"; readonly error: AgentqError }
+  | {
+    readonly state: "sound";
+    /** The announcements that can still matter. */
+    readonly announced: readonly Announcement[];
+    /** Results that need no run, such as those of tickets that are on the branch already. */
+    readonly unrecorded: readonly Evaluated[];
+  };
+
+export interface Work extends Known {
+  readonly config: BranchConfig;
+  /** `shared`: any machine runs checks. Otherwise only the lock holder does, and it talks to the host. */
+  readonly mode: "serial" | "shared" | "hosted";
+  readonly train: Train;
+  readonly isUrgent: boolean;
+  /** Why the first ticket could not be merged, or has to be given up (`isFinal`). */
+  readonly trouble: {
+    readonly ticket: TicketEntry;
+    readonly error: unknown;
+    readonly isFinal: boolean;
+  } | null;
+  readonly runs: readonly LocalRun[];
+  readonly staged: readonly HostedRun[];
+  /** The ids of the local runs that this process, of all in the state directory, posts and publishes. */
+  readonly attended: readonly string[];
+  /** Milliseconds since the last verdict or result, or since the first ticket was queued. */
+  readonly quietMs: number;
+  /** How long the process that is best placed for a step gets before another one takes it. */
+  readonly graceMs: number;
+  /** The holder submitted the only ticket. Everybody knows that it runs the checks, so it posts no claim. */
+  readonly isClaimImplied: boolean;
+  readonly machine: {
+    readonly name: string;
+    readonly jobs: number;
+    readonly hasFreeSlot: boolean;
+    readonly detached: boolean;
+    /** Its runs have been dying or failing, so other machines go first. */
+    readonly defers: boolean;
+    readonly cannotPublish: string | null;
+  };
+}
+
+/** Why a process has nothing to do right now. */
+export type Turn =
+  | Stop
+  | { readonly why: "not-now"; readonly because: string }
+  | { readonly why: "running"; readonly subject: RunSubject };
+
+/** The lease renews itself, so that a long merge or checkout does not lose it. */
+export type Action =
+  /** With `lazily`, the next push takes the free lock together with its other updates. */
+  | { readonly do: "take"; readonly lazily?: boolean }
+  | { readonly do: "release" }
+  /** Changes the control state. It reaches the origin with the next lock entry. */
+  | { readonly do: "note"; readonly control: Partial<Control> }
+  | { readonly do: "start"; readonly span: Span; readonly fresh: boolean }
+  | { readonly do: "stop"; readonly runs: readonly LocalRun[] }
+  | {
+    readonly do: "post";
+    readonly add: readonly Fact[];
+    readonly remove: readonly PostedFact[];
+    readonly claim?: RunSubject;
+  }
+  | { readonly do: "stage"; readonly span: Span }
+  | { readonly do: "unstage"; readonly runs: readonly HostedRun[] }
+  /** Publishes the first of these lines that the origin does not reject. */
+  | { readonly do: "publish"; readonly lines: readonly (readonly Place[])[] }
+  | { readonly do: "record"; readonly line: readonly Evaluated[] }
+  | { readonly do: "roll-forward"; readonly landed: Oid }
+  | { readonly do: "ask-host"; readonly announcement: Announcement }
+  | { readonly do: "fail"; readonly error: unknown }
+  /** Ends the call with the origin's rejection of the first ticket. */
+  | { readonly do: "report-rejection" }
+  | {
+    readonly do: "sleep";
+    readonly turn: Turn;
+    /** The next news that matters here is a whole run away. */
+    readonly isCalm?: boolean;
+    readonly atMostMs?: number;
+    /** How long to leave the lock and the runs to others. */
+    readonly yieldMs?: number;
+  };
