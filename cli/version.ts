@@ -1,4 +1,1 @@
-import manifest from "../package.json" with { type: "json" };
-
-/** The version of this build. */
-export const VERSION: string = manifest.version;
+export { VERSION } from "../src/platform/version.ts";

@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import manifest from "../../package.json" with { type: "json" };
 import { binary } from "../e2e/harness/agent.ts";
 import { lostFacts, parseSurface, type Surface, surfaceOf } from "./surface.ts";
 
@@ -38,4 +39,8 @@ test("the comparison accepts an addition and reports a removal", () => {
   const before = parseSurface("command a\n  --x:text --y:text\ncommand b\n  arguments=0\n");
   const after = parseSurface("command a\n  --x:text --z:text\ncommand c\n  arguments=0\n");
   assert.deepEqual(lostFacts(before, after), ["command a: --y:text", "command b: arguments=0"]);
+});
+
+test("the binary has the version of the package", () => {
+  assert.equal(String(spawnSync(binary(), ["--version"]).stdout), `agentq ${manifest.version}\n`);
 });

@@ -9,7 +9,7 @@ import {
   printParseErrorCode,
 } from "jsonc-parser";
 import type * as z from "zod/mini";
-import manifest from "../../../package.json" with { type: "json" };
+import { VERSION } from "../../platform/version.ts";
 import { AgentqError } from "../../errors.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import { isFileMode, parseTree } from "../../git/objects/tree.ts";
@@ -216,10 +216,10 @@ const isObject = (value: unknown): value is Settings =>
 /** This comes before validation, because a file for a newer version need not be valid in this one. */
 function demandVersion(requires: unknown): void {
   const wanted = SETTINGS_SINCE_0_3.requires.safeParse(requires).data;
-  const own = manifest.version.split(".").map((part) => parseInt(part));
+  const own = VERSION.split(".").map((part) => parseInt(part));
   const ahead = wanted?.split(".").map((part, i) => Number(part) - own[i]!).find((by) => by !== 0);
   if ((ahead ?? 0) > 0) {
-    throw invalid(`requires agentq ${wanted} or later, but this is ${manifest.version}`, UPGRADE);
+    throw invalid(`requires agentq ${wanted} or later, but this is ${VERSION}`, UPGRADE);
   }
 }
 

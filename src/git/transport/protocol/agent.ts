@@ -1,4 +1,4 @@
 /** The value of the `agent` capability, which identifies agentq to git servers. */
-import manifest from "../../../../package.json" with { type: "json" };
+import { VERSION } from "../../../platform/version.ts";
 
-export const AGENT: string = `agentq/${manifest.version}`;
+export const AGENT: string = `agentq/${VERSION}`;
