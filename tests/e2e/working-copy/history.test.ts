@@ -82,9 +82,11 @@ scenario(
 );
 
 scenario("sync asks for --branch if HEAD tracks another branch with a queue", async () => {
-  const agent = await cloned(makeOrigin());
+  const origin = makeOrigin();
+  git(origin.dir, "branch", "next");
+  const agent = await cloned(origin);
   await committed(agent, { a: "1\n" });
-  await runJson(agent, ["submit", "--branch", "next", "--create-branch"]);
+  await runJson(agent, ["submit", "--branch", "next", "--no-wait"]);
   git(agent.dir, "config", "branch.main.merge", "refs/heads/next");
   const { error } = await runJson(agent, ["sync", "--discard"], 64);
   assert.deepEqual(error.details.branches, ["next", "main"]);
