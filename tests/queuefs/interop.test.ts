@@ -475,6 +475,8 @@ describe("an OpenViking Redis keyspace", () => {
       replace: (queue) => backend.enqueue(queue, [{ id: "c", data: bytes("x") }]),
       dequeue: (queue) => backend.dequeue(queue, { ...take, count: 2 }),
       ack: (queue, receipt) => backend.ack(queue, [receipt]),
+      delay: (queue) => backend.enqueue(queue, [{ id: "c", data: bytes("x"), delayMs: 1 }]),
+      "retry-later": (queue, receipt) => backend.requeue(queue, [receipt], { delayMs: 1 }),
       "ack-step": step("ack"),
       "requeue-step": step("requeue"),
       "release-step": step("release"),
@@ -492,7 +494,17 @@ describe("an OpenViking Redis keyspace", () => {
       create: (queue) => backend.create(queue),
     };
     const parts = ["meta", "pending", "processing"];
-    for (const part of ["deliveries", "held", "failed", "failed:data", "failed:order"]) {
+    for (
+      const part of [
+        "deliveries",
+        "held",
+        "delayed",
+        "delayed:data",
+        "failed",
+        "failed:data",
+        "failed:order",
+      ]
+    ) {
       parts.push(`agentq:${part}`);
     }
     for (const [name, operation] of Object.entries(operations)) {
@@ -504,6 +516,7 @@ describe("an OpenViking Redis keyspace", () => {
         await backend.enqueue(queue, ["a", "b", "c"].map((id) => ({ id, data: bytes(id) })));
         const [a, b] = await backend.dequeue(queue, { ...take, count: 2 });
         await backend.fail(queue, [a!], "no");
+        await backend.enqueue(queue, [{ id: "due", data: bytes("x"), delayMs: 0.001 }]);
         const key = `${base}${queue}:${part}`;
         await control.set(key, "theirs");
         if (name === "create") await control.srem(`${base}names`, queue);
@@ -523,7 +536,7 @@ describe("an OpenViking Redis keyspace", () => {
     }
     control.disconnect();
     for (const part of parts) assert.ok(refused.has(part), part);
-    assert.deepEqual(refused.get("meta"), ["add", "replace", "create"]);
+    assert.deepEqual(refused.get("meta"), ["add", "replace", "delay", "create"]);
     assert.ok(refused.get("agentq:held")!.includes("ack"));
     await backend.close();
     await server.kill();
