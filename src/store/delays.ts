@@ -28,10 +28,13 @@ export function dueMessages(
   state: StoreState,
   queue: string,
 ): [id: string, reference: Reference][] {
-  const now = context.platform.now?.() ?? Date.now();
+  let now: number | undefined;
   const due: [string, Reference][] = [];
   state.queues.get(queue)?.slots.forEach(({ pending }, id) => {
-    if (pending !== null && (dueTime(pending) ?? Infinity) <= now) due.push([id, pending]);
+    const time = pending && dueTime(pending);
+    if (time === null) return;
+    now ??= context.platform.now?.() ?? Date.now();
+    if (time <= now) due.push([id, pending!]);
   });
   return due.sort(([, a], [, b]) => dueTime(a)! - dueTime(b)! || compareReferences(a, b));
 }

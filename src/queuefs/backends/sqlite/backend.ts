@@ -63,7 +63,10 @@ export function sqliteBackend(
         return [...removed].sort();
       }),
     list: async (prefix) => db.run(() => all(prefix)),
-    enqueue: async (queue, messages) => enqueue(db, name(queue), messages, clock().wall),
+    enqueue: async (queue, messages) => {
+      const at = messages.some(({ delayMs }) => delayMs) ? clock().wall : Date.now();
+      return enqueue(db, name(queue), messages, at);
+    },
     dequeue: async (queue, { count = 1, ...options }) =>
       take.dequeue(db, name(queue), { ...options, count }, clock),
     settleAndDequeue: async (queue, endings, { count = 1, ...options }) =>

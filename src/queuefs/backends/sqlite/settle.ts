@@ -14,12 +14,12 @@ export function end(
   db: Database,
   queue: string,
   ending: Ending,
-  now: number = Date.now(),
+  now: () => number = Date.now,
 ): Settlement {
   const { how, receipt } = ending;
   if (how === "ack") return ackOne(db, queue, receipt);
   if (how === "fail") return failOne(db, queue, receipt, ending.reason, ending.untried);
-  return requeueOne(db, queue, receipt, how === "requeue", dueAfter(ending.delayMs, now));
+  return requeueOne(db, queue, receipt, how === "requeue", dueAfter(ending.delayMs, now()));
 }
 
 /** Conditions that select the row of a current delivery, by its lease or by its owner. */

@@ -41,7 +41,7 @@ export function settleAndDequeue(
 ): Turn {
   const buried: Unreadable[] = [];
   const turn = db.write(() => {
-    const settlements = endings.map((ending) => end(db, queue, ending, clock().wall));
+    const settlements = endings.map((ending) => end(db, queue, ending, () => clock().wall));
     const deliveries = take(db, queue, options, clock, buried);
     const nothing = deliveries.length === 0 && settlements.every((each) => each === "stale");
     if (nothing) requireQueue(db, queue);

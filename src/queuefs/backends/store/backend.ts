@@ -75,7 +75,7 @@ export async function storeBackend(
     list: (prefix) => store.listQueues(prefix),
     enqueue: async (queue, messages) => {
       checkQueueName(queue);
-      const at = now();
+      const at = messages.some(({ delayMs }) => delayMs) ? now() : 0;
       const entries = messages.map(({ id, data, delayMs }) => ({
         id: id === undefined ? randomUUID() : checkMessageId(id),
         ...toStorePayload(data),

@@ -28,7 +28,7 @@ export function settling(
     const held = await findClaims(store, queue, endings.map(({ receipt }) => receipt));
     const { outcomes, claims } = await store.finishAndClaim(
       queue,
-      endings.flatMap((ending, i) => held[i] ? [storeEnding(ending, held[i], now())] : []),
+      endings.flatMap((ending, i) => held[i] ? [storeEnding(ending, held[i], now)] : []),
       claiming,
     );
     const settlements = held.map((receipt) => receipt === null ? "stale" : outcomes.shift()!);
@@ -66,8 +66,12 @@ export function settling(
   return { finish, renew };
 }
 
-function storeEnding(ending: Ending, receipt: StoreReceipt, now: number): ClaimEnding {
+function storeEnding(ending: Ending, receipt: StoreReceipt, now: () => number): ClaimEnding {
   return ending.how === "fail"
     ? { how: "quarantine", receipt, reason: ending.reason, untried: ending.untried ?? false }
-    : { how: ending.how, receipt, notBefore: dueAfter(ending.delayMs, now) ?? undefined };
+    : {
+      how: ending.how,
+      receipt,
+      notBefore: ending.delayMs ? dueAfter(ending.delayMs, now())! : undefined,
+    };
 }
