@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { submitAway } from "../harness/keeping.ts";
-import { makeOrigin } from "../harness/origin.ts";
+import { logLines, makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { overOne } from "../harness/transports.ts";
 
@@ -112,3 +112,28 @@ overOne(
     assert.deepEqual(ticketsIn((await run(ada, ["log", "--json"])).stdout), [3, 2, 1, 0]);
   },
 );
+
+scenario("an overtaken ticket keeps its run, and a wait for its job slot is visible", async () => {
+  const origin = makeOrigin({ files });
+  const [ada, ben] = [makeAgent(origin), makeAgent(origin)];
+  const [starts, go] = ["starts", "go"].map((name) => join(ada.env.HOME, name));
+  const check = `echo x >> ${starts}; until test -e ${go}; do sleep 0.1; done`;
+  agentCommit(ada, { a: "a\n" });
+  await runJson(ada, ["submit", "--no-wait", "--verify-cmd", check, "--verify-timeout", "100"]);
+  agentCommit(ben, { fix: "x\n" });
+  await runJson(ben, ["submit", "--urgent"]);
+  await until("the check", async () => {
+    await runJson(ada, ["wait", "0", "--wait-timeout", "2"], 3);
+    return logLines(starts).length > 0;
+  });
+  await runJson(ada, ["wait", "1"]);
+
+  const env = { AGENTQ_STATE: ada.state, AGENTQ_PROGRESS: "" };
+  const neighbour = makeAgent(makeOrigin({ files }), { env });
+  agentCommit(neighbour, { n: "x\n" });
+  const waiting = start(neighbour, ["submit"]);
+  await until("the job limit", () => waiting.stderr().includes("--jobs"));
+  writeFileSync(go, "");
+  await runJson(ada, ["wait", "0"]);
+  assert.deepEqual([(await waiting.done).status, logLines(starts).length], [0, 1]);
+});
