@@ -19,7 +19,7 @@ export function describeLine(result: ResultDocument): string {
 export function describeResults(
   results: readonly ResultDocument[],
   now: number,
-  without?: string,
+  without?: readonly string[],
 ): string[] {
   const between = (from?: number | null, to?: number | null) =>
     from == null || to == null ? "-" : formatDuration(to - from);

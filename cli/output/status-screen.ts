@@ -43,7 +43,7 @@ export function frame(
     .map((line, i) => paint(line, i === 0 ? "bold" : undefined));
   const top = paragraphs([notices, queue]);
   // On a narrow screen the subject matters more.
-  const without = columns < 120 ? "COMMIT" : undefined;
+  const without = columns < 120 ? ["COMMIT", "WAITS FOR"] : [];
   const recent = status.recent ?? [];
   const results = describeResults(recent, now, without).map((line, i) =>
     paint(line, i === 0 ? "dim" : recent[i - 1]!.outcome === "refused" ? "red" : "green")

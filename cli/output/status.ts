@@ -56,7 +56,9 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
   }
   if (paused) {
     add(
-      `landing is paused by ${paused.by}${paused.reason ? `: ${paused.reason}` : ""}`,
+      `landing is paused${
+        paused.allowUrgent ? ", except for urgent tickets," : ""
+      } by ${paused.by}${paused.reason ? `: ${paused.reason}` : ""}`,
       `To continue, run agentq resume${at}`,
     );
   }
@@ -81,7 +83,8 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
       `To finish the landing, run agentq land${at}`,
     );
   }
-  if (unacked > 0 && !isStopped(status) && !isLanding(status, now)) {
+  const isChecking = !lock?.holder && status.processing > 0 && liveRuns(status, now).length > 0;
+  if (unacked > 0 && !isStopped(status) && !isLanding(status, now) && !isChecking) {
     const waiting = unacked === 1 ? "1 ticket is waiting" : `${unacked} tickets are waiting`;
     add(
       `no one is landing, and ${waiting}`,
@@ -125,7 +128,11 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
 }
 
 /** The table of waiting tickets. */
-export function describeTickets(status: StatusDocument, now: number, without?: string): string[] {
+export function describeTickets(
+  status: StatusDocument,
+  now: number,
+  without?: readonly string[],
+): string[] {
   const runs = liveRuns(status, now);
   const isMoving = !isStopped(status) && (isLanding(status, now) || runs.length > 0);
   // A run that takes longer than usual shortens the wait of the tickets behind it no further.
@@ -141,13 +148,15 @@ export function describeTickets(status: StatusDocument, now: number, without?: s
       ? null
       : ticket.estimatedWaitMs - elapsed;
     const isNext = ticket.state === "processing" && isLanding(status, now);
+    const isSilent = ticket.stage === "running" && !run && !isNext;
     return [
-      String(ticket.ticket),
+      `${ticket.ticket}${ticket.urgent ? " (urgent)" : ""}`,
       short(ticket.candidate),
-      isCancelled ? "cancelled" : run || isNext ? "processing" : "pending",
+      isSilent ? "waiting" : ticket.stage,
       ticket.submittedAt === null ? "-" : formatDuration(now - ticket.submittedAt),
       run && !isCancelled ? formatDuration(now - run.startedAt) : "-",
       left === null ? "-" : left < 1000 ? "soon" : `~${formatDuration(left)}`,
+      isSilent ? "a lander" : ticket.waitsFor ?? "-",
       ticket.author ?? ticket.submitter,
       ...hasWorktrees ? [ticket.worktree ?? "-"] : [],
       (ticket.title || ticket.subject)?.replace(/\s+/g, " ") ?? "-",
@@ -163,6 +172,7 @@ export function describeTickets(status: StatusDocument, now: number, without?: s
         "AGE",
         "DURATION",
         "ETA",
+        "WAITS FOR",
         "AUTHOR",
         ...hasWorktrees ? ["WORKTREE"] : [],
         "SUBJECT",

@@ -19,15 +19,15 @@ export function truncate(text: string, width: number): string {
 
 /**
  * The heading and one line for each row; no lines if there are no rows. Every cell is escaped.
- * @param without the heading of a column to leave out
+ * @param without the headings of columns to leave out
  */
 export function table(
   heading: readonly string[],
   rows: readonly (readonly string[])[],
-  without?: string,
+  without?: readonly string[],
 ): string[] {
   if (rows.length === 0) return [];
-  const shown = (row: readonly string[]) => row.filter((_, i) => heading[i] !== without);
+  const shown = (row: readonly string[]) => row.filter((_, i) => !without?.includes(heading[i]!));
   const last = shown(heading).length - 1;
   const cells = [heading, ...rows].map((row) =>
     shown(row).map((cell, i) => truncate(escapeLine(cell), i < last ? MAX_CELL : MAX_LAST_CELL))

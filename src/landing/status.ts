@@ -21,7 +21,8 @@ import type { StatusDocument } from "./schemas.ts";
 import { ticketOf } from "./submit/resume.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./chain/snapshot.ts";
 import { isBeingSent, isDue, type SubmissionRecord } from "./outbox/submissions.ts";
-import { findResult, newestResult } from "./chain/early.ts";
+import { earlyResult, findResult, newestResult } from "./chain/early.ts";
+import { type RunSummary, stageOf } from "./train/states.ts";
 
 export interface StatusOptions {
   /** Name or url of the remote, without credentials. */
@@ -34,13 +35,19 @@ export interface StatusOptions {
   readonly contains: (commit: Oid, ancestor: Oid) => Promise<boolean>;
   /** The runs in progress in this state directory. */
   readonly localRuns?: readonly RunInProgress[];
+  /** How many job slots are taken in this state directory, by any queue. */
+  readonly busySlots?: number;
   /** What `agentq.json` at the tip says. Null if it is not worth reading. */
   readonly config?: (snapshot: Snapshot, control: Control) => Promise<TipConfig | null>;
   readonly onWarning?: (text: string) => void;
   readonly signal?: AbortSignal;
 }
 
-export type TipConfig = { readonly batch: number; readonly error: string | null };
+export type TipConfig = {
+  readonly batch: number;
+  readonly parallel?: number;
+  readonly error: string | null;
+};
 
 /**
  * Builds the `agentq.status/1` document. `client.status()` supplies the options itself.
@@ -81,12 +88,17 @@ export async function statusOf(
     control = await readControl(queue, snapshot.lock, signal);
   }
   const { message: lock } = snapshot.lock ?? { message: null };
-  const processing = holderOf(snapshot.lock) !== null && snapshot.unacked > 0 ? 1 : 0;
+  const posted: RunSummary[] = [];
   const [tickets, runs, recent] = await Promise.all([
     oldestTickets(queue, snapshot, options.limit, signal),
-    runsInProgress(queue, snapshot, control, options),
+    runsInProgress(queue, snapshot, control, { ...options, onPosted: (run) => posted.push(run) }),
     recentResults(queue.chains, snapshot, signal),
   ]);
+  // In a parallel queue, the lock is free while the checks run.
+  const isClaimed = posted.some(({ passed }) => passed === undefined);
+  const processing = snapshot.unacked > 0 && (holderOf(snapshot.lock) !== null || isClaimed)
+    ? 1
+    : 0;
   const duration = typicalDuration(recent);
   const covered = (runs.at(-1)?.last ?? snapshot.next - 1) - snapshot.next + 1;
   // A tip that agentq landed has a valid agentq.json, so the file is needed only to estimate waits of several runs.
@@ -100,6 +112,27 @@ export async function statusOf(
     const skipped = control.cancelled.filter((n) => n >= snapshot.next + covered && n < ticket);
     const ahead = ticket - snapshot.next - skipped.length;
     return duration * roundsFor(ahead, covered, config?.batch ?? 1);
+  };
+  const situation = {
+    ...{ next: snapshot.next, control, parallel: snapshot.lanes ? config?.parallel ?? null : 1 },
+    runs: [...runs, ...posted.filter(({ passed }) => passed !== undefined)],
+  };
+  const stageOfTicket = ({ ticket, agentq }: TicketEntry["message"]) => {
+    const early = earlyResult(snapshot, ticket)?.message;
+    if (early) {
+      return { stage: early.landed ? "landed" as const : "refused" as const, waitsFor: null };
+    }
+    // A waiter on this machine would have started the run of its ticket if it had a free slot.
+    const isHere = options.submissions.some((record) => record.ticket === ticket);
+    const jobLimit = isHere && options.busySlots || null;
+    const { stage, waitsFor } = stageOf(ticket, agentq?.urgent === true, {
+      ...situation,
+      jobLimit,
+    });
+    const holder = holderOf(snapshot.lock);
+    const isUnlisted = holder !== null && ticket === snapshot.next && stage === "waiting" &&
+      runs.length === 0;
+    return isUnlisted ? { stage: "running" as const, waitsFor: holder } : { stage, waitsFor };
   };
   return {
     schema: "agentq.status/1",
@@ -125,7 +158,12 @@ export async function statusOf(
         at: lock.at,
         ...(lock.holder != null && { expiresAt: lock.at + ttlOfHolder(control) }),
       },
-    paused: control.paused && { by: control.paused.by, reason: control.paused.reason },
+    paused: control.paused &&
+      {
+        by: control.paused.by,
+        reason: control.paused.reason,
+        ...(control.paused.allowUrgent && { allowUrgent: true }),
+      },
     refused: refusedOf(control, snapshot),
     rewound,
     ...(unfinishedPublication(snapshot, control) !== null &&
@@ -138,6 +176,8 @@ export async function statusOf(
     tickets: tickets.map(({ message }) => ({
       ticket: message.ticket,
       state: stateOfTicket(message.ticket, snapshot, control),
+      ...stageOfTicket(message),
+      ...(message.agentq?.urgent && { urgent: true }),
       candidate: message.candidate,
       submitter: message.submitter,
       submittedAt: message.agentq?.submittedAt ?? null,

@@ -115,6 +115,7 @@ function statusReader(context: Context, session: LandingSession, limit: number) 
       limit,
       submissions: own,
       localRuns: runs ?? [],
+      busySlots: runs === null ? 0 : Math.max(1, runs.length),
       async contains(commit, ancestor) {
         repeatable = false;
         const question = `${commit} ${ancestor}`;

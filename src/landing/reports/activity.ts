@@ -6,6 +6,7 @@ import type { ChainReader, ResultEntry } from "../chain/chain.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Control } from "../lease/control.ts";
 import type { StatusDocument } from "./schemas.ts";
+import type { RunSummary } from "../train/states.ts";
 
 export type RunInProgress = StatusDocument["runs"][number];
 
@@ -23,6 +24,8 @@ export async function runsInProgress(
   control: Control,
   options: {
     readonly localRuns?: readonly RunInProgress[];
+    /** Receives the runs that the lanes list, also the finished ones. */
+    readonly onPosted?: (run: RunSummary) => void;
     readonly onWarning?: (text: string) => void;
     readonly signal?: AbortSignal;
   },
@@ -33,6 +36,7 @@ export async function runsInProgress(
     const { openLanes } = await import("../train/lanes.ts");
     const lanes = openLanes(queue, options.onWarning ?? (() => {}));
     for (const { verdict, subject, ...fact } of await lanes.read(snapshot, options.signal)) {
+      options.onPosted?.({ ...fact, ...subject, ...(verdict && { passed: !verdict.failed }) });
       if (verdict === null) announced.push({ ...fact, ...subject });
     }
   }

@@ -1,6 +1,7 @@
 /** The `--json` documents of the commands that read the landing queue. */
 import * as z from "zod/mini";
 import { count, nullableOid, oid, paused, resultDocument } from "../result-schema.ts";
+import { STAGES } from "../train/states.ts";
 
 const ticketState = z.enum(["pending", "processing", "cancelled"]);
 
@@ -56,6 +57,10 @@ export const statusDocument = z.object({
   tickets: z.array(z.object({
     ticket: count,
     state: ticketState,
+    /** A finer state. `landed` and `refused` are urgent tickets that went ahead of their number. */
+    stage: z.enum(STAGES),
+    waitsFor: z.nullable(z.string()),
+    urgent: z.optional(z.boolean()),
     candidate: oid,
     submitter: z.string(),
     submittedAt: z.nullable(z.number()),

@@ -26,10 +26,10 @@ export async function configAtTip(
     if (mentioned === false) return { batch: 1, error: null };
     if (mentioned === null && !options.mayFetch) return null;
     const { branchConfigAt } = await import("../checks/branch-config.ts");
-    const read = (objects: ObjectReader) => ({
-      batch: branchConfigAt(objects, tip).batch,
-      error: null,
-    });
+    const read = (objects: ObjectReader) => {
+      const { batch, parallel } = branchConfigAt(objects, tip);
+      return { batch, parallel, error: null };
+    };
     if (origin.objects() || !options.mayFetch) return read(here);
     const { readingTip } = await import("../workspace/read-tip.ts");
     return await readingTip(origin, tip, options, read);

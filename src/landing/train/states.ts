@@ -1,16 +1,18 @@
 /** Names the state of a ticket and what it waits for. `status` and progress lines share these words. */
 import { type Control, isAnnounced } from "../lease/control.ts";
 
-export type Stage =
-  | "waiting"
-  | "running"
-  | "suspect"
-  | "passed"
-  | "announced"
-  | "blocked"
-  | "cancelled"
-  | "landed"
-  | "refused";
+export const STAGES = [
+  "waiting",
+  "running",
+  "suspect",
+  "passed",
+  "announced",
+  "blocked",
+  "cancelled",
+  "landed",
+  "refused",
+] as const;
+export type Stage = typeof STAGES[number];
 
 /** A run, as far as it can be understood without merging the tickets. */
 export interface RunSummary {
