@@ -1,7 +1,7 @@
 /** When a waiter takes over the lock, depending on what it knows of the holder's liveness. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { createParticipant } from "../../src/compat/landing/lander/election.ts";
+import { landQueue } from "../../src/landing/lander/land-queue.ts";
 import { holderOf } from "../../src/landing/lease/held-lock.ts";
 import type { LanderLiveness } from "../../src/landing/lease/lander-liveness.ts";
 import { acquireLock } from "../../src/landing/lease/lock.ts";
@@ -36,13 +36,23 @@ async function waiting(known: { life: Life; seen?: number; ttl?: number }) {
     ask: () => known.life,
     unchangedFor: (_, own) => Math.max(own, known.seen ?? 0),
   };
-  const watcher = createParticipant(queue, {
+  const options = {
     ...duty("new"),
     ttl: TTL,
+    poll: 200,
+    watch: false,
     signs,
     onProgress: (text) => said.push(text),
-  });
-  const turn = async () => await run((async () => watcher.turn(await readSnapshot(queue), {}))());
+  };
+  const landing = landQueue(queue, await readSnapshot(queue), options);
+  /** How the lander ends within `ms`, or else what it last said. */
+  const turn = (ms = 500) =>
+    run(
+      Promise.race([
+        landing,
+        options.clock.sleep(ms).then(() => ({ why: "not-now", because: said.at(-1) })),
+      ]),
+    );
   return { ...made, turn, calls, said };
 }
 
@@ -64,7 +74,7 @@ describe("a holder's lock is taken over", () => {
 
   test("once local processes have seen it unchanged for the ttl, if liveness is unknown", async () => {
     const short = await waiting({ life: "unknown", seen: TTL - 1 });
-    assert.deepEqual(await short.turn(), { why: "not-now", because: "old is landing" });
+    assert.deepEqual(await short.turn(), { why: "not-now", because: "1 queued; old is landing" });
     assert.deepEqual(short.calls, []);
     const long = await waiting({ life: "unknown", seen: TTL });
     assert.equal((await long.turn()).why, "idle");
@@ -83,7 +93,7 @@ describe("a holder's lock is taken over", () => {
   test("from a live local holder only after the waiter itself has waited for the ttl", async () => {
     const { turn, world, run, calls } = await waiting({ life: "alive", seen: 10 * TTL });
     assert.equal((await turn()).why, "not-now");
-    await run(world.clock("new").sleep(TTL - 1000));
+    await run(world.clock("new").sleep(TTL - 2000));
     assert.equal((await turn()).why, "not-now");
     assert.deepEqual(calls, []);
     await run(world.clock("new").sleep(1000));
@@ -92,12 +102,14 @@ describe("a holder's lock is taken over", () => {
 });
 
 test("a lander that cannot release the lock marks its liveness file as left", async () => {
-  const { turn, calls, fake } = await waiting({ life: "gone" });
+  const known = { life: "alive" };
+  const { turn, calls, fake } = await waiting(known);
   let landed = false;
   fake.interference.push = (updates) => {
     landed ||= updates.some(({ ref }) => ref.endsWith("/done"));
     return landed && updates.every(({ ref }) => ref.endsWith("/lock")) ? "lost-request" : "none";
   };
-  await turn();
+  known.life = "gone";
+  await turn(TTL);
   assert.deepEqual(calls, ["show new", "tidy", "leave"]);
 });

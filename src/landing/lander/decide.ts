@@ -26,21 +26,24 @@ import { isStuck, linesToOffer } from "./rejected.ts";
 import type { Action, View, Work } from "./view.ts";
 import { releaseAndSleep, waitForLock, withLock } from "./with-lock.ts";
 
+/** Waiters further back than this all step in for an absent publisher at the same time. */
+const MAX_RANK = 4;
+
 export function decide(view: View): Action[] {
   const { snapshot, control, branch } = view;
   if (branch === null) return decideTickets(view);
-  const locked = (action: Action) => withLock(view, [action]) ?? waitForLock(view);
+  const locked = (...actions: Action[]) => withLock(view, actions) ?? waitForLock(view);
   if (branch.state === "behind") return locked({ do: "roll-forward", landed: branch.landed });
   if (branch.state === "rewound") return locked({ do: "fail", error: branch.error });
 
   const { announced, unrecorded } = branch;
-  const announcement = announced.find(({ byHost, results }) =>
-    byHost && !view.rejected.has(results.at(-1)!.ticket)
-  );
+  // The host gets a later announcement only right after it has rejected the earlier ones again.
+  const asked = announced.filter(({ byHost }) => byHost);
+  const isOutstanding = asked.some(({ results }) => !view.rejected.has(results.at(-1)!.ticket));
   const actions = unrecorded.length > 0
     ? locked({ do: "record", line: unrecorded })
-    : announcement
-    ? locked({ do: "ask-host", announcement })
+    : isOutstanding
+    ? locked(...asked.map((announcement) => ({ do: "ask-host", announcement }) as const))
     : decideTickets(view);
   if (view.lock.state !== "ours") return actions;
   const confirmed = snapshot.next === 0 ? null : snapshot.next - 1;
@@ -62,7 +65,10 @@ function decideTickets(view: View): Action[] {
   }
   const plan = planOf(view, work);
   const cleaning = work.trouble ? [] : cleanUp(view, work, plan);
-  if (end) return [...cleaning, ...releaseAndSleep(view, end)];
+  if (end) {
+    const mayGoOn = end.why === "until" && work.mode === "shared" && !view.control.paused;
+    return mayGoOn && publish(view, work) || [...cleaning, ...releaseAndSleep(view, end)];
+  }
   if (cleaning.length > 0) return cleaning;
   if (isStuck(view, work.train)) return [{ do: "report-rejection" }];
   const publishing = publish(view, work);
@@ -90,7 +96,8 @@ function publish(view: View, work: Work): Action[] | null {
   // Every waiter sees the same verdicts, and only one of their pushes could win.
   const isBestPlaced = !isShared || view.lock.state === "ours" || view.own === undefined ||
     line.some(isOurs);
-  if (!isBestPlaced && work.quietMs < work.graceMs) return null;
+  const rank = Math.min(MAX_RANK, Math.abs((view.own ?? 0) - numberOf(line[0]!.ticket)));
+  if (!isBestPlaced && work.quietMs < work.graceMs * (1 + rank / 2)) return null;
   // After a partial ref update, only an earlier lock entry tells a fast-forward from a push by hand.
   const fastForwards = line.some((place) =>
     place.state === "passed" && place.car.merge.commit === place.ticket.message.candidate

@@ -29,7 +29,7 @@ export interface Caller {
 }
 
 /** Sleeps, in milliseconds: the shortest while nothing is due on a network origin, and the longest of a holder. */
-const CALM_MS = 4000;
+const CALM_MS = 5000;
 const HOLDER_MS = 4500;
 /** How long an ending call may spend updating the lanes, in milliseconds. */
 const HAND_OVER_MS = 5000;

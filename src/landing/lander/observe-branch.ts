@@ -57,7 +57,7 @@ export async function observeBranch(
       verdict: { kind: "copy", result },
       startedAt: view.now,
     })))
-    : view.end
+    : view.end && (view.end.why !== "until" || snapshot.unacked === 0 || control.paused)
     ? []
     : await recover(session, view, landed, signal);
   return { state: "sound", announced, unrecorded };

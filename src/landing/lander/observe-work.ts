@@ -87,6 +87,7 @@ export async function observeWork(
   const events = [
     newestResult(snapshot)?.message.agentq?.endedAt,
     first?.message.agentq?.submittedAt,
+    isShared && lock.state === "free" ? snapshot.lock?.message.at : 0,
   ];
   const quietMs = Math.min(
     ...[...events, ...finished.map(({ at }) => at)].map((at) => board.age(at ?? 0)),

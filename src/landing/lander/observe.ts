@@ -35,21 +35,24 @@ export async function observe(
   const isAsked = control.announced?.some(({ byHost }) => byHost) === true;
   if (end && (isPaused ? !isAsked : lock.state !== "ours")) return view;
   if (lock.state !== "ours" && !end && !await worksWithoutLock(session, view)) return view;
-  if (lock.state === "taken") {
-    if (end || unfinishedPublication(snapshot, control)) return view;
-    // The holder will meet the same error, and decides what it means.
-    const work = await observeWork(session, view, signal).catch((error) => {
+  // Whoever holds the lock for these tickets will meet the same error, and decides what it means.
+  const workIfReadable = () =>
+    observeWork(session, view, signal).catch((error) => {
       throwIfAborted(signal);
       return isAgentqError(error) ? null : Promise.reject(error);
     });
-    return { ...view, work };
+  if (lock.state === "taken") {
+    return end || unfinishedPublication(snapshot, control)
+      ? view
+      : { ...view, work: await workIfReadable() };
   }
   const branch = await observeBranch(session, view, signal);
-  // A call that is done still removes what it has staged on the host.
-  const hasWork = branch.state === "sound" && branch.unrecorded.length === 0 &&
-    (!end || session.host);
   if (isPaused && branch.state === "behind") return view;
-  return { ...view, branch, work: hasWork ? await observeWork(session, view, signal) : null };
+  if (branch.state !== "sound" || branch.unrecorded.length > 0) return { ...view, branch };
+  if (!end) return { ...view, branch, work: await observeWork(session, view, signal) };
+  // A holder that is done still removes what it has staged, and publishes what has been decided meanwhile.
+  const hasMore = session.host || session.seen?.mode === "shared" && snapshot.unacked > 0;
+  return { ...view, branch, work: hasMore ? await workIfReadable() : null };
 }
 
 async function endOf(

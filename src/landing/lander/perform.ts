@@ -186,8 +186,7 @@ async function publish(
     if (admitted !== null && admitted !== "alone") return true;
   }
   if (landing.length > 0 && isHosted && host!.branch.publisher) {
-    // The earlier announcements get another chance first, in case the host's refusal has ended.
-    if ((await announce(session, view, line)).status === "published") tenure.rejected.clear();
+    await announce(session, view, line);
     return true;
   }
   const outcome = await push(session, view, line, signal);
@@ -250,7 +249,10 @@ async function askHost(
     ),
   );
   const outcome = await publisher!.publish({ tip, commit, tickets }, signal);
-  if (outcome.status === "rejected") noteRejection(session, numbers, outcome.error);
+  if (outcome.status === "rejected") {
+    noteRejection(session, numbers, outcome.error);
+    return view.snapshot;
+  }
   const why = outcome.status === "pending" ? `: ${outcome.why}` : "";
   return notNow(`announced, waiting for the host to move the branch${why}`, why ? 1000 : 100);
 }

@@ -31,13 +31,10 @@ async function asHolder(
   const held = seat.held()!;
   const push: PushWithLock = async (control, more) => {
     const entry = await held.renewal(control);
+    const lock = { ref: queue.names.lock, old: held.head(), new: entry.oid };
     const pushed = await pushOnce(queue, {
       ...more,
-      updates: [...more?.updates ?? [], {
-        ref: queue.names.lock,
-        old: held.head(),
-        new: entry.oid,
-      }],
+      updates: [...more?.updates ?? [], lock],
       commits: [...more?.commits ?? [], entry],
     });
     if (pushed.status === "won") await held.renewed(entry, control);

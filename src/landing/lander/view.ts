@@ -67,7 +67,7 @@ export interface Work extends Known {
   readonly staged: readonly HostedRun[];
   /** The ids of the local runs that this process, of all in the state directory, posts and publishes. */
   readonly attended: readonly string[];
-  /** Milliseconds since the last verdict or result, or since the first ticket was queued. */
+  /** Milliseconds since the last verdict, result or release, or since the first ticket was queued. */
   readonly quietMs: number;
   /** How long the process that is best placed for a step gets before another one takes it. */
   readonly graceMs: number;

@@ -19,8 +19,8 @@ for (let start = 0; start < SCHEDULES; start += 100) {
 const MUTATIONS = {
   "the lease on the lock": [
     "lander/publish.ts",
-    "  { ref: names.lock, old: held.head(), new: lock.oid },\n    ];",
-    "];",
+    "updates: [...more?.updates ?? [], lock]",
+    "updates: more?.updates ?? [lock]",
   ],
   "the verdict key": [
     "train/cars.ts",

@@ -1,0 +1,39 @@
+/** Each of these faults, planted in the source, makes one test of rules.test.ts fail. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import process from "node:process";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+
+const FAULTS = {
+  "a pass counts only": ["train/train.ts", "fact.subject.checks.includes(id)", "true"],
+  "ends the train": ["train/train.ts", "car.endsTrain", "false"],
+  "runs no ticket commands": ["train/cars.ts", "admitted?.why ?? null", "null"],
+  "refuses ticket commands": ["train/cars.ts", 'admitted?.verdict === "refused"', "false"],
+  "cancelled just before": ["lander/publish.ts", "digest(paused, cancelled)", "digest(paused)"],
+  "an obstacle in a batch": ["lander/decide.ts", "if (obstacle)", "if (false)"],
+  "interruptions are limited": [
+    "train/obstacles.ts",
+    "INTERRUPTIONS = 3",
+    "INTERRUPTIONS = Infinity",
+  ],
+};
+const path = (file) => fileURLToPath(new URL(file, import.meta.url));
+
+for (const [name, fault] of Object.entries(FAULTS)) {
+  test(`"${name}" fails with its fault`, () => {
+    const args = [
+      "test",
+      "--timeout=120000",
+      "--preload",
+      path("mutate.ts"),
+      path("rules.test.ts"),
+      "-t",
+      name,
+    ];
+    const env = { ...process.env, MUTATION: JSON.stringify(fault) };
+    const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
+    assert.equal(status, 1);
+    assert.match(stderr, /AssertionError/);
+  });
+}

@@ -1,0 +1,185 @@
+/** Rules that a train must keep, in simulated time. planted-faults.test.ts breaks the first seven in turn. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { AgentqError } from "../../../src/errors.ts";
+import { landingsOf } from "../../../src/landing/chain/early.ts";
+import { pauseQueue, requestCancel } from "../../../src/landing/lease/operator.ts";
+import { BRANCH, createFleet, TTL } from "./fleet.ts";
+import { REQUIRED, RUN_MS } from "./machine.ts";
+
+/** A file that starts with `urgent` is submitted as urgent, and one that ends with `-x` has the check `x`. */
+async function queued(settings, files) {
+  const fleet = createFleet(1, { batch: 8, stopsOldLanders: true, ...settings });
+  const clock = fleet.world.clock("test");
+  const add = (file) =>
+    fleet.run(
+      fleet.submit(file, file, {
+        urgent: file.includes("urgent"),
+        verifyCmd: /-x$/.test(file) ? "x" : null,
+      }),
+    );
+  for (const file of files) await add(file);
+  const operate = (call, argument, more) =>
+    fleet.run(
+      fleet.open("op").then(({ queue, snapshot }) =>
+        call(queue, snapshot, argument, { clock, by: "op", ...more })
+      ),
+    );
+  return {
+    ...{ ...fleet, add, clock, operate },
+    /** Lands, and gives up after 100 ttls. */
+    drain: (machine = fleet.machine("lander"), process = {}, more = {}) =>
+      fleet.run(
+        Promise.race([fleet.land("lander", machine, process, more), clock.sleep(100 * TTL)]),
+      ),
+    reasons: async () => (await fleet.chain("done")).map(({ message }) => message.reason),
+    files: () => fleet.objects.files(fleet.fake.refs.get(BRANCH)).filter((file) => file !== "base"),
+  };
+}
+
+const withRunner = (machine, change) => ({
+  workspace(...args) {
+    const workspace = machine.workspace(...args);
+    return { ...workspace, runner: { ...workspace.runner, ...change(workspace.runner) } };
+  },
+});
+const FAILED = "verify command failed";
+
+test("a pass counts only for the checks that ran", async () => {
+  const fleet = await queued({}, ["ownbad-x"]);
+  const machine = fleet.machine("lander");
+  const partial = withRunner(machine, ({ checksOf }) => ({
+    checksOf: async (ticket) => (await checksOf(ticket)).filter(({ id }) => id === REQUIRED),
+  }));
+  await fleet.run(fleet.wait("first", partial, 0, { timeout: RUN_MS / 2 }));
+  await fleet.drain(machine);
+  assert.deepEqual(await fleet.reasons(), [FAILED]);
+});
+
+test("a change to the configuration ends the train", async () => {
+  const fleet = await queued({}, ["strict", "good-x"]);
+  await fleet.drain();
+  assert.deepEqual(await fleet.reasons(), ["landed", "ticket command not allowed"]);
+});
+
+test("a lander that runs no ticket commands leaves such a ticket", async () => {
+  const fleet = await queued({}, ["good", "good-x"]);
+  const { why, ticket } = await fleet.drain(undefined, { noTicketCommands: true });
+  assert.deepEqual([why, ticket, fleet.files()], ["left", 1, ["good"]]);
+});
+
+test("a branch that refuses ticket commands refuses such a ticket", async () => {
+  const fleet = await queued({ ticketCommands: "refuse" }, ["a", "good-x", "b"]);
+  await fleet.drain();
+  assert.deepEqual(fleet.files(), ["a", "b"]);
+});
+
+test("a ticket that is cancelled just before its push does not land", async () => {
+  const fleet = await queued({}, ["a", "b"]);
+  const machine = fleet.machine("lander");
+  const workspace = machine.workspace("lander", {});
+  // Signing is slow, so the lease adopts the cancellation before the push is made.
+  async function seal(...args) {
+    const { queue, snapshot } = await fleet.open("op");
+    await requestCancel(queue, snapshot, 1, { clock: fleet.clock, by: "op" });
+    await fleet.clock.sleep(TTL);
+    return await workspace.seal(...args);
+  }
+  await fleet.drain({ workspace: () => ({ ...workspace, seal }) });
+  assert.deepEqual([await fleet.reasons(), fleet.files()], [["landed", "cancelled"], ["a"]]);
+});
+
+test("an obstacle in a batch gives up only the ticket that causes it", async () => {
+  const fleet = await queued({}, ["a", "unsafe", "b"]);
+  await fleet.drain(withRunner(fleet.machine("lander"), ({ start }) => ({
+    start: (request, signal) =>
+      fleet.objects.files(request.subject.commit).includes("unsafe")
+        ? Promise.reject(new AgentqError("unsafe-path", "the tree names .git"))
+        : start(request, signal),
+  })));
+  assert.deepEqual(await fleet.reasons(), ["landed", "land failed", "landed"]);
+});
+
+test("interruptions are limited, also across calls", async () => {
+  const fleet = await queued({}, ["a"]);
+  const machine = fleet.machine("lander", { fault: "killed" });
+  for (let call = 0; call < 40; call++) {
+    await fleet.run(fleet.wait("a", machine, 0, { timeout: RUN_MS / 2 }));
+  }
+  assert.deepEqual([await fleet.reasons(), fleet.started.length], [["land failed"], 9]);
+});
+
+test("a failure that a stale cache caused does not count", async () => {
+  const fleet = await queued({}, ["a"]);
+  await fleet.drain(fleet.machine("lander", { fault: "cache" }));
+  assert.deepEqual(await fleet.reasons(), ["landed"]);
+});
+
+test("a skipped check is no evidence that the branch passes it", async () => {
+  const fleet = await queued({ batch: 1 }, ["docs", "code"]);
+  fleet.push(["bad"]);
+  await fleet.drain(withRunner(fleet.machine("lander"), ({ checksOf }) => ({
+    checksOf: async (ticket) => ticket.message.ticket === 0 ? [] : await checksOf(ticket),
+    skippedOf: async (ticket) => ticket.message.ticket === 0 ? [REQUIRED] : [],
+  })));
+  const [docs, code] = (await fleet.chain("done")).map(({ message }) => message.agentq);
+  assert.deepEqual([docs.skipped, code.blame], [[REQUIRED], "branch"]);
+});
+
+test("after three urgent tickets the oldest one goes, and landings are listed in their real order", async () => {
+  const fleet = await queued({ batch: 1 }, ["a", "b", "urgent1", "urgent2", "urgent3", "urgent4"]);
+  const order = [];
+  await fleet.drain(undefined, {}, { onResult: ({ message }) => order.push(message.ticket) });
+  assert.deepEqual(order, [2, 3, 4, 0, 5, 1]);
+  const { queue, snapshot } = await fleet.run(fleet.open("reader"));
+  const landings = await fleet.run(Array.fromAsync(landingsOf(queue.chains, snapshot)));
+  assert.deepEqual(landings.map(({ ticket }) => ticket).reverse(), order);
+});
+
+test("only a pause that allows it lets an urgent ticket land, and losing that landing is a rewind", async () => {
+  const fleet = await queued({}, ["a", "urgent"]);
+  for (const [allowUrgent, files] of [[false, []], [true, ["urgent"]]]) {
+    await fleet.operate(pauseQueue, null, { allowUrgent });
+    assert.deepEqual([(await fleet.drain()).why, fleet.files()], ["paused", files]);
+  }
+  fleet.fake.refs.set(BRANCH, fleet.base);
+  await fleet.add("urgent2");
+  await assert.rejects(fleet.drain(), { code: "branch-rewound" });
+});
+
+const hosted = { host: "gitea", checks: ["ci"] };
+
+test("hosted and local checks cover a batch together, and nothing stays staged", async () => {
+  const fleet = await queued({ hosted, parallel: 2 }, ["a", "bad", "b", "ownbad-x", "c"]);
+  await fleet.drain();
+  assert.deepEqual([fleet.files(), fleet.host.staged.size], [["a", "b", "c"], 0]);
+});
+
+test("CI that never reports is named in the result", async () => {
+  const fleet = await queued({ hosted, verifyTimeout: 20 }, ["a"]);
+  fleet.host.isSilent = true;
+  await fleet.drain();
+  assert.match((await fleet.chain("done"))[0].message.report, /no verdict within 20 s: ci/);
+});
+
+test("a ticket that the host keeps refusing cannot be cancelled, and fails once another has landed", async () => {
+  const fleet = await queued({ hosted }, ["secret"]);
+  fleet.host.refuses = (files) => files.includes("secret");
+  for (let call = 0; call < 4; call++) {
+    await assert.rejects(fleet.drain(), { code: "push-refused" });
+  }
+  assert.deepEqual([await fleet.operate(requestCancel, 0), await fleet.reasons()], [
+    "announced",
+    [],
+  ]);
+  await fleet.add("a");
+  await fleet.drain();
+  assert.deepEqual([await fleet.reasons(), fleet.host.staged.size], [["land failed", "landed"], 0]);
+});
+
+test("a watching lander outlasts a host that refuses everything for a while", async () => {
+  const fleet = await queued({ hosted, batch: 1 }, ["a", "b"]);
+  fleet.host.refuses = () => fleet.clock.monotonic() < 10 * TTL;
+  await fleet.drain(undefined, {}, { watch: true, max: 2 });
+  assert.deepEqual(await fleet.reasons(), ["landed", "landed"]);
+});
