@@ -55,7 +55,14 @@ function viewOf(view, { places = [place(0)], facts = [], others = [], machine, .
   const local = [...facts, ...others].filter((one) => one.local && one.verdict === null);
   return {
     ...{ snapshot: { next: 0, done: null }, lock: { state: "ours" }, branch: SOUND, end: null },
-    ...{ createdAt: 0, now: 100, ttl: 120_000, attempts: 3, rejected: new Map() },
+    ...{
+      createdAt: 0,
+      now: 100,
+      ttl: 120_000,
+      attempts: 3,
+      rejected: new Map(),
+      declined: new Map(),
+    },
     work: {
       config: { ...DEFAULT_CONFIG, batch: 8, parallel: work.mode ? 4 : 1 },
       ...{ mode: "serial", train: { places, facts }, facts: [...facts, ...others], trouble: null },

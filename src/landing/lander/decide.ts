@@ -25,6 +25,7 @@ import { faultOf } from "./faults.ts";
 import { isStuck, linesToOffer } from "./rejected.ts";
 import type { Action, View, Work } from "./view.ts";
 import { releaseAndSleep, waitForLock, withLock } from "./with-lock.ts";
+import { isAnnounced } from "../lease/control.ts";
 
 /** Waiters further back than this all step in for an absent publisher at the same time. */
 const MAX_RANK = 4;
@@ -39,12 +40,12 @@ export function decide(view: View): Action[] {
   const { announced, unrecorded } = branch;
   // The host gets a later announcement only right after it has rejected the earlier ones again.
   const asked = announced.filter(({ byHost }) => byHost);
-  const isOutstanding = asked.some(({ results }) => !view.rejected.has(results.at(-1)!.ticket));
+  const isOutstanding = asked.some(({ commit }) => !view.declined.has(commit));
   const actions = unrecorded.length > 0
     ? locked({ do: "record", line: unrecorded })
     : isOutstanding
     ? locked(...asked.map((announcement) => ({ do: "ask-host", announcement }) as const))
-    : decideTickets(view);
+    : decideTickets({ ...view, control: { ...control, announced } });
   if (view.lock.state !== "ours") return actions;
   const confirmed = snapshot.next === 0 ? null : snapshot.next - 1;
   return [{
@@ -82,6 +83,12 @@ function publish(view: View, work: Work): Action[] | null {
   const lines = linesToOffer(work.train);
   const [line] = lines;
   if (line === undefined || work.machine.cannotPublish) return null;
+  // While the host may still land a ticket, it is refused only together with a landing that rules that out.
+  const [error] = view.declined.values();
+  const promised = line.find(({ ticket }) => isAnnounced(view.control, numberOf(ticket)));
+  if (error && promised && line.at(-1)!.state !== "passed") {
+    return [{ do: "set-aside", ticket: numberOf(promised.ticket), error }];
+  }
   const isShared = work.mode === "shared";
   const isOurs = (place: Place) => {
     const runs = place.state === "passed"

@@ -40,6 +40,9 @@ const BY_CODE: Partial<Record<ErrorCode, Fault>> = {
   "url-unsupported": "origin",
   "protocol-error": "origin",
   "server-error": "origin",
+  "host-error": "origin",
+  "host-settings": "origin",
+  "host-unsupported": "origin",
   "tls-error": "origin",
   "push-too-large": "origin",
 };

@@ -176,11 +176,12 @@ async function nextTickets(
   const { next } = snapshot;
   const wanted = end ? Infinity : (session.options.max ?? Infinity) - session.results;
   const length = rejected.size > 0
-    ? (control.announced?.[0]?.results.length ?? 1) + MAX_BEHIND
+    ? 1 + MAX_BEHIND
     : next <= session.tenure.singlyUntil || control.refusals?.ticket === next
     ? 1
     : Math.min(config.parallel * config.batch, MAX_TICKETS, wanted);
-  const mayOvertake = config.stopsOldLanders && rejected.size === 0;
+  const mayOvertake = config.stopsOldLanders && rejected.size === 0 &&
+    !control.announced?.some(({ byHost }) => byHost);
   return landingOrder({
     oldest: await ticketsFrom(session.queue, snapshot, next, length, signal),
     urgent: mayOvertake ? await urgentTickets(session, snapshot, control, signal) : [],

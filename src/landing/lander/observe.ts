@@ -27,6 +27,7 @@ export async function observe(
     ...{ snapshot, control, lock, createdAt, now, ttl, attempts, end, own: until },
     isYielding: clock.monotonic() < session.yieldUntil,
     rejected: session.tenure.rejected,
+    declined: session.tenure.declined,
     branch: null,
     work: null,
   };
@@ -49,7 +50,8 @@ export async function observe(
   const branch = await observeBranch(session, view, signal);
   if (isPaused && branch.state === "behind") return view;
   if (branch.state !== "sound" || branch.unrecorded.length > 0) return { ...view, branch };
-  if (!end) return { ...view, branch, work: await observeWork(session, view, signal) };
+  const current = { ...view, control: { ...control, announced: branch.announced } };
+  if (!end) return { ...view, branch, work: await observeWork(session, current, signal) };
   // A holder that is done still removes what it has staged, and publishes what has been decided meanwhile.
   const hasMore = session.host || session.seen?.mode === "shared" && snapshot.unacked > 0;
   return { ...view, branch, work: hasMore ? await workIfReadable() : null };

@@ -1,7 +1,7 @@
 /** Carries out one action. It decides nothing, and only remembers what happened for the next view. */
 import { type AgentqError, isAgentqError } from "../../errors.ts";
 import { numberOf } from "../chain/chain.ts";
-import { findResult, newestResult } from "../chain/early.ts";
+import { findResult, hasResult, newestResult } from "../chain/early.ts";
 import type { Announcement } from "../chain/message-schemas.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { Span } from "../train/cars.ts";
@@ -82,6 +82,9 @@ export async function perform(
       return "read";
     case "ask-host":
       return await askHost(session, view, action.announcement, signal);
+    case "set-aside":
+      noteRejection(session, [action.ticket], action.error);
+      return snapshot;
     case "report-rejection": {
       const [ticket, error] = [...view.rejected][0]!;
       const count = view.control.refusals?.count ?? 1;
@@ -175,7 +178,7 @@ async function publish(
   places: readonly Place[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { tenure, host } = session;
+  const { host } = session;
   const line = await outcomesOf(session, view, places, signal);
   const landing = places.filter(({ state }) => state === "passed").map(({ ticket }) => ticket);
   const isHosted = view.work!.mode === "hosted";
@@ -191,8 +194,7 @@ async function publish(
   }
   const outcome = await push(session, view, line, signal);
   if (outcome.status !== "rejected") return true;
-  if (landing.length > 1) tenure.singlyUntil = numberOf(landing.at(-1)!);
-  else noteRejection(session, landing.map(numberOf), outcome.error);
+  noteRejection(session, landing.map(numberOf), outcome.error);
   return false;
 }
 
@@ -207,6 +209,7 @@ async function push(
   const outcome = await atomicPublisher(session, view).publish(line, signal);
   if (outcome.status !== "published") return outcome;
   tenure.rejected.clear();
+  tenure.declined.clear();
   const wasAsked = view.control.announced?.some(({ byHost }) => byHost);
   const requests = line.filter(({ ticket }) => ticket.message.agentq?.pr !== undefined);
   if (!wasAsked && requests.length === 0) return outcome;
@@ -242,7 +245,9 @@ async function askHost(
   const config = await workspace.config(tip, signal);
   const hosted = config.hosted ?? (await workspace.config(commit, signal)).hosted;
   const { publisher } = await openHost(session, { ...config, hosted }, signal);
-  const numbers = results.filter(({ landed }) => landed).map(({ ticket }) => ticket);
+  const numbers = results.filter(({ ticket, landed }) =>
+    landed && !hasResult(view.snapshot, ticket)
+  ).map(({ ticket }) => ticket);
   const tickets = await Promise.all(
     numbers.map((number) =>
       session.queue.chains.find("queue", view.snapshot.queue!, number, signal)
@@ -250,6 +255,7 @@ async function askHost(
   );
   const outcome = await publisher!.publish({ tip, commit, tickets }, signal);
   if (outcome.status === "rejected") {
+    session.tenure.declined.set(commit, outcome.error);
     noteRejection(session, numbers, outcome.error);
     return view.snapshot;
   }
@@ -257,16 +263,17 @@ async function askHost(
   return notNow(`announced, waiting for the host to move the branch${why}`, why ? 1000 : 100);
 }
 
-/** The lock chain counts one rejection for each time that a lander takes the lock. */
+/** Several tickets are offered again one by one. For one, the lock chain counts a rejection in each tenure. */
 function noteRejection(
   { seat, tenure }: Session,
   tickets: readonly number[],
   error: AgentqError,
 ): void {
+  if (tickets.length > 1) return void (tenure.singlyUntil = tickets.at(-1)!);
   const control = seat.held()!.control();
   const ticket = tickets[0]!;
   const count = 1 + (control.refusals?.ticket === ticket ? control.refusals.count : 0);
   const refusals = { ticket, count, why: error.message.slice(0, MAX_WHY) };
   if (tenure.rejected.size === 0) seat.held()!.setControl({ ...control, refusals });
-  for (const number of tickets) tenure.rejected.set(number, error);
+  tenure.rejected.set(ticket, error);
 }

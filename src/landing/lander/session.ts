@@ -27,6 +27,7 @@ export interface Tools {
 export interface Tenure {
   readonly retry: Retry;
   readonly rejected: Map<number, AgentqError>;
+  readonly declined: Map<Oid, AgentqError>;
   /** Tickets up to this number are published one by one, to find the one that the origin rejects. */
   singlyUntil: number;
   /** The last line that was pushed. It has the details of a result that has to be recovered. */
@@ -85,7 +86,7 @@ function newTenure({ clock, onProgress }: ElectionOptions): Tenure {
   const onFault = ({ message }: AgentqError) =>
     onProgress?.(`${message.replace(/\.$/, "")}; trying again`);
   const retry = createRetry(clock, { what: "land", start: null, onFault });
-  return { retry, rejected: new Map(), singlyUntil: -1, offered: [] };
+  return { retry, rejected: new Map(), declined: new Map(), singlyUntil: -1, offered: [] };
 }
 
 export async function openTools(session: Session): Promise<Tools> {

@@ -33,6 +33,8 @@ export interface View {
   readonly isYielding: boolean;
   /** The tickets that the origin has rejected since this process took the lock. */
   readonly rejected: ReadonlyMap<number, AgentqError>;
+  /** Likewise, the announced commits that the host has rejected. */
+  readonly declined: ReadonlyMap<Oid, AgentqError>;
   /** Null if the branch was not examined, because that is another process's job or needs the lock. */
   readonly branch: Branch | null;
   /** Null if the tickets were not merged, because something else comes first. */
@@ -112,6 +114,8 @@ export type Action =
   | { readonly do: "record"; readonly line: readonly Evaluated[] }
   | { readonly do: "roll-forward"; readonly landed: Oid }
   | { readonly do: "ask-host"; readonly announcement: Announcement }
+  /** Treats the ticket as one that the origin has rejected. */
+  | { readonly do: "set-aside"; readonly ticket: number; readonly error: AgentqError }
   | { readonly do: "fail"; readonly error: unknown }
   /** Ends the call with the origin's rejection of the first ticket. */
   | { readonly do: "report-rejection" }

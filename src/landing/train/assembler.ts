@@ -78,9 +78,10 @@ export function createAssembler(
       const number = numberOf(ticket);
       const [result, error] = [earlyResult(snapshot, number), request.rejected.get(number)];
       if (result) return { state: "recorded", result };
-      if (isAnnounced(control, number)) return error ? { state: "rejected", error } : null;
-      if (control.cancelled.includes(number)) return { state: "cancelled" };
-      const admitted = await host?.admit(ticket, false, signal) ?? null;
+      const isPromised = isAnnounced(control, number);
+      if (isPromised && error) return { state: "rejected", error };
+      if (!isPromised && control.cancelled.includes(number)) return { state: "cancelled" };
+      const admitted = isPromised ? null : await host?.admit(ticket, false, signal) ?? null;
       const car = admitted === null || admitted === "alone" ? await merge(ticket, ahead) : admitted;
       if ("verdict" in car) return { state: "refused", refusal: car };
       // A ticket that turns on signing or a hosted check has to meet that setting itself.

@@ -183,3 +183,15 @@ test("a watching lander outlasts a host that refuses everything for a while", as
   await fleet.drain(undefined, {}, { watch: true, max: 2 });
   assert.deepEqual(await fleet.reasons(), ["landed", "landed"]);
 });
+
+test("a batch that the host refuses lands ticket by ticket, without the one that it objects to", async () => {
+  const fleet = await queued({ hosted }, ["a", "secret", "b", "c"]);
+  fleet.host.refuses = (files) => files.includes("secret");
+  await fleet.drain(undefined, {}, { attempts: 1 });
+  assert.deepEqual([await fleet.reasons(), fleet.files()], [[
+    "landed",
+    "land failed",
+    "landed",
+    "landed",
+  ], ["a", "b", "c"]]);
+});
