@@ -20,7 +20,7 @@ import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
 import type { LockReservation } from "../lease/reservation.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 
-/** The longest pause after a lost race, in milliseconds. */
+/** The longest pause after a lost race, in milliseconds. It starts at about half and grows with each loss. */
 const MAX_BACKOFF_MS = 10_000;
 
 export type { Draft };
@@ -114,7 +114,10 @@ export async function enqueue(
       // The backoff scales with the duration of a push, because each competitor needs that long. The refs are read
       // after the pause, since an earlier snapshot would be stale and lose again.
       const window = Math.max(1, clock.monotonic() - asked) * Math.min(12 * ++losses, 36);
-      await clock.sleep(clock.random() * Math.min(window, MAX_BACKOFF_MS), signal);
+      await clock.sleep(
+        clock.random() * Math.min(window, MAX_BACKOFF_MS * Math.min(1, 0.5 + losses / 20)),
+        signal,
+      );
     }
     snapshot = await readSnapshot(queue, signal);
     if (pushed.status === "unknown") {
