@@ -2,6 +2,7 @@
  * Checks the layout of src/ and cli/. It prints each violation and exits 1 if there is one.
  *
  * - Imports follow the layers: cli → landing, queuefs → store, merge, git → platform → errors.
+ * - The folders of src/landing have an order too. Nothing imports src/compat.
  * - Only src/platform uses the API of one runtime (`Bun.`, `Deno.`, `bun:`).
  * - Modules do not import each other in a cycle. Only static imports of values count, because only
  *   they decide the order of loading. Type-only imports are erased, and a dynamic `import()` runs
@@ -21,7 +22,13 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "landing": ["store", "merge", "git", "platform", "errors"],
   "queuefs": ["store", "platform", "errors"],
   "cli": ["landing", "queuefs", "store", "merge", "git", "platform", "errors"],
+  "compat": ["landing", "queuefs", "store", "merge", "git", "platform", "errors"],
 };
+/** The parts of src/landing, lowest first. Each may import only those before it. */
+const LANDING_ORDER: readonly string[] = [
+  ...["chain", "lease", "storage", "checks", "runs", "integrate", "workspace", "hosts", "train"],
+  ...["lander", "outbox", "submit", "working-copy", "reports", "setup", "doctor", "client"],
+];
 const MAX_FILES_IN_FOLDER = 30;
 
 /** The text of each source file, by its path from the root of the project. */
@@ -56,9 +63,23 @@ function layerOf(file: string): string | null {
   return top === "cli" ? "cli" : top === "src" ? second!.replace(/\.ts$/, "") : null;
 }
 
+/** The files directly in src/landing describe the JSON documents, and count as part of `reports`. */
+function landingPartOf(file: string): string | null {
+  const [, layer, folder, below] = file.split("/");
+  return layer !== "landing" ? null : below === undefined ? "reports" : folder!;
+}
+
 function* layerViolations(file: string, code: string, imports: Import[]): Generator<string> {
   const from = layerOf(file)!;
+  const part = landingPartOf(file);
+  if (part && !LANDING_ORDER.includes(part)) {
+    yield `${file}: ${part} has no place in the order of src/landing`;
+  }
   for (const { target, eager } of imports) {
+    const other = landingPartOf(target);
+    if (part && other && LANDING_ORDER.indexOf(other) > LANDING_ORDER.indexOf(part)) {
+      yield `${file}: ${part} may not import ${target}`;
+    }
     const to = layerOf(target);
     if (/^bun(:|$)/.test(target)) yield `${file}: imports ${target}`;
     if (to !== null && to !== from && !MAY_IMPORT[from]?.includes(to)) {

@@ -14,7 +14,7 @@ import {
   type CloneWorkspaceOptions,
   createCloneWorkspace,
 } from "../../src/landing/workspace/clone-workspace.ts";
-import { landingRepository } from "../../src/landing/workspace/landing-repository.ts";
+import { landingRepository } from "../../src/landing/storage/landing-repository.ts";
 import type { Ticket } from "../../src/landing/chain/messages.ts";
 import { readBranchConfig } from "../../src/landing/checks/branch-config.ts";
 import type { Left, ReadyMerge, Refusal, Verified } from "../../src/landing/workspace/workspace.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { parseTree } from "../../src/git/objects/tree.ts";
 import { faultOf } from "../../src/landing/lander/faults.ts";
-import { damageGuard } from "../../src/landing/workspace/own-damage.ts";
+import { damageGuard } from "../../src/landing/storage/own-damage.ts";
 import { makeRepo } from "../helpers/git.ts";
 
 test("a malformed object that is stored intact still counts against its ticket", async () => {

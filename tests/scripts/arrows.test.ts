@@ -56,3 +56,12 @@ test("a folder holds at most 30 files", () => {
   assert.deepEqual(folder(30), []);
   assert.deepEqual(folder(31), ["cli: 31 files, more than 30"]);
 });
+
+test("the folders of src/landing have an order, also for types, and nothing imports src/compat", () => {
+  const count = (file, target) =>
+    check({ [`src/landing/${file}`]: `import type { A } from "${target}";` }).length;
+  assert.equal(count("submit/a.ts", "../outbox/b.ts"), 0);
+  assert.equal(count("outbox/a.ts", "../submit/b.ts"), 1);
+  assert.equal(count("unlisted/a.ts", "./b.ts"), 1);
+  assert.equal(count("client/a.ts", "../../compat/landing/b.ts"), 1);
+});

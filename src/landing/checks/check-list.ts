@@ -2,9 +2,8 @@
 import { hash } from "../../platform/hash.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { TicketEntry } from "../chain/chain.ts";
-import { REASONS } from "../lander/result.ts";
-import type { Check } from "../runs/types.ts";
-import type { Left, Refusal } from "../workspace/workspace.ts";
+import { REASONS } from "../chain/reasons.ts";
+import type { Check, Left, Refusal } from "./types.ts";
 import { type BranchConfig, CONFIG_FILE, type LocalCheck } from "./branch-config.ts";
 import { pathMatcher } from "./path-patterns.ts";
 import { isInstalled, missingSandbox } from "./sandbox.ts";

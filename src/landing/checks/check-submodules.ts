@@ -15,7 +15,7 @@ import { openRepository, type Repository } from "../../git/repository/repository
 import { isFileMode, parseTree } from "../../git/objects/tree.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { ioError } from "../../platform/fs/durable.ts";
-import { leadsTo } from "../outbox/leads-to.ts";
+import { leadsTo } from "../storage/same-origin.ts";
 
 /** Names and paths need not be UTF-8, so all text here is byte strings. */
 const bytes = (text: string) => Buffer.from(text).toString("latin1");

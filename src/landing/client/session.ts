@@ -232,7 +232,7 @@ export async function workingRepository(
   shallow: readonly Oid[] | undefined,
   clone = context.repositoryOrNull(),
 ): Promise<Repository> {
-  const { landingRepository } = await import("../workspace/landing-repository.ts");
+  const { landingRepository } = await import("../storage/landing-repository.ts");
   const { remoteName } = await import("../workspace/clone-emulation.ts");
   const filters = await origin.offersFilters?.(context.signal);
   const repository = await landingRepository(

@@ -23,7 +23,7 @@ import { branchRewound } from "../lander/rewound.ts";
 import { missingSandbox } from "../checks/sandbox.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { readingTip } from "../workspace/read-tip.ts";
-import { createWorkingObjects } from "../workspace/working-objects.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 
 export interface BranchCheckOptions {
   /** The clone, or null if there is none. Its objects are tried before the origin is asked. */

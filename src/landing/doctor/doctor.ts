@@ -1,6 +1,6 @@
 /**
  * The checks behind `agentq doctor`. This file tests whether an origin can host a landing queue.
- * `machine.ts` and `clone.ts` check the local side.
+ * `client/doctor/` checks the local side.
  */
 import { isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";

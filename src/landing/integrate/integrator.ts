@@ -14,8 +14,8 @@ import type { Oid } from "../../git/types.ts";
 import { inTurns, type Steps } from "../../merge/steps.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
-import { inFront, type WorkingObjects } from "../workspace/working-objects.ts";
-import type { Landings, ReadyMerge, Refusal, Workspace } from "../workspace/workspace.ts";
+import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
+import type { Integrator, Landings, ReadyMerge, Refusal } from "./types.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { linearize } from "./linear.ts";
 import { needsRecords, recentLandings, touchesRecentWork } from "./recent-landings.ts";
@@ -33,7 +33,7 @@ export interface IntegratorOptions {
 
 export function createIntegrator(
   { objects, repository, clone, isPrivate }: IntegratorOptions,
-): Pick<Workspace, "merge" | "mergedCommit" | "cannotPublish" | "seal"> {
+): Integrator {
   async function merge(
     ticket: TicketEntry,
     tip: Oid | null,

@@ -23,9 +23,9 @@ import {
   configProblem,
   readBranchConfig,
 } from "../checks/branch-config.ts";
-import { REASONS } from "../lander/result.ts";
-import { inFront, type WorkingObjects } from "../workspace/working-objects.ts";
-import type { ReadyMerge, Refusal } from "../workspace/workspace.ts";
+import { REASONS } from "../chain/reasons.ts";
+import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
+import type { ReadyMerge, Refusal } from "./types.ts";
 import { generatorLookup } from "./generators.ts";
 import { landingCommit } from "./merge-commit.ts";
 

@@ -19,8 +19,8 @@ import {
   isAncestor,
 } from "../../git/history/history.ts";
 import type { Oid } from "../../git/types.ts";
-import type { WorkingObjects } from "../workspace/working-objects.ts";
-import type { Landing, Landings } from "../workspace/workspace.ts";
+import type { WorkingObjects } from "../storage/working-objects.ts";
+import type { Landing, Landings } from "./types.ts";
 import { claimedCandidate } from "./merge-commit.ts";
 
 /** Maps the last commit of a squash or rebase to the candidate that it was made from. */

@@ -10,8 +10,8 @@ import { hashObject } from "../../git/objects/oid.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
-import type { WorkingObjects } from "../workspace/working-objects.ts";
-import type { ReadyMerge, Workspace } from "../workspace/workspace.ts";
+import type { WorkingObjects } from "../storage/working-objects.ts";
+import type { Integrator, ReadyMerge } from "./types.ts";
 
 /** How long the outcome of a trial signature is remembered, so that polling does not repeat it. */
 const TRIAL_MS = 60_000;
@@ -20,7 +20,7 @@ const TRIAL_MS = 60_000;
 export function createSealer(
   objects: WorkingObjects,
   repository: Repository,
-): Required<Pick<Workspace, "cannotPublish" | "seal">> {
+): Required<Pick<Integrator, "cannotPublish" | "seal">> {
   let trial: { readonly problem: string | null; readonly expires: number } | null = null;
 
   async function configAt(tip: Oid | null, signal: AbortSignal): Promise<BranchConfig> {

@@ -165,8 +165,7 @@ async function stage(
     signal,
   ).catch((error) => {
     if (!isAgentqError(error, "push-refused")) throw error;
-    if (tickets.length > 1) session.tenure.singlyUntil = subject.last;
-    else noteRejection(session, [subject.last], error);
+    noteRejection(session, tickets.map(numberOf), error);
   });
   return "read";
 }

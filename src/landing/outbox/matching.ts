@@ -1,14 +1,15 @@
 /** Creates outbox records, and decides which clone, origin and queue a record belongs to. */
-import { existsSync } from "node:fs";
 import { holdsCommit } from "../../git/repository/repository.ts";
-import { parseRemoteUrl } from "../../git/transport/remote.ts";
 import type { Oid } from "../../git/types.ts";
-import { withoutLinks } from "../../platform/fs/directory.ts";
+import { parseRemoteUrl } from "../../git/transport/remote.ts";
 import { mountView } from "../../platform/fs/mount.ts";
 import type { Json } from "../../store/types.ts";
 import { submissionId } from "./ids.ts";
 import { type SubmitRequest, termsOf } from "./request.ts";
 import type { SubmissionRecord } from "./record.ts";
+import { isSameOrigin, placeOfUrl } from "../storage/same-origin.ts";
+
+export { isSameOrigin, placeOfUrl };
 
 /** The clone that a submission comes from and the queue that it goes to. */
 export type SubmitPlace = Pick<
@@ -129,32 +130,5 @@ function isOfThisHost(url: string): boolean {
     return /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/i.test(host);
   } catch {
     return true;
-  }
-}
-
-/**
- * Compares two origins. A path, a link to it and its `file://` URL are equal. Web URLs may differ in a final
- * slash, the host's case and the default port, but `…/o` and `…/o.git` are different origins.
- */
-export function isSameOrigin(a: string, b: string): boolean {
-  if (a === b) return true;
-  const place = placeOfUrl(a);
-  return place !== null && place === placeOfUrl(b);
-}
-
-/** Normalises a URL: a local path with its symlinks resolved, or a canonical HTTP URL. Null for any other kind. */
-export function placeOfUrl(url: string): string | null {
-  try {
-    const location = parseRemoteUrl(url, "/");
-    if (location.kind === "http") {
-      const { protocol, host, pathname, search } = location.url;
-      return `${protocol}//${host}${pathname.replace(/\/+$/, "")}${search}`;
-    }
-    if (location.kind !== "file") return null;
-    // As in git, `repository` means `repository.git` if only the latter exists.
-    const { path } = location;
-    return withoutLinks(!existsSync(path) && existsSync(`${path}.git`) ? `${path}.git` : path);
-  } catch {
-    return null;
   }
 }

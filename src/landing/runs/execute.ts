@@ -14,7 +14,7 @@ import { namesTicket } from "../checks/check-list.ts";
 import { diskNotes, emptyIfFull, isFull } from "../checks/reclaim.ts";
 import { assertSandboxWorks, unstartableSandbox } from "../checks/sandbox.ts";
 import { detachCheckRepository, resetCheckout } from "../checks/check-repository.ts";
-import { assertIntact, type RepositoryStamp } from "../workspace/own-damage.ts";
+import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
 import { beginSetup, forgetSetup, listUntracked } from "./checkout-state.ts";
 import { openLog } from "./logs.ts";
 import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";

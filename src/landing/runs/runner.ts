@@ -10,7 +10,7 @@ import { nodeOs } from "../../platform/builtins.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { hash } from "../../platform/hash.ts";
 import { GRACE_MS } from "../../platform/process/process.ts";
-import type { CheckoutRequest, PreparedRun } from "../workspace/prepare-run.ts";
+import type { Job } from "./execute.ts";
 import { detach } from "./detach.ts";
 import { execute } from "./execute.ts";
 import { type Lock, quietly } from "./locks.ts";
@@ -18,7 +18,16 @@ import { newRunId, readLogFrom } from "./logs.ts";
 import { openRunStore, type Reservation, type RunRecord, type RunStore } from "./run-store.ts";
 import { type Outcome, settle, supervise } from "./supervise.ts";
 import { triedPasses } from "./tried.ts";
-import type { LocalRun, Runner } from "./types.ts";
+import type { LocalRun, Runner, RunRequest } from "./types.ts";
+
+export type CheckoutRequest = Omit<RunRequest, "subject"> & Pick<Job, "commit" | "wasTried">;
+
+export interface PreparedRun {
+  readonly job: Job;
+  /** The paths of the locks on the worktree, which this process holds. */
+  readonly locks: readonly string[];
+  release(): void;
+}
 
 export interface RunnerOptions
   extends Pick<Runner, "jobs" | "checksOf" | "skippedOf" | "isSubmittedHere"> {

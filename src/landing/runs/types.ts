@@ -5,34 +5,9 @@
 import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { VerifyRecord } from "../chain/messages.ts";
+import type { Check } from "../checks/types.ts";
 
-/** One shell command that must exit 0. */
-export interface Check {
-  /** A hash of the command, sandbox, time limit, setup and cache. It is the same on every machine. */
-  readonly id: string;
-  readonly command: string;
-  readonly timeoutMs: number;
-  /** The program and arguments that wrap the command; empty for none. */
-  readonly sandbox: readonly string[];
-  /** Who asks for it: `agentq.json` on the branch, the ticket, or the ticket's new `agentq.json`. */
-  readonly by: "branch" | "ticket" | "proposed";
-  /** The ticket that the command sees in `AGENTQ_TICKET` and `AGENTQ_CANDIDATE`. */
-  readonly ticket: { readonly number: number; readonly candidate: Oid };
-  /** What messages call it, if not its command. */
-  readonly name?: string;
-  /** The place of a required check in `verify`. */
-  readonly position?: number;
-  /** The runner repeats the command for each ticket of the run. */
-  readonly forEachTicket?: boolean;
-  /** Runs first, unless its work is still there. Its failure counts as a failure of this check. */
-  readonly setup?: {
-    readonly command: string;
-    readonly inputs: readonly string[];
-    readonly timeoutMs: number;
-  };
-  /** The ignored paths that may remain from earlier runs, if not the default. */
-  readonly cache?: readonly string[];
-}
+export type { Check };
 
 /** What a run verifies. The runner stores this and gives it back unchanged. */
 export interface RunSubject {

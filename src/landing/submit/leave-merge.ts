@@ -15,7 +15,7 @@ import { overlay } from "../../merge/overlay.ts";
 import { repositoryMergeOptions } from "../../merge/repository-options.ts";
 import { inTurns } from "../../merge/steps.ts";
 import { findRewrites, withRewrites } from "../integrate/rewritten.ts";
-import { createWorkingObjects } from "../workspace/working-objects.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 import type { Landings } from "../workspace/workspace.ts";
 
 export type LeftMerge =

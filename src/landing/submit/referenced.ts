@@ -18,12 +18,12 @@ import { throwIfAborted } from "../../platform/clock.ts";
 import { ioError } from "../../platform/fs/durable.ts";
 import { createHash } from "../../platform/hash.ts";
 import type { PushTarget } from "./before-push.ts";
-import { leadsTo } from "../outbox/leads-to.ts";
+import { leadsTo } from "../storage/same-origin.ts";
 import { uploadLfs } from "./lfs-upload.ts";
 import { CHAIN_WORDS } from "../chain/names.ts";
 import { isInstalled } from "../checks/sandbox.ts";
 import { assertSubmodulePushed } from "./submodule-pushed.ts";
-import { createWorkingObjects } from "../workspace/working-objects.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 
 /** @throws `submodule-unpushed`, `lfs-upload-failed` */
 export async function publishReferenced(

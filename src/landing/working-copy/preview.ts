@@ -11,7 +11,7 @@ import { inTurns } from "../../merge/steps.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
 import { generatorLookup } from "../integrate/generators.ts";
 import { findRewrites, withRewrites } from "../integrate/rewritten.ts";
-import { createWorkingObjects } from "../workspace/working-objects.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 import type { Landings } from "../workspace/workspace.ts";
 
 export interface Preview {

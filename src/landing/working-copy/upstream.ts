@@ -84,7 +84,7 @@ export async function landedHistory(
   const { openQueue } = await import("../chain/snapshot.ts");
   const { findRewrites, withRewrites } = await import("../integrate/rewritten.ts");
   const { landingsOf } = await import("../chain/early.ts");
-  const { createWorkingObjects } = await import("../workspace/working-objects.ts");
+  const { createWorkingObjects } = await import("../storage/working-objects.ts");
   async function* landings() {
     const { queue, snapshot } = await openQueue(origin, {
       namespace,

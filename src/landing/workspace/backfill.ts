@@ -10,7 +10,7 @@ import { pacer } from "../../git/repository/pacer.ts";
 import { updateRef } from "../../git/refs/ref-update.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import type { WorkingObjects } from "./working-objects.ts";
+import type { WorkingObjects } from "../storage/working-objects.ts";
 
 interface Sources {
   readonly origin: Origin;

@@ -11,16 +11,16 @@ import { admitChecks, type Change, listChecks, skippedChecks } from "../checks/c
 import { checkoutsOf, checkoutsPlace } from "../checks/checkouts.ts";
 import { withRoom } from "../checks/reclaim.ts";
 import { createIntegrator } from "../integrate/integrator.ts";
-import { REASONS } from "../lander/result.ts";
+import { REASONS } from "../chain/reasons.ts";
 import { queueKey } from "../runs/run-store.ts";
 import { createRunner } from "../runs/runner.ts";
 import type { Runner } from "../runs/types.ts";
 import type { LanderPlace } from "./clone-emulation.ts";
 import type { OpenHost } from "./hosted.ts";
-import { assertIntact, damageGuard } from "./own-damage.ts";
+import { assertIntact, damageGuard } from "../storage/own-damage.ts";
 import { createPreparer } from "./prepare-run.ts";
 import { applyProtection } from "./protect.ts";
-import { createWorkingObjects } from "./working-objects.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 import type { Workspace } from "./workspace.ts";
 
 export interface CloneWorkspaceOptions {

@@ -4,7 +4,7 @@ import { parseCommitLinks } from "../../git/objects/commit.ts";
 import { isAncestor } from "../../git/history/history.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../git/types.ts";
-import { createWorkingObjects } from "./working-objects.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 
 /**
  * Whether `commit` reaches `ancestor`.

@@ -36,24 +36,17 @@ import { forgetSetup } from "../runs/checkout-state.ts";
 import type { Job } from "../runs/execute.ts";
 import { breakDeadLocks, livesIn } from "../runs/locks.ts";
 import { sequenceOf } from "../runs/sequence.ts";
-import type { RunRequest } from "../runs/types.ts";
 import {
   configureCheckout,
   credentialSettings,
   emulateClone,
   type LanderPlace,
 } from "./clone-emulation.ts";
-import type { RepositoryStamp } from "./own-damage.ts";
-import type { WorkingObjects } from "./working-objects.ts";
+import type { RepositoryStamp } from "../storage/own-damage.ts";
+import type { WorkingObjects } from "../storage/working-objects.ts";
+import type { CheckoutRequest, PreparedRun } from "../runs/runner.ts";
 
-export type CheckoutRequest = Omit<RunRequest, "subject"> & Pick<Job, "commit" | "wasTried">;
-
-export interface PreparedRun {
-  readonly job: Job;
-  /** The paths of the locks on the worktree, which this process holds. */
-  readonly locks: readonly string[];
-  release(): void;
-}
+export type { CheckoutRequest, PreparedRun };
 
 export interface PrepareOptions {
   readonly origin: Origin;

@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../errors.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import { createWorkingObjects } from "./working-objects.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 
 /** Runs `work` on objects that include `tip`, fetching them if necessary. Null if they are unavailable. */
 export async function readingTip<T>(

@@ -5,7 +5,7 @@ import { openRepository } from "../../../src/git/repository/repository.ts";
 import { openOrigin } from "../../../src/git/transport/origin.ts";
 import { hash } from "../../../src/platform/hash.ts";
 import { createCloneWorkspace } from "../../../src/landing/workspace/clone-workspace.ts";
-import { landingRepository } from "../../../src/landing/workspace/landing-repository.ts";
+import { landingRepository } from "../../../src/landing/storage/landing-repository.ts";
 
 export const signal = new AbortController().signal;
 

@@ -5,7 +5,7 @@ import { withLazyFetch } from "../../../src/git/objects/lazy-fetch.ts";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { openOrigin } from "../../../src/git/transport/origin.ts";
 import { landingMerge } from "../../../src/landing/integrate/landing-merge.ts";
-import { createWorkingObjects } from "../../../src/landing/workspace/working-objects.ts";
+import { createWorkingObjects } from "../../../src/landing/storage/working-objects.ts";
 import { checkGate } from "../../../src/merge/gate.ts";
 import { atOnce } from "../../../src/merge/steps.ts";
 import { git, tempDir, tryGit } from "../../helpers/git.ts";

@@ -1,31 +1,31 @@
 /** Doctor's checks of the clone: whether it is readable, can submit, and lacks anything that checks need. */
 import { existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ERROR_KINDS, isAgentqError } from "../../errors.ts";
-import { enumerate } from "../../git/history/enumerate.ts";
-import { readSparseIndex } from "../../git/index/index-file.ts";
+import { ERROR_KINDS, isAgentqError } from "../../../errors.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { readSparseIndex } from "../../../git/index/index-file.ts";
 import {
   hasHalfWrittenMerge,
   refuseCommittedHalf,
-} from "../../git/merge-state/in-progress-journal.ts";
-import { operationInProgress } from "../../git/merge-state/operation.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { promisorOf } from "../../git/objects/missing-blobs.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
-import { sparseMatcher } from "../../git/paths/sparse.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { hooksDirectory } from "../../git/transport/file/hook-files.ts";
-import type { Oid } from "../../git/types.ts";
-import { filterDoubt } from "../../git/worktree/status.ts";
-import { workTreeFiles } from "../../git/worktree/work-tree-settings.ts";
-import { environmentWarnings } from "../checks/environment-warnings.ts";
-import { isInstalled } from "../checks/sandbox.ts";
-import { checkedOutChanges } from "../client/candidate.ts";
-import type { Context, FoundClone } from "../client/context.ts";
-import { stateOrNull } from "../client/session.ts";
-import { lfsStore } from "../submit/before-push.ts";
-import { type Check, check, failed } from "./check.ts";
-import { cloneDiskChecks } from "./disk.ts";
+} from "../../../git/merge-state/in-progress-journal.ts";
+import { operationInProgress } from "../../../git/merge-state/operation.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { promisorOf } from "../../../git/objects/missing-blobs.ts";
+import { quotePath } from "../../../git/paths/path-quote.ts";
+import { sparseMatcher } from "../../../git/paths/sparse.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { hooksDirectory } from "../../../git/transport/file/hook-files.ts";
+import type { Oid } from "../../../git/types.ts";
+import { filterDoubt } from "../../../git/worktree/status.ts";
+import { workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { environmentWarnings } from "../../checks/environment-warnings.ts";
+import { isInstalled } from "../../checks/sandbox.ts";
+import { checkedOutChanges } from "../candidate.ts";
+import type { Context, FoundClone } from "../context.ts";
+import { stateOrNull } from "../session.ts";
+import { lfsStore } from "../../submit/before-push.ts";
+import { type Check, check, failed } from "../../doctor/check.ts";
+import { cloneDiskChecks } from "../../doctor/disk.ts";
 
 /** The first result is always the `clone` check, which fails if the repository cannot be read. */
 export function cloneChecks(context: Context, { repository, problem }: FoundClone): Check[] {

@@ -1,21 +1,21 @@
 /** Doctor's checks of the runtime, the shell and the state directory. */
-import manifest from "../../../package.json" with { type: "json" };
-import { isAgentqError } from "../../errors.ts";
-import { probeDirectory, runtimeName } from "../../platform/fs/probe.ts";
-import { assertUsableUmask } from "../../platform/fs/umask.ts";
-import { findShell } from "../../platform/process/shell.ts";
-import { openStore, standingLock } from "../../store/mod.ts";
-import type { Context } from "../client/context.ts";
-import { describeUndelivered, waitsHere } from "../client/outbox/warnings.ts";
-import { cloneHere } from "../client/session.ts";
+import manifest from "../../../../package.json" with { type: "json" };
+import { isAgentqError } from "../../../errors.ts";
+import { probeDirectory, runtimeName } from "../../../platform/fs/probe.ts";
+import { assertUsableUmask } from "../../../platform/fs/umask.ts";
+import { findShell } from "../../../platform/process/shell.ts";
+import { openStore, standingLock } from "../../../store/mod.ts";
+import type { Context } from "../context.ts";
+import { describeUndelivered, waitsHere } from "../outbox/warnings.ts";
+import { cloneHere } from "../session.ts";
 import {
   openOutbox,
   type SubmissionRecord,
   submissionsDirectory,
   withRemedy,
-} from "../outbox/submissions.ts";
-import { type Check, check, failed } from "./check.ts";
-import { execCheck, spaceCheck } from "./disk.ts";
+} from "../../outbox/submissions.ts";
+import { type Check, check, failed } from "../../doctor/check.ts";
+import { execCheck, spaceCheck } from "../../doctor/disk.ts";
 
 function machineChecks(stateDirectory: string): Check[] {
   const probe = probeDirectory(stateDirectory);

@@ -1,0 +1,1 @@
+export * from "../../../landing/client/doctor/clone.ts";

@@ -1,0 +1,1 @@
+export * from "../../../landing/storage/own-damage.ts";

@@ -1,0 +1,1 @@
+export * from "../../../landing/storage/working-objects.ts";
