@@ -162,3 +162,12 @@ test("GitLab's merged results pipeline counts only for the head that it merged",
   assert.equal((await host.reports(head, 1, signal))[0].state, "passed");
   assert.deepEqual(await host.reports(base, 1, signal), []);
 });
+
+test("GitLab's free edition needs no approvals, but open threads block a merge request", async () => {
+  const api = fixed({
+    "/merge_requests/1": { detailed_merge_status: "discussions_not_resolved" },
+    "/merge_requests/1/approvals": { approved: false },
+  });
+  const review = await gitlabHost(api, "", "main").review(1, signal);
+  assert.deepEqual(review, { required: false, missing: "has unresolved threads" });
+});

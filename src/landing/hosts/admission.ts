@@ -60,10 +60,9 @@ export function createAdmission(target: Target): Admission {
     if ((await readHeads(queue, pull, signal)).authored !== candidate) {
       return refuse(`has changed since it was submitted. To land its new head, ${again}`);
     }
+    if (config.hosted === null) return null;
 
     const { canPush, marksMerged } = await target.rules(signal);
-    // Without a hosted check the commit is pushed, and staging helps only if the host then recognizes it.
-    if (config.hosted === null && (config.sign || marksMerged !== "when-reachable")) return null;
     // A staging pull request would lack the approvals.
     const mustBeInPlace = required && !canPush;
     if (pull.source === null) {

@@ -90,6 +90,11 @@ const progressSchema = z.object({
   head_pipeline: z.nullish(pipelineSchema),
 });
 const BUSY = ["checking", "unchecked", "preparing", "approvals_syncing", "ci_still_running"];
+/** Reviews can block a merge request that has its approvals. */
+const OBJECTIONS = new Map([
+  ["requested_changes", "has a review that requests changes"],
+  ["discussions_not_resolved", "has unresolved threads"],
+]);
 
 /** The free edition has neither field. */
 const approvalsSchema = z.object({
@@ -188,9 +193,10 @@ export function gitlabHost(api: Api, project: string, branch: string): Host {
     },
     async review(number, signal) {
       const state = await api.get(`${pulls}/${number}/approvals`, approvalsSchema, signal);
+      const { detailed_merge_status } = await api.get(`${pulls}/${number}`, progressSchema, signal);
       return {
         required: (state.approvals_required ?? 0) > 0,
-        missing: moreApprovals(state.approvals_left ?? 0),
+        missing: OBJECTIONS.get(detailed_merge_status) ?? moreApprovals(state.approvals_left ?? 0),
       };
     },
     async fastForward(number, sha, signal) {

@@ -54,7 +54,7 @@ export async function openHostedBranch(
 
 /** Returns why the pull request stays open, or null if it is or will be marked as merged. */
 async function markMerged(
-  { host, queue, history, rules }: Target,
+  { host, queue, config, history, rules }: Target,
   number: number,
   candidate: Oid,
   landed: Oid,
@@ -65,9 +65,13 @@ async function markMerged(
   const { head, authored } = await readHeads(queue, pull, signal);
   if (head !== landed && authored !== candidate) return "it has newer commits";
   const { marksMerged } = await rules(signal);
-  if (marksMerged === "never") return 'the merge style "Manually merged" is turned off';
+  const entry = JSON.stringify({ host: host.kind, checks: [] });
+  const advice = config.hosted ? "" : `. To land through pull requests, add ${entry} to "verify".`;
+  if (marksMerged === "never") return `the merge style "Manually merged" is turned off${advice}`;
   if (marksMerged === "when-reachable") {
-    return await history.contains(landed, head!, signal) ? null : "its commits were rewritten";
+    return await history.contains(landed, head!, signal)
+      ? null
+      : `its commits were rewritten${advice}`;
   }
   await host.markMerged!(number, landed, signal);
   return null;

@@ -1,0 +1,145 @@
+/** Landers that die or freeze around the merge call, and a host or CI service that does not cooperate. */
+import assert from "node:assert/strict";
+import { after } from "node:test";
+import { type Agent, agentCommit, run, runJson, start } from "../e2e/harness/agent.ts";
+import { scenario, until } from "../e2e/harness/scenario.ts";
+import type { Exchange } from "../git/transport-http/server.ts";
+import { git } from "../helpers/git.ts";
+import {
+  agentOf,
+  apiRequests,
+  type Ci,
+  mainOf,
+  seed,
+  stagedRefs,
+  startCi,
+} from "../hosts/hosted-repository.ts";
+import { assertSettled } from "../hosts/landings.ts";
+import { giteaRepositories, type GiteaRepository } from "./gitea-repository.ts";
+import { startGitea } from "./gitea.ts";
+
+const gitea = await startGitea();
+after(() => gitea.stop());
+const create = giteaRepositories(gitea);
+
+interface Scene {
+  readonly repo: GiteaRepository;
+  readonly ci: Ci;
+  /** Each has one commit, which adds a file of that name. */
+  readonly ada: Agent;
+  readonly ben: Agent;
+}
+
+function test(name: string, settings: object, body: (scene: Scene) => Promise<void>): void {
+  scenario(name, async () => {
+    const repo = await create();
+    seed(repo, settings);
+    await repo.protect();
+    const [ada, ben] = ["ada", "ben"].map((name) => {
+      const agent = agentOf(repo, 5);
+      agentCommit(agent, { [name]: "1\n" });
+      return agent;
+    });
+    const ci = startCi(repo);
+    await body({ repo, ci, ada, ben }).finally(ci.stop).finally(repo.server.close);
+  });
+}
+
+/** Keeps the next merge call from Gitea. `release` passes it on and lets its caller have the response. */
+async function holdMerge({ server }: GiteaRepository) {
+  const pass = server.intercept!;
+  let held: { exchange: Exchange; release(): unknown } | undefined;
+  server.intercept = (exchange, response) => {
+    if (held || !exchange.url.endsWith("/merge")) return pass(exchange, response);
+    held = { exchange, release: () => pass(exchange, response) };
+    return true;
+  };
+  return await until("the merge call", () => held);
+}
+
+const landedFiles = ({ dir }: GiteaRepository): string[] =>
+  git(dir, "ls-tree", "--name-only", "main", "ada", "ben").split("\n").filter(Boolean);
+
+for (const when of ["before", "after"]) {
+  test(`a holder is killed ${when} the merge call`, {}, async ({ repo, ci, ada, ben }) => {
+    const holder = start(ada, ["submit"]);
+    const { exchange } = await holdMerge(repo);
+    holder.kill("SIGKILL");
+    if (when === "after") {
+      await until(
+        "the merge",
+        async () => (await repo.forward(exchange)).resume().statusCode === 200,
+      );
+    }
+    assert.equal((await runJson(ben, ["wait", "0"])).landed, mainOf(repo));
+    assert.deepEqual([landedFiles(repo), ci.runs.size], [["ada"], 1]);
+    await assertSettled(repo, ci);
+  });
+}
+
+test("a frozen holder's merge call changes nothing later", {}, async ({ repo, ci, ada, ben }) => {
+  const holder = start(ada, ["submit", "--json"]);
+  const { release } = await holdMerge(repo);
+  holder.kill("SIGSTOP");
+  const { landed } = await runJson(ben, ["submit"]);
+  await release();
+  holder.kill("SIGCONT");
+  assert.equal((await holder.done).json.outcome, "landed");
+  assert.deepEqual([mainOf(repo), landedFiles(repo)], [landed, ["ada", "ben"]]);
+  await assertSettled(repo, ci);
+});
+
+test("a cancel after the announcement is too late", {}, async ({ repo, ci, ada }) => {
+  const holder = start(ada, ["submit", "--json"]);
+  const { release } = await holdMerge(repo);
+  const { status, stdout, stderr } = await run(ada, ["cancel", "0"]);
+  assert.match(stdout + stderr, /too late/);
+  assert.equal(status, 1);
+  await release();
+  assert.equal((await holder.done).json.outcome, "landed");
+  await assertSettled(repo, ci);
+});
+
+test("CI that never reports is named", { verifyTimeout: 3 }, async ({ repo, ci, ada }) => {
+  await ci.stop();
+  const { report } = await runJson(ada, ["submit"], 1);
+  assert.match(report, /\bci\b/);
+  assert.deepEqual([landedFiles(repo), stagedRefs(repo)], [[], ""]);
+});
+
+test("only the lock holder polls the API", {}, async ({ repo, ci, ada, ben }) => {
+  await ci.stop();
+  git(ben.dir, "config", "http.extraHeader", "X-Agent: ben");
+  const holder = start(ada, ["submit", "--lease-ttl", "60"]);
+  const polls = () => apiRequests(repo).filter(({ url }) => url.includes("/status")).length;
+  await until("the first poll", () => polls() > 0);
+  await runJson(ben, ["submit", "--wait-timeout", "4"], 3);
+  assert.deepEqual(apiRequests(repo).filter(({ headers }) => headers["x-agent"]), []);
+  await repo.report(git(ada.dir, "rev-parse", "HEAD"), "success");
+  assert.equal((await holder.done).status, 0);
+});
+
+const batched = { batch: 8 };
+test("land --watch outlasts an outage and a refusal", batched, async ({ repo, ci, ada, ben }) => {
+  await repo.api("PATCH", "/branch_protections/main", { protected_file_patterns: "ada" });
+  for (const agent of [ada, ben]) await runJson(agent, ["submit", "--no-wait"]);
+  const pass = repo.server.intercept!;
+  let outage = 5;
+  repo.server.intercept = (exchange, response) => {
+    if (!exchange.url.startsWith("/api/") || outage-- <= 0) return pass(exchange, response);
+    response.writeHead(503).end();
+    return true;
+  };
+  const lander = start(agentOf(repo), ["land", "--watch"]);
+  try {
+    const isOver = () => landedFiles(repo).length > 0 && stagedRefs(repo) === "";
+    await until("the next ticket", () => lander.child.exitCode !== null || isOver(), 120);
+    assert.equal(lander.child.exitCode, null, lander.stderr());
+    assert.match((await runJson(ada, ["wait", "0"], 1)).report, /protected file/i);
+    assert.deepEqual(landedFiles(repo), ["ben"]);
+    await assertSettled(repo, ci);
+  } finally {
+    lander.kill("SIGTERM");
+    await lander.done;
+  }
+});
