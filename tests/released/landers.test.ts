@@ -1,0 +1,38 @@
+/** The binary of 0.2.0 and this version in one queue. */
+import assert from "node:assert/strict";
+import { agentCommit, makeAgent, run, runJson } from "../e2e/harness/agent.ts";
+import { results } from "../e2e/harness/chains.ts";
+import { makeOrigin } from "../e2e/harness/origin.ts";
+import { scenario } from "../e2e/harness/scenario.ts";
+import { releasedBinary } from "../helpers/released.ts";
+
+function fleet(verify, contents) {
+  const settings = { verify, parallel: 4, batch: 8, method: "squash" };
+  const origin = makeOrigin({ files: { "agentq.json": JSON.stringify(settings) } });
+  const agents = contents.map(() => makeAgent(origin));
+  agents.forEach((agent, i) => agentCommit(agent, { [`change-${i}`]: contents[i] }));
+  return { origin, agents, old: { binary: releasedBinary() } };
+}
+
+scenario("both versions land in one parallel queue", async () => {
+  const { agents, old } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
+  const done = await Promise.all(
+    agents.map((agent, i) => run(agent, ["submit"], i % 2 ? old : {})),
+  );
+  assert.deepEqual(done.map(({ status }) => status), [0, 0, 1, 0]);
+});
+
+scenario("0.2.0 reads a queue with an urgent ticket, and records nothing in it", async () => {
+  const { origin, agents: [a, b], old } = fleet([{ run: "true" }], ["ordinary", "urgent"]);
+  await runJson(a, ["submit", "--no-wait"], 0, old);
+  const { landed } = await runJson(b, ["submit", "--urgent"]);
+  assert.equal((await runJson(a, ["status"], 0, old)).rewound, false);
+  assert.deepEqual([(await run(a, ["land"], old)).status, results(origin)], [2, []]);
+  const stages = (await runJson(a, ["status"])).tickets.map(({ stage }) => stage);
+  assert.deepEqual(stages, ["waiting", "landed"]);
+
+  assert.equal((await runJson(a, ["wait", "0"])).tip, landed);
+  const { complete, rewound } = await runJson(a, ["status"], 0, old);
+  assert.deepEqual([complete, rewound], [true, false]);
+  assert.equal((await runJson(a, ["show", "1"], 0, old)).result.landed, landed);
+});
