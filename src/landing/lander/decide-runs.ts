@@ -34,7 +34,7 @@ export function planOf({ snapshot }: View, { train, config, mode, runs, machine 
 }
 
 /** Stops the runs that can no longer matter. */
-export function cleanUp({ now, branch }: View, work: Work, { horizon }: Plan): Action[] {
+export function cleanUp({ now, branch, control }: View, work: Work, { horizon }: Plan): Action[] {
   const { train, machine, unposted } = work;
   const isClaimedElsewhere = (fact: Fact) =>
     unposted.includes(fact) && now - fact.startedAt < work.graceMs * 2 &&
@@ -45,7 +45,8 @@ export function cleanUp({ now, branch }: View, work: Work, { horizon }: Plan): A
     (train.facts.includes(fact)
       ? fact.machine === machine.name && !fact.subject.control &&
         (fact.subject.last > horizon || isClaimedElsewhere(fact))
-      : train.places.some(({ ticket }) => numberOf(ticket) === fact.subject.last))
+      : control.cancelled.includes(fact.subject.last) ||
+        train.places.some(({ ticket }) => numberOf(ticket) === fact.subject.last))
   );
   const needed = [
     ...train.facts.filter((fact) =>

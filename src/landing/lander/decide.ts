@@ -60,6 +60,7 @@ function decideTickets(view: View): Action[] {
     return end ? releaseAndSleep(view, end) : withLock(view, []) ?? waitForLock(view);
   }
   if (work.trouble && !end) {
+    if (view.rejected.size > 0) return [{ do: "report-rejection" }];
     const { ticket, error, isFinal } = work.trouble;
     return (isFinal ? giveUp(view, ticket, error) : onError(view, ticket, error, [])) ??
       waitForLock(view);
@@ -83,12 +84,8 @@ function publish(view: View, work: Work): Action[] | null {
   const lines = linesToOffer(work.train);
   const [line] = lines;
   if (line === undefined || work.machine.cannotPublish) return null;
-  // While the host may still land a ticket, it is refused only together with a landing that rules that out.
-  const [error] = view.declined.values();
-  const promised = line.find(({ ticket }) => isAnnounced(view.control, numberOf(ticket)));
-  if (error && promised && line.at(-1)!.state !== "passed") {
-    return [{ do: "set-aside", ticket: numberOf(promised.ticket), error }];
-  }
+  const aside = line.at(-1)!.state !== "passed" && setAside(view, line);
+  if (aside) return aside;
   const isShared = work.mode === "shared";
   const isOurs = (place: Place) => {
     const runs = place.state === "passed"
@@ -174,9 +171,18 @@ function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Fr
   return unfit === null ? {} : unfit.state === "retry" ? { retry: span } : { left: unfit.why };
 }
 
+/** While the host may still land a ticket, it is refused only together with a landing that rules that out. */
+function setAside(view: View, refused: readonly { ticket: TicketEntry }[]): Action[] | null {
+  const [error] = view.declined.values();
+  const ticket = refused.map((one) => numberOf(one.ticket)).find((one) =>
+    isAnnounced(view.control, one)
+  );
+  return error && ticket !== undefined ? [{ do: "set-aside", ticket, error }] : null;
+}
+
 function giveUp(view: View, ticket: TicketEntry, error: unknown): Action[] | null {
   const line = [{ ticket, verdict: { kind: "failed", error }, startedAt: view.now }] as const;
-  return withLock(view, [{ do: "record", line }]);
+  return setAside(view, line) ?? withLock(view, [{ do: "record", line }]);
 }
 
 /**

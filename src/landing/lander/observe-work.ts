@@ -63,7 +63,7 @@ export async function observeWork(
     );
   const facts = known.facts.filter((fact) => !isOverdue(fact));
 
-  let trouble = first ? isFatal(first, control, known.facts) : null;
+  let trouble = first ? isFatal(first, view, known.facts) : null;
   const built = trouble
     ? undefined
     : await buildTrain(session, view, { config, tickets, facts, usesHost }, signal)
@@ -136,10 +136,21 @@ export async function pollRuns(
   const isUnexplained = runs.some((run) =>
     waits(run) && run.outcome?.kind === "verdict" && run.outcome.failed
   );
+  const failedCheck = ({ outcome }: LocalRun) =>
+    outcome?.kind === "verdict" && outcome.failed?.check;
+  /** If a control fails too, the machine's earlier failures say nothing about the tickets behind. */
+  const isDiscredited = (run: LocalRun) =>
+    failedCheck(run) &&
+    runs.some((control) =>
+      control.subject.control && control.subject.last < run.subject.last &&
+      control.machine === run.machine &&
+      control.startedAt >= run.startedAt && failedCheck(control) === failedCheck(run)
+    );
   const kept = runs.filter((run) => {
     const { outcome, startedAt } = run;
     // A pass shows that this machine was healthy, even once its tickets have landed.
     if (!waits(run)) return isUnexplained && outcome?.kind === "verdict" && !outcome.failed;
+    if (isDiscredited(run)) return false;
     return outcome?.kind !== "left" || startedAt >= Math.max(session.createdAt, clock.wall() - ttl);
   });
   await Promise.all(
@@ -148,7 +159,10 @@ export async function pollRuns(
   return kept;
 }
 
-/** The urgent tickets that may go first. One that the origin keeps rejecting waits for its number. */
+/**
+ * The urgent tickets that may go first. One waits for its number if the origin keeps rejecting it, or if this
+ * machine may not run it and no other has landed it within a ttl.
+ */
 export async function urgentTickets(
   session: Session,
   snapshot: Snapshot,
@@ -163,8 +177,15 @@ export async function urgentTickets(
     !(refusals?.ticket === ticket && refusals.count >= session.options.attempts)
   );
   if (urgent.length === 0) return [];
-  const { workspace } = await openTools(session);
-  return (await workspace.config(snapshot.tip, signal)).stopsOldLanders ? urgent : [];
+  const { workspace, board } = await openTools(session);
+  if (!(await workspace.config(snapshot.tip, signal)).stopsOldLanders) return [];
+  const isLeft = await Promise.all(
+    urgent.map(async (ticket) =>
+      board.age(ticket.message.agentq!.submittedAt) >= session.options.ttl &&
+      (await workspace.admit(ticket, snapshot.tip, signal))?.verdict === "left"
+    ),
+  );
+  return urgent.filter((_, i) => !isLeft[i]);
 }
 
 async function nextTickets(
@@ -176,7 +197,7 @@ async function nextTickets(
   const { next } = snapshot;
   const wanted = end ? Infinity : (session.options.max ?? Infinity) - session.results;
   const length = rejected.size > 0
-    ? 1 + MAX_BEHIND
+    ? 1 + MAX_BEHIND + (snapshot.early?.length ?? 0) + control.cancelled.length
     : next <= session.tenure.singlyUntil || control.refusals?.ticket === next
     ? 1
     : Math.min(config.parallel * config.batch, MAX_TICKETS, wanted);
@@ -239,15 +260,18 @@ async function buildTrain(
   });
 }
 
-/** A run that has outlived the landers shows that the ticket is not what killed them. */
+/**
+ * The lock counts deaths under the oldest ticket's number, also while an urgent one goes first. A run that has
+ * outlived the landers shows that the ticket is not what killed them.
+ */
 function isFatal(
   ticket: TicketEntry,
-  { deaths }: Control,
+  { control: { deaths }, snapshot }: View,
   facts: readonly Fact[],
 ): Work["trouble"] {
   const number = numberOf(ticket);
   if (
-    deaths?.ticket !== number || deaths.count < MAX_DEATHS ||
+    deaths?.ticket !== snapshot.next || deaths.count < MAX_DEATHS ||
     facts.some((fact) => covers(fact, number))
   ) return null;
   const message =

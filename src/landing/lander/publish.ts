@@ -159,7 +159,7 @@ export function atomicPublisher(session: Session, view: View): Publisher<readonl
       if (pushed.status === "won") {
         const hasLanded = results.some((result) => result.landed && !isCopy(result));
         const seen = isEarly
-          ? { ...control, announced: others }
+          ? { ...control, announced: others, deaths: null }
           : { ...settled(control, last), confirmed: last };
         held.setControl({ ...seen, ...(hasLanded && { acceptedTip: null }) });
         held.settle();

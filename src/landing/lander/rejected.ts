@@ -28,7 +28,7 @@ export const MAX_BEHIND = 3;
 /** Whether the origin has rejected a ticket and nothing more is to be tried now. */
 export function isStuck({ rejected, control, attempts }: View, { places }: Train): boolean {
   if (rejected.size === 0) return false;
-  return (control.refusals?.count ?? 0) < attempts ||
+  return (control.refusals?.count ?? 0) < attempts || places.length === 0 ||
     places[0]?.state === "rejected" &&
       !places.some((place) => isOpen(place) || place.state === "passed");
 }

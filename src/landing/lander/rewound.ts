@@ -3,6 +3,7 @@ import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { earlyRef } from "../chain/names.ts";
 
 export interface Lacking {
   /** The commit that the branch had to contain: `landed`, or a tip that was accepted since. */
@@ -34,14 +35,17 @@ export function branchRewound(queue: Queue, snapshot: Snapshot, lacking: Lacking
   );
 }
 
-/** Shell commands that restore the branch from any clone. `done` reaches every landed commit. */
+/** Shell commands that restore the branch from any clone. The results reach every landed commit. */
 function restoreCommands(
   { origin, names, remote }: Queue,
-  { tip }: Snapshot,
+  { tip, early }: Snapshot,
   { anchor, landed }: Lacking,
 ): string {
   const from = shellWord(remote ?? origin.url);
-  const wanted = anchor === landed ? shellWord(names.done) : anchor;
+  const results = early?.some(({ message }) => message.landed === landed)
+    ? earlyRef(names)
+    : names.done;
+  const wanted = anchor === landed ? shellWord(results) : anchor;
   const branch = shellWord(names.branch);
   // Restoring drops what others pushed since the rewind. The lease protects anything newer than `tip`.
   const lease = tip === null ? "" : `--force-with-lease=${branch}:${tip} `;

@@ -37,8 +37,11 @@ export async function unrecordedResults(
   if (published === null || tip === null) return null;
   const last = published.ticket;
   const steps = [...published.earlier ?? [], published];
+  const decided = (snapshot.early?.length ?? 0) + state.control.cancelled.length;
   const isTrain = steps.length > 1;
-  if (last < next || last > numberOf(snapshot.queue) || !isTrain && last > next + MAX_BEHIND) {
+  if (
+    last < next || last > numberOf(snapshot.queue) || !isTrain && last > next + MAX_BEHIND + decided
+  ) {
     return null;
   }
   // One ticket at the tip is recognised when it is evaluated.

@@ -1,5 +1,5 @@
 /** Merges the waiting tickets for `assembleTrain`. Merges are cached between steps. */
-import type { AgentqError } from "../../errors.ts";
+import { type AgentqError, isAgentqError } from "../../errors.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import type { Oid } from "../../git/types.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
@@ -14,6 +14,7 @@ import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
 import { buildCar, type Car, withHostedCheck } from "./cars.ts";
 import { HOST } from "./facts.ts";
 import { assembleTrain, type LeftOut, type Train, type TrainSource } from "./train.ts";
+import type { Check } from "../checks/types.ts";
 
 export interface AssembleRequest extends Omit<TrainSource, "build" | "tipPasses"> {
   readonly snapshot: Snapshot;
@@ -94,12 +95,14 @@ export function createAssembler(
       };
     }
 
-    async function tipPasses(check: string): Promise<boolean> {
-      if (check === HOST) return (await host!.statusOf(tip!, signal)).state !== "failed";
+    async function tipPasses({ id, name, command }: Check): Promise<boolean> {
+      if (id === HOST) return (await host!.statusOf(tip!, signal)).state !== "failed";
       for await (
         const { message } of resultsInTime(queue.chains, snapshot.done, snapshot.early, signal)
       ) {
-        if (message.landed) return message.landed === tip && !message.agentq?.skipped?.length;
+        if (message.landed) {
+          return message.landed === tip && !message.agentq?.skipped?.includes(name ?? command);
+        }
         if (message.tip !== tip) break;
       }
       return false;
@@ -115,7 +118,8 @@ export function createAssembler(
       build: (ticket, ahead) =>
         build(ticket, ahead).catch((error) => {
           throwIfAborted(signal);
-          if (ticket === tickets[0]) throw error;
+          // A shorter train would give up the runs that are staged on the host.
+          if (ticket === tickets[0] || host && isAgentqError(error) && error.retryable) throw error;
           return null;
         }),
     });

@@ -13,7 +13,15 @@
  */
 import type { Check } from "../runs/types.ts";
 import type { Car } from "./cars.ts";
-import { type Fact, hasFailed, hasPassed, HOST, isRunning, lacksProgram } from "./facts.ts";
+import {
+  type Fact,
+  hasFailed,
+  hasPassed,
+  HOST,
+  isRunning,
+  isSingle,
+  lacksProgram,
+} from "./facts.ts";
 
 export interface Failure {
   readonly failure: Fact;
@@ -93,6 +101,8 @@ export function failuresOf(car: Car, facts: readonly Fact[]): Failure[] {
   return facts.flatMap((failure) => {
     const { control, last } = failure.subject;
     if (control || last !== car.number || !hasFailed(failure)) return [];
+    // The program may have been installed since, and finding that out is quick.
+    if (lacksProgram(failure) && !isSingle(failure)) return [];
     const check = car.checks.find(({ id }) => id === failure.verdict!.failed!.check);
     return check ? [{ failure, check }] : [];
   }).sort((a, b) => a.failure.startedAt - b.failure.startedAt);

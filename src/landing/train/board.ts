@@ -6,7 +6,7 @@ import { isAgentqError } from "../../errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { LocalRun, Runner } from "../runs/types.ts";
-import { type Fact, isRunning, type PostedFact } from "./facts.ts";
+import { type Fact, hasPassed, isRunning, type PostedFact } from "./facts.ts";
 import { laneOf, openLanes } from "./lanes.ts";
 
 export interface BoardOptions {
@@ -21,7 +21,7 @@ export interface Known {
   readonly facts: readonly Fact[];
   /** The local runs whose claim, renewal or verdict the lanes lack. */
   readonly unposted: readonly Fact[];
-  /** This machine's claims of runs that it no longer has. */
+  /** This machine's claims and failures of runs that it no longer has. */
   readonly abandoned: readonly PostedFact[];
 }
 
@@ -104,18 +104,20 @@ export function createBoard(
       return {
         facts: [
           ...local,
-          ...others.filter((one) => !isRunning(one) || !isHere(one) && age(one.at) < ttl),
+          ...others.filter((one) =>
+            hasPassed(one) || !isHere(one) && (!isRunning(one) || age(one.at) < ttl)
+          ),
         ],
         unposted: local.filter((fact) =>
           fact.subject.last >= snapshot.next && !posted.some((one) => isCurrent(fact, one))
         ),
-        abandoned: others.filter((one) => isRunning(one) && one.machine === runner.machine),
+        abandoned: others.filter((one) => !hasPassed(one) && one.machine === runner.machine),
       };
     },
     async post(snapshot, { add, remove }, signal) {
       const kept = (await lanes.read(snapshot, signal)).filter((one) =>
-        !isRunning(one) ||
-        age(one.at) < ttl && ![...add, ...remove].some((fact) => replaces(fact, one))
+        (!isRunning(one) || age(one.at) < ttl) &&
+        ![...add, ...remove].some((fact) => replaces(fact, one))
       );
       const lane = ({ subject }: PostedFact) => laneOf(subject.last);
       const lists = new Map(

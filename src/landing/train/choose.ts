@@ -35,11 +35,12 @@ export interface Choice {
 export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | null {
   const { machine, own, isLeading, isGraceOver, canRun } = chooser;
   const open = train.places.filter(isOpen);
-  const foundHere = (on: Finding["on"], { cars }: Span) =>
+  const foundHere = (on: Finding["on"], { cars }: Pick<Span, "cars">) =>
     open.some(({ car, findings }) =>
       cars.includes(car) && findings.some((one) => one.on === on && one.failure.machine === machine)
     );
-  const isPossible = (span: Span) => canRun(span) && !foundHere("machine", span);
+  const isUnfit = foundHere("machine", { cars: open.map(({ car }) => car) });
+  const isPossible = (span: Span) => !isUnfit && canRun(span);
   const possible = plan.wanted.filter(isPossible);
   for (const place of open.filter(({ state }) => state === "suspect")) {
     const choice = examine(place, possible, chooser);

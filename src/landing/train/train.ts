@@ -13,7 +13,7 @@ import type { ResultEntry, TicketEntry } from "../chain/chain.ts";
 import type { Check } from "../runs/types.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import type { Refusal } from "../workspace/workspace.ts";
-import { blame, type Finding } from "./blame.ts";
+import { blame, failuresOf, type Finding } from "./blame.ts";
 import { type Car, checksFor, hostedFact } from "./cars.ts";
 import { type Fact, hasPassed, HOST } from "./facts.ts";
 
@@ -53,7 +53,7 @@ export interface TrainSource {
   /** The origin's errors, by ticket. If there is one, the train has a single car. See lander/rejected.ts. */
   readonly rejected: ReadonlyMap<number, AgentqError>;
   /** Whether the tip is known to pass the check. It is asked only after a failure. */
-  tipPasses(check: string): Promise<boolean>;
+  tipPasses(check: Check): Promise<boolean>;
   /** Builds the car of a ticket behind `ahead`. Returns null to end the train before that ticket. */
   build(ticket: TicketEntry, ahead: readonly Car[]): Promise<Car | LeftOut | null>;
 }
@@ -123,10 +123,8 @@ async function findingsOf(
 ): Promise<Finding[]> {
   const base = ahead.findLast((place) => place.state === "passed");
   const passing = new Set(base?.by.flatMap(({ subject }) => subject.checks));
-  for (const { verdict } of base ? [] : own) {
-    if (verdict?.failed && await source.tipPasses(verdict.failed.check)) {
-      passing.add(verdict.failed.check);
-    }
+  for (const { check } of base ? [] : failuresOf(car, own)) {
+    if (await source.tipPasses(check)) passing.add(check.id);
   }
   return blame(car, { own, all: source.facts, basePasses: ({ id }) => passing.has(id) });
 }

@@ -37,8 +37,11 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   // The other machine's clock may be far ahead.
   const isElsewhere = running && running.machine !== machine && running.first <= car.number &&
     running.at < now + ttl;
-  const isOver = now - Math.max(endOf(attempts[0]!), isElsewhere ? running.at : 0) >= ttl;
-  if (isOver ? attempts.length === 1 : endOf(found) < context.createdAt) return { state: "retry" };
+  const deadline = Math.max(endOf(attempts[0]!), isElsewhere ? running.at : 0) + ttl;
+  const isOver = now >= deadline;
+  if (isOver ? found.failure.startedAt < deadline : endOf(found) < context.createdAt) {
+    return { state: "retry" };
+  }
   const report = found.failure.local?.report ?? "";
   const why = whyUnfit(found, report);
   if (!isOver) return { state: "waiting", why };

@@ -195,3 +195,42 @@ test("a batch that the host refuses lands ticket by ticket, without the one that
     "landed",
   ], ["a", "b", "c"]]);
 });
+
+for (const fault of ["stray", "missing", "cache"]) {
+  test(`the failed batches of a machine do not count once it is repaired (${fault})`, async () => {
+    const fleet = await queued({ parallel: 4 }, ["first"]);
+    const machine = fleet.machine("lander");
+    await fleet.drain(machine);
+    for (const file of ["a", "b", "c", "d"]) await fleet.add(file);
+    machine.options.fault = fault;
+    for (const pause of [1, 2 * TTL]) {
+      await fleet.drain(machine, {}, { ttl: 10 * TTL });
+      await fleet.run(fleet.clock.sleep(pause));
+    }
+    machine.options.fault = null;
+    await fleet.drain(machine);
+    assert.deepEqual(await fleet.reasons(), Array(5).fill("landed"));
+  });
+}
+
+test("an announced ticket is not given up while the host can still land it", async () => {
+  const fleet = await queued({ hosted, verifyTimeout: 20 }, ["a", "b"]);
+  fleet.host.refuses = () => fleet.host.isSilent = true;
+  await assert.rejects(fleet.drain(), { code: "push-refused" });
+  fleet.host.refuses = () => false;
+  await fleet.drain();
+  assert.deepEqual(await fleet.reasons(), ["landed", "landed"]);
+});
+
+test("an urgent ticket that is cancelled or cannot run here does not hold up the others", async () => {
+  for (const isCancelled of [true, false]) {
+    const fleet = await queued({ batch: 1 }, ["a", "urgent-x"]);
+    const machine = fleet.machine("lander", { runMs: 100 * TTL });
+    const options = { timeout: TTL / 2, process: { noTicketCommands: !isCancelled } };
+    await fleet.run(fleet.wait("a", machine, 0, options));
+    if (isCancelled) await fleet.operate(requestCancel, 1);
+    machine.options.runMs = RUN_MS;
+    await fleet.run(fleet.wait("a", machine, 0, { ...options, timeout: 3 * TTL }));
+    assert.deepEqual(fleet.files(), ["a"]);
+  }
+});
