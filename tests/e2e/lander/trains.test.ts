@@ -116,7 +116,7 @@ scenario(
     ]);
     open();
     assert.equal((await run(agents[0], ["land"])).status, 0);
-    assert.deepEqual(runs(), ["1"]);
+    assert.deepEqual(runs(), ["0", "1"]);
     assert.deepEqual(reasons(), ["landed", "landed", "verify command failed", "landed"]);
   },
 );

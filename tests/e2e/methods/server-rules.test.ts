@@ -122,7 +122,7 @@ scenario(
 );
 
 scenario(
-  "a machine without a key lands the change that turns signing on, but no later ticket",
+  "a machine without a key does not land the change that turns signing on",
   async () => {
     const settings = { method: "squash", batch: 4 };
     const origin = ruledOrigin(["linear"], settings);
@@ -135,7 +135,7 @@ scenario(
     }
     const { stderr } = await run(agent, ["land"]);
     assert.match(stderr, /cannot sign/);
-    assert.equal(results(origin).length, 1, stderr);
+    assert.equal(results(origin).length, 0, stderr);
     await land(agentWithKey(origin));
     assert.deepEqual(branchLog(origin, "%G?"), ["N", "G"]);
   },

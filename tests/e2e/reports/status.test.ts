@@ -29,7 +29,7 @@ scenario("status reports a missing lander, a pause or use by weave on its first 
     await text(agent),
     /^problem: no one is landing, and 1 ticket is waiting\n.*agentq land/,
   );
-  assert.match(await text(agent), /^0 +\w{12} +pending +[\d.]+s +- +- +\S.* Add a$/m);
+  assert.match(await text(agent), /^0 +\w{12} +waiting +[\d.]+s +- +- +a lander +\S.* Add a$/m);
   await runJson(agent, ["pause", "--reason", "release"]);
   assert.match(
     await text(agent),
@@ -130,17 +130,17 @@ scenario("estimates count batches and the running check; a silent lander gets no
     describeStatus(status, "", now).split("\n").filter((line) => /^[2-7] /.test(line))
       .map((line) => line.split(/ {2,}/).slice(2, 6).join(", "));
   assert.deepEqual(rows(NOW), [
-    "processing, 1m 30s, 20s, ~40s",
-    "processing, 1m 30s, 20s, ~40s",
+    "running, 1m 30s, 20s, ~40s",
+    "running, 1m 30s, 20s, ~40s",
     "cancelled, 1m 30s, -, -",
-    "pending, 1m 30s, -, ~1m 40s",
-    "pending, 1m 30s, -, ~1m 40s",
-    "pending, 1m 30s, -, ~2m 40s",
+    "waiting, 1m 30s, -, ~1m 40s",
+    "waiting, 1m 30s, -, ~1m 40s",
+    "waiting, 1m 30s, -, ~2m 40s",
   ]);
   assert.match(describeStatus(status, "", NOW), /^running: tickets 2 to 3 on m1 for 20s$/m);
   const later = describeStatus(status, "", NOW + 31_000);
   assert.match(later, /^problem: no one is landing.*\n +lander-1 has been silent for 31s/);
-  assert.doesNotMatch(later, /running:|~|processing|\x1b/);
+  assert.doesNotMatch(later, /running|~|\x1b/);
 });
 
 scenario("the live view fits any terminal and keeps the problem on it", async () => {
