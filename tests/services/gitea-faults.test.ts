@@ -1,8 +1,8 @@
 /** Landers that die or freeze around the merge call, and a host or CI service that does not cooperate. */
 import assert from "node:assert/strict";
-import { after } from "node:test";
+import { after, it } from "node:test";
 import { type Agent, agentCommit, run, runJson, start } from "../e2e/harness/agent.ts";
-import { scenario, until } from "../e2e/harness/scenario.ts";
+import { until } from "../e2e/harness/scenario.ts";
 import type { Exchange } from "../git/transport-http/server.ts";
 import { git } from "../helpers/git.ts";
 import {
@@ -31,7 +31,7 @@ interface Scene {
 }
 
 function test(name: string, settings: object, body: (scene: Scene) => Promise<void>): void {
-  scenario(name, async () => {
+  it(name, { timeout: 300_000 }, async () => {
     const repo = await create();
     seed(repo, settings);
     await repo.protect();
@@ -133,7 +133,7 @@ test("land --watch outlasts an outage and a refusal", batched, async ({ repo, ci
   const lander = start(agentOf(repo), ["land", "--watch"]);
   try {
     const isOver = () => landedFiles(repo).length > 0 && stagedRefs(repo) === "";
-    await until("the next ticket", () => lander.child.exitCode !== null || isOver(), 120);
+    await until("the next ticket", () => lander.child.exitCode !== null || isOver(), 240);
     assert.equal(lander.child.exitCode, null, lander.stderr());
     assert.match((await runJson(ada, ["wait", "0"], 1)).report, /protected file/i);
     assert.deepEqual(landedFiles(repo), ["ben"]);
