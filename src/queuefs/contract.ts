@@ -43,6 +43,11 @@ export interface NewMessage {
 
 export interface Message {
   readonly id: string;
+  readonly data: Uint8Array;
+}
+
+/** A message with methods that decode its payload. A backend need not provide them. */
+export interface ReadableMessage extends Message {
   readonly data: Buffer;
   /** The payload as UTF-8 text, without a byte order mark. @throws `payload-invalid` */
   text(): string;
@@ -57,6 +62,9 @@ export interface Delivery extends Message {
   /** How often this message came back (requeued or recovered) before this delivery. */
   readonly attempts: number;
 }
+
+/** A delivery as handlers and named queues present it, on any backend. */
+export type Job = ReadableMessage & Omit<Delivery, "data">;
 
 /**
  * Identifies the delivery to settle. This is normally its lease. A caller that has no lease, because another process
@@ -208,6 +216,8 @@ export interface QueueBackend {
   readonly kind: BackendKind;
   /** The backend's address for display. It never contains a password. */
   readonly label: string;
+  /** True if the backend honours `delayMs`. Otherwise a worker holds a failed message until its retry is due. */
+  readonly storesDelays?: boolean;
   /**
    * Returns a key for comparing backends that does not depend on how the address was written. A store or database that
    * is recreated at the same path gets a new identity. It never contains a password.

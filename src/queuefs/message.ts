@@ -1,7 +1,7 @@
 /** Builds the messages that backends return, so that payloads have one type everywhere. */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../errors.ts";
-import type { Message } from "./contract.ts";
+import type { Delivery, Job, ReadableMessage } from "./contract.ts";
 import { quoted } from "./names.ts";
 import { textOf } from "./payload.ts";
 
@@ -11,11 +11,19 @@ export function asBuffer(data: Uint8Array): Buffer {
 }
 
 /** Adds `text` and `json` to `fields`. They are not enumerable, so a message can still be sent to a thread. */
-export function toMessage<T extends { id: string; data: Uint8Array }>(fields: T): T & Message {
+export function toMessage<T extends { id: string; data: Uint8Array }>(
+  fields: T,
+): T & ReadableMessage {
   fields.data = asBuffer(fields.data);
   Object.defineProperty(fields, "text", { value: () => text(fields.id, fields.data) });
   Object.defineProperty(fields, "json", { value: () => json(fields.id, fields.data) });
-  return fields as T & Message;
+  return fields as T & ReadableMessage;
+}
+
+/** Makes a copy, because a program's own backend may freeze its deliveries, reuse them or give them getters. */
+export function toJob(delivery: Delivery): Job {
+  const { id, data, lease, attempts } = delivery;
+  return toMessage({ ...delivery, id, data, lease, attempts });
 }
 
 function text(id: string, data: Uint8Array): string {

@@ -6,10 +6,12 @@ import { waitComplete, type WaitOptions } from "./completion.ts";
 import type {
   Delivery,
   DequeueOptions,
+  Job,
   NewMessage,
   QueueBackend,
   QueueCounts,
 } from "./contract.ts";
+import { toJob } from "./message.ts";
 import { emptyMetrics, type WorkerMetrics } from "./metrics.ts";
 import { checkQueueName } from "./names.ts";
 import { workerOwner } from "./owner.ts";
@@ -22,11 +24,11 @@ import { AgentqError } from "../errors.ts";
 /** What may be enqueued: bytes, text, or any JSON value (stored as JSON text). */
 export type Data = Uint8Array | string | { readonly json: unknown };
 
-export interface NamedQueueOptions {
+export interface NamedQueueOptions<D extends Delivery = Delivery> {
   /** Called before each enqueue. It can reject the data by throwing, or return a replacement. */
   readonly onEnqueue?: (data: Data) => Data | Promise<Data>;
   /** Called for each message once `start` was called. */
-  readonly handler?: Handler;
+  readonly handler?: Handler<D>;
   readonly worker?: WorkerOptions;
 }
 
@@ -35,13 +37,13 @@ export interface NamedQueueStatus extends QueueCounts {
   readonly complete: boolean;
 }
 
-export interface NamedQueue {
+export interface NamedQueue<D extends Delivery = Delivery> {
   readonly backend: QueueBackend;
   readonly name: string;
   /** Enqueues a message and returns its id. Creates the queue if needed. */
   enqueue(data: Data, options?: Pick<NewMessage, "id" | "delayMs">): Promise<string>;
   /** Takes one message, or returns null. The caller must ack it, and renew the lease if it needs more time. */
-  dequeue(options?: Partial<DequeueOptions>): Promise<Delivery | null>;
+  dequeue(options?: Partial<DequeueOptions>): Promise<D | null>;
   /** Throws `stale-delivery` when the delivery is no longer current. */
   ack(delivery: Delivery): Promise<void>;
   getStatus(): Promise<NamedQueueStatus>;
@@ -75,8 +77,8 @@ export interface NamedQueue {
 export function namedQueue(
   backend: QueueBackend,
   name: string,
-  options: NamedQueueOptions = {},
-): NamedQueue {
+  options: NamedQueueOptions<Job> = {},
+): NamedQueue<Job> {
   checkArgument("backend", backend);
   checkQueueName(name);
   checkArgument("queueOptions", options);
@@ -94,6 +96,12 @@ export function namedQueue(
     name,
     enqueue: async (given, enqueueOptions = {}) => {
       checkArgument("enqueueOptions", enqueueOptions);
+      if (enqueueOptions.delayMs && !backend.storesDelays) {
+        throw new AgentqError("backend-unsupported", `${backend.label} cannot delay a message`, {
+          hint:
+            "Use the store, SQLite or Redis. If your own backend honours delayMs, set its storesDelays.",
+        });
+      }
       const data = toBytes(options.onEnqueue ? await options.onEnqueue(given) : given);
       await ensure();
       const [made] = await backend.enqueue(name, [{ ...enqueueOptions, data }]);
@@ -103,7 +111,7 @@ export function namedQueue(
       await ensure();
       const defaults = { owner, leaseMs: options.worker?.leaseMs ?? 30_000 };
       const [delivery] = await backend.dequeue(name, { ...defaults, ...dequeueOptions, count: 1 });
-      return delivery ?? null;
+      return delivery ? toJob(delivery) : null;
     },
     ack: (delivery) => ackOrThrow(backend, name, [delivery]),
     getStatus: async () => {

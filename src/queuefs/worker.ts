@@ -14,15 +14,16 @@
  * for each free handler. A step starts as soon as a job finishes, even if there is nothing to dequeue. Jobs that finish
  * during a step wait for the next one.
  *
- * While a message is running, its lease is renewed at each third of the lease's length. A worker
+ * While a message is held, its lease is renewed at each third of the lease's length. A worker
  * that is killed or stuck stops renewing, and other workers reclaim its messages. A failed ack is retried. If it keeps
  * failing, the message stays unacknowledged and its lease expires.
  */
 import { AgentqError } from "../errors.ts";
 import { systemClock } from "../platform/clock.ts";
 import { DEFAULT_BACKOFF } from "./backoff.ts";
-import type { QueueBackend } from "./contract.ts";
+import type { Job, QueueBackend } from "./contract.ts";
 import { createOutcomeBuffer } from "./worker/outcome-buffer.ts";
+import { toJob } from "./message.ts";
 import { emptyMetrics } from "./metrics.ts";
 import { checkQueueName } from "./names.ts";
 import { workerOwner } from "./owner.ts";
@@ -60,7 +61,7 @@ const MAX_ERROR_PAUSE_MS = 5000;
 export function startWorker(
   backend: QueueBackend,
   queue: string,
-  handler: Handler,
+  handler: Handler<Job>,
   options: WorkerOptions = {},
 ): Worker {
   checkArgument("backend", backend);
@@ -89,11 +90,13 @@ export function startWorker(
   const shortage = createShortage(MAX_ERROR_PAUSE_MS);
   let fatal: { error: unknown } | null = null;
   const jobs = createJobRunner({
-    handler,
+    handler: (delivery, context) => handler(toJob(delivery), context),
     maxAttempts,
     backoff,
     metrics,
     endings,
+    storesDelays: backend.storesDelays,
+    stopping: stopping.signal,
     tell,
     broken: (error) => {
       fatal ??= { error };

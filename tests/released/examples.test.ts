@@ -31,7 +31,7 @@ for (const [file, module] of Object.entries({ "mod.ts": agentq, "src/store/mod.t
   });
 }
 
-test("every example type-checks", (t) => {
+test("every example type-checks, and so does a program written for 0.2.0", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "agentq-examples-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const examples = sources.flatMap(({ file, text }) =>
@@ -42,6 +42,7 @@ test("every example type-checks", (t) => {
     })
   );
   assert.ok(examples.length >= withExample.size);
+  examples.push(join(import.meta.dirname, "own-backend.ts"));
   const project = { extends: join(root, "scripts/node20/tsconfig.json"), include: examples };
   writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(project));
   const tsc = spawnSync(join(root, "node_modules/.bin/tsc"), ["-p", directory], {

@@ -140,6 +140,7 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
   const identity = `memory ${randomUUID()}`;
   return withArgumentChecks({
     kind: "memory",
+    storesDelays: true,
     label: "memory:",
     identity: () => identity,
     create: async (name) => {

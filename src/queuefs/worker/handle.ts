@@ -2,6 +2,7 @@
  * Runs the handler for each message that a worker holds, then acks, retries or fails the message.
  */
 import { type AgentqError, isAgentqError } from "../../errors.ts";
+import { systemClock } from "../../platform/clock.ts";
 import { isShortage } from "../../platform/process/process.ts";
 import { type Backoff, backoffMs } from "../backoff.ts";
 import type { Delivery, Ending, LeaseReceipt } from "../contract.ts";
@@ -37,8 +38,10 @@ export interface JobRunnerOptions {
   readonly backoff: Backoff;
   readonly metrics: WorkerMetrics;
   readonly endings: OutcomeBuffer;
-  /** @deprecated Ignored, because the backend keeps the delays. */
-  readonly stopping?: AbortSignal;
+  /** Unless this is true, a failed message is held for its backoff and then requeued without a delay. */
+  readonly storesDelays?: boolean;
+  /** Aborted when the worker stops, which ends the backoff of held messages. */
+  readonly stopping: AbortSignal;
   readonly tell: (event: WorkerEvent) => void;
   /** Called when no message can be handled. The worker must stop with this error. */
   readonly broken: (error: AgentqError) => void;
@@ -61,6 +64,8 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
     backoff,
     metrics,
     endings,
+    storesDelays,
+    stopping,
     tell,
     broken,
     short,
@@ -103,10 +108,23 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
 
   const tryAgain = async (one: Held, reason: string, attempt: number) => {
     const afterMs = Math.min(backoffMs(attempt, backoff), MAX_DELAY_MS);
-    if (!await settle(one.delivery, { how: "requeue", delayMs: afterMs })) return;
-    metrics.requeue_count++;
     const capped = backoff.baseMs * 2 ** (attempt - 1) > Math.min(backoff.maxMs, MAX_DELAY_MS);
-    tell({ type: "requeued", id: one.delivery.id, reason, afterMs, ...(capped && { capped }) });
+    const event: WorkerEvent = {
+      type: "requeued",
+      id: one.delivery.id,
+      reason,
+      afterMs,
+      ...(capped && { capped }),
+    };
+    if (storesDelays) {
+      if (!await settle(one.delivery, { how: "requeue", delayMs: afterMs })) return;
+      metrics.requeue_count++;
+      return tell(event);
+    }
+    tell(event);
+    wake(); // A handler slot is now free.
+    await systemClock.sleep(afterMs, stopping).catch(() => {});
+    if (!one.lost && await settle(one.delivery, { how: "requeue" })) metrics.requeue_count++;
   };
 
   const work = async (one: Held) => {

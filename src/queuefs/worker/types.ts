@@ -11,7 +11,10 @@ import type { WorkerMetrics } from "../metrics.ts";
  *   resource shortage (EAGAIN, EMFILE, ENFILE, ENOMEM) or that the program is being written (ETXTBSY).
  * - `interrupted` means that the job never started.
  */
-export type Handler = (message: Delivery, context: HandlerContext) => Promise<void> | void;
+export type Handler<D extends Delivery = Delivery> = (
+  message: D,
+  context: HandlerContext,
+) => Promise<void> | void;
 
 export interface HandlerContext {
   /** Aborted when the message is no longer this worker's, or the worker must stop now. */
@@ -47,7 +50,7 @@ export interface WorkerOptions {
   readonly concurrency?: number;
   /** The number of attempts after which a message goes to the dead letters. Defaults to 5. */
   readonly maxAttempts?: number;
-  /** The delay before a retry, which the backend stores. Defaults to 200 ms, doubling up to 30 s. */
+  /** The delay before a retry. Defaults to 200 ms, doubling up to 30 s. */
   readonly backoff?: Backoff;
   /** The length of a lease in milliseconds. Defaults to 30,000. */
   readonly leaseMs?: number;

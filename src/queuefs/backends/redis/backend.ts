@@ -104,6 +104,7 @@ export async function redisBackend(address: RedisAddress): Promise<QueueBackend>
 
   const backend: QueueBackend = {
     kind: "redis",
+    storesDelays: true,
     label: address.label,
     identity: () => identityOf(address),
     create: async (queue) => {

@@ -40,6 +40,7 @@ export function sqliteBackend(
 
   return withArgumentChecks({
     kind: "sqlite",
+    storesDelays: true,
     label: db.label,
     identity: () => `sqlite ${db.id} ${realPlace(path)}`,
     create: async (queue) =>

@@ -64,6 +64,7 @@ export async function storeBackend(
 
   return withArgumentChecks({
     kind: "store",
+    storesDelays: true,
     label: `store:${root}`,
     identity: () => `store ${store.storeId} ${realPlace(store.root)}`,
     create: async (queue) => await store.createQueue(checkQueueName(queue)),
