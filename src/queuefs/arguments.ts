@@ -2,7 +2,6 @@
 import * as z from "zod/mini";
 import { AgentqError } from "../errors.ts";
 import type { QueueBackend } from "./contract.ts";
-import { quoted } from "./names.ts";
 
 /** The longest delay: ten years. A longer one is probably a timestamp that was passed by mistake. */
 export const MAX_DELAY_MS = 3650 * 86_400_000;
@@ -20,6 +19,7 @@ const atLeast = (least: number) =>
   );
 const DELAY = "must be a number of milliseconds between 0 and ten years";
 const delayMs = z.optional(z.number(DELAY).check(z.gte(0, DELAY), z.lte(MAX_DELAY_MS, DELAY)));
+const delay = z.optional(z.never("is not an option; use delayMs"));
 const LEASE = "must be a number of milliseconds";
 const leaseMs = z.number(LEASE).check(z.gte(0, LEASE));
 const receipt = z.union(
@@ -47,7 +47,7 @@ const SCHEMAS = {
     z.object({
       data: z.instanceof(Uint8Array, { error: "must be a Uint8Array" }),
       delayMs,
-      delay: z.optional(z.never("is not an option; use delayMs")),
+      delay,
     }, OBJECT),
     ARRAY,
   ),
@@ -59,10 +59,7 @@ const SCHEMAS = {
     }, OBJECT),
     ARRAY,
   ),
-  enqueueOptions: z.strictObject(
-    { id: z.optional(z.unknown()), delayMs },
-    "can only have id and delayMs",
-  ),
+  enqueueOptions: z.object({ delayMs, delay }, OBJECT),
   dequeueOptions: z.object({ owner: string, leaseMs, count: z.optional(atLeast(0)) }, OBJECT),
   requeueOptions: z.object({ counted: z.optional(z.unknown()), delayMs }, OBJECT).check(
     z.refine(
@@ -85,8 +82,7 @@ const SCHEMAS = {
 export function checkArgument<T>(name: keyof typeof SCHEMAS, value: T): T {
   const issue = SCHEMAS[name].safeParse(value).error?.issues[0];
   if (issue === undefined) return value;
-  const extra = issue.code === "unrecognized_keys" ? `, not ${quoted(issue.keys[0]!)}` : "";
-  throw new AgentqError("usage", `${[name, ...issue.path].join(".")} ${issue.message}${extra}`, {
+  throw new AgentqError("usage", `${[name, ...issue.path].join(".")} ${issue.message}`, {
     hint: value instanceof Promise
       ? "The argument is a promise. Await it first."
       : 'See "Use queues from a program" in docs/queues.md.',

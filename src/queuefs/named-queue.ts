@@ -95,8 +95,8 @@ export function namedQueue(
     backend,
     name,
     enqueue: async (given, enqueueOptions = {}) => {
-      checkArgument("enqueueOptions", enqueueOptions);
-      if (enqueueOptions.delayMs && !backend.storesDelays) {
+      const { id, delayMs } = checkArgument("enqueueOptions", enqueueOptions);
+      if (delayMs && !backend.storesDelays) {
         throw new AgentqError("backend-unsupported", `${backend.label} cannot delay a message`, {
           hint:
             "Use the store, SQLite or Redis. If your own backend honours delayMs, set its storesDelays.",
@@ -104,7 +104,11 @@ export function namedQueue(
       }
       const data = toBytes(options.onEnqueue ? await options.onEnqueue(given) : given);
       await ensure();
-      const [made] = await backend.enqueue(name, [{ ...enqueueOptions, data }]);
+      const [made] = await backend.enqueue(name, [{
+        ...(id !== undefined && { id }),
+        ...(delayMs && { delayMs }),
+        data,
+      }]);
       return made!;
     },
     dequeue: async (dequeueOptions = {}) => {

@@ -44,3 +44,8 @@ test("a delay that the backend would ignore is refused", async () => {
   await assert.rejects(jobs.enqueue("later", { delayMs: 1000 }), { code: "backend-unsupported" });
   assert.equal((await jobs.getStatus()).unacked, 0);
 });
+
+test("a record with an id can serve as the options of enqueue", async () => {
+  const record = { id: "a", image: "a.png" };
+  assert.equal(await namedQueue(await ownBackend(), "q").enqueue({ json: record }, record), "a");
+});
