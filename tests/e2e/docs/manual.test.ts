@@ -61,7 +61,7 @@ test("the README's set-up commands are the ones that CI runs", () => {
   const { scripts } = JSON.parse(read("package.json"));
   assert.equal(scripts.build, "./compile.sh");
   assert.ok(existsSync(join(ROOT, scripts.test.split(" ")[1])));
-  assert.deepEqual(suite.split(" && "), read(".ci/run").match(/^npm \w+/gm));
+  assert.deepEqual(suite.split(" && "), read(".ci/run").match(/(?<=^|^stage )npm \w+/gm));
 });
 
 const withoutCodeBlocks = (page) => read(page).replace(/^```[^]*?^```$/gm, "");
