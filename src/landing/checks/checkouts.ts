@@ -194,7 +194,7 @@ function isPrivate(path: string): boolean {
 /** procfs and sysfs, by statfs type: access(2) lets root write there, but nothing can be created. */
 const PSEUDO = new Set([0x9fa0, 0x62656572]);
 
-function isWritable(directory: string): boolean {
+export function isWritable(directory: string): boolean {
   try {
     fs.accessSync(`${directory}/.`, fs.constants.W_OK | fs.constants.X_OK);
     return fs.statSync(directory).isDirectory() && !PSEUDO.has(fs.statfsSync(directory).type);

@@ -31,6 +31,7 @@ import {
   worktreesOf,
 } from "../checks/checkouts.ts";
 import { environmentWarnings } from "../checks/environment-warnings.ts";
+import { homeCacheWarnings } from "../checks/home-caches.ts";
 import { secretsIn } from "../checks/published-secrets.ts";
 import { forgetSetup } from "../runs/checkout-state.ts";
 import type { Job } from "../runs/execute.ts";
@@ -186,6 +187,7 @@ export function createPreparer(
       const caveats = [...caveatsOf(checkout), ...where.isExposed ? [exposedWarning(where)] : []];
       caveats.forEach(warnOnce);
       environmentWarnings(place ? place.clone : repository).forEach(warnOnce);
+      homeCacheWarnings(path).forEach(warnOnce);
       if (checkout.outsideSparse > 0) warnOnce(SPARSE_WARNING);
       const emulation = { repository, place, url: origin.url, commit, base, tags, shallow };
       attachCheckRepository(path, gitDir, emulateClone(gitDir, emulation));

@@ -117,3 +117,27 @@ scenario("an origin that accepts only branches gets a hint that works", async ()
   assert.match(stderr, /--namespace refs\/heads\/agentq/);
   await runJson(agent, ["submit", "--namespace", "refs/heads/agentq"]);
 });
+
+scenario("a read-only package cache gets a warning whose advice lands the ticket", async () => {
+  const { agent, tmp, sandbox, pass } = setUp();
+  pass();
+  const verify = [{ run: 'mkdir -p "${npm_config_cache:-$HOME/.npm}/$$"' }];
+  const config = JSON.stringify({ verify, method: "squash", parallel: 4, batch: 8 });
+  agentCommit(agent, { "package.json": "{}", "agentq.json": config });
+  const outside = await run(agent, ["submit"]);
+  assert.match(outside.stdout, /landed/);
+  assert.doesNotMatch(outside.stderr, /cannot write/);
+  await runJson(agent, ["sync"]);
+  agentCommit(agent, { added: "2\n" });
+  const warnings = [];
+  await until("the check to fail", async () => {
+    const result = await run(agent, ["submit", "--wait-timeout", "3"], sandbox());
+    warnings.push(result.stderr);
+    return result.stdout.includes("even without the ticket");
+  });
+  assert.match(warnings.join(), /cannot write to \S+\.npm.*set npm_config_cache/);
+  const wrapper = [...sandbox().wrapper, "--setenv", "npm_config_cache", join(tmp, "npm")];
+  const result = await run(agent, ["submit", "--wait-timeout", "30"], { wrapper });
+  assert.match(result.stdout, /ticket 1: landed/);
+  assert.doesNotMatch(result.stderr, /cannot write/);
+});
