@@ -67,6 +67,8 @@ export async function mcp({ dir, clone, env }: Place): Promise<Caller> {
   await client.connect(new StdioClientTransport({ command: binary(), args, cwd: clone, env }));
   async function call(name: string, input: object) {
     const result = await client.callTool({ name, arguments: { ...input, repo: dir } });
+    // The call ended before there was a ticket, and its hint says to repeat it.
+    if (result.structuredContent.error?.code === "wait-timeout") return call(name, input);
     const { text } = result.content[0];
     assert.ok(!result.isError, text);
     assert.equal(result.structuredContent.repo, dir);
