@@ -80,7 +80,8 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
   const { span, fresh, isUncontested } = choice;
   const start: Action = { do: "start", span, fresh };
   if (mode !== "shared") return withLock(view, [start]) ?? waitForLock(view);
-  const actions: Action[] = isUncontested
+  // Among neighbours, the job slot settles who runs it, which is cheaper than a race for the claim.
+  const actions: Action[] = isUncontested || machine.hasNeighbours
     ? [start]
     : [{ ...news(view, work), claim: span.subject }, start];
   // A run in this process may kill it, and only the lock counts such deaths.
@@ -113,9 +114,10 @@ function choose(view: View, work: Work, plan: Plan, { retry }: Front): Choice | 
 }
 
 /** What the lanes lack. A run of another process in this state directory is first left to that process. */
-function news({ now }: View, work: Work): Action & { do: "post" } {
+function news({ now, ttl }: View, work: Work): Action & { do: "post" } {
   const isDue = ({ id, at, startedAt, verdict }: Fact) =>
-    work.attended.includes(id) || now - (verdict ? at : startedAt) >= work.graceMs;
+    work.attended.includes(id) ||
+    (verdict ? now - at >= work.graceMs * 2 : now - startedAt >= ttl / 4);
   const add = work.unposted.filter((fact) =>
     isDue(fact) && (isRunning(fact) ? !work.isClaimImplied : work.train.facts.includes(fact))
   );

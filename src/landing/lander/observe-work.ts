@@ -114,6 +114,7 @@ export async function observeWork(
       finished.length === 0 && quietMs < ttl / 3,
     machine: {
       ...{ name: runner.machine, jobs: runner.jobs, detached: runner.detached },
+      hasNeighbours: local.hasNeighbours(),
       hasFreeSlot: runner.hasFreeSlot(),
       defers: clock.monotonic() < session.deferUntil,
       cannotPublish: lock.state === "taken"

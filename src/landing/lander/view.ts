@@ -79,6 +79,8 @@ export interface Work extends Known {
     readonly name: string;
     readonly jobs: number;
     readonly hasFreeSlot: boolean;
+    /** Other processes compete for the same slots. */
+    readonly hasNeighbours: boolean;
     readonly detached: boolean;
     /** Its runs have been dying or failing, so other machines go first. */
     readonly defers: boolean;

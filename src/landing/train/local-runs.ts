@@ -6,6 +6,8 @@ import type { CheckProvider } from "../workspace/hosted.ts";
 export interface LocalRuns extends CheckProvider<RunRequest, LocalRun> {
   /** Whether this process started the run. */
   hasStarted(id: string): boolean;
+  /** Whether another process has been seen to run checks in this state directory. */
+  hasNeighbours(): boolean;
   /** Whether any process has started, finished or forgotten a run since the last `poll`. */
   hasChanged(): boolean;
   /** Resolves when a run that the last `poll` saw in progress ends, or when `signal` aborts. */
@@ -16,12 +18,14 @@ export interface LocalRuns extends CheckProvider<RunRequest, LocalRun> {
 
 export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {
   const started = new Set<string>();
+  let hasNeighbours = false;
   let listed: LocalRun[] = [];
   let unstarted: LocalRun[] = [];
   const summary = (runs: readonly LocalRun[]) =>
     runs.map(({ id, outcome }) => [id, outcome?.kind]).join();
   return {
     hasStarted: (id) => started.has(id),
+    hasNeighbours: () => hasNeighbours,
     hasChanged: () => summary([...runner.list(), ...unstarted]) !== summary(listed),
     clearErrors: () => unstarted = [],
     untilEnd: (signal) =>
@@ -29,6 +33,7 @@ export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {
     async poll() {
       listed = [...runner.list(), ...unstarted];
       for (const id of started) if (!listed.some((run) => run.id === id)) started.delete(id);
+      hasNeighbours ||= listed.some(({ id, outcome }) => outcome === null && !started.has(id));
       return listed;
     },
     async start(request, signal) {

@@ -47,7 +47,7 @@ export function stageOf(
   if (isAnnounced(control, ticket)) return is("announced", "the host to move the branch");
   if (control.cancelled.includes(ticket)) return is("cancelled", turn);
   if (control.paused && !(isUrgent && control.paused.allowUrgent)) {
-    return is("blocked", "agentq resume");
+    return is("blocked", isUrgent ? "agentq pause --allow-urgent, or resume" : "agentq resume");
   }
   const own = runs.filter(({ first, last }) => first <= ticket && ticket <= last)
     .sort((a, b) => b.startedAt - a.startedAt);

@@ -44,7 +44,14 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   }
   const report = found.failure.local?.report ?? "";
   const why = whyUnfit(found, report);
-  if (!isOver) return { state: "waiting", why };
+  if (!isOver) {
+    return {
+      state: "waiting",
+      why: `${why}. To see its output here, run agentq try --candidate ${
+        car.ticket.message.candidate.slice(0, 12)
+      }`,
+    };
+  }
   const hint =
     "Install what the check needs on a lander, or run agentq land on a machine that has it. Then submit again.";
   const message = `${why}, and no other machine has run the checks\n${report}`;

@@ -242,7 +242,10 @@ scenario("offline submissions for two branches each keep their own branch and fl
   assert.deepEqual(rel.tickets.map((one: { candidate: string }) => one.candidate), [candidate]);
   assert.equal((await runJson(agent, ["status"])).unacked, 0);
   assert.equal((await runJson(agent, ["flush"])).delivered.length, 1);
-  assert.equal((await runJson(agent, ["wait", "0"], 1)).reason, "verify command failed");
+  assert.equal(
+    (await runJson(agent, ["wait", "0", "--branch", "main"], 1)).reason,
+    "verify command failed",
+  );
 });
 
 scenario("submit --offline adds no record for a commit that has a ticket", async () => {
