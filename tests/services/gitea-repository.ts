@@ -2,6 +2,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import http from "node:http";
 import { join } from "node:path";
+import { until } from "../e2e/harness/scenario.ts";
 import { type Exchange, serveGit } from "../git/transport-http/server.ts";
 import { tempDir } from "../helpers/git.ts";
 import { type HostedRepository, jobUrl, type Pull } from "../hosts/hosted-repository.ts";
@@ -63,6 +64,11 @@ export function giteaRepositories(gitea: Gitea): () => Promise<GiteaRepository> 
       api,
       forward,
       async protect({ approvals = 0, exempt = false } = {}) {
+        // Gitea handles the first push in the background, and an empty repository has no pull requests.
+        await until(
+          "the first push",
+          async () => !(await api("GET", "") as { empty: boolean }).empty,
+        );
         await api("POST", "/branch_protections", {
           rule_name: "main",
           enable_push: true,
