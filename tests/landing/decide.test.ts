@@ -66,7 +66,15 @@ function viewOf(view, { places = [place(0)], facts = [], others = [], machine, .
     work: {
       config: { ...DEFAULT_CONFIG, batch: 8, parallel: work.mode ? 4 : 1 },
       ...{ mode: "serial", train: { places, facts }, facts: [...facts, ...others], trouble: null },
-      ...{ staged: [], unposted: [], abandoned: [], attended: [], quietMs: 0, graceMs: 3000 },
+      ...{
+        staged: [],
+        unposted: [],
+        abandoned: [],
+        attended: [],
+        runsBeyond: 0,
+        quietMs: 0,
+        graceMs: 3000,
+      },
       runs: local.map((one) => ({ ...one, outcome: null })),
       machine: {
         name: "here",

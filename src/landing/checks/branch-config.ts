@@ -135,6 +135,9 @@ export function branchConfigAt(objects: ObjectReader, tip: Oid | null): BranchCo
   return readBranchConfig(objects, parseCommit(objects.read(tip).data, tip).tree);
 }
 
+/** A lander asks for the same file several times for each ticket. */
+let lastRead: { readonly oid: Oid; readonly config: BranchConfig } | null = null;
+
 /**
  * The configuration in a tree.
  * @throws `pins-invalid`: nothing lands on a branch whose checks cannot be read
@@ -143,11 +146,13 @@ export function readBranchConfig(objects: ObjectReader, tree: Oid): BranchConfig
   const entry = branchConfigEntry(objects, tree);
   if (entry === null) return DEFAULT_CONFIG;
   if (!entry.file) throw invalid("is not a file");
+  if (lastRead?.oid === entry.oid) return lastRead.config;
   const { size } = objects.stat(entry.oid);
   if (size > MAX_CONFIG_BYTES) {
     throw invalid(`has ${size} bytes; the limit is ${MAX_CONFIG_BYTES}`);
   }
-  return parseBranchConfig(objects.read(entry.oid).data);
+  lastRead = { oid: entry.oid, config: parseBranchConfig(objects.read(entry.oid).data) };
+  return lastRead.config;
 }
 
 /** Parses the content of an `agentq.json`. @throws `pins-invalid` */

@@ -20,14 +20,18 @@ export interface Front {
 /** A machine that defers waits this many grace periods for another one to take a run. */
 const DEFER_PERIODS = 4;
 
-export function planOf({ snapshot }: View, { train, config, mode, runs, machine }: Work): Plan {
+export function planOf(
+  { snapshot }: View,
+  { train, config, mode, runs, runsBeyond, machine }: Work,
+): Plan {
   // A batch that could not be run is halved, until the ticket that causes it is alone.
   const halves = obstaclesIn(runs, machine.name)
     .filter(({ subject }) => waitingCars(train).some(({ target }) => target === subject.target))
     .map(({ subject: { first, last } }) => Math.max(1, (last - first + 1) >> 1));
   return planRuns(train, {
     machine: machine.name,
-    parallel: config.parallel,
+    // The runs beyond may be obsolete, so they never keep the front from running.
+    parallel: Math.max(1, config.parallel - runsBeyond),
     batch: Math.min(config.batch, snapshot.done?.message.agentq?.batch || Infinity, ...halves),
     isHosted: mode === "hosted",
   });

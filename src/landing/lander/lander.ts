@@ -168,9 +168,8 @@ async function sleep(
     tools?.workspace.closeFiles?.();
     await seat.releaseAgain(snapshot);
   }
-  const least = isCalm && adaptivePoll && queue.chains.isRemote()
-    ? CALM_MS * (0.8 + clock.random() * 0.4)
-    : 0;
+  const calm = queue.chains.isRemote() ? CALM_MS : poll;
+  const least = isCalm && adaptivePoll ? calm * (0.8 + clock.random() * 0.4) : 0;
   const ms = Math.min(Math.max(usual, least), atMostMs, seat.held() ? HOLDER_MS : Infinity);
   if (!hasNews) {
     await whileValid(

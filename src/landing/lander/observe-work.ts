@@ -64,9 +64,14 @@ export async function observeWork(
   const facts = known.facts.filter((fact) => !isOverdue(fact));
 
   let trouble = first ? isFatal(first, view, known.facts) : null;
+  // A waiter merges no further than the runs that it could start or stop.
+  const reach = isShared && !isUrgent && lock.state !== "ours" && own !== undefined
+    ? Math.max(own + config.batch, ...runs.map(({ subject }) => subject.last))
+    : Infinity;
+  const near = tickets.filter((ticket) => numberOf(ticket) <= reach);
   const built = trouble
     ? undefined
-    : await buildTrain(session, view, { config, tickets, facts, usesHost }, signal)
+    : await buildTrain(session, view, { config, tickets: near, facts, usesHost }, signal)
       .catch((error) => {
         throwIfAborted(signal);
         if (!first || error instanceof HostError) {
@@ -103,6 +108,7 @@ export async function observeWork(
     ...isShared
       ? { unposted: known.unposted, abandoned: known.abandoned }
       : { unposted: [], abandoned: [] },
+    runsBeyond: facts.filter((fact) => isRunning(fact) && fact.subject.last > reach).length,
     mode: isHosted ? "hosted" : isShared ? "shared" : "serial",
     attended: facts.filter((fact) =>
       fact.local && (local.hasStarted(fact.id) ||

@@ -58,6 +58,8 @@ export interface Work extends Known {
   /** `shared`: any machine runs checks. Otherwise only the lock holder does, and it talks to the host. */
   readonly mode: "serial" | "shared" | "hosted";
   readonly train: Train;
+  /** How many runs are in progress for tickets that this process has not merged. */
+  readonly runsBeyond: number;
   readonly isUrgent: boolean;
   /** Why the first ticket could not be merged, or has to be given up (`isFinal`). */
   readonly trouble: {
