@@ -5,7 +5,6 @@ import { isAgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { directoryId } from "../../platform/fs/mount.ts";
 import { hash } from "../../platform/hash.ts";
-import { expectMuchWork } from "../../platform/jit.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Queue } from "../chain/snapshot.ts";
 import type { DutyOptions } from "../lander/lander-options.ts";
@@ -64,7 +63,6 @@ async function openWorkspace(
   options: LanderOptions,
   session: LandingSession,
 ): Promise<Workspace> {
-  expectMuchWork();
   const { createCloneWorkspace } = await import("../workspace/clone-workspace.ts");
   const decoder = new TextDecoder();
   const shallow = await session.origin.shallow?.(context.signal);
