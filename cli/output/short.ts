@@ -73,7 +73,6 @@ export function fold(messages: readonly string[], room: number): string[] {
  * @param more how to see the rest
  */
 export function excerpt(report: string, room: number, more: string): string[] {
-  // deno-lint-ignore no-control-regex -- hooks and older landers leave colour codes in
   const lines = report === "" ? [] : report.replace(/\x1b\[[\d;]*m/g, "").split("\n");
   if (room === Infinity) return lines;
   if (lines.length <= room) return lines.map(clip);

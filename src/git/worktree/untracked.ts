@@ -13,7 +13,7 @@ import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
  * Lists the paths (byte strings) that are neither tracked nor ignored, in no particular order. A nested repository is
  * listed as its directory.
  * @param allExist every entry is known to be on disk, so a directory with that many files has no others
- * @param onDenied is told of each directory that may not be listed
+ * @param onDenied receives each directory that may not be listed
  */
 export function untrackedPaths(
   repository: Repository,

@@ -13,7 +13,7 @@ import { throwIfAborted } from "../../platform/clock.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { decide } from "./decide.ts";
 import { observe } from "./observe.ts";
-import { pollRuns } from "./observe-work.ts";
+import { pollRuns } from "./observe-runs.ts";
 import { type Next, perform, post } from "./perform.ts";
 import * as polling from "./polling.ts";
 import { describeTurn } from "./progress.ts";

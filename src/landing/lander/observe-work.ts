@@ -1,24 +1,18 @@
-/** Observes the waiting tickets: their order, their merges, and the runs that cover them. */
+/** Observes the waiting tickets: their merges, and the runs that cover them. */
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { hasResult, newestResult, overtakes } from "../chain/early.ts";
-import { isBehindGap } from "../chain/messages.ts";
-import { ticketsFrom } from "../chain/read-ahead.ts";
+import { hasResult, newestResult } from "../chain/early.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
-import type { Control } from "../lease/control.ts";
-import type { LocalRun } from "../runs/types.ts";
 import { covers, type Fact, isRunning } from "../train/facts.ts";
-import { landingOrder } from "../train/order.ts";
 import { isOpen, type Train } from "../train/train.ts";
 import { countMove, describeMove, movedTooOften } from "./base-moved.ts";
-import { MAX_BEHIND } from "./rejected.ts";
 import { openHost, openTools, type Session } from "./session.ts";
 import type { View, Work } from "./view.ts";
+import { pollRuns } from "./observe-runs.ts";
+import { nextTickets } from "./observe-tickets.ts";
 
-/** The longest train, whatever `parallel` and `batch` are, and how many of the newest tickets can be urgent. */
-const MAX_TICKETS = 128;
 /** How many landers in a row may die on one ticket. Without a limit it could take down every machine in turn. */
 export const MAX_DEATHS = 8;
 /** See `Work.graceMs`. */
@@ -128,94 +122,6 @@ export async function observeWork(
         : await workspace.cannotPublish?.(signed, signal) ?? null,
     },
   };
-}
-
-/** This machine's runs. It forgets those that have served their purpose. */
-export async function pollRuns(
-  session: Session,
-  snapshot: Snapshot,
-  signal: AbortSignal,
-): Promise<LocalRun[]> {
-  const { local } = await openTools(session);
-  const { clock, ttl } = session.options;
-  const runs = await local.poll(signal);
-  const waits = ({ subject }: LocalRun) => !hasResult(snapshot, subject.last);
-  const isUnexplained = runs.some((run) =>
-    waits(run) && run.outcome?.kind === "verdict" && run.outcome.failed
-  );
-  const failedCheck = ({ outcome }: LocalRun) =>
-    outcome?.kind === "verdict" && outcome.failed?.check;
-  /** If a control fails too, the machine's earlier failures say nothing about the tickets behind. */
-  const isDiscredited = (run: LocalRun) =>
-    failedCheck(run) &&
-    runs.some((control) =>
-      control.subject.control && control.subject.last < run.subject.last &&
-      control.machine === run.machine &&
-      control.startedAt >= run.startedAt && failedCheck(control) === failedCheck(run)
-    );
-  const kept = runs.filter((run) => {
-    const { outcome, startedAt } = run;
-    // A pass shows that this machine was healthy, even once its tickets have landed.
-    if (!waits(run)) return isUnexplained && outcome?.kind === "verdict" && !outcome.failed;
-    if (isDiscredited(run)) return false;
-    return outcome?.kind !== "left" || startedAt >= Math.max(session.createdAt, clock.wall() - ttl);
-  });
-  await Promise.all(
-    runs.filter((run) => !kept.includes(run)).map((run) => local.cancel(run, signal)),
-  );
-  return kept;
-}
-
-/**
- * The urgent tickets that may go first. One waits for its number if the origin keeps rejecting it, or if this
- * machine may not run it and no other has landed it within a ttl.
- */
-export async function urgentTickets(
-  session: Session,
-  snapshot: Snapshot,
-  { cancelled, refusals }: Control,
-  signal: AbortSignal,
-): Promise<TicketEntry[]> {
-  const from = snapshot.next + Math.max(0, snapshot.unacked - MAX_TICKETS);
-  const newest = await ticketsFrom(session.queue, snapshot, from, MAX_TICKETS, signal)
-    .catch((error) => isBehindGap(error) ? [] : Promise.reject(error));
-  const urgent = newest.filter(({ message: { ticket, agentq } }) =>
-    agentq?.urgent && !hasResult(snapshot, ticket) && !cancelled.includes(ticket) &&
-    !(refusals?.ticket === ticket && refusals.count >= session.options.attempts)
-  );
-  if (urgent.length === 0) return [];
-  const { workspace, board } = await openTools(session);
-  if (!(await workspace.config(snapshot.tip, signal)).stopsOldLanders) return [];
-  const isLeft = await Promise.all(
-    urgent.map(async (ticket) =>
-      board.age(ticket.message.agentq!.submittedAt) >= session.options.ttl &&
-      (await workspace.admit(ticket, snapshot.tip, signal))?.verdict === "left"
-    ),
-  );
-  return urgent.filter((_, i) => !isLeft[i]);
-}
-
-async function nextTickets(
-  session: Session,
-  { snapshot, control, rejected, end }: View,
-  config: BranchConfig,
-  signal: AbortSignal,
-): Promise<ReturnType<typeof landingOrder>> {
-  const { next } = snapshot;
-  const wanted = end ? Infinity : (session.options.max ?? Infinity) - session.results;
-  const length = rejected.size > 0
-    ? 1 + MAX_BEHIND + (snapshot.early?.length ?? 0) + control.cancelled.length
-    : next <= session.tenure.singlyUntil || control.refusals?.ticket === next
-    ? 1
-    : Math.min(config.parallel * config.batch, MAX_TICKETS, wanted);
-  const mayOvertake = config.stopsOldLanders && rejected.size === 0 &&
-    !control.announced?.some(({ byHost }) => byHost);
-  return landingOrder({
-    oldest: await ticketsFrom(session.queue, snapshot, next, length, signal),
-    urgent: mayOvertake ? await urgentTickets(session, snapshot, control, signal) : [],
-    overtakes: overtakes(snapshot).length,
-    urgentOnly: control.paused !== null && !end,
-  });
 }
 
 /** Carries an error of the branch's host past the handling of errors that a ticket may have caused. */

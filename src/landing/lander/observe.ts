@@ -8,7 +8,8 @@ import { unfinishedPublication } from "../lease/branch-state.ts";
 import { type Control, readControl } from "../lease/control.ts";
 import type { Stop } from "./lander-options.ts";
 import { observeBranch } from "./observe-branch.ts";
-import { lanesOf, observeWork, urgentTickets } from "./observe-work.ts";
+import { urgentTickets } from "./observe-tickets.ts";
+import { lanesOf, observeWork } from "./observe-work.ts";
 import { openTools, type Session } from "./session.ts";
 import type { View } from "./view.ts";
 

@@ -30,7 +30,7 @@ import { commit } from "./commit.ts";
 
 export interface RegenerateOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Is told of each command before it runs. */
+  /** Receives each command before it runs. */
   readonly onNote?: ((text: string) => void) | undefined;
 }
 

@@ -1,0 +1,67 @@
+/** Reads the tickets of the next train. */
+import type { TicketEntry } from "../chain/chain.ts";
+import { hasResult, overtakes } from "../chain/early.ts";
+import { isBehindGap } from "../chain/messages.ts";
+import { ticketsFrom } from "../chain/read-ahead.ts";
+import type { Snapshot } from "../chain/snapshot.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import type { Control } from "../lease/control.ts";
+import { landingOrder } from "../train/order.ts";
+import { MAX_BEHIND } from "./rejected.ts";
+import { openTools, type Session } from "./session.ts";
+import type { View } from "./view.ts";
+
+/** The longest train, whatever `parallel` and `batch` are, and how many of the newest tickets can be urgent. */
+const MAX_TICKETS = 128;
+
+/**
+ * The urgent tickets that may go first. One waits for its number if the origin keeps rejecting it, or if this
+ * machine may not run it and no other has landed it within a ttl.
+ */
+export async function urgentTickets(
+  session: Session,
+  snapshot: Snapshot,
+  { cancelled, refusals }: Control,
+  signal: AbortSignal,
+): Promise<TicketEntry[]> {
+  const from = snapshot.next + Math.max(0, snapshot.unacked - MAX_TICKETS);
+  const newest = await ticketsFrom(session.queue, snapshot, from, MAX_TICKETS, signal)
+    .catch((error) => isBehindGap(error) ? [] : Promise.reject(error));
+  const urgent = newest.filter(({ message: { ticket, agentq } }) =>
+    agentq?.urgent && !hasResult(snapshot, ticket) && !cancelled.includes(ticket) &&
+    !(refusals?.ticket === ticket && refusals.count >= session.options.attempts)
+  );
+  if (urgent.length === 0) return [];
+  const { workspace, board } = await openTools(session);
+  if (!(await workspace.config(snapshot.tip, signal)).stopsOldLanders) return [];
+  const isLeft = await Promise.all(
+    urgent.map(async (ticket) =>
+      board.age(ticket.message.agentq!.submittedAt) >= session.options.ttl &&
+      (await workspace.admit(ticket, snapshot.tip, signal))?.verdict === "left"
+    ),
+  );
+  return urgent.filter((_, i) => !isLeft[i]);
+}
+
+export async function nextTickets(
+  session: Session,
+  { snapshot, control, rejected, end }: View,
+  config: BranchConfig,
+  signal: AbortSignal,
+): Promise<ReturnType<typeof landingOrder>> {
+  const { next } = snapshot;
+  const wanted = end ? Infinity : (session.options.max ?? Infinity) - session.results;
+  const length = rejected.size > 0
+    ? 1 + MAX_BEHIND + (snapshot.early?.length ?? 0) + control.cancelled.length
+    : next <= session.tenure.singlyUntil || control.refusals?.ticket === next
+    ? 1
+    : Math.min(config.parallel * config.batch, MAX_TICKETS, wanted);
+  const mayOvertake = config.stopsOldLanders && rejected.size === 0 &&
+    !control.announced?.some(({ byHost }) => byHost);
+  return landingOrder({
+    oldest: await ticketsFrom(session.queue, snapshot, next, length, signal),
+    urgent: mayOvertake ? await urgentTickets(session, snapshot, control, signal) : [],
+    overtakes: overtakes(snapshot).length,
+    urgentOnly: control.paused !== null && !end,
+  });
+}
