@@ -170,6 +170,27 @@ export function hostContract(host: string, create: () => Promise<HostedRepositor
     assert.deepEqual(await states(repo), ["open"]);
   });
 
+  test(
+    "a failed pull request gets its head back without approval",
+    reviewed,
+    async (bench, repo) => {
+      bench.change("Outside", "main");
+      const staging = await bench.staging("Work", "topic");
+      const hosted = await bench.holder();
+      await repo.review(staging.pr, true);
+      await hosted.checks.start(staging, signal);
+      await repo.review(staging.pr, false);
+      await repo.report(staging.commit, "failure");
+      const [run] = await bench.poll(hosted);
+      assert.equal(run.state, "failed");
+      await hosted.checks.cancel(run, signal);
+      assert.deepEqual([git(repo.dir, "rev-parse", "topic"), stagedRefs(repo)], [
+        staging.candidate,
+        "",
+      ]);
+    },
+  );
+
   const exempt = { approvals: 1, exempt: true };
   test("an exempt account needs no review, and doctor warns of it", exempt, async (bench, repo) => {
     const [hosted, staging] = [await bench.holder(), await bench.staging("Work")];

@@ -81,9 +81,9 @@ export function createRuns(
     return false;
   }
 
-  async function remove(staged: StageRef, signal: AbortSignal): Promise<void> {
+  async function remove(staged: StageRef, signal: AbortSignal, hasFailed = false): Promise<void> {
     try {
-      await unstage(target, staged, signal);
+      await unstage(target, staged, signal, hasFailed);
     } catch (error) {
       if (!isAgentqError(error, "push-refused", "forbidden")) throw error;
       ignored.add(staged.ref);
@@ -137,8 +137,10 @@ export function createRuns(
       }
       return found;
     },
-    async cancel({ commit }, signal) {
-      for (const run of runs.values()) if (run.commit === commit) await remove(run, signal);
+    async cancel({ commit, state }, signal) {
+      for (const run of runs.values()) {
+        if (run.commit === commit) await remove(run, signal, state === "failed");
+      }
     },
   };
 

@@ -128,13 +128,14 @@ export async function unstage(
   target: Target,
   staged: StageRef,
   signal: AbortSignal,
+  hasFailed = false,
 ): Promise<void> {
   const { host, queue, clock } = target;
   const { ref, commit, inPlace } = staged;
   if ((await readStageRefs(queue, signal)).refs.get(ref) !== commit) return;
   let pull = await pullOf(target, staged, signal);
   if (pull !== null && inPlace) {
-    if (await restore(target, staged, pull, signal)) return;
+    if (await restore(target, staged, pull, hasFailed, signal)) return;
   } else if (pull !== null) {
     if (!isStagingPull(pull)) return;
     const waits = !host.fastForward && await hasLanded(target, commit, signal);
@@ -152,14 +153,15 @@ async function restore(
   target: Target,
   staged: StageRef,
   pull: PullRequest,
+  hasFailed: boolean,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { commit } = staged;
   const { candidate } = staged.inPlace!;
   if (pull.state === "merged" || pull.source === null || commit === candidate) return false;
   if (await hasLanded(target, commit, signal)) return false;
-  // If staging cost the approval, it would do so again. The reviewer must approve the staged commit.
-  if ((await target.host.review(pull.number, signal)).missing !== null) return false;
+  // If staging cost the approval, it would do so again. The reviewer must approve the staged commit, unless it failed.
+  if (!hasFailed && (await target.host.review(pull.number, signal)).missing !== null) return false;
   const updates = [{ ref: branchRef(pull.source), old: commit, new: candidate }, deletion(staged)];
   const objects = await target.history.reading(candidate, signal);
   return await moveRefs(target, updates, signal, objects, [candidate]);
