@@ -45,7 +45,7 @@ export function damageGuard(
   const rebuild = rebuildHint(commonDir);
 
   const guard: Guard = (work) => async (...args) => {
-    if (isPrivate) assertIntact(stamp);
+    assertIntact(stamp);
     return await work(...args).catch((error) => {
       assertIntact(stamp);
       if (!isDamageIn(repository, error)) throw error;

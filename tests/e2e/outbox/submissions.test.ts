@@ -151,11 +151,8 @@ for (const linked of [false, true]) {
       else rmSync(agent.dir, { recursive: true });
       await runJson(other, ["resume"]);
       const { status, json } = await waiting.done;
-      // Landing needs the repository, which outlives a linked worktree.
-      assert.equal(status, linked ? 0 : 2);
-      if (!linked) {
-        assert.match(json.error.message, /was removed while a ticket was being landed in it/);
-      }
+      assert.equal(status, 2);
+      assert.match(json.error.message, /was removed while a ticket was being landed in it/);
       const landed = await runJson(other, ["submit"]);
       assert.deepEqual([landed.ticket, landed.outcome], [0, "landed"]);
     },
