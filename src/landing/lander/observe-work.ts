@@ -28,7 +28,7 @@ export async function observeWork(
   signal: AbortSignal,
 ): Promise<Work | null> {
   const { queue, options: { clock, me } } = session;
-  const { snapshot, control, lock, own, ttl } = view;
+  const { snapshot, lock, own, ttl } = view;
   const { workspace, board, local } = await openTools(session);
   const { runner } = workspace;
   if (session.front?.next !== snapshot.next) local.clearErrors();

@@ -20,6 +20,7 @@ export type Next = Snapshot | "read" | Action & { do: "sleep" };
 
 /** How many characters of the origin's message the lock chain keeps. */
 const MAX_WHY = 400;
+const STAGING_GRACE_MS = 10_000;
 
 const notNow = (because: string, atMostMs?: number): Next => ({
   do: "sleep",
@@ -160,13 +161,25 @@ async function stage(
     (state === "waiting" || state === "passed") && numberOf(ticket) <= subject.last
   ).map(({ ticket }) => ticket);
   session.options.onProgress?.(`${describeRun(subject)} on the host`);
-  await session.host!.branch.checks.start(
-    { tip: view.snapshot.tip!, commit, tickets, objects },
-    signal,
-  ).catch((error) => {
+  // A wait that times out lets the staging finish, or short calls would never start the host's CI.
+  const late = new AbortController();
+  const onAbort = () => {
+    const delay = isAgentqError(signal.reason) ? 0 : STAGING_GRACE_MS;
+    session.options.clock.sleep(delay, late.signal).then(() => late.abort(signal.reason), () => {});
+  };
+  signal.throwIfAborted();
+  signal.addEventListener("abort", onAbort, { signal: late.signal });
+  try {
+    await session.host!.branch.checks.start(
+      { tip: view.snapshot.tip!, commit, tickets, objects },
+      late.signal,
+    );
+  } catch (error) {
     if (!isAgentqError(error, "push-refused")) throw error;
     noteRejection(session, tickets.map(numberOf), error);
-  });
+  } finally {
+    late.abort();
+  }
   return "read";
 }
 
@@ -211,14 +224,13 @@ async function push(
   tenure.declined.clear();
   const wasAsked = view.control.announced?.some(({ byHost }) => byHost);
   const requests = line.filter(({ ticket }) => ticket.message.agentq?.pr !== undefined);
-  if (!wasAsked && requests.length === 0) return outcome;
+  const hasCancelled = line.some(({ verdict }) => verdict.kind === "cancelled");
+  if (!wasAsked && !hasCancelled && requests.length === 0) return outcome;
+  // These results need no train, so the host may not be open yet. The next step removes what they had staged.
+  const config = await session.tools!.workspace.config(view.snapshot.tip, signal).catch(() => null);
+  if (config === null || !config.hosted && requests.length === 0) return outcome;
   try {
-    const host = session.host?.branch ??
-      await openHost(
-        session,
-        await session.tools!.workspace.config(view.snapshot.tip, signal),
-        signal,
-      );
+    const host = session.host?.branch ?? await openHost(session, config, signal);
     const snapshot = requests.length > 0 ? await session.seat.read() : view.snapshot;
     for (const { ticket } of requests) {
       const result = await findResult(queue, snapshot, numberOf(ticket), signal);

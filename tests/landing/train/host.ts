@@ -57,7 +57,8 @@ export function createHost({ world, fake, objects, finished, started }) {
       const remote = (call) => (argument) => world.turn(who).then(() => call(argument));
       return {
         checks: {
-          start: remote(start),
+          start: (request, signal) =>
+            world.clock(who).sleep(2000, signal).then(() => start(request)),
           poll: remote(() =>
             [...staged].map(([commit, startedAt]) => ({ commit, startedAt, ...statusOf(commit) }))
           ),

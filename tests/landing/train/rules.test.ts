@@ -234,3 +234,12 @@ test("an urgent ticket that is cancelled or cannot run here does not hold up the
     assert.deepEqual(fleet.files(), ["a"]);
   }
 });
+
+test("a short wait finishes its staging, and a cancellation removes it", async () => {
+  const fleet = await queued({ hosted }, ["a"]);
+  await fleet.run(fleet.wait("a", fleet.machine("a"), 0, { timeout: 1000 }));
+  assert.equal(fleet.host.staged.size, 1);
+  await fleet.operate(requestCancel, 0);
+  await fleet.drain();
+  assert.deepEqual([await fleet.reasons(), fleet.host.staged.size], [["cancelled"], 0]);
+});
