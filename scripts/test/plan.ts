@@ -21,6 +21,19 @@ export const EXTRA: readonly string[] = [
   // Further combinations of the acceptance story, and installations of the package.
   "acceptance/extra/",
   "e2e/package/install.",
+  // Slow fault matrices.
+  "e2e/lander/killed.",
+  "e2e/lander/lostanswer.",
+  "e2e/lander/halfstates.",
+  "e2e/origins/hostile-server.",
+  "e2e/working-copy/killed.",
+  // Other slow files.
+  "e2e/merge/refusals.",
+  "e2e/merge/hostile-trees.",
+  "e2e/origins/ssh.",
+  "e2e/outbox/told.",
+  "e2e/reports/stats.",
+  "git/transport-stream/stream.",
   // How much is transferred or kept open.
   "e2e/checks/large-checkout.",
   "e2e/cli/fetched-in-clone.",

@@ -135,7 +135,7 @@ export const OTHER_OPERATIONS: Readonly<Record<string, Operation>> = {
   }),
   "enqueue with a delay": on((store) => store.enqueue("jobs", "m0", 5, { notBefore: NOW })),
   "requeue with a delay": on(async (store) => {
-    const [{ receipt }] = await store.messages({ queue: "later", state: "claimed" });
+    const receipt = (await store.messages({ queue: "later", state: "claimed" }))[0]!.receipt!;
     await store.finishAndClaim("later", [{ how: "requeue", receipt, notBefore: NOW }], {
       count: 0,
     });

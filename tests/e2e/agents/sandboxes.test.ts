@@ -130,14 +130,16 @@ scenario("a read-only package cache gets a warning whose advice lands the ticket
   await runJson(agent, ["sync"]);
   agentCommit(agent, { added: "2\n" });
   const warnings = [];
+  // An unfit machine gives the ticket up after one ttl.
+  const submit = ["submit", "--lease-ttl", "600", "--wait-timeout"];
   await until("the check to fail", async () => {
-    const result = await run(agent, ["submit", "--wait-timeout", "3"], sandbox());
+    const result = await run(agent, [...submit, "3"], sandbox());
     warnings.push(result.stderr);
     return result.stdout.includes("even without the ticket");
   });
   assert.match(warnings.join(), /cannot write to \S+\.npm.*set npm_config_cache/);
   const wrapper = [...sandbox().wrapper, "--setenv", "npm_config_cache", join(tmp, "npm")];
-  const result = await run(agent, ["submit", "--wait-timeout", "30"], { wrapper });
+  const result = await run(agent, [...submit, "30"], { wrapper });
   assert.match(result.stdout, /ticket 1: landed/);
   assert.doesNotMatch(result.stderr, /cannot write/);
 });
