@@ -162,13 +162,16 @@ async function stage(
   ).map(({ ticket }) => ticket);
   session.options.onProgress?.(`${describeRun(subject)} on the host`);
   // A wait that times out lets the staging finish, or short calls would never start the host's CI.
-  const late = new AbortController();
+  const [late, ended] = [new AbortController(), new AbortController()];
   const onAbort = () => {
     const delay = isAgentqError(signal.reason) ? 0 : STAGING_GRACE_MS;
-    session.options.clock.sleep(delay, late.signal).then(() => late.abort(signal.reason), () => {});
+    session.options.clock.sleep(delay, ended.signal).then(
+      () => late.abort(signal.reason),
+      () => {},
+    );
   };
   signal.throwIfAborted();
-  signal.addEventListener("abort", onAbort, { signal: late.signal });
+  signal.addEventListener("abort", onAbort, { signal: ended.signal });
   try {
     await session.host!.branch.checks.start(
       { tip: view.snapshot.tip!, commit, tickets, objects },
@@ -178,7 +181,7 @@ async function stage(
     if (!isAgentqError(error, "push-refused")) throw error;
     noteRejection(session, tickets.map(numberOf), error);
   } finally {
-    late.abort();
+    ended.abort();
   }
   return "read";
 }
