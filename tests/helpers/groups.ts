@@ -10,6 +10,7 @@ export const RELEASED_COMMITS = {
   "0.1.0": "cefbad562b81dd9a07f5935325030b6970600198",
   "0.2.0": "78513e750d88d5c1129c1e4d455697d1afcdc14b",
   "0.3.0": "9dc396b4aa8edc1b698dab4d00cb551f16a26525",
+  "0.4.0": "03c3b74efe766a70a4fa308c0f1508900fa438ad",
 };
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';

@@ -28,7 +28,8 @@ export function releasedBinary(version: Version = "0.2.0"): string {
   if (fs.existsSync(binary)) return binary;
 
   // Without the lockfile, compile.sh installs nothing and uses this checkout's dependencies.
-  const source = releasedFiles(version, ["cli", "src", "mod.ts", "package.json", "compile.sh"]);
+  const paths = ["cli", "src", "scripts", "mod.ts", "package.json", "compile.sh", "LICENSE"];
+  const source = releasedFiles(version, paths);
   execFileSync("sh", ["compile.sh"], { cwd: source, stdio: "pipe" });
 
   // Test files run side by side, so the binary must appear in one step.

@@ -6,6 +6,7 @@ import { expandBraces } from "./braces.ts";
 import { type BranchConfig, CONFIG_FILE } from "./branch-config.ts";
 import type { Change } from "./check-list.ts";
 import { pathMatcher } from "./path-patterns.ts";
+import { requiresAtLeast } from "./requires.ts";
 
 /** In a larger tree, the search gives up and reports nothing. */
 const MAX_FILES = 200_000;
@@ -52,7 +53,7 @@ function warningsAbout(
     tree,
     patterns.filter((pattern) => !pattern.startsWith("!")),
   );
-  const admitsOldLanders = /^0(\.[0-3](\.|$)|$)/.test(requires ?? "0");
+  const admitsOldLanders = !requiresAtLeast({ requires }, "0.4");
   const withBraces = admitsOldLanders
     ? patterns.filter((pattern) => expandBraces(pattern)?.length !== 1)
     : [];

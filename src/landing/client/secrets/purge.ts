@@ -10,6 +10,7 @@ import { createRetry, PATIENCE_MS } from "../../chain/push-retry.ts";
 import { NOTHING_REMOVED, readRemoved, type Removed, removedEntries } from "../../chain/removed.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
 import { branchConfigAt } from "../../checks/branch-config.ts";
+import { requiresAtLeast } from "../../checks/requires.ts";
 import { readStageRefs } from "../../hosts/stage-refs.ts";
 import { recordsOf } from "../../integrate/provenance/queue.ts";
 import { removedCommits } from "../../integrate/provenance/removed.ts";
@@ -243,8 +244,7 @@ async function oldLanderWarnings(
 ): Promise<string[]> {
   const config = await objects.withLazyFetch(() => branchConfigAt(objects, tip), signal)
     .catch((error) => isAgentqError(error, "pins-invalid") ? null : Promise.reject(error));
-  const [major = 0, minor = 0] = config?.requires?.split(".").map(Number) ?? [];
-  return config?.stopsOldLanders && (major > 0 || minor >= 4) ? [] : [
+  return config?.stopsOldLanders && requiresAtLeast(config, "0.4") ? [] : [
     "a lander older than 0.4 can land the removed commits again. To stop such landers, set " +
     '"requires": "0.4" in agentq.json, and write a check as an object, such as "verify": [{"run": "npm test"}].',
   ];
