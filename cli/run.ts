@@ -9,11 +9,7 @@
  */
 import { AgentqError } from "../src/errors.ts";
 import { type GitConfig, openConfig } from "../src/git/config/config.ts";
-import {
-  cloneOrConfig,
-  repositoryOpener,
-  submissionInDoubt,
-} from "../src/landing/client/context.ts";
+import { cloneOrConfig, repositoryOpener, submissionInDoubt } from "../src/landing/call/context.ts";
 import { withHome } from "../src/platform/fs/directory.ts";
 import { expectMuchWork } from "../src/platform/jit.ts";
 import { isHangupDeadly } from "../src/platform/process/hangup.ts";

@@ -28,7 +28,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 const LANDING_ORDER: readonly string[] = [
   "secrets",
   ...["chain", "lease", "storage", "checks", "runs", "integrate", "workspace", "hosts", "train"],
-  ...["lander", "outbox", "submit", "working-copy", "reports", "setup", "doctor", "client"],
+  ...["lander", "outbox", "submit", "working-copy", "reports", "setup", "doctor"],
+  ...["call", "submission", "client"],
 ];
 const MAX_FILES_IN_FOLDER = 30;
 

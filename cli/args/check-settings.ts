@@ -3,7 +3,7 @@ import { type GitConfig, openConfig } from "../../src/git/config/config.ts";
 import { resolveCommit } from "../../src/git/refs/revision.ts";
 import { sharedRepositoryMode } from "../../src/git/repository/shared-repository.ts";
 import { workTreeSettings } from "../../src/git/worktree/work-tree-settings.ts";
-import { type FoundClone, toAgentqError } from "../../src/landing/client/context.ts";
+import { type FoundClone, toAgentqError } from "../../src/landing/call/context.ts";
 import { checkRequest, queueNames } from "../../src/landing/client/doctor.ts";
 import type { DoctorDocument } from "../../src/landing/client/schemas.ts";
 import { closest } from "../../src/platform/closest.ts";

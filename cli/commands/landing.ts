@@ -1,5 +1,5 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
-import { stateOption } from "../../src/landing/client/context.ts";
+import { stateOption } from "../../src/landing/call/context.ts";
 import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";

@@ -204,7 +204,7 @@ function selectFiles({ paths, long, fast, extra = false }: Selection): string[] 
   // tests/scratch/ needs a repository on a host: `npm run test:scratch`.
   const leftOut = ["services/", "ecosystems/", "scratch/", ...fast ? ["e2e/", "acceptance/"] : []];
   const suite = all.filter((file) => placeIn(leftOut, file) < 0)
-    .filter((file) => long || (placeIn(EXTRA, file) >= 0) === extra);
+    .filter((file) => long || (file.includes("/extra/") || placeIn(EXTRA, file) >= 0) === extra);
   if (paths.length === 0) return suite;
   return paths.map((path) => relative(".", path)).flatMap((path) => {
     const found = (path === "tests" ? suite : all)

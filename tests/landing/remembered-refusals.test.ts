@@ -5,7 +5,7 @@ import {
   MAX_REFUSALS,
   recentRefusals,
   rememberResult,
-} from "../../src/landing/client/rewrites/refusals.ts";
+} from "../../src/landing/submission/conclude/refusals.ts";
 import { tempDir } from "../helpers/git.ts";
 
 const place = {

@@ -8,10 +8,15 @@ import { privateDiskChecks, spaceCheck } from "../doctor/disk.ts";
 import { examineOrigin, unexamined } from "../doctor/doctor.ts";
 import { machineAndState } from "./doctor/machine.ts";
 import type { DoctorDocument } from "../schemas.ts";
-import { cloneOrConfig, type Context, type FoundClone, openReportingOrigin } from "./context.ts";
-import { livenessOf } from "./lander-setup.ts";
-import { type Call, callback, flag } from "./options.ts";
-import { privateRepositoryPath, reaches, remoteForHints } from "./session.ts";
+import {
+  cloneOrConfig,
+  type Context,
+  type FoundClone,
+  openReportingOrigin,
+} from "../call/context.ts";
+import { livenessOf } from "../call/lander-setup.ts";
+import { type Call, callback, flag } from "../call/options.ts";
+import { privateRepositoryPath, reaches, remoteForHints } from "../call/session.ts";
 
 /**
  * Checks the origin. The clone is used only if it is intact (`whole`), so that its damage does not fail these checks.

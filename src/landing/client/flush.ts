@@ -15,13 +15,13 @@ import {
 } from "../outbox/submissions.ts";
 import type { FlushDocument } from "../schemas.ts";
 import { findSubmission } from "../submit/enqueue.ts";
-import { type Context, type Settings, toAgentqError } from "./context.ts";
-import { type Call, flag, text } from "./options.ts";
-import { deliverOne, orderOf } from "./outbox/deliver.ts";
-import { dependentsOfDropped } from "./outbox/dependents.ts";
-import { dropCommand } from "./outbox/record-clone.ts";
-import { withRecordOrigin, withRecordUrl } from "./outbox/record-origin.ts";
-import { callerOf, printableRemote, warnInto, warnOfDamaged } from "./session.ts";
+import { type Context, type Settings, toAgentqError } from "../call/context.ts";
+import { type Call, flag, text } from "../call/options.ts";
+import { deliverOne, orderOf } from "../submission/deliver/saved.ts";
+import { dependentsOfDropped } from "../submission/deliver/dependents.ts";
+import { dropCommand } from "../submission/deliver/record-clone.ts";
+import { withRecordOrigin, withRecordUrl } from "../submission/deliver/record-origin.ts";
+import { callerOf, printableRemote, warnInto, warnOfDamaged } from "../call/session.ts";
 
 export const OPTIONS = z.object({ drop: z.optional(text), force: flag });
 

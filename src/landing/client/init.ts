@@ -29,7 +29,7 @@ import {
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
 import type { InitDocument } from "../setup/schemas.ts";
 import { LABEL_INSTRUCTIONS, landerWorkflow, type Workflow } from "../setup/workflow.ts";
-import { type Call, text } from "./options.ts";
+import { type Call, text } from "../call/options.ts";
 
 export const OPTIONS = z.object({
   verifyCmd: z.optional(text.check(z.minLength(1))),

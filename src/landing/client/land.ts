@@ -5,12 +5,12 @@ import { documentOfResult } from "../documents.ts";
 import { type LandEnd, landQueue } from "../lander/land-queue.ts";
 import { isDue, openOutbox } from "../outbox/submissions.ts";
 import type { FlushDocument, ResultDocument } from "../schemas.ts";
-import { type Context, toAgentqError } from "./context.ts";
-import { landerOptionsOf } from "./lander-setup.ts";
-import { type Call, callback, flag, integer, landerOptions, text } from "./options.ts";
-import { deliverOutbox } from "./outbox/deliver.ts";
-import { callerOf, type LandingSession, openSession, outboxOrNull } from "./session.ts";
-import { assertNotRewound } from "./tickets/rewound.ts";
+import { type Context, toAgentqError } from "../call/context.ts";
+import { landerOptionsOf } from "../call/lander-setup.ts";
+import { type Call, callback, flag, integer, landerOptions, text } from "../call/options.ts";
+import { deliverOutbox } from "../submission/deliver/saved.ts";
+import { callerOf, type LandingSession, openSession, outboxOrNull } from "../call/session.ts";
+import { assertNotRewound } from "../submission/admit/rewound.ts";
 
 export const OPTIONS = z.object({
   ...landerOptions.shape,

@@ -3,8 +3,8 @@ import * as z from "zod/mini";
 import { documentOfResult } from "../documents.ts";
 import { finished, finishedTickets, resultPages } from "../reports/history.ts";
 import type { ResultDocument } from "../schemas.ts";
-import { type Call, flag, integer, seconds } from "./options.ts";
-import { type LandingSession, openSession } from "./session.ts";
+import { type Call, flag, integer, seconds } from "../call/options.ts";
+import { type LandingSession, openSession } from "../call/session.ts";
 
 export const OPTIONS = z.object({
   number: z._default(integer(0), 20),

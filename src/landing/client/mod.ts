@@ -14,7 +14,7 @@ import {
   type RepositoryOpener,
   repositoryOpener,
   toAgentqError,
-} from "./context.ts";
+} from "../call/context.ts";
 import {
   type Call,
   callback,
@@ -24,9 +24,9 @@ import {
   integer,
   type OnResult,
   validate,
-} from "./options.ts";
+} from "../call/options.ts";
 
-export type { CallOptions, ClientOptions, ProgressEvent, ResultDetails } from "./options.ts";
+export type { CallOptions, ClientOptions, ProgressEvent, ResultDetails } from "../call/options.ts";
 
 interface Method<Schema extends z.ZodMiniObject, Document, Result> {
   readonly OPTIONS: Schema;
@@ -61,7 +61,7 @@ export interface Client {
   /** Merges, gates and checks a commit on this machine. It queues and pushes nothing. */
   readonly try: QueueMethod<typeof import("./try.ts")>;
   /** Takes credentials and dependency folders out of the unlanded commits. */
-  readonly scrub: QueueMethod<typeof import("./secrets/scrub.ts")>;
+  readonly scrub: QueueMethod<typeof import("./scrub.ts")>;
   /** Writes `agentq.json` and instructions for agents into the work tree. */
   readonly init: QueueMethod<typeof import("./init.ts")>;
   /** Waits for a ticket's result, landing tickets meanwhile. */
@@ -89,7 +89,7 @@ export interface Client {
   /** Lifts a pause, or accepts a rewound branch. */
   readonly resume: QueueMethod<typeof import("./resume.ts")>;
   /** Previews the removal of old candidates and reports from the queue's refs. With `apply`, carries it out. */
-  readonly purge: QueueMethod<typeof import("./secrets/purge.ts")>;
+  readonly purge: QueueMethod<typeof import("./purge.ts")>;
   /** Checks this machine, the clone and the origin. */
   readonly doctor: QueueMethod<typeof import("./doctor.ts")>;
   /** Interrupts the calls in progress and waits for them to end. Later calls fail. */
@@ -198,7 +198,7 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
     sync: (options) => call(async () => (await workingCopy()).sync, 0, options),
     submit: (options) => call(() => import("./submit.ts"), 0, options),
     try: (options) => call(() => import("./try.ts"), 0, options),
-    scrub: (options) => call(() => import("./secrets/scrub.ts"), 0, options),
+    scrub: (options) => call(() => import("./scrub.ts"), 0, options),
     init: (options) => call(() => import("./init.ts"), 0, options),
     wait: (ticket, options) => call(() => import("./wait.ts"), ticket, options),
     revert: (ticket, options) => call(() => import("./revert.ts"), ticket, options),
@@ -212,7 +212,7 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
     cancel: (ticket, options) => call(() => import("./cancel.ts"), ticket, options),
     pause: (options) => call(() => import("./pause.ts"), 0, options),
     resume: (options) => call(() => import("./resume.ts"), 0, options),
-    purge: (options) => call(() => import("./secrets/purge.ts"), 0, options),
+    purge: (options) => call(() => import("./purge.ts"), 0, options),
     doctor: (options) => call(() => import("./doctor.ts"), 0, options),
     async close() {
       isClosed = true;

@@ -4,9 +4,9 @@ import { systemClock } from "../../platform/clock.ts";
 import { pauseQueue } from "../lease/operator.ts";
 import type { ControlDocument } from "../schemas.ts";
 import { participantId } from "../submit/participant.ts";
-import { toAgentqError } from "./context.ts";
-import { type Call, flag, text } from "./options.ts";
-import { openSession, warnInto, warnOfWeave } from "./session.ts";
+import { toAgentqError } from "../call/context.ts";
+import { type Call, flag, text } from "../call/options.ts";
+import { openSession, warnInto, warnOfWeave } from "../call/session.ts";
 
 export const OPTIONS = z.object({ reason: z.optional(text), allowUrgent: flag });
 
@@ -25,7 +25,7 @@ export async function run(
   const branch = queue.names.branchName;
   const warnings = await warnOfWeave(context, session);
   if (allowUrgent) {
-    const { whyNotUrgent } = await import("./tickets/urgent.ts");
+    const { whyNotUrgent } = await import("../submission/admit/urgent.ts");
     // The pause is in force, so a failure here is only a warning too.
     const problem = await whyNotUrgent(context, session).catch(toAgentqError);
     if (problem) warnInto(context, warnings)(`${problem.message}. ${problem.hint}`);

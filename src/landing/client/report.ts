@@ -12,8 +12,8 @@ import { createTally } from "../reports/stats.ts";
 import { type Row, rowOfFinished, rowOfWaiting } from "../reports/timeline.ts";
 import type { ReportDocument } from "../schemas.ts";
 import { oldestTickets } from "../status.ts";
-import { type Call, integer, text } from "./options.ts";
-import { openSession } from "./session.ts";
+import { type Call, integer, text } from "../call/options.ts";
+import { openSession } from "../call/session.ts";
 
 /** The page takes about 1 KB for a ticket. */
 const MAX_TICKETS = 20_000;

@@ -10,10 +10,10 @@ import { readControl } from "../lease/control.ts";
 import { resumeQueue } from "../lease/operator.ts";
 import type { ControlDocument } from "../schemas.ts";
 import { participantId } from "../submit/participant.ts";
-import type { Context } from "./context.ts";
-import { type Call, text } from "./options.ts";
-import { type LandingSession, openSession, warnInto, workingRepository } from "./session.ts";
-import { commandFor } from "./tickets/commands.ts";
+import type { Context } from "../call/context.ts";
+import { type Call, text } from "../call/options.ts";
+import { type LandingSession, openSession, warnInto, workingRepository } from "../call/session.ts";
+import { commandFor } from "../call/commands.ts";
 
 export const OPTIONS = z.object({ acceptTip: z.optional(text) });
 

@@ -8,12 +8,12 @@ import { findResult } from "../chain/early.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { unknownTicket } from "../chain/snapshot.ts";
 import type { ResultDocument } from "../schemas.ts";
-import { prepareRequest } from "./candidate.ts";
-import type { Call } from "./options.ts";
-import { type LandingSession, openSession, warnInto } from "./session.ts";
+import { prepareRequest } from "../submission/prepare/candidate.ts";
+import type { Call } from "../call/options.ts";
+import { type LandingSession, openSession, warnInto } from "../call/session.ts";
 import { OPTIONS as SUBMIT_OPTIONS, submitPrepared } from "./submit.ts";
-import { assertBranchIsClear, ownBranches, whichBranch } from "./tickets/branch.ts";
-import { revertCommit, type Reverted } from "./tickets/revert-commit.ts";
+import { assertBranchIsClear, ownBranches, whichBranch } from "../call/branch.ts";
+import { revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
 
 export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
   candidate: true,

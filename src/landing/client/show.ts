@@ -6,9 +6,9 @@ import { unknownTicket } from "../chain/snapshot.ts";
 import { documentOfTicket } from "../documents.ts";
 import { readControl } from "../lease/control.ts";
 import type { ShowDocument } from "../schemas.ts";
-import { type Call, flag } from "./options.ts";
-import { stateOrNull } from "./session.ts";
-import { openSessionOfTicket } from "./tickets/branch.ts";
+import { type Call, flag } from "../call/options.ts";
+import { stateOrNull } from "../call/session.ts";
+import { openSessionOfTicket } from "../call/branch.ts";
 
 export const OPTIONS = z.object({ log: flag });
 
@@ -32,7 +32,7 @@ export async function run(
   if (subject !== undefined) document.subject = subject;
   if (author !== undefined) document.author = author;
   if (document.result?.landed && document.result.landed !== snapshot.tip) {
-    const { howUndone } = await import("./tickets/standing.ts");
+    const { howUndone } = await import("../submission/conclude/standing.ts");
     const undone = await howUndone(context, session, document.result.landed);
     if (undone) document.result.undone = undone;
   }

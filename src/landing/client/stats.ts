@@ -4,9 +4,9 @@ import { finishedTickets } from "../reports/history.ts";
 import { createTally } from "../reports/stats.ts";
 import type { StatsDocument } from "../schemas.ts";
 import { STAGES } from "../train/states.ts";
-import type { Context } from "./context.ts";
-import { type Call, flag, integer } from "./options.ts";
-import { type LandingSession, openSession } from "./session.ts";
+import type { Context } from "../call/context.ts";
+import { type Call, flag, integer } from "../call/options.ts";
+import { type LandingSession, openSession } from "../call/session.ts";
 
 const MAX_WAITING = 128;
 

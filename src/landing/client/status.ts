@@ -19,10 +19,10 @@ import {
 } from "../reports/surroundings.ts";
 import type { StatusDocument } from "../schemas.ts";
 import { stateWithoutTicket, statusOf, type TipConfig } from "../status.ts";
-import type { Context } from "./context.ts";
+import type { Context } from "../call/context.ts";
 import type { jobsReader } from "./hosted/jobs.ts";
-import { type Call, flag, integer, seconds } from "./options.ts";
-import { warnOfElsewhere } from "./outbox/warnings.ts";
+import { type Call, flag, integer, seconds } from "../call/options.ts";
+import { warnOfElsewhere } from "../submission/deliver/warnings.ts";
 import {
   type LandingSession,
   openSession,
@@ -33,7 +33,7 @@ import {
   stateOrNull,
   warnInto,
   warnOfDamaged,
-} from "./session.ts";
+} from "../call/session.ts";
 
 export const OPTIONS = z.object({
   limit: z._default(integer(0), 100),
@@ -51,7 +51,7 @@ export async function run(
 ): Promise<StatusDocument> {
   const session = await openSession(context, { cached: true })
     .catch(async (error) => {
-      const { isUnreachable } = await import("./outbox/offline.ts");
+      const { isUnreachable } = await import("../submission/deliver/offline.ts");
       throw isUnreachable(error) ? await withSubmissions(context, error) : error;
     });
   const { queue } = session;

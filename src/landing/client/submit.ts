@@ -7,19 +7,19 @@ import { createOutbox } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { assertBranchExists } from "../submit/new-branch.ts";
 import { participantId } from "../submit/participant.ts";
-import { prepareRequest, requestOptions } from "./candidate.ts";
-import { landerOptionsOf } from "./lander-setup.ts";
-import { type Call, flag, integer, waitOptions } from "./options.ts";
+import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
+import { landerOptionsOf } from "../call/lander-setup.ts";
+import { type Call, flag, integer, waitOptions } from "../call/options.ts";
 import {
   assertDeliverable,
   isCreatedByOutbox,
   isUnreachable,
   placeAsSet,
   saveOffline,
-} from "./outbox/offline.ts";
-import { withOutboxHint } from "./outbox/warnings.ts";
-import { replaceEarlier } from "./rewrites/mod.ts";
-import { guardRequest } from "./secrets/guard.ts";
+} from "../submission/deliver/offline.ts";
+import { withOutboxHint } from "../submission/deliver/warnings.ts";
+import { replaceEarlier } from "../submission/admit/replaced.ts";
+import { guardRequest } from "../submission/admit/guard.ts";
 import {
   callerOf,
   type LandingSession,
@@ -27,11 +27,11 @@ import {
   placeOfQueue,
   warnInto,
   worktreeOf,
-} from "./session.ts";
-import { submitAndWait } from "./tickets/attempts.ts";
-import { assertBranchIsClear, offlineBranchWarnings } from "./tickets/branch.ts";
-import { commandFor } from "./tickets/commands.ts";
-import { assertOwnWork } from "./tickets/own-work.ts";
+} from "../call/session.ts";
+import { submitAndWait } from "../submission/run.ts";
+import { assertBranchIsClear, offlineBranchWarnings } from "../call/branch.ts";
+import { commandFor } from "../call/commands.ts";
+import { assertOwnWork } from "../submission/admit/own-work.ts";
 
 export const OPTIONS = z.object({
   ...waitOptions.shape,
@@ -138,13 +138,13 @@ export async function submitPrepared(
     });
   }
   if (options.urgent) {
-    const { whyNotUrgent } = await import("./tickets/urgent.ts");
+    const { whyNotUrgent } = await import("../submission/admit/urgent.ts");
     const error = await whyNotUrgent(context, opened);
     if (error) throw error;
   }
   const submissions = await openOutbox();
   if (options.idempotent || (isRepeat && !again)) {
-    const { reportEarlier } = await import("./repeat.ts");
+    const { reportEarlier } = await import("../submission/conclude/repeat.ts");
     const repeat = { includeRefusal: isRepeat && !again && !conflictAdvice, warnings };
     const document = await reportEarlier(context, opened, submissions, asked, repeat);
     if (document) return document;
@@ -167,11 +167,11 @@ export async function submitPrepared(
   if (session.snapshot.tip !== snapshot.tip) request = await assertOwnWork(context, session, asked);
   if (replaced.replaces) request = { ...request, replaces: replaced.replaces };
   if (request.urgent || request.replaces) {
-    const { urgentRequest } = await import("./tickets/urgent.ts");
+    const { urgentRequest } = await import("../submission/admit/urgent.ts");
     request = await urgentRequest(context, session, submissions, request, warn);
   }
   if (request.candidate !== asked.candidate) {
-    const { reportEarlier } = await import("./repeat.ts");
+    const { reportEarlier } = await import("../submission/conclude/repeat.ts");
     const repeat = { includeRefusal: false, warnings };
     const document = !again && await reportEarlier(context, session, submissions, request, repeat);
     if (document) return document;

@@ -8,14 +8,14 @@ import { copyUnpushed } from "../setup/unpushed.ts";
 import { assertBranchExists } from "../submit/new-branch.ts";
 import { type SubmitRequest, termsOf } from "../submit/submit-request.ts";
 import type { Left, Refusal, Verified } from "../workspace/workspace.ts";
-import { prepareRequest, requestOptions } from "./candidate.ts";
-import { landerOptionsOf } from "./lander-setup.ts";
-import { type Call, flag, landerOptions } from "./options.ts";
-import { findReplaced } from "./rewrites/mod.ts";
-import { guardRequest } from "./secrets/guard.ts";
-import { openSession, workingRepository } from "./session.ts";
-import { assertBranchIsClear } from "./tickets/branch.ts";
-import { assertOwnWork } from "./tickets/own-work.ts";
+import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
+import { landerOptionsOf } from "../call/lander-setup.ts";
+import { type Call, flag, landerOptions } from "../call/options.ts";
+import { findReplaced } from "../submission/admit/replaced.ts";
+import { guardRequest } from "../submission/admit/guard.ts";
+import { openSession, workingRepository } from "../call/session.ts";
+import { assertBranchIsClear } from "../call/branch.ts";
+import { assertOwnWork } from "../submission/admit/own-work.ts";
 
 export const OPTIONS = z.extend(
   z.pick(requestOptions, {

@@ -12,14 +12,14 @@ import { ticketOf } from "../submit/resume.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../schemas.ts";
-import { suggestMerge, warnOfConflict } from "./conflicts.ts";
-import type { Context } from "./context.ts";
-import { landerOptionsOf } from "./lander-setup.ts";
-import { type Call, waitOptions } from "./options.ts";
-import { forget } from "./outbox/cleanup.ts";
-import { deliverOutbox } from "./outbox/deliver.ts";
-import { concludeResult, stopRuns } from "./results.ts";
-import { rememberResult } from "./rewrites/refusals.ts";
+import { suggestMerge, warnOfConflict } from "../submission/conclude/conflicts.ts";
+import type { Context } from "../call/context.ts";
+import { landerOptionsOf } from "../call/lander-setup.ts";
+import { type Call, waitOptions } from "../call/options.ts";
+import { forget } from "../submission/conclude/cleanup.ts";
+import { deliverOutbox } from "../submission/deliver/saved.ts";
+import { concludeResult, stopRuns } from "../submission/conclude/results.ts";
+import { rememberResult } from "../submission/conclude/refusals.ts";
 import {
   afterInterruptedRun,
   isToBeCancelled,
@@ -27,8 +27,8 @@ import {
   outboxOrNull,
   placeOfQueue,
   warnInto,
-} from "./session.ts";
-import { openSessionOfTicket } from "./tickets/branch.ts";
+} from "../call/session.ts";
+import { openSessionOfTicket } from "../call/branch.ts";
 
 export const OPTIONS = waitOptions;
 
@@ -106,7 +106,7 @@ export async function run(
   suggestMerge(context, session, document);
   if (await context.report(document, { queueFlags: queue.options }) && reported.length > 0) {
     await forget(context, submissions!, reported);
-    const { updateClone } = await import("./tickets/update-clone.ts");
+    const { updateClone } = await import("../submission/conclude/update-clone.ts");
     await updateClone(context, session, document);
   }
   return document;

@@ -4,8 +4,8 @@ import { AgentqError } from "../../errors.ts";
 import * as workingCopy from "../working-copy/mod.ts";
 import type { OutgoingOptions } from "../working-copy/outgoing.ts";
 import type { UpstreamOptions } from "../working-copy/upstream.ts";
-import { commitInClone } from "./tickets/commit.ts";
-import { type Call, callback, flag, integer, text } from "./options.ts";
+import { commitInClone } from "../submission/prepare/commit.ts";
+import { type Call, callback, flag, integer, text } from "../call/options.ts";
 
 /** Builds a method that passes its document's warnings to `onProgress` and the document to `onResult`. */
 function method<Schema extends z.ZodMiniObject, Document extends { warnings: string[] }>(
@@ -26,7 +26,7 @@ function upstreamOptions(context: Call<unknown>): UpstreamOptions {
   const { remote, branch, namespace, signal, progress } = context;
   async function checkBranch(chosen: string): Promise<void> {
     const { queueNames } = await import("../chain/names.ts");
-    const { assertBranchIsClear } = await import("./tickets/branch.ts");
+    const { assertBranchIsClear } = await import("../call/branch.ts");
     await assertBranchIsClear(context, {
       origin: await context.origin(),
       names: queueNames(namespace, chosen),

@@ -28,6 +28,9 @@ Read its warnings, which name any file that it left out. Such files may hold sec
   have no markers yet, first run \`agentq sync\`, which starts the merge and exits 1.
 - Any other exit code: follow the hint that it prints.
 
+To give a task up, run \`agentq cancel N\` if its ticket still waits, and then \`agentq sync --discard\`. Otherwise
+its commits stay under your next task.
+
 \`.agents/skills/agentq/SKILL.md\` covers other refusals, urgent fixes and undoing a landing.
 `;
 
@@ -66,6 +69,7 @@ Your work has not landed until the exit code is 0. \`agentq status\` shows what 
 | A conflict in a binary or deleted file | It never gets markers. Once the merge has started, put the right version in place and run \`agentq commit -m "…"\`. |
 | The report lists protected paths | Undo your changes to them. Add \`--allow-protected\` only if your task is to change them. |
 | \`secret-found\`: the commits would publish a credential or a dependency folder | Run \`agentq scrub\`, which takes it out of your commits and keeps your files, and follow its last line. Use \`--accept ID\` only for a made-up value. |
+| \`earlier-work\`, \`contains a cancelled ticket\` | Your commits include a task that was cancelled or refused. Run the printed \`--set-aside\` command if you gave that task up, or the \`--include\` command if it should land too. |
 | The report lists dropped lines | Your merge lost somebody's work. Restore those lines. Use the report's \`--accept ID\` only if your task is to remove them. |
 | \`verify command failed\`, \`verify timed out\` | Run \`agentq sync\` and fix the code. After \`agentq commit -m "…"\`, \`agentq try\` runs the checks without queueing. If the report says that the branch fails too, repair that first. |
 | \`nothing to land\` | The branch has your commit already. You are done. |
@@ -131,6 +135,9 @@ Ask for a review. When pull request N is approved, run \`agentq submit --pr N --
   the changes of both sides remain. Commit your fix, push it with \`git push --force-with-lease origin HEAD:refs/heads/TOPIC\`,
   and submit again once it is approved.
 - Any other exit code: follow the hint that it prints.
+
+To give a task up, run \`agentq cancel N\` if its ticket still waits, and then \`agentq sync --discard\`. Otherwise
+its commits stay under your next task.
 
 \`.agents/skills/agentq/SKILL.md\` covers other refusals, urgent fixes and undoing a landing.
 `;

@@ -1,2 +1,2 @@
-export * from "../../../landing/client/conflicts.ts";
-export { requestAfterRefusal, type Retry } from "../../../landing/client/tickets/after-refusal.ts";
+export * from "../../../landing/submission/conclude/conflicts.ts";
+export { requestAfterRefusal, type Retry } from "../../../landing/submission/conclude/repair.ts";

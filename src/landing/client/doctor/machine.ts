@@ -5,9 +5,9 @@ import { probeDirectory, runtimeName } from "../../../platform/fs/probe.ts";
 import { assertUsableUmask } from "../../../platform/fs/umask.ts";
 import { findShell } from "../../../platform/process/shell.ts";
 import { openStore, standingLock } from "../../../store/mod.ts";
-import type { Context } from "../context.ts";
-import { describeUndelivered, waitsHere } from "../outbox/warnings.ts";
-import { cloneHere } from "../session.ts";
+import type { Context } from "../../call/context.ts";
+import { describeUndelivered, waitsHere } from "../../submission/deliver/warnings.ts";
+import { cloneHere } from "../../call/session.ts";
 import {
   openOutbox,
   type SubmissionRecord,

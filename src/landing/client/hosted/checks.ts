@@ -11,8 +11,8 @@ import { connectHost } from "../../hosts/connect.ts";
 import { HOST_NAMES, oneLine } from "../../hosts/host.ts";
 import { jobLogs } from "../../hosts/logs.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
-import type { Context } from "../context.ts";
-import type { LandingSession } from "../session.ts";
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
 
 const TIMEOUT_MS = 15_000;
 

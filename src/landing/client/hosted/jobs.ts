@@ -6,7 +6,7 @@ import type { Queue } from "../../chain/snapshot.ts";
 import { branchConfigAt, type HostedConfig } from "../../checks/branch-config.ts";
 import type { Host } from "../../hosts/host.ts";
 import type { StagedJobs } from "../../hosts/overview.ts";
-import type { Context } from "../context.ts";
+import type { Context } from "../../call/context.ts";
 
 const TIMEOUT_MS = 15_000;
 /** `status --watch` shares the host's rate limit with the lander, so it reuses answers for this long. */

@@ -8,11 +8,11 @@ import { type Host, oneLine, type PullRequest, takesOnlyApproved } from "../../h
 import { branchRef } from "../../hosts/stage-refs.ts";
 import { moveRefs } from "../../hosts/target.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";
-import type { Context } from "../context.ts";
-import { guardRequest } from "../secrets/guard.ts";
-import type { LandingSession } from "../session.ts";
-import { commandFor } from "../tickets/commands.ts";
-import { movedToTip } from "../tickets/revert-commit.ts";
+import type { Context } from "../../call/context.ts";
+import { guardRequest } from "../../submission/admit/guard.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { commandFor } from "../../call/commands.ts";
+import { movedToTip } from "../../submission/prepare/revert-commit.ts";
 import { configOfBranch } from "./checks.ts";
 
 /** The host, if the branch takes only approved pull requests. Where that cannot be read, the lander will find out. */

@@ -9,8 +9,8 @@ import { PULL_REFUSED } from "../../hosts/admission.ts";
 import type { Host } from "../../hosts/host.ts";
 import { readHeads } from "../../hosts/stage-refs.ts";
 import type { ResultDocument } from "../../schemas.ts";
-import type { Context } from "../context.ts";
-import type { LandingSession } from "../session.ts";
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
 import { type NextStep, resultComment } from "./comment.ts";
 import type { Head, LabelRecord, LabelRecords } from "./records.ts";
 

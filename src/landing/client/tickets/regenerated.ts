@@ -4,11 +4,11 @@ import { termsOf } from "../../outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../../schemas.ts";
-import type { Call, waitOptions } from "../options.ts";
-import { forget } from "../outbox/cleanup.ts";
-import { type LandingSession, warnInto } from "../session.ts";
+import type { Call, waitOptions } from "../../call/options.ts";
+import { forget } from "../../submission/conclude/cleanup.ts";
+import { type LandingSession, warnInto } from "../../call/session.ts";
 import { OPTIONS, submitPrepared } from "../submit.ts";
-import { requestAfterRefusal } from "./after-refusal.ts";
+import { requestAfterRefusal } from "../../submission/conclude/repair.ts";
 
 interface Refused {
   readonly document: ResultDocument;

@@ -1,0 +1,1 @@
+export * from "../../../landing/call/context.ts";

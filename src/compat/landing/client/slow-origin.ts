@@ -1,0 +1,1 @@
+export * from "../../../landing/call/slow-origin.ts";

@@ -1,0 +1,164 @@
+/**
+ * Decides which queue a command means when no branch is named. Every queue counts its tickets from 0, so a number alone
+ * is ambiguous.
+ *
+ * The outbox knows the branch of this clone's tickets until their results are reported. For a day after that, a file in
+ * `<state>/branches/` names it. That includes the default branch, which may be renamed.
+ */
+import fs from "node:fs";
+import { dirname, join } from "node:path";
+import { AgentqError, isAgentqError } from "../../errors.ts";
+import { hash } from "../../platform/hash.ts";
+import { shellWord } from "../../platform/process/shell-word.ts";
+import { newestResult } from "../chain/early.ts";
+import { openQueue, type Queue } from "../chain/snapshot.ts";
+import { lastLanded } from "../lease/branch-state.ts";
+import { isOwn, isSameOrigin, type SubmitPlace } from "../outbox/matching.ts";
+import { openOutbox, type SubmissionRecord } from "../outbox/submissions.ts";
+import type { Context } from "./context.ts";
+import { type LandingSession, openSession, placeOf, reaches, stateOrNull } from "./session.ts";
+
+const MAX_AGE_MS = 24 * 3600_000;
+
+/** Expired notes are removed at every ticket whose number is a multiple of this. */
+const PRUNE_EVERY = 32;
+
+const notePath = (
+  state: string,
+  { repository, url, namespace }: SubmitPlace,
+  ticket: number,
+): string =>
+  join(
+    state,
+    "branches",
+    hash("sha256", [repository, url, namespace, ticket].join("\0")).slice(0, 24),
+  );
+
+const isExpired = (path: string): boolean => Date.now() - fs.statSync(path).mtimeMs > MAX_AGE_MS;
+
+/** Notes the branch of a ticket whose record is about to be deleted. */
+export function rememberBranch(state: string, record: SubmissionRecord): void {
+  if (record.ticket === null) return;
+  const [path, branch] = [notePath(state, record, record.ticket), record.branch];
+  const directory = dirname(path);
+  try {
+    if (branch === null) return fs.unlinkSync(path);
+    fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+    fs.writeFileSync(path, branch, { mode: 0o600 });
+    if (record.ticket % PRUNE_EVERY !== 0) return;
+    const notes = fs.readdirSync(directory).map((name) => join(directory, name));
+    for (const old of notes.filter(isExpired)) fs.unlinkSync(old);
+  } catch {
+    // The commands that the result suggests name the branch anyway.
+  }
+}
+
+/** The branches on which this clone has a ticket with this number. Null stands for a default branch of unknown name. Empty if the call names a branch. */
+export async function ownBranches(context: Context, ticket: number): Promise<(string | null)[]> {
+  const state = stateOrNull(context);
+  if (context.branch !== null || state === null || context.repositoryOrNull() === null) return [];
+  const place = placeOf(context, (await context.origin()).url, null);
+  const records = await openOutbox(state).then((outbox) => outbox?.list()).catch((error) => {
+    // The queue must stay readable when the outbox is damaged.
+    if (!isAgentqError(error)) throw error;
+    return [];
+  });
+  const own = (records ?? []).filter((one) =>
+    one.ticket === ticket && one.namespace === place.namespace &&
+    isSameOrigin(one.url, place.url) && isOwn(one, place)
+  );
+  if (own.length > 0) return [...new Set(own.map(({ branch }) => branch))];
+  try {
+    const path = notePath(state, place, ticket);
+    return isExpired(path) ? [] : [fs.readFileSync(path, "utf8")].filter(Boolean);
+  } catch {
+    return [];
+  }
+}
+
+/** The error for a call that could mean any of `branches`. */
+export function whichBranch(why: string, branches: readonly string[]): AgentqError {
+  const flags = branches.map((branch) => `--branch ${shellWord(branch)}`).join(" or ");
+  return new AgentqError("usage", why, {
+    hint: `Repeat the command with ${flags}.`,
+    details: { branches },
+  });
+}
+
+/** Opens the queue that has this clone's ticket of that number, or else the usual one. @throws `usage` */
+export async function openSessionOfTicket(
+  context: Context,
+  ticket: number,
+  options?: { cached: boolean },
+): Promise<LandingSession> {
+  const own = await ownBranches(context, ticket);
+  const branch = own.length === 1 ? own[0] : null;
+  // The rest of the call behaves as if the branch had been named.
+  if (branch) Object.assign(context, { branch });
+  const session = await openSession(context, options);
+  const { queue } = session;
+  if (branch && queue.isDefault) Object.assign(context, { branch: null });
+  const names = [...new Set(own.map((one) => one ?? queue.names.branchName))];
+  if (names.length > 1) {
+    throw whichBranch(`this clone has a ticket ${ticket} on ${names.join(" and on ")}`, names);
+  }
+  if (names.length === 0) await assertBranchIsClear(context, queue);
+  else if (!queue.isDefault) {
+    context.progress.line(`this clone's ticket ${ticket} is for the branch ${branch}`);
+  }
+  return session;
+}
+
+/** The branch of the remote that HEAD tracks. Null if there is none, or if the call names a branch. */
+function upstreamOf(context: Context): string | null {
+  const clone = context.branch === null ? context.repositoryOrNull() : null;
+  const shortName = (ref?: string | null) => /^refs\/heads\/(.+)/.exec(ref ?? "")?.[1] ?? null;
+  const local = shortName(clone?.head().branch);
+  if (local === null || clone?.config.get(`branch.${local}.remote`) !== context.remote) return null;
+  return shortName(clone.config.get(`branch.${local}.merge`));
+}
+
+/**
+ * Work that is based on another branch with a queue, such as `next`, would bring all of that branch to the default one.
+ * A feature branch has no queue.
+ * @throws `usage`
+ */
+export async function assertBranchIsClear(
+  context: Context,
+  { origin, names }: Pick<Queue, "origin" | "names">,
+): Promise<void> {
+  const upstream = upstreamOf(context);
+  if (upstream === null || upstream === names.branchName) return;
+  const ref = `${names.namespace}/${upstream}/queue`;
+  const head = `refs/heads/${upstream}`;
+  const { refs } = await origin.refs([ref, head, names.branch], context.signal);
+  if (!refs.has(ref)) return;
+  if (!refs.has(head)) {
+    const { signal } = context;
+    const old = await openQueue(origin, { namespace: names.namespace, branch: upstream, signal });
+    const landed = await lastLanded(old.queue.chains, newestResult(old.snapshot), signal);
+    const tip = refs.get(names.branch);
+    // The branch was renamed, or merged and deleted.
+    if (landed === null || tip && await reaches(context, origin, tip, landed)) return;
+    throw whichBranch(
+      `HEAD tracks ${upstream}, which was deleted, and ${names.branchName} lacks what landed there`,
+      [names.branchName],
+    );
+  }
+  throw whichBranch(
+    `HEAD tracks ${upstream}, which has a queue of its own, but the default branch is ${names.branchName}`,
+    [upstream, names.branchName],
+  );
+}
+
+/** Only the origin knows whether HEAD's upstream has a queue, so an offline submission gets a warning instead. */
+export function offlineBranchWarnings(context: Context): string[] {
+  const upstream = upstreamOf(context);
+  if (upstream === null || /[/:]|^\./.test(context.remote)) return [];
+  const prefix = `refs/remotes/${context.remote}/`;
+  const head = context.repository().refs.read(`${prefix}HEAD`)?.target;
+  return !head || head === prefix + upstream ? [] : [
+    `HEAD tracks ${upstream}, but this submission is for the default branch. If that is wrong, ` +
+    `withdraw it with agentq flush --drop ID and submit with --branch ${shellWord(upstream)}.`,
+  ];
+}

@@ -1,0 +1,164 @@
+/**
+ * Makes sure, before a ticket is queued, that it adds its submitter's work and nothing else. The lander checks that
+ * too, but only the clone's reflog knows of amends, and a removed commit must not be pushed to the origin again.
+ */
+import { join } from "node:path";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/history.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { hash } from "../../../platform/hash.ts";
+import { openEntryCache } from "../../chain/entry-cache.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import type { Removed } from "../../chain/removed.ts";
+import { type CloneHistory, cloneHistory, madeAnyOf } from "../../integrate/provenance/reflog.ts";
+import type { TicketFacts } from "../../integrate/provenance/survey.ts";
+import type { WaitingTicket } from "../../integrate/types.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import { trackedTip } from "../../storage/tracked-tip.ts";
+import { trackingRefOf } from "../../working-copy/tracking.ts";
+import type { Context } from "../../call/context.ts";
+import { type LandingSession, stateOrNull } from "../../call/session.ts";
+import { commandFor } from "../../call/commands.ts";
+
+/**
+ * Returns the request, with what a lander needs to know of the clone.
+ * @throws `needs-sync`, `branch-rewound`
+ */
+export async function assertOwnWork(
+  context: Context,
+  session: LandingSession,
+  asked: SubmitRequest,
+): Promise<SubmitRequest> {
+  const { candidate } = asked;
+  let request = asked;
+  try {
+    if (asked.restore || session.snapshot.tip === null) return asked;
+    const base = baseOf(context, session, candidate);
+    if (base !== undefined) request = { ...asked, base };
+    const isBaseRemoved = base !== undefined && await isRemoved(context, session, base);
+    if (!isBaseRemoved && !await isInDoubt(context, session, candidate, base)) return request;
+    const ticket = isBaseRemoved ? { base } : {};
+    const { objects, provenance } = await surveyOf(context, session, candidate, { ticket });
+    const { objectionTo } = await import("../../integrate/provenance/objection.ts");
+    const objection = await objects.withLazyFetch(
+      () => objectionTo(objects, provenance, false),
+      context.signal,
+    );
+    if (objection === null) {
+      const repeats = provenance.commits.some((commit) => commit.looksLikeCopy);
+      return repeats ? { ...request, repeats } : request;
+    }
+    if (objection.reason === REASONS.removed) {
+      // Until somebody accepts the new tip, the loss may be an accident, and the clone should keep its commits.
+      const { assertNotRewound } = await import("./rewound.ts");
+      await assertNotRewound(context, session);
+    }
+    const command = commandFor(context, session.queue, "sync");
+    const isHead = context.repository().head().oid === candidate;
+    throw new AgentqError("needs-sync", `nothing was queued: ${objection.sentences.join("; ")}`, {
+      hint: `${isHead ? "Run" : `With ${candidate.slice(0, 12)} checked out, run`} ${command}, ` +
+        "which rebuilds your own commits on the branch. Then submit again.",
+      details: { reason: objection.reason, command },
+    });
+  } catch (error) {
+    // A shallow clone may lack the history. The lander has it.
+    if (isAgentqError(error, "object-missing", "unrelated-histories")) return request;
+    throw error;
+  }
+}
+
+const trackingOf = (context: Context, { queue }: LandingSession): string | null =>
+  trackingRefOf(context.repository(), context.remote, queue.names.branchName);
+
+const historyOf = (context: Context, session: LandingSession): CloneHistory =>
+  cloneHistory(context.repository(), trackingOf(context, session));
+
+/** The newest ancestor of the candidate that the clone has seen on the branch. */
+function baseOf(context: Context, session: LandingSession, candidate: Oid): Oid | undefined {
+  const clone = context.repository();
+  const tracking = trackingOf(context, session);
+  const seen = tracking === null ? null : trackedTip(clone, tracking);
+  return seen === null ? undefined : mergeBases(clone.objects, seen, candidate)[0];
+}
+
+/** Whether the clone can see that the branch has lost `base`. If it lacks the tip, the lander finds out. */
+async function isRemoved(
+  context: Context,
+  { origin, queue: { names }, snapshot: { tip } }: LandingSession,
+  base: Oid,
+): Promise<boolean> {
+  const { objects } = context.repository();
+  if (!objects.has(tip!) || isAncestor(objects, base, tip!)) return false;
+  // Another worktree may have fetched a newer tip since the queue was read.
+  return (await origin.refs([names.branch], context.signal)).refs.get(names.branch) === tip;
+}
+
+/** Decides from the clone alone. Most candidates have no trace of a rewrite, and their submit asks the origin nothing more. */
+async function isInDoubt(
+  context: Context,
+  session: LandingSession,
+  candidate: Oid,
+  base: Oid | undefined,
+): Promise<boolean> {
+  const { objects } = context.repository();
+  const { tip, removedHead } = session.snapshot;
+  const clone = historyOf(context, session);
+  const hasTraces = clone.rewrites.length + clone.picked.size + clone.formerTips.length > 0;
+  if (!hasTraces && removedHead === undefined) return false;
+  const known = objects.has(tip!) ? tip! : base;
+  if (known === undefined) return true;
+  const own = commitsBetween(objects, known, candidate);
+  if (madeAnyOf(objects, clone, own)) return true;
+  const former = new Set(clone.formerTips.flatMap((old) => commitsBetween(objects, known, old)));
+  if (own.some((oid) => former.has(oid))) return true;
+  if (removedHead === undefined) return false;
+  const { isMarked } = await import("../../integrate/provenance/commits.ts");
+  const { commits, marks } = await cachedRemoved(context, session);
+  return commits.has(known) || own.some((oid) => commits.has(oid) || isMarked(objects, oid, marks));
+}
+
+/** The record of removed commits. It seldom changes, so its entries are kept in the state directory. */
+async function cachedRemoved(
+  context: Context,
+  { origin, snapshot }: LandingSession,
+): Promise<Removed> {
+  const { readRemoved } = await import("../../chain/removed.ts");
+  const state = stateOrNull(context);
+  if (state === null) return await readRemoved(origin, snapshot.removedHead, context.signal);
+  const name = `${hash("sha256", origin.url).slice(0, 16)}-removed`;
+  const cache = openEntryCache(join(state, "entries", name));
+  context.defer(cache.save);
+  const readCommits: Origin["readCommits"] = async (oids, ...rest) => {
+    const kept = cache.get(oids[0]!);
+    if (kept) return new Map([[oids[0]!, kept]]);
+    const fetched = await origin.readCommits(oids, ...rest);
+    for (const [oid, content] of fetched) cache.put(oid, content);
+    return fetched;
+  };
+  return await readRemoved({ ...origin, readCommits }, snapshot.removedHead, context.signal);
+}
+
+/** Classifies the commits of `head`, with the clone's reflog. */
+export async function surveyOf(
+  context: Context,
+  session: LandingSession,
+  head: Oid,
+  { waiting = [], ticket }: { waiting?: readonly WaitingTicket[]; ticket?: TicketFacts },
+) {
+  const { recordsOf } = await import("../../integrate/provenance/queue.ts");
+  const { survey } = await import("../../integrate/provenance/survey.ts");
+  const { createWorkingObjects } = await import("../../storage/working-objects.ts");
+  const { signal } = context;
+  const { origin, queue, snapshot } = session;
+  const tip = snapshot.tip!;
+  const objects = createWorkingObjects(origin, context.repository().objects);
+  await objects.ensure([tip], signal);
+  const landings = Object.assign(recordsOf(queue, snapshot, signal), {
+    waiting: () => Promise.resolve(waiting),
+  });
+  const clone = historyOf(context, session);
+  return {
+    objects,
+    provenance: await survey(objects, { tip, head, landings, clone, ticket }, signal),
+  };
+}

@@ -1,0 +1,64 @@
+/** What `submit` does for an urgent ticket before it queues it. */
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { branchConfigAt, STOP_OLD_LANDERS } from "../../checks/branch-config.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import type { Outbox } from "../../outbox/submissions.ts";
+import { readingTip } from "../../workspace/read-tip.ts";
+import type { Context } from "../../call/context.ts";
+import { wasUrgent } from "../conclude/refusals.ts";
+import { type LandingSession, placeOfQueue, workingRepository } from "../../call/session.ts";
+import { withoutWaiting } from "./without-waiting.ts";
+
+/**
+ * Leaves the waiting tickets out of an urgent request. The resolution of an urgent ticket's conflict is urgent too.
+ * @throws `depends-on-waiting-ticket`
+ */
+export async function urgentRequest(
+  context: Context,
+  session: LandingSession,
+  outbox: Outbox,
+  request: SubmitRequest,
+  warn: (text: string) => void,
+): Promise<SubmitRequest> {
+  const { urgent, replaces } = request;
+  const place = placeOfQueue(context, session.queue);
+  if (!urgent && !(replaces && wasUrgent(context.stateDirectory, place, replaces.ticket))) {
+    return request;
+  }
+  try {
+    const candidate = await withoutWaiting(context, session, outbox, request.candidate);
+    if (!urgent) context.progress.line("this continues an urgent ticket, so it is urgent too");
+    return { ...request, candidate, urgent: true };
+  } catch (error) {
+    if (urgent || !isAgentqError(error, "depends-on-waiting-ticket")) throw error;
+    warn("this ticket is no longer urgent, because it depends on a waiting one");
+    return request;
+  }
+}
+
+/**
+ * The reason why the branch takes no urgent tickets, or null. They land out of order, which landers older than 0.3
+ * would misread, so the branch must stop those landers.
+ * @throws `config-invalid`
+ */
+export async function whyNotUrgent(
+  context: Context,
+  { origin, queue, snapshot: { tip } }: LandingSession,
+): Promise<AgentqError | null> {
+  const { signal } = context;
+  const clone = origin.objects()
+    ? null
+    : await workingRepository(context, origin, await origin.shallow?.(signal));
+  const config = await readingTip(
+    origin,
+    tip,
+    { clone, signal },
+    (objects) => branchConfigAt(objects, tip),
+  );
+  if (config?.stopsOldLanders !== false) return null;
+  return new AgentqError(
+    "config-invalid",
+    `${queue.names.branchName} takes no urgent tickets, because its agentq.json does not stop older landers`,
+    { hint: `${STOP_OLD_LANDERS} Until that change has landed, submit without --urgent.` },
+  );
+}

@@ -1,0 +1,187 @@
+/** Helps a submitter with conflicts: predicts them, leaves the merge in progress, or names the commands. */
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import { hasHalfWrittenMerge } from "../../../git/merge-state/in-progress-journal.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../git/types.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { findResult, landingsOf } from "../../chain/early.ts";
+import { readSnapshot } from "../../chain/snapshot.ts";
+import { readControl } from "../../lease/control.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import { isManagedByJj } from "../../working-copy/state.ts";
+import type { Context } from "../../call/context.ts";
+import { trackBranch } from "./results.ts";
+import { type LandingSession, printableRemote } from "../../call/session.ts";
+
+export interface WaitingTicket {
+  readonly ticket: number;
+  /** Default: the candidate that the queue records. */
+  readonly candidate?: Oid | undefined;
+  /** This call is going to land tickets. */
+  readonly willLand: boolean;
+  /** This call resolves conflicts in generated files by itself. */
+  readonly regenerates?: boolean | undefined;
+}
+
+/** Warns if a ticket that has to wait already conflicts with the branch. It is only advice, so errors are ignored. */
+export async function warnOfConflict(
+  context: Context,
+  session: LandingSession,
+  { ticket, candidate, willLand, regenerates }: WaitingTicket,
+  warn: (text: string) => void,
+): Promise<void> {
+  const { signal } = context;
+  const { origin, queue, snapshot } = session;
+  const { tip, next } = snapshot;
+  try {
+    const repository = context.repositoryOrNull();
+    if (repository === null || tip === null || ticket < next) return;
+    if (await findResult(queue, snapshot, ticket, signal)) return;
+    const isNext = willLand && ticket === next;
+    if (isNext && (await readControl(queue, snapshot.lock, signal)).paused === null) return;
+    if (candidate === undefined) {
+      if (snapshot.queue === null) return;
+      ({ candidate } = (await queue.chains.find("queue", snapshot.queue, ticket, signal)).message);
+    }
+    const { objects } = repository;
+    if (!objects.has(candidate) || objects.has(tip) && isAncestor(objects, tip, candidate)) return;
+    const { previewConflicts } = await import("../../working-copy/preview.ts");
+    const landings = () => landingsOf(queue.chains, snapshot, signal);
+    const merge = { tip, candidate, landings };
+    const { paths, areGenerated } = await previewConflicts(repository, origin, merge, signal);
+    if (paths.length === 0) return;
+    const conflict = `ticket ${ticket} conflicts with ${queue.names.branchName} in ${
+      listPaths(paths)
+    }`;
+    if (areGenerated && regenerates) {
+      return context.progress.line(`${conflict}, which will be regenerated when its turn comes`);
+    }
+    const resolve = areGenerated
+      ? "which regenerates the files"
+      : "resolve the conflicts, run agentq commit";
+    warn(
+      `${conflict}. You need not wait for its refusal: run ${
+        syncCommand(context, session)
+      }, ${resolve}, then submit again.`,
+    );
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!isAgentqError(error)) throw error;
+  }
+}
+
+/**
+ * Repeats a refused merge in the work tree and leaves it in progress.
+ * @param resolve tries to conclude that merge. `isResolved` says that it has no conflicts here.
+ * @returns true if the merge is now clean or was concluded, so that another ticket is worthwhile
+ */
+export async function offerResolution(
+  context: Context,
+  session: LandingSession,
+  document: ResultDocument,
+  resolve?: (tip: Oid, isResolved: boolean) => Promise<boolean>,
+): Promise<boolean> {
+  const { progress, remote, signal } = context;
+  const repository = context.repository();
+  if (document.reason !== "merge refused" || repository.workTree === null) return false;
+  if (isManagedByJj(repository)) {
+    suggestMerge(context, session, document);
+    return false;
+  }
+  const { leaveRefusedMerge } = await import("../../submit/leave-merge.ts");
+  const { queue, origin } = session;
+  const snapshot = await readSnapshot(queue, signal);
+  const { tip } = snapshot;
+  if (tip === null) return false;
+  await trackBranch(context, session);
+  const label = `${/[/:]/.test(remote) ? "origin" : remote}/${queue.names.branchName}`;
+  try {
+    const left = await leaveRefusedMerge(origin, repository, {
+      candidate: document.candidate,
+      tip,
+      label,
+      landings: () => landingsOf(queue.chains, snapshot, signal),
+      signal,
+    });
+    if (left.left) {
+      if (await resolve?.(tip, left.isResolved === true)) return true;
+      progress.line(
+        `the merge with ${label} is left in progress in ${repository.workTree}. ` +
+          "To abandon it, run agentq sync --abort.",
+      );
+    } else if (left.reason === "clean" && tip === document.tip) {
+      const flags = left.drops.length === 0
+        ? ""
+        : ` with ${
+          left.drops.join(" ")
+        }, because a lander cannot see that a submodule was fast-forwarded`;
+      progress.warn(
+        `the merge with ${label} is clean in this clone, which has a setting or submodule that the ` +
+          `lander lacks. Run ${syncCommand(context, session)}, then submit again${flags}.`,
+      );
+    } else if (left.reason === "clean") {
+      progress.line(`${left.message} Submitting it again.`);
+      return true;
+    } else if (left.reason === "io-error" && hasHalfWrittenMerge(repository)) {
+      progress.warn(
+        `the merge is half written here: ${left.message}. Free some space or fix that error, then run ` +
+          "agentq submit again, which repairs it. Don't commit before that.",
+      );
+    } else {
+      const first = left.reason === "untracked files"
+        ? " Move them away first: git merge overwrites those that are ignored."
+        : "";
+      progress.warn(`the merge was not left in progress here: ${left.message}${first}`);
+      const needsGit = left.reason === "content filters" || left.reason === "encodings";
+      suggestMerge(context, session, document, { afterWarning: true, needsGit });
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    const isCutOff: boolean = repository.shallow.size > 0 &&
+      isAgentqError(error, "unrelated-histories");
+    const message = isCutOff
+      ? `this clone is shallow and lacks the commit where HEAD and ${label} diverge. ` +
+        "Run git fetch --unshallow to get it."
+      : error instanceof AgentqError
+      ? error.message
+      : String(error);
+    progress.warn(`the merge could not be left in progress here: ${message}`);
+    suggestMerge(context, session, document, { afterWarning: true });
+  }
+  return false;
+}
+
+/**
+ * Says how to start the merge in this clone. The result's report has the remaining steps.
+ * @param afterWarning the advice belongs to a warning, so `--quiet` does not hide it
+ */
+export function suggestMerge(
+  context: Context,
+  session: LandingSession,
+  { reason, files, candidate, tip }: ResultDocument,
+  { afterWarning = false, needsGit = false } = {},
+): void {
+  // A refusal without paths is no conflict: the histories are unrelated.
+  if (reason !== "merge refused" || files.length === 0) return;
+  const clone = context.repositoryOrNull();
+  const [ours, theirs] = [candidate, session.lastTip() ?? tip].map((oid) => oid?.slice(0, 12));
+  const merge = needsGit ? `git merge ${theirs}` : syncCommand(context, session);
+  const isJj = clone !== null && isManagedByJj(clone);
+  const isInReport = !isJj && merge === "agentq sync" && clone?.head().oid === candidate;
+  if (isInReport && !afterWarning) return;
+  context.progress[afterWarning ? "remedy" : "line"](
+    isJj
+      ? `jj manages this clone, so no merge was started. Run jj new ${ours} ${theirs}, resolve the ` +
+        "conflicts, then run jj commit -m MSG and submit again."
+      : `to resolve this, run ${merge} with ${ours} checked out.` +
+        (needsGit ? " Conclude the merge with git commit -a." : ""),
+  );
+}
+
+function syncCommand(context: Context, { queue }: LandingSession): string {
+  const remote = context.remote === "origin"
+    ? ""
+    : ` --remote ${shellWord(printableRemote(context))}`;
+  return `agentq sync${remote}${queue.options ?? ""}`;
+}

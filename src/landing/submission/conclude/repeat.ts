@@ -1,0 +1,53 @@
+/** Answers a repeated `submit` with the commit's earlier result instead of a new ticket. */
+import { withWarnings } from "../../documents.ts";
+import { REASONS, tipOfResult } from "../../lander/result.ts";
+import { isSame } from "../../outbox/matching.ts";
+import type { Outbox } from "../../outbox/submissions.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import { ignoredOptions } from "../../submit/resubmit.ts";
+import type { SubmitRequest } from "../../submit/submit-request.ts";
+import { suggestMerge } from "./conflicts.ts";
+import type { Call } from "../../call/options.ts";
+import { forget } from "./cleanup.ts";
+import { concludeResult, earlierResult } from "./results.ts";
+import { rememberResult } from "./refusals.ts";
+import { type LandingSession, placeOfQueue } from "../../call/session.ts";
+import { updateClone } from "./update-clone.ts";
+
+/** Reports the commit's landing or, with `includeRefusal`, its refusal on this tip with these options. Null if there is none. */
+export async function reportEarlier(
+  context: Call<ResultDocument>,
+  session: LandingSession,
+  outbox: Outbox,
+  request: SubmitRequest,
+  { includeRefusal, warnings }: { includeRefusal: boolean; warnings: readonly string[] },
+): Promise<ResultDocument | null> {
+  const { queue, snapshot } = session;
+  const { candidate } = request;
+  const result = await earlierResult(context, session, candidate);
+  if (result === null) return null;
+  const { ticket, landed, reason } = result.message;
+  const place = placeOfQueue(context, queue);
+  const records = (await outbox.list({ candidate })).filter((one) => isSame(one, place));
+  if (!landed) {
+    // A submission that is still recorded is resumed in the usual way.
+    if (!includeRefusal || records.length > 0 || reason === REASONS.cancelled) return null;
+    // The verdict may be different on another tip.
+    if (tipOfResult(result.message) !== snapshot.tip) return null;
+    const entry = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
+    if (ignoredOptions(entry, request).length > 0) return null;
+  }
+  context.progress.line(
+    `${candidate.slice(0, 12)} was submitted before, as ticket ${ticket}` +
+      (landed ? "" : ". To queue it again, add --again."),
+  );
+  const reported = records.filter((one) => one.ticket === ticket);
+  for (const record of reported) rememberResult(context.stateDirectory, record, result);
+  const document = withWarnings(await concludeResult(context, session, result), warnings);
+  suggestMerge(context, session, document);
+  if (await context.report(document, { queueFlags: queue.options }) && reported.length > 0) {
+    await forget(context, outbox, reported);
+  }
+  await updateClone(context, session, document);
+  return document;
+}

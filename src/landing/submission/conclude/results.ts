@@ -1,0 +1,206 @@
+/** What `submit` and `wait` do on this machine once a ticket has its result, and how `submit` finds an earlier result. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { isAgentqError } from "../../../errors.ts";
+import { commitInfo, commitsBetween, isAncestor } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { ResultEntry } from "../../chain/chain.ts";
+import { isBehindGap } from "../../chain/messages.ts";
+import { documentOfResult, withWarnings } from "../../documents.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import type { RunSubject } from "../../runs/types.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import { updateTrackingRef } from "../../working-copy/tracking.ts";
+import { type Context, toAgentqError } from "../../call/context.ts";
+import { isMergeRefusal } from "./refusals.ts";
+import { type LandingSession, reaches, stateOrNull } from "../../call/session.ts";
+import { commandFor } from "../../call/commands.ts";
+
+const hasOvertaken = ({ message }: ResultEntry): boolean => message.agentq?.overtook !== undefined;
+
+/** Brings the clone and the local runs up to date with a result, and returns its document. */
+export async function concludeResult(
+  context: Context,
+  session: LandingSession,
+  result: ResultEntry,
+): Promise<ResultDocument> {
+  const { ticket } = result.message;
+  // The tickets that an urgent one overtook still need their runs.
+  await stopRuns(
+    context,
+    session,
+    ({ last }) => hasOvertaken(result) ? last === ticket : last <= ticket,
+  );
+  await trackBranch(context, session);
+  const warnings = await broughtAlong(context, session, result).catch((error) => {
+    // The result must be reported even if its history cannot be read.
+    if (!isAgentqError(error)) throw error;
+    return [];
+  });
+  return withWarnings(await currentDocument(context, session, result), warnings);
+}
+
+/** The result's document. Work that has landed but is no longer on the branch is reported as refused. */
+async function currentDocument(
+  context: Context,
+  session: LandingSession,
+  result: ResultEntry,
+): Promise<ResultDocument> {
+  const document = documentOfResult(result);
+  const { reason, candidate } = document;
+  const next = NEXT_COMMANDS[reason];
+  if (next) return { ...document, command: commandFor(context, session.queue, next) };
+  const isHere = reason === REASONS.nothing && context.repositoryOrNull()?.objects.has(candidate);
+  const landing = isHere ? await earlierResult(context, session, candidate) : result;
+  const { landed, ticket } = (landing ?? result).message;
+  if (!landed || landed === session.lastTip()) return document;
+  const { describeUndone, howUndone, isByAnother } = await import("./standing.ts");
+  // A clone that has only caught up with somebody else's landing must not be advised to land that again.
+  if (isHere && landed === candidate && isByAnother(context, candidate)) return document;
+  const undone = await howUndone(context, session, landed);
+  if (undone === null) return document;
+  const [report, { how, command }] = [describeUndone(ticket, undone), undone];
+  const { machine: _machine, verified: _verified, ...rest } = document;
+  return { ...rest, outcome: "refused", reason: how, landed: null, report, undone, command };
+}
+
+const NEXT_COMMANDS: Readonly<Record<string, string>> = {
+  [REASONS.removed]: "sync",
+  [REASONS.lost]: "sync",
+  [REASONS.repeated]: "sync",
+  [REASONS.waiting]: "submit --urgent",
+};
+
+/** Moves `origin/<branch>` to the tip that this call saw last. A failure is only a warning. */
+export async function trackBranch(
+  context: Context,
+  { origin, queue, lastTip }: LandingSession,
+): Promise<void> {
+  const { remote, signal } = context;
+  const [repository, tip, branch] = [context.repositoryOrNull(), lastTip(), queue.names.branchName];
+  if (repository === null || tip === null) return;
+  await updateTrackingRef(repository, origin, { remote, branch, tip, signal }).catch((error) => {
+    if (signal.aborted) return;
+    context.progress.warn(`could not update ${remote}/${branch}: ${toAgentqError(error).message}`);
+  });
+}
+
+/** Stops this machine's runs whose outcome nobody needs any more. It does not wait for them to end. */
+export async function stopRuns(
+  context: Context,
+  { origin, queue }: LandingSession,
+  isObsolete: (subject: RunSubject) => boolean,
+): Promise<void> {
+  const state = stateOrNull(context);
+  if (state === null || !existsSync(join(state, "runs"))) return;
+  const { openRunStore, queueKey } = await import("../../runs/run-store.ts");
+  const store = openRunStore(state, queueKey(origin.url, queue.names.lock));
+  for (const { id, subject, outcome } of store?.list() ?? []) {
+    if (outcome === null && isObsolete(subject)) store!.remove(id);
+  }
+}
+
+/** How far the clocks of two machines may differ. */
+const CLOCK_SKEW_MS = 15 * 60_000;
+
+/** The early results, then at most `limit` from `first` back to those older than a commit made at `seconds`. */
+async function* resultsSince(
+  { signal }: Context,
+  { queue, snapshot: { early = [] } }: LandingSession,
+  first: ResultEntry | null,
+  seconds: number,
+  limit: number,
+): AsyncGenerator<ResultEntry> {
+  yield* early.toReversed();
+  for (let at = first; at !== null && limit-- > 0;) {
+    yield at;
+    const isOlder = (at.message.agentq?.endedAt ?? Infinity) < seconds * 1000 - CLOCK_SKEW_MS;
+    if (isOlder && !hasOvertaken(at)) return;
+    at = await queue.chains.before("done", at, signal, Math.min(limit + 1, 32)).catch((error) => {
+      if (!isBehindGap(error)) throw error;
+      return null;
+    });
+  }
+}
+
+/**
+ * Names the refused or cancelled tickets, among the last 32, whose commits a landing put on the branch. A ticket that
+ * was submitted after a refusal is taken for its fix.
+ */
+async function broughtAlong(
+  context: Context,
+  session: LandingSession,
+  result: ResultEntry,
+): Promise<string[]> {
+  const { ticket, candidate, tip, landed, agentq } = result.message;
+  const objects = session.origin.objects() ?? context.repositoryOrNull()?.objects;
+  if (!landed || !objects?.has(tip)) return [];
+  let brought = commitsBetween(objects, tip, candidate).filter((oid) => oid !== candidate);
+  if (brought.length === 0) return [];
+  const oldest = brought.reduce(
+    (time, oid) => Math.min(time, commitInfo(objects, oid).time),
+    Infinity,
+  );
+  const warnings: string[] = [];
+  const newest = hasOvertaken(result) ? session.snapshot.done : result;
+  for await (const { message } of resultsSince(context, session, newest, oldest, 33)) {
+    if (message.ticket === ticket || !brought.includes(message.candidate)) continue;
+    if (message.landed) {
+      // It was squashed or rebased, so the branch has these changes under other ids.
+      brought = brought.filter((oid) => !isAncestor(objects, oid, message.candidate));
+    } else if (!isMergeRefusal(message.reason) && message.reason !== REASONS.nothing) {
+      // A resolved conflict is meant to contain the refused commit, so it gets no warning.
+      const isFix = message.reason !== REASONS.cancelled &&
+        (agentq?.submittedAt ?? 0) > (message.agentq?.endedAt ?? Infinity);
+      const fate = message.reason === REASONS.cancelled
+        ? "cancelled"
+        : `refused (${message.reason})`;
+      const commit = message.candidate.slice(0, 12);
+      brought = brought.filter((oid) => oid !== message.candidate);
+      if (isFix) continue;
+      warnings.push(`this also landed ${commit} of ticket ${message.ticket}, which was ${fate}`);
+    }
+    if (brought.length === 0) break;
+  }
+  return warnings;
+}
+
+/**
+ * Searches the last 1,024 results for the landing that put a commit on the branch, by itself, as part of a later
+ * candidate, or as a squash. If there is none, returns the commit's newest refusal, if any.
+ */
+export async function earlierResult(
+  context: Context,
+  session: LandingSession,
+  commit: Oid,
+): Promise<ResultEntry | null> {
+  const { origin, snapshot: { done, tip } } = session;
+  const { objects } = context.repository();
+  const history = origin.objects() ?? objects;
+  const contains = (oid: Oid): boolean => {
+    try {
+      return oid === commit || isAncestor(history, commit, oid);
+    } catch (error) {
+      if (!isAgentqError(error, "object-missing")) throw error;
+      return false;
+    }
+  };
+  let landing: ResultEntry | null = null;
+  let refusal: ResultEntry | null = null;
+  const { time } = commitInfo(objects, commit);
+  for await (const result of resultsSince(context, session, done, time, 1024)) {
+    const { candidate, landed, tip: before } = result.message;
+    if (landed === commit) {
+      landing = result;
+      break;
+    }
+    if (landed && contains(candidate) && !contains(before)) landing = result;
+    if (candidate !== commit) continue;
+    if (landed) break;
+    refusal ??= result;
+  }
+  if (landing === null) return refusal;
+  // A branch that was rewound may have lost it.
+  const landed = landing.message.landed!;
+  return tip === landed || (tip && await reaches(context, origin, tip, landed)) ? landing : null;
+}

@@ -1,0 +1,98 @@
+/**
+ * Finds submissions that contain a cancelled or dropped commit and would still land it. Nothing is fetched,
+ * and a failure to read is ignored.
+ */
+import { isAncestor } from "../../../git/history/history.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { hasResult } from "../../chain/early.ts";
+import { readControl } from "../../lease/control.ts";
+import { isForQueue, mayBeSame } from "../../outbox/matching.ts";
+import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
+import { oldestTickets } from "../../status.ts";
+import type { Context } from "../../call/context.ts";
+import { type LandingSession, outboxOrNull, placeOfQueue } from "../../call/session.ts";
+import { cloneOf, dropCommand } from "./record-clone.ts";
+
+/** How many waiting tickets are examined. */
+const MAX_TICKETS = 256;
+
+/** Returns warnings about the waiting tickets and outbox records that contain the commit of a cancelled ticket. */
+export async function dependentsOfCancelled(
+  context: Context,
+  { queue, snapshot }: LandingSession,
+  ticket: number,
+): Promise<string[]> {
+  const { signal } = context;
+  const warnings: string[] = [];
+  try {
+    const { candidate } =
+      (await queue.chains.find("queue", snapshot.queue!, ticket, signal)).message;
+    const { cancelled } = await readControl(queue, snapshot.lock, signal);
+    for (const { message: other } of await oldestTickets(queue, snapshot, MAX_TICKETS, signal)) {
+      if (other.ticket === ticket || cancelled.includes(other.ticket)) continue;
+      if (hasResult(snapshot, other.ticket)) continue;
+      if (!contains(context.repositoryOrNull(), other.candidate, candidate)) continue;
+      const cancel = `agentq cancel ${other.ticket}${queue.options ?? ""}`;
+      warnings.push(
+        warningFor(candidate, `ticket ${other.ticket}`, `To cancel that too, run ${cancel}`),
+      );
+    }
+    const place = placeOfQueue(context, queue);
+    const kept = await (await outboxOrNull(context))?.list({ undelivered: true }) ?? [];
+    warnings.push(...among(context, kept.filter((one) => isForQueue(one, place)), candidate));
+  } catch {
+    // The ticket is cancelled all the same.
+  }
+  return warnings;
+}
+
+/** This machine's other submissions that contain the commit of a dropped one. The origin isn't asked. */
+export async function dependentsOfDropped(
+  context: Context,
+  submissions: Outbox,
+  dropped: SubmissionRecord,
+): Promise<string[]> {
+  const others = (await submissions.list().catch(() => [])).filter((one) =>
+    !mayBeSame(one, dropped)
+  );
+  return among(context, others, dropped.candidate);
+}
+
+function among(context: Context, records: readonly SubmissionRecord[], commit: Oid): string[] {
+  return records.filter((record) => recordContains(context, record, commit)).map((record) => {
+    const branch = record.branch ?? "the origin's HEAD";
+    const [what, remedy] = record.ticket === null
+      ? [
+        `${record.candidate.slice(0, 12)} (in the outbox for ${branch})`,
+        `To withdraw that too, run ${dropCommand(context, record)}`,
+      ]
+      : [
+        `ticket ${record.ticket} of ${branch}`,
+        "If it is still waiting, run agentq cancel for that branch.",
+      ];
+    return warningFor(commit, what, remedy);
+  });
+}
+
+function recordContains(context: Context, record: SubmissionRecord, commit: Oid): boolean {
+  try {
+    const { repository, close } = cloneOf(context, record);
+    const found = contains(repository, record.candidate, commit);
+    close();
+    return found;
+  } catch {
+    return false; // Its clone is gone.
+  }
+}
+
+function contains(clone: Repository | null, candidate: Oid, commit: Oid): boolean {
+  try {
+    return clone === null ? candidate === commit : isAncestor(clone.objects, commit, candidate);
+  } catch {
+    return false; // The clone lacks that history.
+  }
+}
+
+const warningFor = (commit: Oid, carrier: string, remedy: string): string =>
+  `${commit.slice(0, 12)} can still land with ${carrier}, which contains it. ${remedy}`;

@@ -1,0 +1,254 @@
+/** Builds the request of a `submit`: makes or finds the commit, and refuses HEAD while the work tree has unfinished changes. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { recoverMerge, refuseCommittedHalf } from "../../../git/merge-state/in-progress-journal.ts";
+import { operationInProgress } from "../../../git/merge-state/operation.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
+import { resolveCommit } from "../../../git/refs/revision.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { type Change, filterDoubt, uncommittedChanges } from "../../../git/worktree/status.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { compiledEagerly } from "../../../platform/jit.ts";
+import { checkRequest, type SubmitRequest } from "../../submit/submit-request.ts";
+import type { CommitDocument } from "../../working-copy/schemas.ts";
+import { addedAndDeleted } from "../../working-copy/summary.ts";
+import { untrackedWarnings } from "./advice.ts";
+import type { Context } from "../../call/context.ts";
+import { flag, integer, seconds, text } from "../../call/options.ts";
+import { openSession } from "../../call/session.ts";
+
+/** The default of `--verify-timeout`, in seconds. */
+export const VERIFY_TIMEOUT = 1800;
+
+/** The options of `submit` that describe the ticket. */
+export const requestOptions = z.object({
+  message: z.optional(text),
+  noVerify: flag,
+  candidate: z.optional(text),
+  verifyCmd: z.optional(text),
+  verifyTimeout: z._default(seconds(0.001), VERIFY_TIMEOUT),
+  title: z.optional(text),
+  drop: z._default(z.array(text.check(z.minLength(1))), []),
+  accept: z._default(z.array(text.check(z.minLength(1))), []),
+  createBranch: flag,
+  urgent: z.optional(z.boolean()),
+  allowProtected: z.optional(z.boolean()),
+  restore: z.optional(z.boolean()),
+  pr: z.optional(integer(1)),
+});
+
+/** The command that hints name. */
+type Command = "submit" | "try";
+
+/** Commits first if there is a message. `isRepeat` is true if an earlier call has made that commit. */
+export async function prepareRequest(
+  context: Context,
+  options: z.output<typeof requestOptions> & { readonly noWait?: boolean },
+  warn: (text: string) => void,
+  command: Command = "submit",
+): Promise<{ request: SubmitRequest; isRepeat: boolean }> {
+  const { message, candidate, noVerify, verifyTimeout, createBranch } = options;
+  const repository = context.repository();
+  const terms = {
+    verifyCmd: options.verifyCmd ?? null,
+    verifyTimeout,
+    title: options.title ?? null,
+    drops: options.drop,
+    accepts: options.accept,
+    createBranch,
+    ...(options.urgent && { urgent: true }),
+    ...(options.allowProtected && { allowProtected: true }),
+    ...(options.restore && { restore: true }),
+    ...(options.pr !== undefined && { pr: options.pr }),
+  };
+  checkRequest(terms);
+  if (message === undefined) {
+    if (command === "try" && candidate !== undefined) await fetchSubmitted(context, candidate);
+    const request = { ...resolveCandidate(repository, candidate, command), ...terms };
+    if (candidate === undefined) {
+      untrackedWarnings(repository, options.noWait === true).forEach(warn);
+    }
+    return { request, isRepeat: false };
+  }
+  if (candidate !== undefined) {
+    throw new AgentqError("usage", "-m cannot be combined with --candidate", {
+      hint: "-m commits the working copy and submits that commit. Leave out one of the two.",
+    });
+  }
+  const made = await commitChanges(context, { message, noVerify, drops: options.drop }, warn);
+  const request = { ...resolveCandidate(repository, made?.commit ?? "HEAD", command), ...terms };
+  // Without this test, an agent that forgot to save its edits would get somebody else's result.
+  // A commit hook may have added to the subject.
+  const subject = shorten(message.trim().split("\n", 1)[0]!.trimEnd());
+  if (made !== null) return { request, isRepeat: false };
+  const isRepeat = await hasSubject(repository, request.candidate, subject);
+  // If everything was committed as "wip", this message is the only description of the work.
+  const { isPlaceholder } = await import("../../integrate/title.ts");
+  const isUnnamed = !isRepeat && subject !== "" && isPlaceholder(request.subject!);
+  return { request: isUnnamed ? { ...request, subject } : request, isRepeat };
+}
+
+/** Commits the working copy for publication. Returns null if it has no changes. */
+async function commitChanges(
+  context: Context,
+  options: { message: string; noVerify: boolean; drops: readonly string[] },
+  warn: (text: string) => void,
+): Promise<CommitDocument | null> {
+  const { signal, progress } = context;
+  const repository = context.repository();
+  if (isReadOnly(repository.gitDir) && operationInProgress(repository) === null) {
+    const { diff } = await import("../../working-copy/diff.ts");
+    const { files, warnings } = await diff(repository, { signal, cautious: true });
+    for (const warning of warnings) warn(warning);
+    if (files.length === 0) return null;
+  }
+  const { commitInClone } = await import("./commit.ts");
+  try {
+    const made = await commitInClone(context, { ...options, onWarning: warn, cautious: true });
+    progress.line(`committed ${made.commit.slice(0, 12)}: ${made.subject}`);
+    // A merge's list would name the branch's files.
+    for (const line of made.parents.length < 2 ? addedAndDeleted(made) : []) progress.line(line);
+    for (const warning of made.warnings) warn(warning);
+    return made;
+  } catch (error) {
+    if (!isAgentqError(error, "nothing-to-commit") || repository.head().oid === null) throw error;
+    return null;
+  }
+}
+
+/** Looks past the merges and squashes with which `submit` and `sync` catch up with the branch. */
+async function hasSubject(repository: Repository, head: Oid, wanted: string): Promise<boolean> {
+  const { claimedCandidate } = await import("../../integrate/merge-commit.ts");
+  for (let commit = head;;) {
+    const subject = resolveCandidate(repository, commit, "submit").subject!;
+    if (subject.includes(wanted)) return true;
+    const squashed = claimedCandidate(repository.objects, commit);
+    if (squashed !== undefined && repository.objects.has(squashed)) {
+      commit = squashed;
+      continue;
+    }
+    const { parents } = repository.objects.commitInfo(commit);
+    if (parents.length < 2 || !subject.startsWith("Merge remote-tracking branch ")) return false;
+    commit = parents[0]!;
+  }
+}
+
+/** How many tickets are searched for a commit that this clone lacks. */
+const SEARCHED_TICKETS = 1024;
+
+/** Fetches a commit that another clone submitted, if `revision` is the start of its id. */
+async function fetchSubmitted(context: Context, revision: string): Promise<void> {
+  const repository = context.repository();
+  if (!/^[0-9a-f]{7,40}$/i.test(revision)) return;
+  try {
+    resolveCommit(repository, revision);
+    return;
+  } catch (error) {
+    if (!isAgentqError(error, "revision-unknown", "object-missing")) throw error;
+  }
+  const { signal } = context;
+  const { origin, queue, snapshot } = await openSession(context, { cached: true });
+  let ticket = snapshot.queue;
+  for (let searched = 0; ticket !== null && searched < SEARCHED_TICKETS; searched++) {
+    const { candidate } = ticket.message;
+    if (candidate.startsWith(revision.toLowerCase())) {
+      await origin.fetch([candidate], repository.objects, { signal });
+      return;
+    }
+    ticket = await queue.chains.before("queue", ticket, signal);
+  }
+}
+
+/** The part of a request that comes from the commit. @throws `work-tree-dirty`, `operation-in-progress`, `revision-unknown` */
+function resolveCandidate(
+  repository: Repository,
+  revision: string | undefined,
+  command: Command,
+): Pick<SubmitRequest, "candidate" | "subject" | "author"> {
+  if (revision === undefined) assertFinished(repository, command);
+  return describeCandidate(repository, resolveCommit(repository, revision ?? "HEAD"));
+}
+
+export function describeCandidate(
+  repository: Repository,
+  candidate: Oid,
+): Pick<SubmitRequest, "candidate" | "subject" | "author"> {
+  const { author, message } = parseCommit(repository.objects.read(candidate).data, candidate);
+  const subject = new TextDecoder().decode(message.subarray(0, 4096)).trimStart().split(
+    /\r?\n/,
+  )[0]!;
+  return { candidate, subject: shorten(subject), author: shorten(parseIdentity(author).name) };
+}
+
+/** At most 200 UTF-16 units, without half of a surrogate pair. */
+const shorten = (text: string): string => text.slice(0, 200).replace(/[\ud800-\udbff]$/, "");
+
+/**
+ * After `git clone --no-checkout` every file looks deleted, which nobody should be told to commit.
+ * @throws `work-tree-dirty` there
+ */
+export function checkedOutChanges(repository: Repository, limit: number): Change[] {
+  const hasIndex = () => existsSync(join(repository.gitDir, "index"));
+  try {
+    const changes = compiledEagerly(() => uncommittedChanges(repository, { limit }));
+    if (changes.length === 0 || hasIndex()) return changes;
+  } catch (error) {
+    if (!isAgentqError(error, "object-missing") || hasIndex()) throw error;
+  }
+  throw new AgentqError(
+    "work-tree-dirty",
+    `nothing is checked out in ${repository.workTree}: it has no index`,
+    {
+      hint: "Name the commit with agentq submit --candidate HEAD, or run git checkout first.",
+    },
+  );
+}
+
+/** Throws if an operation is in progress or there are uncommitted changes, which HEAD would leave out. */
+function assertFinished(repository: Repository, command: Command): void {
+  if (repository.workTree === null) return;
+  refuseCommittedHalf(repository);
+  recoverMerge(repository);
+  const running = operationInProgress(repository);
+  if (running !== null && running.operation !== "bisect") {
+    throw new AgentqError(
+      "operation-in-progress",
+      `${running.named} is in progress in ${repository.workTree}`,
+      {
+        hint: running.operation === "merge"
+          ? `Resolve the conflicts, run agentq commit, then ${command} again. ` +
+            "To abandon the merge, run agentq sync --abort."
+          : `Finish it, or run ${running.abort}. To ${command} another commit, pass --candidate REV.`,
+        details: { operation: running.operation },
+      },
+    );
+  }
+  const changes = checkedOutChanges(repository, 20);
+  if (changes.length === 0) return;
+  const doubt = filterDoubt(changes);
+  const paths = [
+    ...new Set(changes.filter(({ kind }) => doubt || kind !== "filtered").map(({ path }) => path)),
+  ];
+  if (doubt) {
+    throw new AgentqError("work-tree-dirty", doubt.message, {
+      hint: doubt.hint,
+      details: { paths },
+    });
+  }
+  throw new AgentqError(
+    "work-tree-dirty",
+    `there are uncommitted changes in ${repository.workTree}: ${paths.slice(0, 5).join(", ")}` +
+      (paths.length > 5 ? ", …" : ""),
+    {
+      ...(command === "try" && {
+        hint: "try checks a commit. Run agentq commit -m MSG first, or check only what is " +
+          "committed with agentq try --candidate HEAD.",
+      }),
+      details: { paths },
+    },
+  );
+}
