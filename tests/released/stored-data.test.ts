@@ -18,7 +18,7 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = ["0.1.0", "0.2.0", "0.3.0"];
+const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"];
 
 /** Returns a function that defines a test for each version from `first` on. */
 const since = (first: string) => (name: string, body: (version: string) => unknown) => {

@@ -1,9 +1,9 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
- * commits cefbad5 (0.1.0), 78513e75 (0.2.0) and 9dc396b4 (0.3.0). Never write them again to make a
- * test pass.
+ * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0) and 03c3b74e (0.4.0). Never write
+ * them again to make a test pass.
  *
- *   git worktree add ../released 9dc396b4 && ../released/compile.sh
+ *   git worktree add ../released 03c3b74e && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import { execFileSync } from "node:child_process";
