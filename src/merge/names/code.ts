@@ -33,16 +33,25 @@ export interface Language extends Syntax {
 }
 
 const MAX_DEPTH = 16;
+/** Any other decorator or attribute may register what it stands above, for example as a route or a command. */
+const REGISTERING =
+  /^\s*@(?!(staticmethod|classmethod|property|pytest\.mark)\b)|#\[(?!(test|tokio::test|cfg|derive)\b)/m;
 
 export function outlineCode(text: string, language: Language): Block | null {
   const lines = sourceLines(text, language);
   return lines && blockOf(lines, "file", language, 0);
 }
 
-export const definition = (name: string, value?: string): Identity => ({
+export const definition = (name: string): Identity => ({
   kind: "definition",
   key: name,
-  claims: claimsOf(name, value),
+  claims: claimsOf(name),
+});
+
+/** A constant, or a class, which can hold constants and can register itself. */
+export const namedStatement = (name: string): Identity => ({
+  ...definition(name),
+  kind: "statement",
 });
 
 /** An import of `names`, which are separated by commas and may have the form `a as b`. */
@@ -75,14 +84,14 @@ function blockOf(
       const kind = lines.length === 0 && !prefix.some(hasCode) ? "comment" : "statement";
       return { ...unnamed(kind, text), gap, text };
     }
-    const { kind, key, claims, body, list } = declared;
+    const { key, claims, body, list } = declared;
+    const kind = REGISTERING.test(codeOf(prefix)) ? "statement" : declared.kind;
     const open = list
       ? () => listBlock(statement, list)
       : body && (() => bodyBlock(statement, body, language, depth + 1));
-    const routes = textOf(prefix.filter(hasCode)).match(/[\w.]+\(\s*["']\/[^"'\n]*/g) ?? [];
-    return { kind, key, claims: [...claims, ...routes], gap, text, open, isJoinable: !!list };
+    return { kind, key, claims, gap, text, open, isJoinable: !!list };
   });
-  return { head: "", entries, separator: "", tail: split.rest };
+  return { head: "", entries, separator: "", tail: split.rest, isAtTop: depth === 0 };
 }
 
 function bodyBlock(

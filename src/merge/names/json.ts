@@ -1,6 +1,7 @@
 /** Outlines a JSON file. The keys of objects are names, and arrays are never opened. */
-import { type Node, type ParseError, parseTree } from "jsonc-parser";
-import { type Block, claimsOf, type Entry } from "./outline.ts";
+import { getNodeValue, type Node, type ParseError, parseTree } from "jsonc-parser";
+import { keyIdentity } from "./keys.ts";
+import type { Block, Entry } from "./outline.ts";
 
 const MAX_DEPTH = 64;
 
@@ -14,7 +15,7 @@ export function outlineJson(text: string): Block | null {
     throw error;
   }
   if (root === undefined || errors.length > 0 || !hasUniqueKeys(root, 0)) return null;
-  return objectBlock(text, root, 0, text.length);
+  return objectBlock(text, root, [], 0, text.length);
 }
 
 function hasUniqueKeys({ type, children = [] }: Node, depth: number): boolean {
@@ -26,7 +27,13 @@ function hasUniqueKeys({ type, children = [] }: Node, depth: number): boolean {
 }
 
 /** The block of an object, with the text from `start` to `end` around it. A comment belongs to the key below it. */
-function objectBlock(text: string, object: Node, start: number, end: number): Block | null {
+function objectBlock(
+  text: string,
+  object: Node,
+  path: readonly string[],
+  start: number,
+  end: number,
+): Block | null {
   if (object.type !== "object") return null;
   const entries: Entry[] = [];
   let position = object.offset + 1;
@@ -38,13 +45,12 @@ function objectBlock(text: string, object: Node, start: number, end: number): Bl
     if (gap !== before && !gap.includes("\n")) return null;
     const [key, value] = property.children as [Node, Node];
     const [from, to] = [position + gap.length, property.offset + property.length];
+    const inner = [...path, key.value];
     entries.push({
-      kind: "member",
-      key: key.value,
-      claims: claimsOf(key.value, value.type === "number" ? String(value.value) : ""),
+      ...keyIdentity(key.value, inner, getNodeValue(value)),
       gap,
       text: text.slice(from, to),
-      open: () => objectBlock(text, value, from, to),
+      open: value.type === "object" ? () => objectBlock(text, value, inner, from, to) : undefined,
     });
     position = to;
   }

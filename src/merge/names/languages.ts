@@ -1,5 +1,12 @@
 /** What counts as an import, a definition or a test in each language. Whatever is not listed is a statement. */
-import { type Declaration, definition, importOf, type Language, type Scope } from "./code.ts";
+import {
+  type Declaration,
+  definition,
+  importOf,
+  type Language,
+  namedStatement,
+  type Scope,
+} from "./code.ts";
 
 const SLASH_COMMENTS = /\/\/[^\r\n]*|\/\*[^]*?(?:\*\/|$)/;
 const QUOTED = /"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'/.source;
@@ -14,13 +21,6 @@ function betweenBraces(code: string): [number, number] | undefined {
   return open < 0 ? undefined : [open + 1, close];
 }
 
-/** A constant, unless computing its value calls something, because the order of calls may matter. */
-function constant(name: string, value: string): Declaration | null {
-  const isFunction = /^\s*(async\b|function\b|lambda\b|(<[^=]*>)?(\([^]*?\)[^=\n]*|\w+\s*)=>)/
-    .test(value.slice(0, 2000));
-  return isFunction || !/[(=]|\+\+|--/.test(value) ? definition(name, value) : null;
-}
-
 /** A template literal, with templates nested in it to the given depth. */
 function template(depth: number): string {
   const inner = depth === 0 ? "" : `|${template(depth - 1)}`;
@@ -32,6 +32,7 @@ const REGEX_LITERAL =
   /(?<=(?:[(,=:[!&|?;]|=>|\breturn)\s{0,40})\/(?:[^/\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\//.source;
 const SCRIPT_DEFINITION =
   /^\s*(?:(?:export|default|declare|abstract|async)\s+)*(function|class|interface|type)[\s*]+([\w$]+)/;
+const ARROW_FUNCTION = /^\s*(?:async\s*)?(?:<[^=]*>)?(?:\([^()]*\)(?::[^=\n]*)?|[\w$]+)\s*=>/;
 const SCRIPT_TEST =
   /^\s*(?:Deno\.)?(describe|suite|test\.describe|test|it)(?:\.\w+)?\(\s*(["'`])(.*?)(?<!\\)\2/;
 const SCRIPT_METHOD =
@@ -51,6 +52,8 @@ function scriptDeclaration(text: string, code: string, scope: Scope): Declaratio
   );
   if (imported) {
     const source = text.slice(...imported.indices![3]!).slice(1, -1);
+    // Style sheets apply in their order, and `export *` hides which names it takes.
+    if (/\.(s?css|less)$/.test(source) || imported[2]!.trim() === "*") return null;
     const names = imported[2]!.replace(/[{}]/g, ",");
     return { ...importOf(`${source} ${imported[1]}`, names), list: betweenBraces(code) };
   }
@@ -63,10 +66,14 @@ function scriptDeclaration(text: string, code: string, scope: Scope): Declaratio
   const [, keyword, name] = SCRIPT_DEFINITION.exec(code) ?? [];
   if (name !== undefined) {
     const body = keyword === "class" || keyword === "interface" ? keyword : undefined;
-    return { ...definition(name), body };
+    const isPlain = keyword !== "class" && !/^\s*export\s+default\b/.test(code);
+    return { ...isPlain ? definition(name) : namedStatement(name), body };
   }
   const assigned = /^\s*(?:export\s+)?const\s+([\w$]+)[^=\n]*=([^]*)/.exec(code);
-  return assigned && constant(assigned[1]!, assigned[2]!);
+  if (assigned === null) return null;
+  return ARROW_FUNCTION.test(assigned[2]!.slice(0, 2000))
+    ? definition(assigned[1]!)
+    : namedStatement(assigned[1]!);
 }
 
 export const JAVASCRIPT: Language = {
@@ -80,9 +87,11 @@ function pythonDeclaration(_text: string, code: string, scope: Scope): Declarati
   const name = /^\s*(?:async\s+)?def\s+(\w+)/.exec(code)?.[1];
   if (name !== undefined) return definition(name);
   const declared = /^\s*class\s+(\w+)/.exec(code)?.[1];
-  if (declared !== undefined) return { ...definition(declared), body: "class" };
-  // The assignments in a class are fields or the members of an enum, and their order matters.
-  if (scope !== "file" || code.includes(";")) return null;
+  if (declared !== undefined) {
+    const isTest = /^Test[A-Z_]|Tests?$/.test(declared);
+    return { ...isTest ? definition(declared) : namedStatement(declared), body: "class" };
+  }
+  if (scope !== "file" || /;|__future__/.test(code)) return null;
   const from = /^from\s+([\w.]+)\s+import\b(?:\s*\(([^)]*)\)|([\w ,]*\w))\s*$/d.exec(code);
   if (from) {
     const group = from[2] === undefined ? 3 : 2;
@@ -90,8 +99,8 @@ function pythonDeclaration(_text: string, code: string, scope: Scope): Declarati
   }
   const modules = /^import\s+([\w., ]*\w)\s*$/.exec(code)?.[1];
   if (modules !== undefined) return importOf(modules, modules);
-  const assigned = /^([A-Z_][A-Z\d_]*)\s*(?::[^=\n]*)?=([^]*)/.exec(code);
-  return assigned && constant(assigned[1]!, assigned[2]!);
+  const assigned = /^(\w+)\s*[:=]/.exec(code);
+  return assigned && namedStatement(assigned[1]!);
 }
 
 export const PYTHON: Language = {
@@ -108,7 +117,7 @@ function goDeclaration(text: string, code: string, scope: Scope): Declaration | 
   }
   if (scope === "imports" || code.startsWith("import ")) {
     const [, alias, path] = /^\s*(?:import\s+)?(\w+)?\s*"([^"]+)"/.exec(text) ?? [];
-    return path === undefined ? null : importOf(path, alias ?? path);
+    return path === undefined || alias === "_" ? null : importOf(path, alias ?? path);
   }
   const [, receiver, name] = /^func\s*(?:\([^)]*?(\w+)(?:\[[^\]]*\])?\)\s*)?(\w+)/.exec(code) ??
     /^type\s+()(\w+)/.exec(code) ?? [];
@@ -136,14 +145,13 @@ function rustDeclaration(_text: string, code: string): Declaration | null {
     return { ...importOf(path, list ? code.slice(...list) : path), list };
   }
   if (keyword === "impl") {
-    const key = `impl ${rest.slice(0, rest.indexOf("{")).trim()}`;
-    return { kind: "definition", key, claims: [key], body: "class" };
+    return { ...namedStatement(`impl ${rest.slice(0, rest.indexOf("{")).trim()}`), body: "class" };
   }
   const name = /^\w+/.exec(rest)?.[0];
   if (name === undefined) return null;
-  if (keyword === "const") return definition(name, rest.slice(rest.indexOf("=") + 1));
-  if (keyword === "mod" && !rest.includes("{")) return importOf(name, name);
-  return { ...definition(name), body: keyword === "mod" ? "file" : undefined };
+  if (keyword === "const") return namedStatement(name);
+  if (keyword !== "mod") return definition(name);
+  return rest.includes("{") ? { ...namedStatement(name), body: "file" } : importOf(name, name);
 }
 
 export const RUST: Language = {

@@ -35,8 +35,10 @@ export function mergeBlocks(blocks: Three<Block>, mergeLines: LineMerge): string
   if (head === null || tail === null || hasSharedClaim(lists)) return null;
   const { separator } = blocks[0];
   const merged: Entry[] = [];
+  let isAtTop = blocks[0].isAtTop === true;
   for (const chunk of splitAtUnchanged(lists)) {
-    const entries = mergeChunk(chunk, separator, mergeLines);
+    const entries = mergeChunk(chunk, separator, isAtTop, mergeLines);
+    isAtTop &&= firstCode(chunk[0]) === undefined;
     if (entries === null) return null;
     for (const entry of entries) merged.push(entry);
   }
@@ -56,11 +58,18 @@ function withIds(entries: readonly Entry[]): Numbered[] {
 const byId = (entries: readonly Numbered[]): Map<string, Numbered> =>
   new Map(entries.map((entry) => [entry.id, entry]));
 
-/** Whether the sides give one name or number to different entries. */
+/** The id of the first entry that is not a comment. */
+const firstCode = (entries: readonly Numbered[]): string | undefined =>
+  entries.find(({ kind }) => kind !== "comment")?.id;
+
+/** Whether the sides give one name or value to different entries, or both add a statement anywhere in the block. */
 function hasSharedClaim([base, left, right]: Three<readonly Numbered[]>): boolean {
   const inBase = byId(base);
-  const newClaims = ({ id, claims }: Numbered): string[] =>
-    claims.filter((claim) => !inBase.get(id)?.claims.includes(claim));
+  function newClaims({ id, kind, claims }: Numbered): string[] {
+    const old = new Set(inBase.get(id)?.claims);
+    const added = claims.filter((claim) => !old.has(claim));
+    return kind === "statement" && !inBase.has(id) ? [...added, "statement"] : added;
+  }
   const ofLeft = new Map(
     left.flatMap((entry) => newClaims(entry).map((claim) => [claim, entry.id] as const)),
   );
@@ -88,6 +97,7 @@ function* splitAtUnchanged(lists: Three<Numbered[]>): Generator<Three<Numbered[]
 function mergeChunk(
   chunk: Three<Numbered[]>,
   separator: string,
+  isAtTop: boolean,
   mergeLines: LineMerge,
 ): readonly Entry[] | null {
   const texts = mapThree(chunk, (entries) => renderEntries(entries, separator));
@@ -95,22 +105,25 @@ function mergeChunk(
   if (picked !== null) return picked === texts[1] ? chunk[1] : chunk[2];
   const byLine = separator === "" ? mergeLines(texts) : null;
   if (byLine !== null) return [{ ...unnamed("statement", byLine), gap: "", text: byLine }];
-  if (!onlyAddsNames(chunk)) return null;
+  const addsAtTop = isAtTop && new Set(chunk.map(firstCode)).size > 1;
+  if (addsAtTop || !onlyAddsNames(chunk)) return null;
   const entries = interleave(chunk, separator, mergeLines);
   return entries === null || repeatsWords(texts, renderEntries(entries, separator))
     ? null
     : entries;
 }
 
-/** Whether both sides keep all entries of the base in their order, and add no statement. */
+/** Whether both sides keep all entries of the base in their order, and add or change only members and definitions. */
 function onlyAddsNames([base, ...sides]: Three<Numbered[]>): boolean {
   const inBase = byId(base);
+  function isAllowed({ id, kind, text, open }: Numbered): boolean {
+    if (kind === "member" || kind === "definition") return true;
+    return open ? inBase.has(id) : text === inBase.get(id)?.text;
+  }
   return sides.every((side) => {
     const kept = side.filter(({ id }) => inBase.has(id));
-    const added = side.filter(({ id }) => !inBase.has(id));
     return kept.length === base.length && kept.every(({ id }, i) => id === base[i]!.id) &&
-      added.every(({ kind }) => kind !== "statement") &&
-      (added.length === 0 || added.some(({ kind }) => kind !== "comment"));
+      side.every(isAllowed);
   });
 }
 

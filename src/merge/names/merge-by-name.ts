@@ -1,6 +1,6 @@
 /**
- * Resolves a line conflict in which the two sides add or change different named things: imports, JSON and TOML keys,
- * whole functions and tests. docs/conflicts.md lists what stays a conflict.
+ * Resolves a line conflict in which the two sides add or change different named things: imports, independent keys,
+ * plain functions and tests. docs/conflicts.md lists what stays a conflict.
  */
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/objects/oid.ts";

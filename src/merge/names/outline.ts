@@ -17,13 +17,15 @@ export interface Block {
   /** What stands between two entries. It is empty if the entries are whole lines. */
   readonly separator: "" | ",";
   readonly tail: string;
+  /** The entries start at the top of the file, where a line such as `#!/bin/sh` has a special meaning. */
+  readonly isAtTop?: boolean;
 }
 
 /**
  * - `member`: an import or a key. New members are put in alphabetical order.
- * - `definition`: a function, class, test or table. The new definitions of one side stay together.
+ * - `definition`: a function, type, test or table. The new definitions of one side stay together.
  * - `comment`: a comment that belongs to no entry.
- * - `statement`: anything else. Its position may matter, so it is never merged by name.
+ * - `statement`: anything else. Its position or value may matter, so only the entries inside it are merged by name.
  */
 export type EntryKind = "member" | "definition" | "comment" | "statement";
 
@@ -32,7 +34,7 @@ export interface Identity {
   readonly kind: EntryKind;
   /** Finds the entry in another version of the file. An entry without a name has its text here. */
   readonly key: string;
-  /** The names and numbers that the entry takes. The two sides must not both add one of them. */
+  /** The names and values that the entry takes. The two sides must not both add one of them. */
   readonly claims: readonly string[];
 }
 
@@ -58,13 +60,8 @@ export const unnamed = (kind: "comment" | "statement", text: string): Identity =
   claims: [],
 });
 
-/**
- * The claims of a name and its value. A number in the name, or as the value, is often an id, such as an exit code or
- * the number of a migration.
- */
-export function claimsOf(name: string, value: string = ""): string[] {
-  const inName: string[] = name.match(/(?<![a-z\d.])\d+(?![a-z\d.])/gi) ?? [];
-  const asValue = /^\s*(-?(?:0x[\da-f]+|\d+))\s*;?\s*$/i.exec(value)?.[1];
-  const numbers = asValue === undefined ? inName : [...inName, asValue];
+/** The claims of a name. A number in it is often an id, such as the number of a migration. */
+export function claimsOf(name: string): string[] {
+  const numbers: string[] = name.match(/\d+/g) ?? [];
   return [`name ${name}`, ...numbers.map((number) => `number ${Number(number)}`)];
 }

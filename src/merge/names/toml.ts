@@ -1,6 +1,7 @@
 /** Outlines a TOML file. Keys and tables are names. Arrays, including arrays of tables, are never opened. */
 import { parse } from "smol-toml";
-import { type Block, claimsOf, type Entry, renderEntries, unnamed } from "./outline.ts";
+import { keyIdentity } from "./keys.ts";
+import { type Block, type Entry, renderEntries, unnamed } from "./outline.ts";
 import { codeOf, sourceLines, type Syntax, textOf } from "./source-lines.ts";
 import { splitStatements, type Statement } from "./statements.ts";
 
@@ -11,7 +12,7 @@ const SYNTAX: Syntax = {
 const NEVER = /(?!)/;
 
 export function outlineToml(text: string): Block | null {
-  const lines = isValid(text) ? sourceLines(text, SYNTAX) : null;
+  const lines = parsed(text) ? sourceLines(text, SYNTAX) : null;
   const split = lines && splitStatements(lines, { start: NEVER, end: NEVER });
   if (split === null) return null;
   const tables: Statement[][] = [[]];
@@ -21,38 +22,40 @@ export function outlineToml(text: string): Block | null {
     if (codeOf(statement.lines).trimStart().startsWith("[")) tables.push([]);
     tables.at(-1)!.push(statement);
   }
-  const entries = [...tables[0]!.map(keyEntry), ...tables.slice(1).map(tableEntry)];
-  return { head: "", entries, separator: "", tail: split.rest };
+  const entries = [
+    ...tables[0]!.map((key) => keyEntry(key, "")),
+    ...tables.slice(1).map(tableEntry),
+  ];
+  return { head: "", entries, separator: "", tail: split.rest, isAtTop: true };
 }
 
 const isAtTopLevel = ({ depth, isInside, code }: Statement["lines"][number]): boolean =>
   depth === 0 && !isInside && code.trim() !== "";
 
-function isValid(text: string): boolean {
+function parsed(text: string): object | null {
   try {
-    parse(text, { integersAsBigInt: true });
-    return true;
+    return parse(text, { integersAsBigInt: true });
   } catch {
-    return false;
+    return null;
   }
 }
 
-function keyEntry({ gap, prefix, lines }: Statement): Entry {
+/** @param header the line that starts the key's table */
+function keyEntry({ gap, prefix, lines }: Statement, header: string): Entry {
   const text = textOf(prefix) + textOf(lines);
   if (lines.length === 0) return { ...unnamed("comment", text), gap, text };
-  const code = codeOf(lines);
-  const equals = code.indexOf("=");
-  const key = textOf(lines).slice(0, equals).trim();
-  return { kind: "member", key, claims: claimsOf(key, code.slice(equals + 1)), gap, text };
+  const key = textOf(lines).slice(0, codeOf(lines).indexOf("=")).trim();
+  return { ...keyIdentity(key, [], parsed(header + text)), gap, text };
 }
 
 function tableEntry([header, ...keys]: readonly Statement[]): Entry {
   const { gap, prefix, lines } = header!;
   const head = textOf(prefix) + textOf(lines);
-  const entries = keys.map(keyEntry);
+  const entries = keys.map((key) => keyEntry(key, textOf(lines)));
   const text = head + renderEntries(entries, "");
   const key = textOf(lines).slice(0, codeOf(lines).trimEnd().length).trim();
   if (key.startsWith("[[")) return { ...unnamed("statement", text), gap, text };
   const open = (): Block => ({ head, entries, separator: "", tail: "" });
-  return { kind: "definition", key, claims: claimsOf(key), gap, text, open };
+  const { kind, claims } = keyIdentity(key, [], parsed(text));
+  return { kind: kind === "member" ? "definition" : kind, key, claims, gap, text, open };
 }
