@@ -2,9 +2,11 @@
  * The gate examines a candidate before it lands, and reports changes that it drops.
  *
  * ```text
- *  rule 1     markers.ts  the files that the candidate changes have no new conflict markers
- *  rules 2–4  merges.ts   each merge of the candidate keeps the edits of both sides
- *  rule 5     undone.ts   the candidate does not undo a recent landing in passing
+ *  rule 1     markers.ts         the files that the candidate changes have no new conflict markers
+ *  rules 2–4  merges.ts          each merge of the candidate keeps the edits of both sides
+ *  rule 5     undone.ts          the candidate does not undo a recent landing in passing
+ *  rule 6     deleted-blocks.ts  no conflict resolution deletes a large block that both sides have
+ *  rule 7     submodules.ts      no submodule moves backwards
  * ```
  *
  * No rule can tell an accident from a decision. So a finding shows the exact lines, and has an id with which
@@ -23,6 +25,7 @@ import type { Finding, GateContext } from "./gate/finding.ts";
 import { findMarkers } from "./gate/markers.ts";
 import { remerge, type Review, reviewMerge, reviewMergeCommit } from "./gate/merges.ts";
 import { conflictReport, findingsReport, findingWarnings, type Flags } from "./gate/report.ts";
+import { findRewoundSubmodules } from "./gate/submodules.ts";
 import { findUndone, type RecordedLanding } from "./gate/undone.ts";
 import { commitGraph, isAncestor, mergeBases } from "./graph.ts";
 import { mergeSteps } from "./merge-commits.ts";
@@ -31,7 +34,7 @@ import { byteString, pathText } from "./state.ts";
 import { atOnce, type Steps } from "./steps.ts";
 import type { MergeOptions, MergeResult } from "./types.ts";
 
-/** `strict` refuses every finding. `lenient` only warns about rules 4 and 5. `off` refuses only conflicts. */
+/** `strict` refuses every finding. `lenient` only warns about rules 4 to 7. `off` refuses only conflicts. */
 export type GateMode = "strict" | "lenient" | "off";
 
 export interface GateRequest {
@@ -39,6 +42,8 @@ export interface GateRequest {
   readonly candidate: Oid;
   /** Default: `strict`. */
   readonly mode?: GateMode;
+  /** Also applies rules 6 and 7. Default: false. */
+  readonly extended?: boolean;
   /** The candidate's commits that the tip lacks, if the caller has listed them already. */
   readonly brought?: readonly Oid[];
   /** The merge of the tip and the candidate, if the caller has made it already. */
@@ -132,6 +137,13 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
     const resolved = { commit: candidate, tree: published, latest: published };
     yield* reviewMerge(context, review, merge, resolved);
     undone = yield* findUndone(context, review, tip, published, brought, request.landings);
+    if (request.extended) {
+      const reported = [...review.findings, ...undone].flatMap((one) =>
+        one.isWarning ? [] : one.paths
+      );
+      const rewound = findRewoundSubmodules(context, tip, published, brought);
+      undone.push(...rewound.filter(({ paths }) => !reported.includes(paths[0]!)));
+    }
   }
 
   const all = [...markers, ...review.findings, ...undone];
@@ -140,7 +152,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
     !isWarning && (mode !== "lenient" || rule <= 3)
   );
   if (refused.length > 0) {
-    const isCandidates = refused.some((one) => one.rule === 5 || inCandidate.has(one));
+    const isCandidates = refused.some((one) => undone.includes(one) || inCandidate.has(one));
     const regions = refused.flatMap(({ hunks }) => hunks).flatMap(({ path, region }) =>
       region ? [`${pathText(path)}:${region.first}-${region.last}`] : []
     );
@@ -162,7 +174,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
 
 function createContext(
   reader: CommitReader,
-  { tip, options = {}, generatorOf }: GateRequest,
+  { tip, options = {}, generatorOf, extended }: GateRequest,
 ): GateContext {
   const db = overlay(reader);
   const graph = options.graph ?? commitGraph(reader, options.shallow);
@@ -170,6 +182,7 @@ function createContext(
     db,
     graph,
     generatorOf,
+    extended,
     files: openFiles(db),
     options: { labels: LANDING_LABELS, ...options, graph, gated: true },
     attributes: options.attributes ?? attributeLookup({ files: treeFiles(db, graph.tree(tip)) }).of,

@@ -17,6 +17,8 @@ export interface GateContext {
   /** The attributes of a path on the branch. A candidate cannot exempt its own files. */
   attributes(path: string): Attributes;
   readonly generatorOf?: GeneratorLookup | undefined;
+  /** Whether rules 6 and 7 apply. */
+  readonly extended?: boolean | undefined;
 }
 
 /** A line that differs from what the candidate should have. */
@@ -36,7 +38,7 @@ export interface DiffHunk {
 }
 
 export interface Finding {
-  readonly rule: 1 | 2 | 3 | 4 | 5;
+  readonly rule: 1 | 2 | 3 | 4 | 5 | 6 | 7;
   readonly id: string;
   /** Byte strings. Only rule 5 has more than one. */
   readonly paths: readonly string[];
@@ -47,6 +49,8 @@ export interface Finding {
   readonly source?: () => Oid;
   /** For a landing that is more than one first-parent step: the commit before it. */
   readonly since?: Oid;
+  /** A shell command that restores the change. */
+  readonly repair?: string;
   /** `--drop` does not cover this finding. */
   readonly needsAccept?: boolean;
   /** No mode refuses this finding. */

@@ -16,7 +16,7 @@ export interface MergedFile {
 }
 
 export interface Loss {
-  readonly rule: 2 | 3 | 4;
+  readonly rule: 2 | 3 | 4 | 6;
   readonly kind: "lines" | "mode" | "content";
   /** Null unless `kind` is "lines". */
   readonly hunk: DiffHunk | null;

@@ -1,10 +1,11 @@
-/** Rules 2 to 4 on one merge: its parents are merged again, and the files that differ are examined. */
+/** Rules 2 to 4 and 6 on one merge: its parents are merged again, and the files that differ are examined. */
 import type { Oid } from "../../git/types.ts";
 import { NOTHING, sameVersion, type Version } from "../entry.ts";
 import { mergeSteps } from "../merge-commits.ts";
 import type { Steps } from "../steps.ts";
 import type { MergeResult, PairedVersions } from "../types.ts";
 import { blame } from "./blame.ts";
+import { deletedBlocks } from "./deleted-blocks.ts";
 import { isGenerated, isLockFile } from "./exemptions.ts";
 import type { File } from "./files.ts";
 import { type DiffHunk, type Finding, findingId, type GateContext, keyOf } from "./finding.ts";
@@ -94,6 +95,8 @@ export function* reviewMerge(
     return isExempt || isUnchanged ? [] : [{ ...file, path }];
   });
   files.need(examined.flatMap((v) => [v.base, v.ours, v.theirs, v.result, v.latest]));
+  const isElsewhere = (key: string): boolean =>
+    files.addedLines(merged.tree, resolved.tree).has(key);
 
   for (const { path, base, ours, theirs, result, latest } of examined) {
     const sides = sameVersion(ours, theirs)
@@ -102,7 +105,11 @@ export function* reviewMerge(
     for (const [commit, side, other] of sides) {
       yield;
       const file = { base, side, other, result, latest };
-      const losses = lossesIn(files, file).losses.filter((loss) => {
+      // Both sides have such a block, so it is looked for once.
+      const blocks = context.extended && conflicted.has(path) && commit === merged.theirs
+        ? deletedBlocks(files, file, isElsewhere)
+        : [];
+      const losses = [...lossesIn(files, file).losses, ...blocks].filter((loss) => {
         const { rule, hunk, state } = loss;
         if (state === "restored") {
           for (const key of repairKeys(latest.path, loss, "+", side)) review.repairs.add(key);
@@ -203,12 +210,16 @@ function toFinding(
   const { side, latest: { path } } = file;
   const hunks = losses.flatMap(({ hunk }) => hunk ?? []);
   const subject = kind === "lines" ? [path] : [path, kind, kind === "mode" ? "" : side.oid];
+  const finding = { rule, id: findingId(subject, hunks), paths: [path], hunks };
+  if (rule === 6) {
+    const { length } = hunks.flatMap(({ lines }) => lines);
+    const summary =
+      `the conflict resolution deletes ${length} lines that neither side changed. They are all in`;
+    return { ...finding, summary, source: () => commit };
+  }
   return {
-    rule,
-    id: findingId(subject, hunks),
-    paths: [path],
+    ...finding,
     summary: `${rule === 2 ? "the merge" : "the conflict resolution"} ${lost(file, kind, hunks)}`,
-    hunks,
     source: () => blame(context, merged, commit, { ...side, path }, hunks[0]?.lines),
   };
 }

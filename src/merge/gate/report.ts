@@ -92,7 +92,10 @@ export function findingsReport(
   const repair = [hasMarkers && "remove the markers", hasLosses && "restore the changes"];
   const accepts = listed.map(({ id }) => `--accept ${id}`);
   const undone = listed.filter(({ rule }) => rule === 5).reverse();
-  const pick = `To get the undone work back, run \`${restoringCommand(undone)}\`.`;
+  const commands = listed.flatMap(({ repair }) => repair ?? []);
+  const where = commands.length > 0 ? " in the top folder" : "";
+  if (undone.length > 0) commands.unshift(restoringCommand(undone));
+  const pick = `To get the undone work back, run \`${commands.join(" && ")}\`${where}.`;
   return text([
     hasLosses
       ? "The candidate drops committed changes (-: this line is missing, +: this line should be gone)."
@@ -105,7 +108,7 @@ export function findingsReport(
     ],
     `To fix this, ${
       repair.filter(Boolean).join(" and ")
-    }, then run \`agentq commit\` and \`agentq submit\`.${undone.length > 0 ? ` ${pick}` : ""}`,
+    }, then run \`agentq commit\` and \`agentq submit\`.${commands.length > 0 ? ` ${pick}` : ""}`,
     `If this is intended, run: agentq submit ${[...flags.used, ...accepts].join(" ")}`,
     ...flags.unused.length === 0 ? [] : [
       `No finding matches ${abridged(flags.unused)}. An id changes with its lines, and a path ` +

@@ -27,7 +27,7 @@ export interface RecordedLanding {
 }
 
 /** "Revert" at the start of a line, or after a prefix such as "fix:" or "[ui]". */
-const SAYS_REVERT = /^(?:\S+: +|\[\S+\] +|[*-] +)?revert(?![\w-])/im;
+export const SAYS_REVERT: RegExp = /^(?:\S+: +|\[\S+\] +|[*-] +)?revert(?![\w-])/im;
 /** These words may also describe something else, as in "the theme reverts to light". */
 const MENTIONS_REVERT = /\brevert(?:s|ed|ing)\b/i;
 
