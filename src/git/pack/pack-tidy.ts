@@ -1,6 +1,6 @@
 /**
  * Keeps the number of packs small. Each push or fetch adds a small pack. When there are many, their entries
- * are copied unchanged into one pack and the small packs are removed.
+ * are copied into one pack, as deltas where possible, and the small packs are removed.
  *
  *   list candidates ─▶ copy entries into tmp_pack ─▶ install durably ─▶ unlink .idx, then .pack
  *
@@ -18,11 +18,15 @@ import { createHash } from "../../platform/hash.ts";
 import { ioError } from "../../platform/fs/durable.ts";
 import { indexedPacks } from "./multi-pack-index.ts";
 import { oidBytes } from "../objects/oid.ts";
+import { deltify } from "./pack-deltify.ts";
 import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
 import { type PackedEntry, packHeader } from "./pack-write.ts";
 
 /** The number of small packs at which they are combined. */
 const MANY = 32;
+/** Fewer packs are combined if they take this many bytes besides the largest, because each may repeat a large file. */
+const SEVERAL = 8;
+const SEVERAL_BYTES = 2 * 1024 * 1024;
 const OFS_DELTA = 6;
 const REF_DELTA = 7;
 /** Packs of this size or larger are not combined. */
@@ -44,11 +48,11 @@ export function tidyPacks(packDirectory: string, sharedMode = 0): number {
 }
 
 function tidyKind(packDirectory: string, sharedMode: number, promisor: boolean): number {
-  const names = smallPacks(packDirectory, promisor);
-  if (names === null || names.length < MANY) return 0;
+  const sizes = smallPacks(packDirectory, promisor);
+  if (sizes === null || !isWorthCombining([...sizes.values()])) return 0;
   const candidates: Candidate[] = [];
   try {
-    for (const name of names) {
+    for (const name of sizes.keys()) {
       const candidate = readCandidate(packDirectory, name);
       if (candidate) candidates.push(candidate);
     }
@@ -69,15 +73,21 @@ function tidyKind(packDirectory: string, sharedMode: number, promisor: boolean):
   }
 }
 
-/** Returns the names (`pack-…`, without suffix) of complete small packs, or null if none may be combined now. */
-function smallPacks(packDirectory: string, promisor: boolean): string[] | null {
+function isWorthCombining(sizes: readonly number[]): boolean {
+  if (sizes.length >= MANY) return true;
+  const total = sizes.reduce((sum, size) => sum + size, 0);
+  return sizes.length >= SEVERAL && total - Math.max(...sizes) >= SEVERAL_BYTES;
+}
+
+/** Returns the sizes of complete small packs by name (`pack-…`, without suffix), or null if none may be combined now. */
+function smallPacks(packDirectory: string, promisor: boolean): Map<string, number> | null {
   let files: string[];
   try {
     files = readdirSync(packDirectory);
   } catch {
     return null;
   }
-  if (files.length < 2 * MANY) return [];
+  if (files.length < 2 * SEVERAL) return null;
   const indexed = indexedPacks(packDirectory, files);
   if (indexed === null) return null;
   const suffixes = new Map<string, string[]>();
@@ -88,12 +98,16 @@ function smallPacks(packDirectory: string, promisor: boolean): string[] | null {
     if (list) list.push(match[2]!);
     else suffixes.set(match[1]!, [match[2]!]);
   }
-  return [...suffixes].filter(([name, has]) =>
+  const names = [...suffixes].filter(([, has]) =>
     has.includes("idx") && has.includes("pack") &&
     has.includes("promisor") === promisor &&
-    has.every((suffix) => ["idx", "pack", "rev", "promisor"].includes(suffix)) &&
-    (statSync(`${packDirectory}/${name}.pack`, { throwIfNoEntry: false })?.size ?? SMALL) < SMALL
+    has.every((suffix) => ["idx", "pack", "rev", "promisor"].includes(suffix))
   ).map(([name]) => name).sort();
+  const sizeOf = (name: string): number =>
+    statSync(`${packDirectory}/${name}.pack`, { throwIfNoEntry: false })?.size ?? SMALL;
+  return new Map(
+    names.map((name) => [name, sizeOf(name)] as const).filter(([, size]) => size < SMALL),
+  );
 }
 
 /** Reads a pack and its entries. Returns null if the pack is damaged or does not match its index. */
@@ -132,29 +146,31 @@ function combine(
   candidates: readonly Candidate[],
   options: StoreOptions,
 ): void {
-  const chunks: Buffer[] = [];
-  const entries = new Map<string, PackedEntry>();
-  let offset = 12;
+  const chunks = new Map<string, Buffer>();
   for (const { data, entries: own } of candidates) {
     const byOffset = new Map(own.map((entry) => [entry.offset, entry.oid]));
     for (const [i, entry] of own.entries()) {
       // Take every object, including delta bases, from the first pack that has it. This rules out delta cycles.
-      if (entries.has(entry.oid)) continue;
+      if (chunks.has(entry.oid)) continue;
       const end = own[i + 1]?.offset ?? data.length - 20;
-      const chunk = movable(data, entry.offset, end, byOffset);
-      entries.set(entry.oid, { oid: entry.oid, offset, crc: crc32(chunk) });
-      chunks.push(chunk);
-      offset += chunk.length;
+      chunks.set(entry.oid, movable(data, entry.offset, end, byOffset));
     }
   }
-  const body = Buffer.concat([packHeader(entries.size), ...chunks]);
+  deltify(chunks);
+  const entries: PackedEntry[] = [];
+  let offset = 12;
+  for (const [oid, chunk] of chunks) {
+    entries.push({ oid, offset, crc: crc32(chunk) });
+    offset += chunk.length;
+  }
+  const body = Buffer.concat([packHeader(chunks.size), ...chunks.values()]);
   const checksum = createHash("sha1").update(body).digest();
   const { path, fd } = temporaryFile(packDirectory, "pack");
   try {
     try {
       writeAll(fd, Buffer.concat([body, checksum]));
       fsyncSync(fd);
-      installPack(packDirectory, path, checksum, [...entries.values()], options);
+      installPack(packDirectory, path, checksum, entries, options);
     } finally {
       closeSync(fd);
     }
