@@ -75,7 +75,7 @@ export const cancel: CommandModule = command(async ({ client, args, print, descr
     document,
     () =>
       cancelled
-        ? `ticket ${ticket} is cancelled. Its commit can still land with another ticket that contains it.`
+        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them. To give up all unlanded work there, run agentq sync --discard`
         : `too late: ticket ${ticket} is already on the branch, or is being published. A lander will record its result.`,
   );
   return cancelled ? 0 : 1;

@@ -108,6 +108,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         message: optionalText("First commit all changes in the work tree with this message."),
         candidate: optionalText("The commit to land. Default: HEAD."),
         pr: z.int().positive().optional().describe("Land the head of this pull request instead."),
+        include: optionalList("Commits of cancelled or refused tickets that should land too."),
         ...TICKET_INPUTS,
       }),
       annotations: {},

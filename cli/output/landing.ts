@@ -58,12 +58,13 @@ export function describeResult(
     case "landed":
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
         (result.tip === null ? "" : ` on ${short(result.tip)}`) +
-        `${flagsNote(result)}\n${indent(fold(notes, room - 1))}`;
+        `${flagsNote(result)}\n${indent(fold([...contentsOf(result), ...notes], room - 1))}`;
     case "refused": {
       const show = `agentq show ${ticket}`;
       const log = result.machine === undefined
         ? []
         : [`For the whole output, run ${show} --log${queueFlags}`];
+      if (result.giveUp) log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
       const details = refusalDetails(
         result,
         notes,
@@ -74,6 +75,19 @@ export function describeResult(
         indent([...details, ...log]);
     }
   }
+}
+
+/** How many of a landing's files are named. */
+const NAMED_FILES = 8;
+
+/** The line that shows what has landed, if that is known. */
+function contentsOf({ title, changed }: ResultDocument): string[] {
+  const named = changed?.paths.slice(0, NAMED_FILES).map((path) => shownPath(path)) ?? [];
+  const more = (changed?.count ?? 0) - named.length;
+  const files = named.join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const line = [title && escapeLine(`"${title}"`), files && `changed ${files}`].filter(Boolean)
+    .join(" ");
+  return line === "" ? [] : [line];
 }
 
 /** Names the flags that gave a ticket special treatment. Empty, or with a leading space. */

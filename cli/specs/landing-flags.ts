@@ -52,7 +52,7 @@ export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
   "What to land": ["message", "no-verify", "candidate", "pr", "title", "urgent", "create-branch"],
   "Checks": ["verify-cmd", "verify-timeout"],
   "Waiting": ["wait-timeout", "no-wait", "no-detach", "offline"],
-  "Overriding a refusal": ["accept", "drop", "allow-protected", "restore"],
+  "Overriding a refusal": ["accept", "drop", "allow-protected", "include", "restore"],
   "Submitting again": ["again", "replace", "idempotent"],
   "Landing on this machine": ["jobs", "no-ticket-commands", "attempts", "lease-ttl", "poll"],
 };
@@ -137,6 +137,14 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     kind: "boolean",
     argvOnly: true,
     description: "go ahead of ordinary tickets; the gate and the checks still apply",
+  },
+  {
+    name: "include",
+    kind: "text",
+    multiple: true,
+    value: "COMMIT",
+    argvOnly: true,
+    description: "also land the cancelled or refused ticket that has this commit",
   },
   {
     name: "restore",

@@ -57,7 +57,16 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
         description: 'the commit message (default: Revert "SUBJECT")',
       },
       ...SUBMIT_FLAGS.filter(({ name }) =>
-        !["message", "no-verify", "candidate", "pr", "offline", "create-branch", "restore"]
+        ![
+          "message",
+          "no-verify",
+          "candidate",
+          "pr",
+          "offline",
+          "create-branch",
+          "include",
+          "restore",
+        ]
           .includes(name)
       ),
     ],

@@ -17,6 +17,11 @@ export const LANDING_ERRORS = {
     hint: "Run agentq sync, which rebuilds your own commits on the branch. Then submit again.",
     exit: 1,
   },
+  "earlier-work": {
+    hint:
+      "Set the earlier work aside with agentq sync --set-aside COMMIT, or land it too with agentq submit --include COMMIT.",
+    exit: 1,
+  },
   "secret-found": {
     hint: "Run agentq scrub, which takes it out of your unlanded commits. Then submit again.",
     exit: 1,

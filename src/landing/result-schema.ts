@@ -45,6 +45,12 @@ export const resultDocument = z.object({
   undone: z.optional(undone),
   /** After some refusals: the command to run next. */
   command: z.optional(z.string()),
+  /** `submit`, `wait` and `revert` add the ticket's title. */
+  title: z.optional(z.string()),
+  /** They add the files that a landing changed, if this machine has its commit. At most 100 are listed. */
+  changed: z.optional(z.object({ count, paths: z.array(z.string()) })),
+  /** After the refusal of this clone's work: the command that gives it up, and keeps it under a backup ref. */
+  giveUp: z.optional(z.string()),
   /** The gate findings that the ticket accepted with `--accept`. */
   accepts: z.optional(z.array(z.string())),
   /** Who is at fault for a failed check: "ticket" or "branch". */

@@ -24,10 +24,15 @@ const LINE = /^([0-9a-f]{40}) ([0-9a-f]{40}) [^\t]*> (\d+) [+-]\d+(?:\t(.*))?$/s
 
 /**
  * The entries of `HEAD` or a full ref name, newest first. A ref without a reflog has none. Damaged lines are skipped.
+ * `savedReflog` stands in for that of HEAD, for work on behalf of another worktree.
  * @throws `ref-name-invalid`, `io-error`
  */
-export function readReflog(dirs: RefDirectories, name = "HEAD"): ReflogEntry[] {
+export function readReflog(
+  dirs: RefDirectories & { readonly savedReflog?: readonly ReflogEntry[] },
+  name = "HEAD",
+): ReflogEntry[] {
   if (name !== "HEAD") checkRefName(name);
+  else if (dirs.savedReflog) return [...dirs.savedReflog];
   const lines = dirs.refStorage === "reftable"
     ? reftableReflog(dirs.gitDir, name)
     : readLines(reflogPath(dirs, name));

@@ -145,6 +145,20 @@ export function createContext(
   return context;
 }
 
+/** The same call, acting for another clone. */
+export function inClone(
+  context: Context,
+  clone: Repository,
+  settings: Partial<Pick<Context, "remote" | "branch" | "namespace">> = {},
+): Context {
+  const repository = (): Repository => clone;
+  return Object.assign(Object.create(context), {
+    ...settings,
+    repository,
+    repositoryOrNull: repository,
+  });
+}
+
 /** Opens an origin that reports slow requests as progress. @throws as `openOrigin` */
 export async function openReportingOrigin(
   remote: string,

@@ -294,3 +294,9 @@ export function warnInto(context: Context, warnings: string[]): (text: string) =
     warnings.push(text);
   };
 }
+
+/** Like {@link warnInto}, for steps that may be repeated. */
+export function warnOnceInto(context: Context, warnings: string[]): (text: string) => void {
+  const warn = warnInto(context, warnings);
+  return (text) => warnings.includes(text) ? undefined : warn(text);
+}

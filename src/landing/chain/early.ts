@@ -9,6 +9,7 @@ import { type ChainReader, numberOf, type ResultEntry } from "./chain.ts";
 import { type Landing, landingsBefore } from "./landings.ts";
 import { standingResult } from "./overwritten.ts";
 import type { Queue, Snapshot } from "./snapshot.ts";
+import { isBehindGap } from "./messages.ts";
 
 /** The ticket's result in `early`, if `done` does not have it yet. */
 export function earlyResult(
@@ -51,4 +52,27 @@ export function landingsOf(
   signal?: AbortSignal,
 ): AsyncGenerator<Landing> {
   return landingsBefore(chains, done, signal, early, earlyHead);
+}
+
+/** How far the clocks of two machines may differ. */
+const CLOCK_SKEW_MS = 15 * 60_000;
+
+/** The early results, then at most `limit` from `done` back to those older than a commit made at `seconds`. */
+export async function* resultsSince(
+  chains: ChainReader,
+  { done, early = [] }: Pick<Snapshot, "done" | "early">,
+  seconds: number,
+  limit: number,
+  signal?: AbortSignal,
+): AsyncGenerator<ResultEntry> {
+  yield* early.toReversed();
+  for (let at = done; at !== null && limit-- > 0;) {
+    yield at;
+    const isOlder = (at.message.agentq?.endedAt ?? Infinity) < seconds * 1000 - CLOCK_SKEW_MS;
+    if (isOlder && at.message.agentq?.overtook === undefined) return;
+    at = await chains.before("done", at, signal, Math.min(limit + 1, 32)).catch((error) => {
+      if (!isBehindGap(error)) throw error;
+      return null;
+    });
+  }
 }

@@ -47,6 +47,8 @@ export const ticketSchema = z.looseObject({
     base: z.optional(oid),
     /** The clone knows that the commits which look like copies of landed ones are new. */
     repeats: z.optional(z.boolean()),
+    /** The candidates of earlier tickets that this one lands on purpose, even if they were cancelled. */
+    includes: z.optional(z.array(oid)),
     /** The ticket goes ahead of ordinary ones. */
     urgent: z.optional(z.boolean()),
     /** The ticket may change the paths in `protect`. */

@@ -11,6 +11,7 @@ export const REASONS = {
   removed: "contains removed commits",
   repeated: "repeats landed commits",
   waiting: "contains a waiting ticket",
+  holdsCancelled: "contains a cancelled ticket",
   /** Only `purge` writes it, in place of `landed`. */
   lost: "removed",
   cancelled: "cancelled",

@@ -5,7 +5,7 @@ import { originUrl } from "../../git/transport/origin.ts";
 import { resolveRemote } from "../../git/transport/remote.ts";
 import { queueNames } from "../chain/names.ts";
 import { isSameOrigin, mayBeSame } from "../outbox/matching.ts";
-import { recentTicket } from "../submit/resume.ts";
+import { unnotedTicket } from "../submit/resume.ts";
 import {
   isBeingSubmitted,
   openOutbox,
@@ -14,14 +14,16 @@ import {
   submissionsDirectory,
 } from "../outbox/submissions.ts";
 import type { FlushDocument } from "../schemas.ts";
-import { findSubmission } from "../submit/enqueue.ts";
 import { type Context, type Settings, toAgentqError } from "../call/context.ts";
 import { type Call, flag, text } from "../call/options.ts";
-import { deliverOne, orderOf } from "../submission/deliver/saved.ts";
+import { orderOf } from "../submission/deliver/saved.ts";
 import { dependentsOfDropped } from "../submission/deliver/dependents.ts";
 import { dropCommand } from "../submission/deliver/record-clone.ts";
 import { withRecordOrigin, withRecordUrl } from "../submission/deliver/record-origin.ts";
 import { callerOf, printableRemote, warnInto, warnOfDamaged } from "../call/session.ts";
+import { REASONS } from "../chain/reasons.ts";
+import { finishTask } from "../outbox/tasks.ts";
+import { deliverOne } from "../submission/deliver/saved-record.ts";
 
 export const OPTIONS = z.object({ drop: z.optional(text), force: flag });
 
@@ -110,6 +112,7 @@ async function drop(
         });
       }
       await learn.nothing();
+      finishTask(context.stateDirectory, held, REASONS.cancelled);
       return doubt === null ? [] : [`it may still land: ${doubt}`];
     });
   if (doubts === null) {
@@ -150,16 +153,13 @@ async function doubtAbout(
   record: SubmissionRecord,
   records: readonly SubmissionRecord[],
 ): Promise<string | null> {
-  const { candidate, submission, branch, since } = record;
+  const { candidate, branch, since } = record;
   let why = "it may still succeed";
   const found = await withRecordUrl(
     context,
     record,
     records,
-    ({ queue, snapshot }) =>
-      since === undefined
-        ? recentTicket(queue, snapshot, record, context.signal)
-        : findSubmission(queue, snapshot, submission, since, context.signal),
+    ({ queue, snapshot }) => unnotedTicket(queue, snapshot, record, context.signal),
   ).catch((error) => {
     context.signal.throwIfAborted();
     why = `the origin is unreachable: ${toAgentqError(error).message}`;

@@ -11,9 +11,10 @@ import type { ResultDocument } from "../schemas.ts";
 import { prepareRequest } from "../submission/prepare/candidate.ts";
 import type { Call } from "../call/options.ts";
 import { type LandingSession, openSession, warnInto } from "../call/session.ts";
-import { OPTIONS as SUBMIT_OPTIONS, submitPrepared } from "./submit.ts";
+import { OPTIONS as SUBMIT_OPTIONS } from "./submit.ts";
 import { assertBranchIsClear, ownBranches, whichBranch } from "../call/branch.ts";
 import { revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
+import { createPipeline, runSubmit } from "../submission/run.ts";
 
 export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
   candidate: true,
@@ -21,6 +22,7 @@ export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
   noVerify: true,
   offline: true,
   createBranch: true,
+  include: true,
 });
 
 export async function run(
@@ -66,13 +68,8 @@ export async function run(
     );
     session = await openSession(context);
   }
-  return await submitPrepared(context, options, {
-    request,
-    isRepeat,
-    warnings,
-    session,
-    conflictAdvice,
-  });
+  const prepared = { request, isRepeat, session, conflictAdvice };
+  return await runSubmit(createPipeline(context, options, warnings), prepared);
 }
 
 /** Queues the commit that restores agentq.json, and returns its ticket. The caller is not told its result. */
@@ -88,8 +85,8 @@ async function queueSettings(
     report: { value: () => Promise.resolve(true) },
   });
   const { request } = await prepareRequest(context, options, context.progress.warn);
-  const prepared = { request, isRepeat: false, warnings: [], session, conflictAdvice };
-  return (await submitPrepared(unreported, options, prepared)).ticket;
+  const prepared = { request, session, conflictAdvice };
+  return (await runSubmit(createPipeline(unreported, options), prepared)).ticket;
 }
 
 /** @throws `ticket-unknown`, `nothing-to-revert` */

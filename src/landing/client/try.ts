@@ -5,17 +5,20 @@ import { NO_TIP } from "../chain/messages.ts";
 import { recordsOf } from "../integrate/provenance/queue.ts";
 import type { TryDocument } from "../setup/schemas.ts";
 import { copyUnpushed } from "../setup/unpushed.ts";
-import { assertBranchExists } from "../submit/new-branch.ts";
 import { type SubmitRequest, termsOf } from "../submit/submit-request.ts";
 import type { Left, Refusal, Verified } from "../workspace/workspace.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, flag, landerOptions } from "../call/options.ts";
-import { findReplaced } from "../submission/admit/replaced.ts";
-import { guardRequest } from "../submission/admit/guard.ts";
-import { openSession, workingRepository } from "../call/session.ts";
+import {
+  openSession,
+  outboxOrNull,
+  placeOfQueue,
+  stateOrNull,
+  workingRepository,
+} from "../call/session.ts";
 import { assertBranchIsClear } from "../call/branch.ts";
-import { assertOwnWork } from "../submission/admit/own-work.ts";
+import { admit } from "../submission/admit/mod.ts";
 
 export const OPTIONS = z.extend(
   z.pick(requestOptions, {
@@ -41,13 +44,16 @@ export async function run(
   const { queue, snapshot } = session;
   const { tip } = snapshot;
   await assertBranchIsClear(context, queue);
-  await assertBranchExists(queue, snapshot, signal);
-  const checked = await assertOwnWork(context, session, request);
   const warnings: string[] = [];
-  await guardRequest(context, session, request, {
+  const { request: checked } = await admit({
+    context,
+    session,
+    place: placeOfQueue(context, queue),
+    outbox: stateOrNull(context) === null ? null : await outboxOrNull(context),
+    again: true,
     command: "try",
-    onWarning: (text) => warnings.push(text),
-  });
+    warn: (text) => void warnings.push(text),
+  }, request);
   let { origin } = session;
   const repository = await workingRepository(context, origin, await origin.shallow?.(signal));
   if (repository !== clone) {
@@ -56,10 +62,9 @@ export async function run(
   const defaults = { ...landerOptions.parse({ jobs: options.jobs }), noDetach: true };
   const lander = landerOptionsOf(context, defaults, { ...session, origin });
   const workspace = await lander.workshop();
-  const replaces = await findReplaced(context, session, candidate);
   const number = numberOf(snapshot.queue) + 1;
   const ticket = unqueuedTicket(
-    { ...checked, replaces, allowProtected: options.allowProtected },
+    { ...checked, allowProtected: options.allowProtected },
     number,
     lander.me,
   );

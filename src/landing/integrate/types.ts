@@ -4,6 +4,7 @@ import type { TicketEntry } from "../chain/chain.ts";
 import type { Landing } from "../chain/landings.ts";
 import type { Removed } from "../chain/removed.ts";
 import type { Refusal } from "../checks/types.ts";
+import type { FindCancelled } from "../lease/cancelled.ts";
 
 /** A commit that is ready to be verified and published. */
 export interface ReadyMerge {
@@ -35,6 +36,8 @@ export interface Landings {
   readonly removed?: () => Promise<Removed>;
   /** The tickets that an urgent ticket goes ahead of. Default: none. */
   readonly waiting?: () => Promise<readonly WaitingTicket[]>;
+  /** Searches the cancelled tickets before this one. Default: none. */
+  readonly cancelled?: FindCancelled;
 }
 
 export interface WaitingTicket {

@@ -9,6 +9,7 @@ import { earlyResult, landingsOf } from "../chain/early.ts";
 import type { Landing } from "../chain/landings.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { cancelledBefore } from "../lease/cancelled.ts";
 import type { Control } from "../lease/control.ts";
 import type { Landings, Workspace } from "../workspace/workspace.ts";
 import type { CommonOptions } from "./lander-options.ts";
@@ -76,7 +77,7 @@ export async function unrecordedResults(
     const verdict = await leftOut(
       ticket,
       isTrain ? step.tip : null,
-      landings,
+      Object.assign(() => landings(), { cancelled: cancelledBefore(queue, state, number, signal) }),
       state.control,
       options,
     );

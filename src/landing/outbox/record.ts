@@ -81,6 +81,14 @@ const recordSchema = z.object({
   subject: z.optional(upTo(MAX_TITLE_BYTES)),
   author: z.optional(upTo(MAX_TITLE_BYTES)),
   worktree: z.optional(upTo(MAX_TITLE_BYTES)),
+  includes: z.optional(z.array(oid)),
+  deferred: z.optional(z.object({
+    supersedes: z.boolean(),
+    replace: z.optional(count),
+    reflog: z.optional(
+      z.array(z.object({ old: z.nullable(oid), new: oid, seconds: z.number(), message: text })),
+    ),
+  })),
   since: z.nullish(oid),
   isDefault: flag,
   kept: flag,

@@ -1,5 +1,6 @@
 /** A request to land a commit: what the outbox records and a ticket carries. */
 import type { Oid } from "../../git/types.ts";
+import type { ReflogEntry } from "../../git/refs/reflog.ts";
 
 /** The options that have the same name in a request, a ticket and a document. */
 export interface TicketFlags {
@@ -33,8 +34,22 @@ export interface SubmitRequest extends TicketFlags {
   readonly author?: string;
   /** The name of the linked worktree that it was submitted from. */
   readonly worktree?: string;
+  /** Commits of cancelled or refused tickets that this one lands on purpose. */
+  readonly includes?: readonly Oid[] | undefined;
+  readonly deferred?: Deferred;
   /** Create the branch if the origin does not have it. */
   readonly createBranch?: boolean;
+}
+
+export const MAX_SAVED_REFLOG = 500;
+
+/** What the admission of a saved submission needs from its submit. It is not part of the ticket. */
+export interface Deferred {
+  /** The tickets that the candidate rewrites have yet to be cancelled. */
+  readonly supersedes: boolean;
+  readonly replace?: number;
+  /** The reflog of a linked worktree's HEAD, which is deleted with the worktree. */
+  readonly reflog?: readonly ReflogEntry[];
 }
 
 /** The contents of a ticket that is about to be queued. */
@@ -70,6 +85,20 @@ export function termsOf(request: SubmitRequest) {
     ...(subject && { subject }),
     ...(author && { author }),
     ...(worktree && { worktree }),
+    ...(request.includes?.length && { includes: [...request.includes] }),
+    ...(request.deferred && { deferred: request.deferred }),
     ...flagsOf(request),
+  };
+}
+
+/** The fields that say what the clone knows about the candidate's history. Those that are not set are left out. */
+export function historyOf(
+  { base, repeats, replaces, includes }: SubmitRequest,
+): Partial<SubmitRequest> {
+  return {
+    ...(base && { base }),
+    ...(repeats && { repeats }),
+    ...(replaces && { replaces }),
+    ...(includes && { includes }),
   };
 }

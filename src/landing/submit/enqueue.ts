@@ -216,6 +216,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.replaces && { replaces: { ...draft.replaces } }),
       ...(draft.base && { base: draft.base }),
       ...(draft.repeats && { repeats: true }),
+      ...(draft.includes?.length && { includes: [...draft.includes] }),
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),
       ...(draft.worktree && { worktree: draft.worktree }),

@@ -69,10 +69,10 @@ type Word = string | false | null | undefined;
 
 const words = (...all: Word[]): string => all.filter(Boolean).join(" ");
 
-const acceptFlags = (ids: readonly string[]): string[] =>
+export const acceptFlags = (ids: readonly string[]): string[] =>
   [...new Set(ids)].map((id) => `--accept ${shellWord(id)}`);
 
-function requestFlags(request: SubmitRequest, revision: string | null): Word[] {
+export function requestFlags(request: SubmitRequest, revision: string | null): Word[] {
   const { pr, verifyCmd, title } = request;
   return [
     pr === undefined ? revision && `--candidate ${revision}` : `--pr ${pr}`,
@@ -82,6 +82,7 @@ function requestFlags(request: SubmitRequest, revision: string | null): Word[] {
     request.allowProtected && "--allow-protected",
     request.restore && "--restore",
     request.createBranch && "--create-branch",
+    ...(request.includes ?? []).map((oid) => `--include ${oid.slice(0, 12)}`),
     ...request.drops.map((path) => `--drop=${shellWord(path)}`),
   ];
 }

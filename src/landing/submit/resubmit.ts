@@ -6,7 +6,9 @@ import type { TicketEntry } from "../chain/chain.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
 import { flagsOf, type SubmitRequest, termsOf, type TicketFlags } from "../outbox/request.ts";
 
-type Asked = Pick<SubmitRequest, "verifyCmd" | "title" | "drops" | "accepts"> & TicketFlags;
+type Asked =
+  & Pick<SubmitRequest, "verifyCmd" | "title" | "drops" | "accepts" | "includes">
+  & TicketFlags;
 
 /** True if the request's options differ from the record's. */
 export function differsFromRequest(record: SubmissionRecord, request: SubmitRequest): boolean {
@@ -14,6 +16,9 @@ export function differsFromRequest(record: SubmissionRecord, request: SubmitRequ
     record.verifyTimeout !== Math.ceil(request.verifyTimeout) ||
     record.title !== request.title || record.drops.join("\0") !== request.drops.join("\0") ||
     (record.accepts ?? []).join("\0") !== (request.accepts ?? []).join("\0") ||
+    (request.includes ?? []).some((oid) => !record.includes?.includes(oid)) ||
+    request.deferred?.replace !== undefined &&
+      request.deferred.replace !== record.deferred?.replace ||
     JSON.stringify(flagsOf(record)) !== JSON.stringify(flagsOf(request));
 }
 
@@ -22,10 +27,17 @@ export function ignoredOptions(
   { message }: TicketEntry,
   asked: Asked,
 ): string[] {
-  const { title = null, drops = [], accepts } = message.agentq ?? {};
+  const { title = null, drops = [], accepts, includes } = message.agentq ?? {};
   return ignoredOptionsOf(
     message.ticket,
-    { verifyCmd: message.verify_cmd ?? null, title, drops, accepts, ...flagsOf(message.agentq) },
+    {
+      verifyCmd: message.verify_cmd ?? null,
+      title,
+      drops,
+      accepts,
+      includes,
+      ...flagsOf(message.agentq),
+    },
     asked,
   );
 }
@@ -34,13 +46,15 @@ export function ignoredOptions(
 export function ignoredOptionsOf(
   ticket: number,
   its: Asked,
-  { verifyCmd, title, drops, accepts = [], urgent, allowProtected, restore, pr }: Asked,
+  { verifyCmd, title, drops, accepts = [], includes = [], urgent, allowProtected, restore, pr }:
+    Asked,
 ): string[] {
   const other = [
     ...(verifyCmd !== null && verifyCmd !== its.verifyCmd ? ["--verify-cmd"] : []),
     ...(title !== null && title !== its.title ? ["--title"] : []),
     ...(drops.some((path) => !its.drops.includes(path)) ? ["--drop"] : []),
     ...(accepts.some((id) => !its.accepts?.includes(id)) ? ["--accept"] : []),
+    ...(includes.some((oid) => !its.includes?.includes(oid)) ? ["--include"] : []),
     ...(urgent && !its.urgent ? ["--urgent"] : []),
     ...(allowProtected && !its.allowProtected ? ["--allow-protected"] : []),
     ...(restore && !its.restore ? ["--restore"] : []),

@@ -18,6 +18,7 @@ import type { SubmitRequest } from "./submit-request.ts";
 import type { SubmitOptions, Submitted } from "./submit-types.ts";
 import { draftOf, isBeingSubmitted, type SubmissionRecord } from "../outbox/submissions.ts";
 import { waitForHolder } from "../outbox/wait-for-holder.ts";
+import { historyOf } from "../outbox/request.ts";
 
 /**
  * Continues an earlier submission, cooperating with any other process that is delivering it. One without a ticket
@@ -85,6 +86,7 @@ function answers(request: SubmitRequest, record: SubmissionRecord, reason: strin
   if (reason === "pull request refused") return true;
   if (request.allowProtected && !record.allowProtected) return true;
   if (request.restore && !record.restore) return true;
+  if (request.includes?.some((oid) => !record.includes?.includes(oid))) return true;
   return request.accepts?.some((id) => !record.accepts?.includes(id)) ?? false;
 }
 
@@ -128,7 +130,12 @@ export async function deliver(
   wanted: SubmissionRecord,
   options:
     & Pick<SubmitOptions, "clock" | "objects" | "submissions" | "signal">
-    & Partial<Pick<SubmitOptions, "me" | "again" | "kept" | "guard" | "beforePush" | "onWarning">>,
+    & Partial<
+      Pick<
+        SubmitOptions,
+        "me" | "again" | "kept" | "guard" | "beforePush" | "onWarning" | "history"
+      >
+    >,
   request?: SubmitRequest,
 ): Promise<TicketEntry | null> {
   return await options.submissions.exclusively(wanted, async (recorded, learn) => {
@@ -166,6 +173,7 @@ export async function deliver(
     if (options.kept && !record.kept) record = { ...record, kept: true };
     let isUntried = record.since === undefined;
     if (isUntried) {
+      if (options.history) record = { ...record, ...historyOf(options.history) };
       // A refusal must leave the record untried, so that it can be withdrawn.
       await options.guard?.(record, snapshot);
       // Bind the record to this branch even if the origin's HEAD changes, because only this queue can show the push.
@@ -205,6 +213,18 @@ function assertForBranch({ names }: Queue, { branch, submission }: SubmissionRec
     `another process has sent the submission ${submission} to ${branch} meanwhile`,
     { hint: "Run the same command again." },
   );
+}
+
+/** The ticket of a record that does not know of one. */
+export function unnotedTicket(
+  queue: Queue,
+  snapshot: Snapshot,
+  record: SubmissionRecord,
+  signal?: AbortSignal,
+): Promise<TicketEntry | null> {
+  return record.since === undefined
+    ? recentTicket(queue, snapshot, record, signal)
+    : findSubmission(queue, snapshot, record.submission, record.since, signal);
 }
 
 /** How far back to search for the ticket of a submission whose record says that it was never pushed. */

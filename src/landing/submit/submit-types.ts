@@ -17,6 +17,8 @@ export interface SubmitOptions {
   readonly beforePush?: BeforePush;
   /** Runs before a ticket is pushed, and throws to stop it. Without it, commits are not examined for secrets. */
   readonly guard?: (request: SubmitRequest, snapshot: Snapshot) => Promise<void>;
+  /** A saved record takes what this request says about the candidate's history. */
+  readonly history?: SubmitRequest;
   readonly submissions: Outbox;
   /** Make a new ticket even when this commit has one outstanding. */
   readonly again: boolean;

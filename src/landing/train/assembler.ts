@@ -9,6 +9,7 @@ import { readRemoved } from "../chain/removed.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
 import { overtakenBy } from "../integrate/provenance/queue.ts";
+import { cancelledBefore } from "../lease/cancelled.ts";
 import { type Control, isAnnounced } from "../lease/control.ts";
 import type { HostedBranch } from "../workspace/hosted.ts";
 import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
@@ -55,7 +56,8 @@ export function createAssembler(
 
     async function merge(ticket: TicketEntry, ahead: readonly Car[]): Promise<Car | Refusal> {
       const base = ahead.at(-1)?.merge.commit ?? tip;
-      const key = `${ticket.oid} ${base} ${snapshot.removedHead}`;
+      const cancelled = control.cancelled.filter((number) => number < numberOf(ticket));
+      const key = `${ticket.oid} ${base} ${snapshot.removedHead} ${cancelled}`;
       async function* allLandings(): AsyncGenerator<Landing> {
         for (
           const { number, ticket: { message: { candidate } }, base, merge } of ahead.toReversed()
@@ -67,6 +69,7 @@ export function createAssembler(
       const overtakes = ticket === tickets[0] && ticket.message.agentq?.urgent;
       const landings = Object.assign(allLandings, {
         removed: () => readRemoved(queue.origin, snapshot.removedHead, signal),
+        cancelled: cancelledBefore(queue, request, numberOf(ticket), signal),
         ...(overtakes && { waiting: () => overtakenBy(queue, snapshot, numberOf(ticket), signal) }),
       });
       const onMerge = () =>

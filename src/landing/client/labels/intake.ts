@@ -2,7 +2,6 @@
 import { isAgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { systemClock } from "../../../platform/clock.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { hasResult } from "../../chain/early.ts";
 import { ticketsFrom } from "../../chain/read-ahead.ts";
@@ -13,13 +12,15 @@ import { oneLine, type PullRequest } from "../../hosts/host.ts";
 import { readHeads, stagingBranch } from "../../hosts/stage-refs.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { createWorkingObjects } from "../../storage/working-objects.ts";
-import { enqueue } from "../../submit/enqueue.ts";
 import { describeCandidate, VERIFY_TIMEOUT } from "../../submission/prepare/candidate.ts";
-import { guardRequest } from "../../submission/admit/guard.ts";
-import { reaches } from "../../call/session.ts";
+import { placeOfQueue, reaches } from "../../call/session.ts";
 import { errorComment } from "./comment.ts";
 import type { LabelRecord } from "./records.ts";
 import { commentOnce, type Route } from "./report.ts";
+import { inClone } from "../../call/context.ts";
+import { admitWithoutClone } from "../../submission/admit/mod.ts";
+import type { Admitted } from "../../submission/admit/types.ts";
+import { deliverWithoutRecord } from "../../submission/deliver/mod.ts";
 
 /** What one look has read, in this order. A ticket that has no record here comes after `snapshot`. */
 export interface Seen {
@@ -58,9 +59,18 @@ export async function intake(route: Route, pull: PullRequest, seen: Seen): Promi
     verifyTimeout: VERIFY_TIMEOUT,
     drops: [],
   };
+  const admission = {
+    context: inClone(context, clone),
+    session: { ...route.session, snapshot },
+    place: placeOfQueue(context, queue),
+    outbox: null,
+    again: false,
+    warn: context.progress.warn,
+  };
+  let admitted: Admitted;
   try {
-    await createWorkingObjects(origin, clone.objects)
-      .withLazyFetch(() => guardRequest(context, { queue, snapshot }, request, { clone }), signal);
+    admitted = await createWorkingObjects(origin, clone.objects)
+      .withLazyFetch(() => admitWithoutClone(admission, request), signal);
   } catch (error) {
     if (!isAgentqError(error, "secret-found", "needs-sync")) throw error;
     await commentOnce(route, head, errorComment(candidate, error));
@@ -68,13 +78,9 @@ export async function intake(route: Route, pull: PullRequest, seen: Seen): Promi
   }
   // Every lander derives the same submission, and `enqueue` gives a submission only one ticket.
   const submission = `label-${pull.number}-${candidate}`;
-  const draft = { ...request, submission, submitter, submittedAt: systemClock.wall() };
-  const entry = await enqueue(queue, snapshot, draft, {
-    clock: systemClock,
-    objects: clone.objects,
+  const entry = await deliverWithoutRecord(admitted, { submission, submitter }, {
     since: seen.snapshot.queueHead,
     alongside: (ticket) => records.prepare(head, ticket),
-    signal,
   });
   const commit = candidate.slice(0, 12);
   context.progress.line(`pull request ${pull.number} at ${commit} is ticket ${numberOf(entry)}`);

@@ -8,11 +8,9 @@ import { ignoredOptions } from "../../submit/resubmit.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";
 import { suggestMerge } from "./conflicts.ts";
 import type { Call } from "../../call/options.ts";
-import { forget } from "./cleanup.ts";
-import { concludeResult, earlierResult } from "./results.ts";
-import { rememberResult } from "./refusals.ts";
+import { earlierResult } from "./results.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
-import { updateClone } from "./update-clone.ts";
+import { remember, report } from "./finished.ts";
 
 /** Reports the commit's landing or, with `includeRefusal`, its refusal on this tip with these options. Null if there is none. */
 export async function reportEarlier(
@@ -41,13 +39,9 @@ export async function reportEarlier(
     `${candidate.slice(0, 12)} was submitted before, as ticket ${ticket}` +
       (landed ? "" : ". To queue it again, add --again."),
   );
-  const reported = records.filter((one) => one.ticket === ticket);
-  for (const record of reported) rememberResult(context.stateDirectory, record, result);
-  const document = withWarnings(await concludeResult(context, session, result), warnings);
+  const own = records.filter((one) => one.ticket === ticket);
+  const queued = { session, ticket, outbox, records: own, submitted: { request } };
+  const document = withWarnings(await remember(context, queued, result), warnings);
   suggestMerge(context, session, document);
-  if (await context.report(document, { queueFlags: queue.options }) && reported.length > 0) {
-    await forget(context, outbox, reported);
-  }
-  await updateClone(context, session, document);
-  return document;
+  return await report(context, queued, document);
 }

@@ -5,7 +5,6 @@ import { isAgentqError } from "../../../errors.ts";
 import { commitInfo, commitsBetween, isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
-import { isBehindGap } from "../../chain/messages.ts";
 import { documentOfResult, withWarnings } from "../../documents.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { RunSubject } from "../../runs/types.ts";
@@ -15,6 +14,7 @@ import { type Context, toAgentqError } from "../../call/context.ts";
 import { isMergeRefusal } from "./refusals.ts";
 import { type LandingSession, reaches, stateOrNull } from "../../call/session.ts";
 import { commandFor } from "../../call/commands.ts";
+import { resultsSince } from "../../chain/early.ts";
 
 const hasOvertaken = ({ message }: ResultEntry): boolean => message.agentq?.overtook !== undefined;
 
@@ -100,29 +100,6 @@ export async function stopRuns(
   }
 }
 
-/** How far the clocks of two machines may differ. */
-const CLOCK_SKEW_MS = 15 * 60_000;
-
-/** The early results, then at most `limit` from `first` back to those older than a commit made at `seconds`. */
-async function* resultsSince(
-  { signal }: Context,
-  { queue, snapshot: { early = [] } }: LandingSession,
-  first: ResultEntry | null,
-  seconds: number,
-  limit: number,
-): AsyncGenerator<ResultEntry> {
-  yield* early.toReversed();
-  for (let at = first; at !== null && limit-- > 0;) {
-    yield at;
-    const isOlder = (at.message.agentq?.endedAt ?? Infinity) < seconds * 1000 - CLOCK_SKEW_MS;
-    if (isOlder && !hasOvertaken(at)) return;
-    at = await queue.chains.before("done", at, signal, Math.min(limit + 1, 32)).catch((error) => {
-      if (!isBehindGap(error)) throw error;
-      return null;
-    });
-  }
-}
-
 /**
  * Names the refused or cancelled tickets, among the last 32, whose commits a landing put on the branch. A ticket that
  * was submitted after a refusal is taken for its fix.
@@ -143,7 +120,15 @@ async function broughtAlong(
   );
   const warnings: string[] = [];
   const newest = hasOvertaken(result) ? session.snapshot.done : result;
-  for await (const { message } of resultsSince(context, session, newest, oldest, 33)) {
+  for await (
+    const { message } of resultsSince(
+      session.queue.chains,
+      { ...session.snapshot, done: newest },
+      oldest,
+      33,
+      context.signal,
+    )
+  ) {
     if (message.ticket === ticket || !brought.includes(message.candidate)) continue;
     if (message.landed) {
       // It was squashed or rebased, so the branch has these changes under other ids.
@@ -174,7 +159,7 @@ export async function earlierResult(
   session: LandingSession,
   commit: Oid,
 ): Promise<ResultEntry | null> {
-  const { origin, snapshot: { done, tip } } = session;
+  const { origin, queue, snapshot: { tip } } = session;
   const { objects } = context.repository();
   const history = origin.objects() ?? objects;
   const contains = (oid: Oid): boolean => {
@@ -188,7 +173,9 @@ export async function earlierResult(
   let landing: ResultEntry | null = null;
   let refusal: ResultEntry | null = null;
   const { time } = commitInfo(objects, commit);
-  for await (const result of resultsSince(context, session, done, time, 1024)) {
+  for await (
+    const result of resultsSince(queue.chains, session.snapshot, time, 1024, context.signal)
+  ) {
     const { candidate, landed, tip: before } = result.message;
     if (landed === commit) {
       landing = result;

@@ -7,6 +7,7 @@ import { isOnBranch, requestCancel } from "../../lease/operator.ts";
 import { isSame } from "../../outbox/matching.ts";
 import { participantId } from "../../submit/participant.ts";
 import { stopRuns } from "../conclude/results.ts";
+import { finishTask } from "../../outbox/tasks.ts";
 
 /**
  * Cancels a ticket and stops its checks on this machine.
@@ -34,7 +35,9 @@ export async function cancelIn(
     const outbox = await outboxOrNull(context);
     const place = placeOfQueue(context, queue);
     for (const record of await outbox?.list().catch(() => []) ?? []) {
-      if (record.ticket === ticket && isSame(record, place)) outbox!.setReported(record, true);
+      if (record.ticket !== ticket || !isSame(record, place)) continue;
+      outbox!.setReported(record, true);
+      finishTask(context.stateDirectory, record, result);
     }
   }
   return result;

@@ -9,13 +9,14 @@ import { save } from "../../submit/save.ts";
 import { createOutbox } from "../../outbox/submissions.ts";
 import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../../schemas.ts";
-import { unknownBranch } from "../../submit/new-branch.ts";
 import { ignoredOptionsOf } from "../../submit/resubmit.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";
 import { type Context, stateOption } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { callerOf, outboxOrNull, placeOf, warnInto, warnOfDamaged } from "../../call/session.ts";
 import { dropCommand } from "./record-clone.ts";
+import { recordTask, type TaskClaim } from "../../outbox/tasks.ts";
+import { unknownBranch } from "../../submit/new-branch.ts";
 
 /** True if the origin did not respond. */
 export function isUnreachable(error: unknown): boolean {
@@ -77,7 +78,8 @@ export async function saveOffline(
   request: SubmitRequest,
   me: string,
   reason: AgentqError,
-  { noWait, again, place, budget, warnings }: {
+  { noWait, again, place, budget, warnings, task = null }: {
+    readonly task?: TaskClaim | null;
     /** The warnings so far. More are added. */
     readonly warnings: string[];
     readonly budget: WaitBudget;
@@ -115,6 +117,7 @@ export async function saveOffline(
       summary,
     ]);
   } else {
+    recordTask(context.stateDirectory, record, task);
     context.progress.line(
       `${commit} will be delivered even if you amend it, unless you submit the amended commit. ` +
         `To withdraw it, run ${dropCommand(context, record)}`,

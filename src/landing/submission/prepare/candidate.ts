@@ -19,7 +19,8 @@ import { addedAndDeleted } from "../../working-copy/summary.ts";
 import { untrackedWarnings } from "./advice.ts";
 import type { Context } from "../../call/context.ts";
 import { flag, integer, seconds, text } from "../../call/options.ts";
-import { openSession } from "../../call/session.ts";
+import { openSession, worktreeOf } from "../../call/session.ts";
+import { noteGivenSubject, wasGivenSubject } from "./given-subject.ts";
 
 /** The default of `--verify-timeout`, in seconds. */
 export const VERIFY_TIMEOUT = 1800;
@@ -38,6 +39,7 @@ export const requestOptions = z.object({
   urgent: z.optional(z.boolean()),
   allowProtected: z.optional(z.boolean()),
   restore: z.optional(z.boolean()),
+  include: z.optional(z.array(text.check(z.minLength(1))).check(z.maxLength(256))),
   pr: z.optional(integer(1)),
 });
 
@@ -50,7 +52,7 @@ export async function prepareRequest(
   options: z.output<typeof requestOptions> & { readonly noWait?: boolean },
   warn: (text: string) => void,
   command: Command = "submit",
-): Promise<{ request: SubmitRequest; isRepeat: boolean }> {
+): Promise<{ request: SubmitRequest; isRepeat: boolean; namesOtherWork?: boolean }> {
   const { message, candidate, noVerify, verifyTimeout, createBranch } = options;
   const repository = context.repository();
   const terms = {
@@ -64,6 +66,9 @@ export async function prepareRequest(
     ...(options.allowProtected && { allowProtected: true }),
     ...(options.restore && { restore: true }),
     ...(options.pr !== undefined && { pr: options.pr }),
+    ...(options.include?.length &&
+      { includes: options.include.map((name) => resolveCommit(repository, name)) }),
+    ...worktreeOf(context),
   };
   checkRequest(terms);
   if (message === undefined) {
@@ -81,15 +86,21 @@ export async function prepareRequest(
   }
   const made = await commitChanges(context, { message, noVerify, drops: options.drop }, warn);
   const request = { ...resolveCandidate(repository, made?.commit ?? "HEAD", command), ...terms };
-  // Without this test, an agent that forgot to save its edits would get somebody else's result.
-  // A commit hook may have added to the subject.
   const subject = shorten(message.trim().split("\n", 1)[0]!.trimEnd());
-  if (made !== null) return { request, isRepeat: false };
+  if (made !== null) {
+    if (request.subject !== subject) noteGivenSubject(repository, made.commit, subject);
+    return { request, isRepeat: false };
+  }
+  // Without this test, an agent that forgot to save its edits would get somebody else's result.
   const isRepeat = await hasSubject(repository, request.candidate, subject);
   // If everything was committed as "wip", this message is the only description of the work.
   const { isPlaceholder } = await import("../../integrate/title.ts");
   const isUnnamed = !isRepeat && subject !== "" && isPlaceholder(request.subject!);
-  return { request: isUnnamed ? { ...request, subject } : request, isRepeat };
+  return {
+    request: isUnnamed ? { ...request, subject } : request,
+    isRepeat,
+    namesOtherWork: !isRepeat,
+  };
 }
 
 /** Commits the working copy for publication. Returns null if it has no changes. */
@@ -125,7 +136,7 @@ async function hasSubject(repository: Repository, head: Oid, wanted: string): Pr
   const { claimedCandidate } = await import("../../integrate/merge-commit.ts");
   for (let commit = head;;) {
     const subject = resolveCandidate(repository, commit, "submit").subject!;
-    if (subject.includes(wanted)) return true;
+    if (subject === wanted || wasGivenSubject(repository, commit, wanted)) return true;
     const squashed = claimedCandidate(repository.objects, commit);
     if (squashed !== undefined && repository.objects.has(squashed)) {
       commit = squashed;

@@ -1,0 +1,93 @@
+/** Decides whether a request may be queued. Every route asks here. It changes neither the queue nor the outbox. */
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import { assertBranchExists } from "../../submit/new-branch.ts";
+import { assertDeliverable, isCreatedByOutbox } from "../deliver/offline.ts";
+import { examineEarlierWork } from "./earlier-work.ts";
+import { guardRequest } from "./guard.ts";
+import { assertOwnWork } from "./own-work.ts";
+import { findRefusedOriginal, findSuperseded } from "./replaced.ts";
+import type { Admission, Admitted, Replacing } from "./types.ts";
+
+/**
+ * @throws `branch-unknown`, `branch-rewound`, `config-invalid`, `needs-sync`, `earlier-work`, `secret-found`,
+ *   `depends-on-waiting-ticket`
+ */
+export async function admit(
+  admission: Admission,
+  asked: SubmitRequest,
+): Promise<Admitted | Replacing> {
+  const { context, session, outbox, replace, hasWithdrawn, warn } = admission;
+  await assertBranchTakes(admission, asked);
+  const own = session ? await assertOwnWork(context, session, asked) : asked;
+  const superseded = await findSuperseded(admission, own);
+  const earlier = await examineEarlierWork(admission, own, superseded);
+  let { request } = earlier;
+  const objection = earlier.objection ?? await objectionOfGuard(admission, own);
+  if (objection && !await hasTicket(admission, request)) throw objection;
+  if (!hasWithdrawn && (superseded.length > 0 || replace !== undefined)) {
+    return { admission, request, superseded };
+  }
+
+  const replaces = request.replaces ?? await findRefusedOriginal(admission, request.candidate);
+  if (replaces) request = { ...request, replaces };
+  if (session && outbox && (request.urgent || replaces) && admission.command !== "try") {
+    const { urgentRequest } = await import("./urgent.ts");
+    request = await urgentRequest(context, session, outbox, request, warn);
+  }
+  const isCopy = request.candidate !== asked.candidate;
+  return { admission, request, isCopy, task: earlier.task, objection } as Admitted;
+}
+
+/**
+ * Admits the head of a labelled pull request. Its author's clone cannot be asked, so the lander examines its history.
+ * @throws `needs-sync`, `secret-found`
+ */
+export async function admitWithoutClone(
+  admission: Admission,
+  request: SubmitRequest,
+): Promise<Admitted> {
+  const objection = await objectionOfGuard(admission, request);
+  if (objection) throw objection;
+  return { admission, request, isCopy: false, task: null, objection } as Admitted;
+}
+
+async function assertBranchTakes(
+  { context, session, place }: Admission,
+  request: SubmitRequest,
+): Promise<void> {
+  if (session === null) return await assertDeliverable(context, request);
+  if (!request.createBranch) {
+    try {
+      await assertBranchExists(session.queue, session.snapshot, context.signal);
+    } catch (error) {
+      // Saved submissions are delivered first, unless this is one of them.
+      if ("submission" in request || !await isCreatedByOutbox(context, request, place)) throw error;
+    }
+  }
+  if (!request.urgent) return;
+  const error = await (await import("./urgent.ts")).whyNotUrgent(context, session);
+  if (error) throw error;
+}
+
+async function objectionOfGuard(
+  { context, session, command = "submit", warn }: Admission,
+  request: SubmitRequest,
+): Promise<AgentqError | null> {
+  try {
+    await guardRequest(context, session, request, { command, onWarning: warn });
+    return null;
+  } catch (error) {
+    if (!isAgentqError(error, "secret-found", "needs-sync")) throw error;
+    return error;
+  }
+}
+
+/** A commit that was queued with `--accept` can be waited for without it. */
+async function hasTicket(
+  { session, outbox, again, replace }: Admission,
+  { candidate }: SubmitRequest,
+): Promise<boolean> {
+  if (session === null || outbox === null || again || replace !== undefined) return false;
+  return (await outbox.list({ candidate })).some(({ ticket }) => ticket !== null);
+}

@@ -1,0 +1,116 @@
+/**
+ * Recognizes a submission that was committed again after `git reset --soft`. The reflog records the reset but not its
+ * mode, and an agent may also reset in order to start its next task. So the new commit must repeat the old one's
+ * changes too. It then replaces the old one if it has the same subject or all of its files. Otherwise `submit` asks.
+ */
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../git/types.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { commandFor, submitCommand } from "../../call/commands.ts";
+import { findResult } from "../../chain/early.ts";
+import { summaryOf } from "../../integrate/provenance/commits.ts";
+import { repeatsChanges } from "../../integrate/provenance/repeats.ts";
+import { isPlaceholder } from "../../integrate/title.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import type { SubmissionRecord } from "../../outbox/submissions.ts";
+import { dropCommand } from "../deliver/record-clone.ts";
+import { contains, hasNewStops } from "./clone-view.ts";
+import { isWaiting, type Reset } from "./replaced.ts";
+import type { Admission } from "./types.ts";
+
+/** @throws `earlier-work` if that is uncertain, `needs-sync` if the old commit has landed with more than the new one has */
+export async function isRedone(
+  admission: Admission,
+  request: SubmitRequest,
+  record: SubmissionRecord,
+  reset: Reset,
+): Promise<boolean> {
+  const { context, session, replace, hasWithdrawn, warn } = admission;
+  const comparison = await compare(admission, record.candidate, reset)
+    .catch((error) => isAgentqError(error, "object-missing") ? null : Promise.reject(error));
+  if (!comparison?.repeats) return false;
+  const { differing, hasSameSubject } = comparison;
+  const isCertain = hasSameSubject || differing.length === 0 || record.ticket === replace;
+  let objection: AgentqError | null = null;
+  if (isCertain) {
+    if (differing.length > 0) objection = await ifLanded(admission, request, record, differing);
+  } else if (!hasWithdrawn && await isWaiting(session, record, context.signal)) {
+    objection = question(admission, request, record, differing);
+  }
+  if (objection && hasNewStops(admission, request.candidate)) throw objection;
+  if (objection && !isCertain) {
+    warn(`this commit repeats part of ${nameOf(record)}, which can still land`);
+  }
+  return isCertain;
+}
+
+interface Comparison {
+  readonly repeats: boolean;
+  readonly hasSameSubject: boolean;
+  /** The paths that the old commit changed, and that the new one does not have in that state. */
+  readonly differing: readonly string[];
+}
+
+async function compare({ context }: Admission, old: Oid, { to, made }: Reset): Promise<Comparison> {
+  const clone = context.repository();
+  const [base, before, after] = [to, old, made].map((oid) => summaryOf(clone.objects, oid));
+  const pathsBetween = (a: Oid, b: Oid): string[] =>
+    treePaths(clone.objects).differences(a, b).map(({ path }) => path);
+  const changed = pathsBetween(base!.tree, before!.tree);
+  const altered = new Set(pathsBetween(before!.tree, after!.tree));
+  const differing = changed.filter((path) => altered.has(path));
+  return {
+    repeats: differing.length < changed.length || await repeatsChanges(clone, made, old, to),
+    hasSameSubject: before!.subject === after!.subject && !isPlaceholder(after!.subject),
+    differing,
+  };
+}
+
+const nameOf = ({ ticket, candidate }: SubmissionRecord): string =>
+  ticket === null ? `the saved submission of ${candidate.slice(0, 12)}` : `ticket ${ticket}`;
+
+async function ifLanded(
+  { context, session }: Admission,
+  { candidate }: SubmitRequest,
+  { ticket }: SubmissionRecord,
+  differing: readonly string[],
+): Promise<AgentqError | null> {
+  if (session === null || ticket === null) return null;
+  const result = await findResult(session.queue, session.snapshot, ticket, context.signal);
+  const landed = result?.message.landed;
+  if (!landed || contains(context, candidate, landed)) return null;
+  const command = commandFor(context, session.queue, "sync");
+  const paths = listPaths(differing);
+  return new AgentqError(
+    "needs-sync",
+    `nothing was queued: this commit replaces ticket ${ticket}, which has already landed with its version of ${paths}`,
+    {
+      hint:
+        `Run ${command}, which brings that version in. Change or delete ${paths} again, and submit with -m.`,
+      details: { command },
+    },
+  );
+}
+
+function question(
+  { context, session }: Admission,
+  request: SubmitRequest,
+  record: SubmissionRecord,
+  differing: readonly string[],
+): AgentqError {
+  const submit = submitCommand(context, session?.queue ?? {}, request);
+  const include = `${submit} --again`;
+  const setAside = record.ticket === null
+    ? `${dropCommand(context, record)} && ${submit}`
+    : `${submit} --replace ${record.ticket}`;
+  return new AgentqError(
+    "earlier-work",
+    `nothing was queued: this commit repeats part of ${nameOf(record)}, which still waits, ` +
+      `and would land its own version of ${listPaths(differing)}`,
+    {
+      hint: `If this commit replaces it, run: ${setAside}\nIf both should land, run: ${include}`,
+      details: { setAside, include },
+    },
+  );
+}

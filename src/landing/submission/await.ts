@@ -1,0 +1,95 @@
+/** Waits for a ticket's result, landing meanwhile. */
+import { AgentqError } from "../../errors.ts";
+import { toAgentqError } from "../call/context.ts";
+import { landerOptionsOf } from "../call/lander-setup.ts";
+import { afterInterruptedRun, type LandingSession } from "../call/session.ts";
+import type { ResultEntry } from "../chain/chain.ts";
+import { findResult } from "../chain/early.ts";
+import type { DutyOptions } from "../lander/lander-options.ts";
+import { createLockReservation, type LockReservation } from "../lease/reservation.ts";
+import { charge } from "../outbox/wait-for-holder.ts";
+import type { Pipeline, Queued } from "./types.ts";
+
+export type Waiter = DutyOptions & { readonly reservation?: LockReservation | undefined };
+
+export interface Awaited {
+  /** Null if the time is up. */
+  readonly result: ResultEntry | null;
+  readonly waitsFor: string;
+}
+
+const willLand = ({ options, budget }: Pipeline): boolean =>
+  !options.noWait && budget.left > 0 && options.jobs > 0;
+
+/** Runs `work` with this call's lander. One that is going to land takes a free lock together with its ticket. */
+export async function withWaiter<T>(
+  pipeline: Pipeline,
+  session: LandingSession,
+  work: (waiter: Waiter) => Promise<T>,
+): Promise<T> {
+  const lander = landerOptionsOf(pipeline.context, pipeline.options, session, pipeline.me);
+  const reservation = willLand(pipeline) ? createLockReservation(session.queue, lander) : undefined;
+  return await work({ ...lander, reservation }).finally(() => reservation?.cancel());
+}
+
+export function awaitResult(pipeline: Pipeline, queued: Queued, waiter: Waiter): Promise<Awaited> {
+  const waiting = waitFor(pipeline, queued, waiter);
+  return queued.submitted ? waiting.catch(namingTicket(queued.ticket)) : waiting;
+}
+
+async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Promise<Awaited> {
+  const { context, options, budget, warn } = pipeline;
+  const { session, ticket, records, submitted } = queued;
+  const { queue, snapshot } = session;
+  const candidate = submitted?.request.candidate;
+  if (!submitted?.isRepair && !submitted?.conflictAdvice) {
+    const { warnOfConflict } = await import("./conclude/conflicts.ts");
+    const regenerates = submitted ? !options.noWait : records.length > 0 && budget.left > 0;
+    const waiting = { ticket, candidate, willLand: willLand(pipeline), regenerates };
+    await warnOfConflict(context, session, waiting, warn);
+  }
+  let waitsFor = "";
+  if (options.noWait) {
+    // A commit that was submitted before may have its result already.
+    return { result: await findResult(queue, snapshot, ticket, context.signal), waitsFor };
+  }
+  const { waitForTicket } = await import("../lander/wait-for-ticket.ts");
+  const lander = { ...waiter, ...await afterInterruptedRun(context, session, warn) };
+  // The snapshot of a submit is older than its ticket.
+  const result = await charge(
+    budget,
+    () =>
+      waitForTicket(queue, submitted ? null : snapshot, ticket, {
+        ...lander,
+        timeout: budget.left,
+        ...(candidate && { candidate }),
+        onWaiting: (text) => waitsFor = text,
+        onNote: context.aside ?? context.progress.line,
+      }),
+  );
+  return { result, waitsFor };
+}
+
+/** A handler for the errors that come after a submit has its ticket. */
+export const namingTicket = (ticket: number) => (error: unknown): never => {
+  throw withTicket(error, ticket);
+};
+
+/** Adds the ticket that stays queued (`details.ticket`) to an error. */
+function withTicket(thrown: unknown, ticket: number): AgentqError {
+  const error = toAgentqError(thrown);
+  if (error.details?.lost === true) return error;
+  // If the server hides the results, this ticket's may be among them.
+  const refused = (error.details?.refs ?? []) as readonly { ref?: string; reason?: string }[];
+  const isUnknown = error.code === "push-refused" &&
+    refused.some(({ ref, reason }) =>
+      ref?.endsWith("/done") && reason?.includes("uploadpack.hideRefs")
+    );
+  const state = isUnknown ? "may have landed" : "stays queued";
+  return new AgentqError(error.code, `ticket ${ticket} ${state}; ${error.message}`, {
+    cause: error.cause ?? error,
+    hint: error.hint,
+    retryable: error.retryable,
+    details: { ...error.details, ticket },
+  });
+}

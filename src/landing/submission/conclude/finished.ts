@@ -1,0 +1,95 @@
+/** What every route does with a result: remember it, repair or report it, delete its records, and update the clone. */
+import type { Call } from "../../call/options.ts";
+import type { ResultEntry } from "../../chain/chain.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { readSnapshot } from "../../chain/snapshot.ts";
+import { withWarnings } from "../../documents.ts";
+import { termsOf } from "../../outbox/request.ts";
+import { finishTask } from "../../outbox/tasks.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import type { Pipeline, Prepared, Queued } from "../types.ts";
+import { forgetReported } from "./cleanup.ts";
+import { suggestMerge } from "./conflicts.ts";
+import { withContents } from "./contents.ts";
+import { rememberResult } from "./refusals.ts";
+import { concludeResult } from "./results.ts";
+import { updateClone } from "./update-clone.ts";
+
+export type Conclusion = { readonly document: ResultDocument } | { readonly repair: Prepared };
+
+export async function repairOrReport(
+  pipeline: Pipeline,
+  queued: Queued,
+  result: ResultEntry,
+): Promise<Conclusion> {
+  const { context, warnings, warn } = pipeline;
+  const { session, submitted } = queued;
+  const document = await remember(context, queued, result);
+  if (document.reason === REASONS.merge) {
+    const repair = await repairOf(pipeline, queued, document);
+    if (repair) return { repair };
+    if (submitted?.conflictAdvice) warn(submitted.conflictAdvice);
+    if (!submitted) suggestMerge(context, session, document);
+  }
+  return { document: await report(context, queued, withWarnings(document, warnings)) };
+}
+
+/** Brings this machine up to date with a result, and returns its document. */
+export async function remember(
+  context: Call<ResultDocument>,
+  { session, records }: Queued,
+  result: ResultEntry,
+): Promise<ResultDocument> {
+  const { landed, reason } = result.message;
+  for (const record of records) {
+    rememberResult(context.stateDirectory, record, result);
+    finishTask(context.stateDirectory, record, landed ? REASONS.landed : reason);
+  }
+  return withContents(context, session, result, await concludeResult(context, session, result));
+}
+
+/** The records stay until the caller has received the document, so that a later call can report it again. */
+export async function report(
+  context: Call<ResultDocument>,
+  queued: Queued,
+  document: ResultDocument,
+): Promise<ResultDocument> {
+  const { session, records, submitted } = queued;
+  const isOwn = records.length > 0 || submitted !== undefined;
+  if (await context.report(document, { queueFlags: session.queue.options }) && isOwn) {
+    await forgetAll(context, queued);
+    await updateClone(context, session, document);
+  }
+  return document;
+}
+
+async function forgetAll(
+  context: Call<ResultDocument>,
+  { session, outbox, records }: Queued,
+): Promise<void> {
+  for (const record of records) await forgetReported(context, outbox!, session, record);
+}
+
+/** The request to queue after a refused merge. `wait` only regenerates files, and only for this machine's ticket. */
+async function repairOf(
+  { context, options, budget, tries, warn }: Pipeline,
+  queued: Queued,
+  document: ResultDocument,
+): Promise<Prepared | null> {
+  const { session, submitted, records: [record] } = queued;
+  if (options.noWait || record === undefined || !submitted && budget.left <= 0) return null;
+  const { requestAfterRefusal } = await import("./repair.ts");
+  const conflictAdvice = submitted?.conflictAdvice;
+  const request = await requestAfterRefusal(context, session, document, {
+    request: submitted?.request ?? { candidate: record.candidate, ...termsOf(record) },
+    onlyIfGenerated: !submitted || conflictAdvice !== undefined,
+    attempts: options.attempts,
+    tries,
+    warn,
+    budget,
+  });
+  if (request === null) return null;
+  if (request.candidate !== record.candidate) await forgetAll(context, queued);
+  const snapshot = await readSnapshot(session.queue, context.signal);
+  return { request, session: { ...session, snapshot }, isRepair: true, conflictAdvice };
+}

@@ -1,0 +1,55 @@
+/** Ends a submit or a wait. A submit that does not wait has no result, so the code for one is loaded on demand. */
+import { isToBeCancelled } from "../../call/session.ts";
+import { documentOfCancelled, documentOfQueued, withWarnings } from "../../documents.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import type { Admission } from "../admit/types.ts";
+import type { Awaited } from "../await.ts";
+import type { Pipeline, Prepared, Queued } from "../types.ts";
+import type { Conclusion } from "./finished.ts";
+
+export async function conclude(
+  pipeline: Pipeline,
+  queued: Queued,
+  { result, waitsFor }: Awaited,
+): Promise<Conclusion> {
+  if (result === null) return { document: await reportPending(pipeline, queued, waitsFor) };
+  return await (await import("./finished.ts")).repairOrReport(pipeline, queued, result);
+}
+
+async function reportPending(
+  { context, options: { noWait }, warnings }: Pipeline,
+  { session, ticket, outbox, records: [record], submitted }: Queued,
+  waitsFor: string,
+): Promise<ResultDocument> {
+  const { queue, snapshot } = session;
+  async function fromQueue(): Promise<Pick<ResultDocument, "candidate" | "drops">> {
+    const { message } = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
+    return { candidate: message.candidate, drops: message.agentq?.drops ?? [] };
+  }
+  const what = record ?? await fromQueue();
+  let pending = documentOfQueued(what, ticket, noWait ? "queued" : "still queued", waitsFor);
+  if (!noWait && await isToBeCancelled(context, queue, ticket)) {
+    const { stopRuns } = await import("./results.ts");
+    await stopRuns(context, session, ({ last }) => last === ticket);
+    pending = documentOfCancelled(what, ticket);
+  }
+  const document = withWarnings(pending, warnings);
+  const isFinal = noWait || pending.outcome === "refused";
+  if (await context.report(document, { queueFlags: queue.options }) && isFinal && submitted) {
+    outbox!.setReported(record!, true);
+  }
+  return document;
+}
+
+/** Answers a repeated submit with the commit's earlier result. Null if it needs a ticket. */
+export async function reportRepeat(
+  { context, options, warnings }: Pipeline,
+  { session, outbox, again }: Admission,
+  { request, isRepeat, isRepair, isCopy, conflictAdvice }: Prepared & { readonly isCopy?: boolean },
+): Promise<ResultDocument | null> {
+  const isAsked = options.idempotent && !isRepair || (isRepeat || isCopy) && !again;
+  if (session === null || !isAsked) return null;
+  const { reportEarlier } = await import("./repeat.ts");
+  const includeRefusal = isRepeat === true && !again && !conflictAdvice;
+  return await reportEarlier(context, session, outbox!, request, { includeRefusal, warnings });
+}

@@ -1,0 +1,143 @@
+/** Gives an admitted request its ticket, or saves it for later. submit/ makes sure that it gets exactly one. */
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { commandFor } from "../../call/commands.ts";
+import { numberOf, type TicketEntry } from "../../chain/chain.ts";
+import { hasResult } from "../../chain/early.ts";
+import type { LockReservation } from "../../lease/reservation.ts";
+import type { Draft } from "../../outbox/request.ts";
+import { recordTask } from "../../outbox/tasks.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import { beforePush } from "../../submit/before-push.ts";
+import { enqueue, type EnqueueOptions } from "../../submit/enqueue.ts";
+import { ignoredOptions } from "../../submit/resubmit.ts";
+import { submit, type Submitted } from "../../submit/submit.ts";
+import type { Admitted } from "../admit/types.ts";
+import { namingTicket } from "../await.ts";
+import { pruneOutbox } from "../conclude/cleanup.ts";
+import { configWarnings } from "../prepare/advice.ts";
+import type { Pipeline, Prepared, Queued } from "../types.ts";
+import { withDeferredFacts } from "./deferred.ts";
+import { isConnectionLost, saveOffline } from "./offline.ts";
+import { deliverOutbox, type Delivery } from "./saved.ts";
+import { withOutboxHint } from "./warnings.ts";
+
+/** Queues the request behind this clone's saved submissions. With `--offline`, a temporary failure is returned. */
+export async function deliver(
+  pipeline: Pipeline,
+  admitted: Admitted,
+  prepared: Prepared,
+  reservation: LockReservation | undefined,
+): Promise<Queued | { readonly failure: AgentqError }> {
+  const { context, options, budget, warn } = pipeline;
+  const { request, admission } = admitted;
+  const [session, outbox] = [admission.session!, admission.outbox!];
+  let earlier: Delivery | undefined;
+  try {
+    if (!prepared.isRepair) {
+      earlier = await deliverOutbox(context, session, outbox, {
+        except: request.candidate,
+        budget,
+      });
+    }
+    if (earlier?.obstacle) throw earlier.obstacle;
+    const { ticket: entry, record, fresh } = await push(pipeline, admitted, reservation);
+    const ticket = numberOf(entry);
+    (await configWarnings(context, session, request.candidate, ticket)).forEach(warn);
+    await earlier?.rest?.().catch(namingTicket(ticket));
+    if (options.noWait) await pruneOutbox(context, outbox, session, [record]);
+    // An earlier call may have marked the record as one whose result nobody waits for.
+    else if (!fresh || record.kept) outbox.setReported(record, false);
+    const conflictAdvice = admitted.isCopy ? adviceForCopy(admitted) : prepared.conflictAdvice;
+    const submitted = { ...prepared, request, conflictAdvice };
+    return { session, ticket, outbox, records: [record], submitted };
+  } catch (error) {
+    const isBlocked = error === earlier?.obstacle;
+    if (options.offline && !context.signal.aborted && (isBlocked || isConnectionLost(error))) {
+      return { failure: error as AgentqError };
+    }
+    if (!isBlocked && !isAgentqError(error, "io-error")) throw error;
+    throw await withOutboxHint(context, request, error);
+  }
+}
+
+async function push(
+  { context, options, me, budget, warn }: Pipeline,
+  { admission: { session, place, outbox, again }, request, task, objection }: Admitted,
+  reservation: LockReservation | undefined,
+): Promise<Submitted> {
+  const { queue, snapshot } = session!;
+  const { signal, progress, stateDirectory } = context;
+  const waits = !options.noWait;
+  const submitted = await submit(queue, snapshot, request, place, {
+    clock: systemClock,
+    me,
+    reservation,
+    objects: context.repository().objects,
+    ...(objection && { guard: () => Promise.reject(objection) }),
+    beforePush: beforePush(context.repository(), {
+      url: queue.origin.url,
+      remotes: [context.remote],
+      signal,
+      onNote: progress.line,
+      onWarning: progress.warn,
+    }),
+    history: request,
+    submissions: outbox!,
+    stateDirectory,
+    budget,
+    kept: options.offline,
+    waits,
+    again,
+    signal,
+    onNote: progress.line,
+    onWarning: warn,
+  });
+  const { ticket: entry, record, fresh } = submitted;
+  const ignored = ignoredOptions(entry, request);
+  if (objection === null && ignored.length === 0) recordTask(stateDirectory, record, task);
+  const [ticket, commit] = [numberOf(entry), request.candidate.slice(0, 12)];
+  if (!fresh) {
+    const then = waits && !hasResult(snapshot, ticket) ? ": waiting for its result" : "";
+    progress.line(`${commit} was submitted before, as ticket ${ticket}${then}`);
+  } else if (waits) progress.line(`queued ${commit} as ticket ${ticket}`);
+  ignored.forEach(warn);
+  return submitted;
+}
+
+function adviceForCopy({ admission: { context, session } }: Admitted): string {
+  const command = (words: string): string => commandFor(context, session!.queue, words);
+  return `no merge was started here. Run ${command("sync")}, resolve the conflicts, ` +
+    `run agentq commit, then ${command("submit --urgent")}`;
+}
+
+/** Saves the request in the outbox, and reports that. It is admitted again when it is delivered. */
+export async function saveForLater(
+  { context, options: { noWait = false }, me, budget, warnings }: Pipeline,
+  { admission, request, task }: Admitted,
+  reason: AgentqError,
+): Promise<ResultDocument> {
+  return await saveOffline(context, withDeferredFacts(admission, request), me, reason, {
+    noWait,
+    again: admission.again,
+    budget,
+    warnings,
+    task,
+    ...(admission.session && { place: admission.place }),
+  });
+}
+
+/** Queues a request that has no outbox record, because every lander derives the same submission id for it. */
+export async function deliverWithoutRecord(
+  { admission: { context, session }, request }: Admitted,
+  sender: Pick<Draft, "submission" | "submitter">,
+  options: Pick<EnqueueOptions, "since" | "alongside">,
+): Promise<TicketEntry> {
+  const draft = { ...request, ...sender, submittedAt: systemClock.wall() };
+  return await enqueue(session!.queue, session!.snapshot, draft, {
+    ...options,
+    clock: systemClock,
+    objects: context.repository().objects,
+    signal: context.signal,
+  });
+}

@@ -1,0 +1,47 @@
+/** Opens the queue and the outbox for a submit. */
+import type { AgentqError } from "../../../errors.ts";
+import { assertBranchIsClear, offlineBranchWarnings } from "../../call/branch.ts";
+import { callerOf, type LandingSession, openSession, placeOfQueue } from "../../call/session.ts";
+import { createOutbox } from "../../outbox/submissions.ts";
+import type { Admission } from "../admit/types.ts";
+import { isUnreachable, placeAsSet } from "../deliver/offline.ts";
+import { withOutboxHint } from "../deliver/warnings.ts";
+import type { Pipeline, Prepared } from "../types.ts";
+
+export interface Target {
+  readonly admission: Admission;
+  /** With `--offline`: why there is no session. */
+  readonly unreachable: AgentqError | null;
+}
+
+/** @throws `usage` if the branch is ambiguous, and the errors of the origin and the outbox */
+export async function openTarget(
+  { context, options, warn }: Pipeline,
+  { request, session: chosen, isRepair, namesOtherWork }: Prepared,
+): Promise<Target> {
+  async function fail(error: unknown): Promise<never> {
+    throw await withOutboxHint(context, request, error);
+  }
+  let session: LandingSession | null = null;
+  let unreachable: AgentqError | null = null;
+  try {
+    session = chosen ?? await openSession(context);
+  } catch (error) {
+    if (!options.offline || !isUnreachable(error)) await fail(error);
+    unreachable = error as AgentqError;
+  }
+  if (session === null) offlineBranchWarnings(context).forEach(warn);
+  else if (!chosen) await assertBranchIsClear(context, session.queue);
+
+  const admission: Admission = {
+    context,
+    session,
+    place: session ? placeOfQueue(context, session.queue) : await placeAsSet(context),
+    outbox: await createOutbox(context.stateDirectory, callerOf(context)).catch(fail),
+    again: isRepair || options.again === true,
+    replace: isRepair ? undefined : options.replace,
+    namesOtherWork,
+    warn,
+  };
+  return { admission, unreachable };
+}

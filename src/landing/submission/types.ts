@@ -1,0 +1,56 @@
+/** The values that pass between the steps of a submit. See run.ts. */
+import type * as z from "zod/mini";
+import type { Call, waitOptions } from "../call/options.ts";
+import type { LandingSession } from "../call/session.ts";
+import type { SubmitRequest } from "../outbox/request.ts";
+import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
+import type { WaitBudget } from "../outbox/wait-for-holder.ts";
+import type { ResultDocument } from "../schemas.ts";
+
+export interface PipelineOptions extends z.output<typeof waitOptions> {
+  readonly attempts: number;
+  readonly noWait?: boolean;
+  readonly offline?: boolean;
+  readonly again?: boolean;
+  readonly idempotent?: boolean;
+  readonly replace?: number | undefined;
+}
+
+/** What the steps of one `submit`, `revert` or `wait` share. */
+export interface Pipeline {
+  readonly context: Call<ResultDocument>;
+  readonly options: PipelineOptions;
+  readonly me: string;
+  /** Waiting for another process's delivery and waiting for the result share the timeout. */
+  readonly budget: WaitBudget;
+  /** The warnings so far, for the result document. */
+  readonly warnings: string[];
+  readonly warn: (text: string) => void;
+  /** How often this call has queued a repair, for each reason. */
+  readonly tries: { merges: number; regenerations: number };
+}
+
+export interface Prepared {
+  readonly request: SubmitRequest;
+  /** An earlier call made the commit, so its result may exist already. */
+  readonly isRepeat?: boolean;
+  /** There was nothing to commit, and the message is not that of the commit. */
+  readonly namesOtherWork?: boolean;
+  /** This call made the request from a refused one. */
+  readonly isRepair?: boolean;
+  /** The queue, if the caller has chosen it already. */
+  readonly session?: LandingSession;
+  /** What to do after a conflict, for a commit that does not come from the working copy. */
+  readonly conflictAdvice?: string | undefined;
+}
+
+/** A ticket to wait for. */
+export interface Queued {
+  readonly session: LandingSession;
+  readonly ticket: number;
+  readonly outbox: Outbox | null;
+  /** This machine's records of the ticket. Empty if it is somebody else's. */
+  readonly records: readonly SubmissionRecord[];
+  /** What this call has submitted. It is absent in `wait`. */
+  readonly submitted?: Prepared;
+}
