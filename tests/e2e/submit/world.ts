@@ -1,0 +1,87 @@
+/** Two agents on a small C project, over HTTP, with the settings that `init` writes. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { renameSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { serveGit } from "../../git/transport-http/server.ts";
+import { git, tempDir } from "../../helpers/git.ts";
+import { binary } from "../harness/agent.ts";
+
+const PROJECT = `
+  printf 'test:\\n\\t@cc -o app *.c && ./app\\n' > Makefile
+  echo app > .gitignore
+  echo 'int main(void) { return 0; }' > main.c
+  agentq init && git add -A && git commit -m Start && git push -u origin main`;
+
+/** `save MESSAGE FILE…` writes the message into the files, and commits everything. */
+const SAVE =
+  'save() { m=$1; shift; for f; do echo "$m" > $f; done; git add -A; git commit -qm "$m"; }';
+
+function agentIn(dir, name, program) {
+  const home = tempDir();
+  symlinkSync(program, join(home, "agentq"));
+  const env = {
+    PATH: `${home}:/usr/bin:/bin`,
+    HOME: home,
+    TMPDIR: process.env.TMPDIR ?? "/tmp",
+    GIT_CONFIG_NOSYSTEM: "1",
+    GIT_EDITOR: "true",
+    AGENTQ_POLL: "0.1",
+    AGENTQ_LEASE_TTL: "4",
+  };
+  git(home, "config", "-f", ".gitconfig", "user.name", name);
+  git(home, "config", "-f", ".gitconfig", "user.email", `${name}@example.com`);
+
+  function start(script) {
+    const child = spawn("sh", ["-ec", `${SAVE}\n${script}`], { cwd: dir, env });
+    let [stdout, stderr] = ["", ""];
+    child.stdout.on("data", (chunk) => stdout += chunk);
+    child.stderr.on("data", (chunk) => stderr += chunk);
+    const done = new Promise((resolve) =>
+      child.on("close", (status) => resolve({ status, stdout, text: stderr + stdout }))
+    );
+    return { child, done };
+  }
+  /** Runs a script, demands its exit code, and returns its output. */
+  async function sh(script, expected = 0) {
+    const { status, text } = await start(script).done;
+    assert.equal(status, expected, `${script}\nexited ${status}:\n${text}`);
+    return text;
+  }
+  const json = async (words) => JSON.parse((await start(`agentq ${words} --json`).done).stdout);
+  return Object.assign(sh, { start, json, dir });
+}
+
+export async function withWorld(body, program = binary()) {
+  const root = tempDir();
+  const origin = join(root, "origin.git");
+  git(root, "init", "-q", "--bare", "-b", "main", origin);
+  const server = await serveGit(root);
+  const [ada, ben] = ["ada", "ben"].map((name) => agentIn(tempDir(), name, program));
+  try {
+    await ada(`git clone ${server.url}/origin.git . ${PROJECT}\ngit remote set-head origin main`);
+    await ben(`git clone ${server.url}/origin.git .`);
+    const start = git(origin, "rev-parse", "main");
+    const lines = (...args) => git(origin, ...args).split("\n").filter(Boolean);
+    return await body({
+      ada,
+      ben,
+      server,
+      origin,
+      /** The files that the branch has gained. */
+      files: () => lines("diff", "--name-only", start, "main"),
+      titles: () => lines("log", "--reverse", "--format=%s", `${start}..main`),
+      async offline(work) {
+        renameSync(origin, `${origin}.away`);
+        return await work().finally(() => renameSync(`${origin}.away`, origin));
+      },
+    });
+  } finally {
+    await server.close();
+  }
+}
+
+export const isPush = ({ method, url }) => method === "POST" && url.endsWith("git-receive-pack");
+
+export const withoutIds = (text) => text.replace(/\b[0-9a-f]{12}\b/g, "ID");
