@@ -13,6 +13,11 @@ export const LANDING_ERRORS = {
       "reset the origin's ref to the last valid entry before it.",
   },
   "chain-unsupported": { hint: "Upgrade agentq. A newer version wrote to this queue." },
+  "needs-choice": {
+    hint:
+      "Land the listed commits with agentq submit --restore, or give them up with agentq sync --set-aside COMMIT.",
+    exit: 1,
+  },
   "needs-sync": {
     hint: "Run agentq sync, which rebuilds your own commits on the branch. Then submit again.",
     exit: 1,
