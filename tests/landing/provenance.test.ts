@@ -12,8 +12,8 @@ const original = (oid, evidence, isExact, isAncestor = false) => ({
 const sameChange = original("a", "fingerprint", true);
 const otherChange = original("b", "fingerprint", false);
 const sameFile = { ...otherChange, sharesPath: true };
-const rebased = original("c", "reflog", true);
-const edited = original("d", "reflog", false);
+const rebased = original("c", "record", true);
+const edited = original("d", "record", false);
 
 for (
   const [name, facts, kind, from] of [
@@ -31,7 +31,12 @@ for (
     ["fingerprint and change are the same", { originals: [sameChange] }, "copy", "a"],
     ["only the fingerprint is the same", { originals: [otherChange] }, "new"],
     ["it has the fingerprint and a path in common", { originals: [sameFile] }, "new"],
-    ["it was also rewritten", { isRewritten: true, originals: [sameFile] }, "amended", "b"],
+    ["it was also rewritten", { isRewritten: true, originals: [sameFile] }, "look-alike"],
+    [
+      "its landed twin was rewritten",
+      { originals: [{ ...sameFile, isRevised: true }] },
+      "look-alike",
+    ],
     [
       "it was rewritten, but has other paths",
       { isRewritten: true, originals: [otherChange] },
@@ -45,7 +50,7 @@ for (
     ["the reflog shows a rebase", { originals: [rebased] }, "copy", "c"],
     ["the reflog shows an edit", { originals: [edited] }, "amended", "d"],
     ["one of two originals is exact", { originals: [edited, sameChange] }, "copy", "a"],
-    ["it is on top of its original", { originals: [original("e", "reflog", true, true)] }, "new"],
+    ["it is on top of its original", { originals: [original("e", "record", true, true)] }, "new"],
     [
       "a rebase replayed its original",
       { originals: [{ ...edited, isAncestor: true, isReplayed: true }] },
@@ -68,6 +73,7 @@ for (
     [["landed", "reverted", "waiting", "new"], false, "sound"],
     [["copy", "new"], false, "compare"],
     [["copy", "amended"], false, "rebuild"],
+    [["look-alike", "new"], false, "rebuild"],
     [["removed", "new"], false, "rebuild"],
     [["new", "wrong-merge"], false, "rebuild"],
     [["removed", "copy"], true, "sound"],

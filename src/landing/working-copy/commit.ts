@@ -24,6 +24,7 @@ import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
 import { noteLeftOut } from "./left-out.ts";
 import { refuseConflictMarkers, refuseUntouchedConflicts } from "./markers.ts";
 import { combine, pathInClone, refuseUnknownPaths, selector } from "./named-paths.ts";
+import { finishRebuild } from "./rebuild/conflict.ts";
 import type { CommitDocument } from "./schemas.ts";
 import { describeChange, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
 
@@ -119,7 +120,7 @@ export async function commit(
       const cacheTree = writeTree(objects, draft.entries, base);
       const content = serializeCommit({
         tree: cacheTree.oid!,
-        // The conflict of a rebuild has HEAD on both sides.
+        // The conflict of a rebuild by 0.4 has HEAD on both sides.
         parents: [...new Set(parents)],
         author,
         committer,
@@ -164,12 +165,13 @@ export async function commit(
       identity: withoutDate(made.committer),
     });
     if (merging.length > 0) clearMergeState(repository);
-    await hooks?.after(oid, amend ? head : null);
+    const final = await finishRebuild(repository, options.signal) ?? oid;
+    await hooks?.after(final, amend ? head : null);
     return {
       schema: "agentq.commit/1",
-      commit: oid,
+      commit: final,
       tree: made.cacheTree.oid!,
-      parents: [...new Set(parents)],
+      parents: [...objects.commitInfo(final).parents],
       branch: branch?.replace(/^refs\/heads\//, "") ?? null,
       subject,
       amended: amend ? head : null,

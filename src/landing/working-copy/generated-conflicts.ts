@@ -36,7 +36,7 @@ export const STARTING_POINTS: readonly StartingPoint[] = [
 const LABELS = { ours: "", base: "", theirs: "" };
 const EMPTY = new Uint8Array(0);
 
-/** The conflicts of an index. The branch is "theirs" after a merge, but "ours" after a rebuild. */
+/** The conflicts of an index. The branch is "theirs" after a merge, but "ours" after a rebuild by 0.4. */
 export function conflictsOf(
   entries: readonly IndexEntry[],
   isRebuild: boolean,

@@ -61,7 +61,7 @@ export async function signIfConfigured(
   });
   return objects.write(
     "commit",
-    serializeCommit({ ...commit, headers: [{ name: "gpgsig", value }] }),
+    serializeCommit({ ...commit, headers: [...commit.headers, { name: "gpgsig", value }] }),
   );
 }
 

@@ -14,7 +14,7 @@ import { summaryOf } from "../integrate/provenance/commits.ts";
 import { describeCommits, FOREIGN } from "../integrate/provenance/objection.ts";
 import { hasNothingNew, replay } from "../integrate/provenance/replay.ts";
 import { diffFiles, type DiffOptions } from "./diff.ts";
-import { needsRebuild } from "./rebuild.ts";
+import { needsRebuild } from "./rebuild/rebuild.ts";
 import type { DiffDocument } from "./schemas.ts";
 import { openWorkingCopy } from "./state.ts";
 import { fetchUpstream, surveyClone, type UpstreamOptions } from "./upstream.ts";

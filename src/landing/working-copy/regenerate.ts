@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
 import { readIndex } from "../../git/index/index-file.ts";
 import { expandTree } from "../../git/index/tree-leaves.ts";
-import { isRegenerating } from "../../git/merge-state/merge-state.ts";
+import { isRegenerating, readMergeHeads } from "../../git/merge-state/merge-state.ts";
 import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
 import { asBuffer } from "../../git/objects/oid.ts";
 import { isFileMode } from "../../git/objects/tree.ts";
@@ -24,6 +24,7 @@ import {
   withRegeneratedFiles,
 } from "./generated-files.ts";
 import { refuseConflictMarkers } from "./markers.ts";
+import { isRebuilding } from "./rebuild/conflict.ts";
 import type { CommitDocument } from "./schemas.ts";
 import { openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
 
@@ -47,7 +48,8 @@ export async function regenerate(
   options: RegenerateOptions,
 ): Promise<Regeneration> {
   const { signal } = options;
-  const job = await openJob(repository, () => origin, { tip, settings: tip }, options);
+  const [merging = tip] = readMergeHeads(repository.gitDir);
+  const job = await openJob(repository, () => origin, { tip: merging, settings: tip }, options);
   const paths = job.conflicts.map(({ path }) => path);
   const generatorOf = generatorLookup(job.config);
   const unresolved = { commit: null, paths: [], advice: regenerationAdvice(paths, generatorOf) };
@@ -99,7 +101,9 @@ export async function regenerateAndCommit(
   refuseGitOperation(repository);
   refuseReadOnly(repository);
   // Git may have started a merge with anyone's commit, whose commands must not run here.
-  const settings = isOnBranch(repository, tip, options) ? tip : head;
+  const settings = isRebuilding(repository, tip) || isOnBranch(repository, tip, options)
+    ? tip
+    : head;
   const job = await openJob(repository, origin, { tip, settings }, options);
   const conflicts = await job.fetching(() => awaitingGenerator(job, head));
   if (conflicts.length === 0) return await conclude();

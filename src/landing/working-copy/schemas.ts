@@ -56,7 +56,7 @@ const syncDocument = z.object({
   schema: z.literal("agentq.sync/1"),
   /**
    * `moved`: the local commits had landed by squash or rebase, so the branch was moved to the origin's tip.
-   * `rebuilt`: some had landed under other ids or were removed from the branch, so the others were made again on its tip.
+   * `rebuilt`: some had landed under other ids, were removed from the branch or were set aside, so the others were made again on its tip.
    */
   outcome: z.enum([
     "up-to-date",
@@ -82,6 +82,10 @@ const syncDocument = z.object({
   regenerated: z.optional(z.array(path)),
   /** After `--discard` or a rebuild: the ref that keeps the work. Null if there was none. */
   saved: z.optional(z.nullable(z.string())),
+  /** The commits of HEAD that have not landed, newest first, without merges. Absent during a merge or after `--abort`. */
+  unlanded: z.optional(z.array(z.object({ commit: oid, subject: z.string() }))),
+  /** The command that gives one of them up, with the word COMMIT in place of its id. */
+  setAside: z.optional(z.string()),
   /** What to do next after a conflict. */
   hint: z.nullable(z.string()),
   warnings,

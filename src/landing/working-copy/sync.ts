@@ -13,6 +13,7 @@ import { isRegenerating, mergeTitle } from "../../git/merge-state/merge-state.ts
 import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
 import { storeTree } from "../../git/objects/tree-store.ts";
+import { resolveCommit } from "../../git/refs/revision.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../git/types.ts";
@@ -21,14 +22,22 @@ import { pathText } from "../../merge/state.ts";
 import { inTurns } from "../../merge/steps.ts";
 import { applyMerge } from "./apply-merge.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
+import { finishRebuild } from "./rebuild/conflict.ts";
 import type { RegenerateOptions } from "./regenerate.ts";
 import type { SyncDocument } from "./schemas.ts";
 import { isManagedByJj, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
-import { fetchUpstream, surveyClone, type UpstreamOptions } from "./upstream.ts";
+import {
+  fetchUpstream,
+  surveyClone,
+  type SurveyedClone,
+  type UpstreamOptions,
+} from "./upstream.ts";
 
 export interface SyncOptions extends UpstreamOptions, RegenerateOptions {
   /** Save all commits and edits under a ref, then start again from the branch's tip. */
   readonly discard?: boolean | undefined;
+  /** Save HEAD under a ref, then rebuild the other unlanded commits on the branch without these. */
+  readonly setAside?: readonly string[] | undefined;
 }
 
 type Result = Pick<SyncDocument, "outcome"> & Partial<SyncDocument>;
@@ -41,7 +50,7 @@ const RESOLVE =
  * Fetches the branch, then fast-forwards or merges. A conflict is an outcome, not an error: the merge stays in progress.
  * If the clone has commits that must not land, its own commits are rebuilt on the branch instead. Uncommitted work is
  * never overwritten.
- * @throws `work-tree-dirty`, `branch-unknown`, `identity-unknown`, `unrelated-histories`, `operation-in-progress`,
+ * @throws `needs-choice`, `work-tree-dirty`, `branch-unknown`, `identity-unknown`, `unrelated-histories`, `operation-in-progress`,
  *   `filter-unavailable`, `index-locked`, and the errors of a fetch
  */
 export async function sync(
@@ -55,9 +64,11 @@ export async function sync(
   const { merging: [merging], warnings } = copy;
   refuseGitOperation(repository);
   refuseReadOnly(repository);
+  await finishRebuild(repository, signal);
+  const named = (options.setAside ?? []).map((revision) => resolveCommit(repository, revision));
   const before = repository.head().oid;
   const document = (result: Result) => syncDocument(repository, before, warnings, result);
-  if (merging !== undefined && !discard) {
+  if (merging !== undefined && !discard && named.length === 0) {
     const conflicts = unmergedPaths(repository).map((path) => ({
       path,
       message: "not committed yet",
@@ -74,15 +85,15 @@ export async function sync(
   }
 
   const { branch, upstream, tip, fetch } = await fetchUpstream(repository, origin, options);
-  if (discard) {
-    if (tip === null) {
-      throw new AgentqError("branch-unknown", `${upstream} has no commit to start again from.`, {
-        hint: "Nothing was discarded. Submit the first commit with agentq submit.",
-      });
-    }
+  if (tip === null && (discard || named.length > 0)) {
+    throw new AgentqError("branch-unknown", `${upstream} has no commit to start again from.`, {
+      hint: "Nothing was discarded. Submit the first commit with agentq submit.",
+    });
+  }
+  if (discard && tip !== null) {
     const { discardWork } = await import("./discard.ts");
     const done = await withLazyFetch(() => discardWork(repository, copy, tip, upstream), fetch);
-    return document({ outcome: "discarded", upstream, tip, ...done });
+    return document({ outcome: "discarded", upstream, tip, unlanded: [], ...done });
   }
   if (tip === null) {
     return document({
@@ -95,39 +106,82 @@ export async function sync(
     ? null
     : await surveyClone(repository, origin, { ...options, branch }, before, tip);
   const history = found?.history ?? objects;
-  if (found !== null) {
-    const { needsRebuild, rebuild } = await import("./rebuild.ts");
-    const { objects, provenance } = found;
-    if (needsRebuild(provenance) || provenance.isOnPurged) {
-      if (isManagedByJj(repository)) throw cannotRebuildJj(tip);
-      const target = { upstream, signal };
-      const result = await objects.withLazyFetch(
-        () => rebuild(repository, objects, provenance, target),
-        signal,
-      );
-      const rebuilt = await withRegeneration(
-        repository,
-        origin,
-        { ...result, upstream, tip },
-        options,
-      );
-      return document(rebuilt.outcome === "merged" ? { ...rebuilt, outcome: "rebuilt" } : rebuilt);
-    }
+  let commits = found?.provenance.commits ?? [];
+  if (named.length > 0) {
+    const { withSetAside } = await import("./rebuild/choice.ts");
+    commits = withSetAside(repository, history, { tip, commits }, named);
   }
-  const result = await withLazyFetch(
+  const rebuilt = found && await rebuildIfNeeded(
+    repository,
+    { ...found, provenance: { ...found.provenance, commits } },
+    { named, upstream, signal, isMerging: merging !== undefined },
+  );
+  const merged = rebuilt ?? await withLazyFetch(
     () => integrate(repository, { history, head: before, tip, upstream, signal }),
     fetch,
   );
-  return document(
-    await withRegeneration(repository, origin, { ...result, upstream, tip }, options),
+  const result = await withRegeneration(repository, origin, { ...merged, upstream, tip }, options);
+  if (result.outcome === "conflict") return document(result);
+  const outcome = rebuilt ? "rebuilt" : result.outcome;
+  return document({ ...result, outcome, ...await unlandedIn(repository, found) });
+}
+
+interface RebuildRequest extends Pick<Target, "upstream" | "signal"> {
+  readonly named: readonly Oid[];
+  /** A merge is in progress, which setting commits aside makes obsolete. */
+  readonly isMerging: boolean;
+}
+
+/** Null if the clone's commits can be merged as they are. @throws `needs-choice` */
+async function rebuildIfNeeded(
+  repository: Repository,
+  { objects, provenance, spell, waiting }: SurveyedClone,
+  { named, upstream, signal, isMerging }: RebuildRequest,
+): Promise<Result | null> {
+  const { needsRebuild, rebuild } = await import("./rebuild/rebuild.ts");
+  if (!needsRebuild(provenance) && !provenance.isOnPurged) return null;
+  if (isManagedByJj(repository)) throw cannotRebuildJj(provenance.tip);
+  const { choiceIn } = await import("./rebuild/choice.ts");
+  const lazily = <T>(work: () => T | Promise<T>): Promise<T> => objects.withLazyFetch(work, signal);
+  const choice = await lazily(() => choiceIn(repository, objects, provenance, { spell, named }));
+  if (choice !== null) {
+    const { message, hint, details } = choice;
+    throw new AgentqError("needs-choice", `nothing was changed: ${message}`, { hint, details });
+  }
+  const givenUp = provenance.commits.filter(({ kind }) => kind === "set-aside");
+  const warnings = (givenUp.length > 0 ? await waiting() : []).filter(({ candidate }) =>
+    objects.has(candidate) && givenUp.some(({ oid }) => isAncestor(objects, oid, candidate))
+  ).map(({ ticket }) =>
+    `ticket ${ticket} still holds work that you set aside. To withdraw it, run ${
+      spell(`cancel ${ticket}`)
+    }`
   );
+  if (isMerging) warnings.push(...(await abortSync(repository)).warnings);
+  const result = await lazily(() => rebuild(repository, objects, provenance, { upstream, signal }));
+  return { ...result, warnings: [...result.warnings ?? [], ...warnings] };
+}
+
+async function unlandedIn(
+  repository: Repository,
+  found: SurveyedClone | null,
+): Promise<Pick<SyncDocument, "unlanded" | "setAside">> {
+  if (found === null) return { unlanded: [] };
+  const { parentsOf, summaryOf } = await import("../integrate/provenance/commits.ts");
+  const { newCommits } = await import("../integrate/provenance/landed.ts");
+  const { history, provenance: { tip }, spell } = found;
+  const unlanded = newCommits(history, tip, repository.head().oid!).reverse()
+    .filter((commit) => parentsOf(history, commit).length < 2)
+    .map((commit) => ({ commit, subject: summaryOf(history, commit).subject }));
+  return unlanded.length === 0
+    ? { unlanded }
+    : { unlanded, setAside: spell("sync --set-aside COMMIT") };
 }
 
 function cannotRebuildJj(tip: Oid): AgentqError {
   const command = `jj rebase -r @ -d ${tip.slice(0, 12)}`;
   return new AgentqError(
     "needs-sync",
-    "jj manages this clone, and some of its commits have landed already or were removed from the branch.",
+    "jj manages this clone, and some of its commits must be left out.",
     { hint: `Move each of your own changes to the branch, as in ${command}`, details: { command } },
   );
 }
@@ -165,7 +219,7 @@ export async function abortSync(repository: Repository): Promise<SyncDocument> {
   refuseGitOperation(repository);
   if (tip === undefined) throw new AgentqError("no-merge-in-progress", "No merge is in progress.");
   refuseReadOnly(repository);
-  const { headBeforeRebuild, moveHead } = await import("./rebuild.ts");
+  const { headBeforeRebuild, moveHead } = await import("./rebuild/rebuild.ts");
   const original = headBeforeRebuild(repository, tip);
   const backup = await abortMerge(repository, workTree);
   if (original !== null) warnings.push(...await moveHead(repository, tip, original));

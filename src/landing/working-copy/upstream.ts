@@ -5,6 +5,7 @@ import { checkBranchName } from "../../git/refs/ref-name.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../git/types.ts";
 import type { Provenance } from "../integrate/provenance/survey.ts";
+import type { WaitingTicket } from "../integrate/types.ts";
 import type { WorkingObjects } from "../storage/working-objects.ts";
 import { trackingRefOf, updateTrackingRef } from "./tracking.ts";
 
@@ -17,6 +18,10 @@ export interface UpstreamOptions {
   readonly namespace?: string | undefined;
   /** May refuse the chosen branch by throwing, before anything is fetched. */
   readonly checkBranch?: ((branch: string) => Promise<void>) | undefined;
+  /** Spells out a suggested command for the queue of this branch. */
+  readonly commandFor?:
+    | ((queue: { readonly options?: string }, words: string) => string)
+    | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
@@ -79,13 +84,17 @@ export interface SurveyedClone {
   readonly objects: WorkingObjects;
   /** The clone's history, in which commits that landed by squash or rebase count as merged. */
   readonly history: CommitReader;
+  /** Spells out `agentq WORDS` with the flags that select this queue. */
+  readonly spell: (words: string) => string;
+  /** Reads the ordinary tickets that have no result yet. */
+  waiting(): Promise<WaitingTicket[]>;
 }
 
 /** Finds out what `head` adds to the branch. Null if the branch contains it, in which case the queue is not read. */
 export async function surveyClone(
   repository: Repository,
   origin: Origin,
-  { namespace = "refs/weave", remote = "origin", branch, signal }: UpstreamOptions & {
+  { namespace = "refs/weave", remote = "origin", branch, signal, commandFor }: UpstreamOptions & {
     branch: string;
   },
   head: Oid,
@@ -96,7 +105,7 @@ export async function surveyClone(
   // Loaded here, because the other working copy commands would pay for them at every start.
   const { openQueue } = await import("../chain/snapshot.ts");
   const { withRewrites } = await import("../integrate/provenance/landed.ts");
-  const { recordsOf } = await import("../integrate/provenance/queue.ts");
+  const { overtakenBy, recordsOf } = await import("../integrate/provenance/queue.ts");
   const { cloneHistory } = await import("../integrate/provenance/reflog.ts");
   const { survey } = await import("../integrate/provenance/survey.ts");
   const { createWorkingObjects } = await import("../storage/working-objects.ts");
@@ -111,5 +120,11 @@ export async function surveyClone(
   const provenance = await survey(objects, { tip, head, landings, clone }, signal);
   const absent = [...provenance.rewrites.values()].filter((candidate) => !store.has(candidate));
   if (absent.length > 0) await origin.fetch(absent, store, signal ? { signal } : {});
-  return { provenance, objects, history: withRewrites<CommitReader>(store, provenance.rewrites) };
+  return {
+    provenance,
+    objects,
+    history: withRewrites<CommitReader>(store, provenance.rewrites),
+    spell: (words) => commandFor?.(queue, words) ?? `agentq ${words}${queue.options ?? ""}`,
+    waiting: () => overtakenBy(queue, snapshot, (snapshot.queue?.message.ticket ?? -1) + 1, signal),
+  };
 }

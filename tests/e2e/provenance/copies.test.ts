@@ -6,7 +6,7 @@ import { git, tempDir, tryGit } from "../../helpers/git.ts";
 import { makeAgent, runJson } from "../harness/agent.ts";
 import { pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-import { change, follow, land, METHODS, newWorld, repair } from "./world.ts";
+import { change, follow, land, METHODS, newWorld, question, repair } from "./world.ts";
 
 /** Ada's two commits are squashed, and Ben deletes the file of the first. */
 async function afterDeletion() {
@@ -101,9 +101,9 @@ for (const method of ["merge", "squash"]) {
     rmSync(join(ada.dir, ".git", "logs"), { recursive: true });
     const { reason, command } = await runJson(ada, ["submit"], 1);
     assert.equal(reason, "repeats landed commits");
-    await follow(ada, command);
-    await runJson(ada, ["submit"]);
-    assert.deepEqual(files(), ["login"]);
+    assert.equal(command, "agentq sync");
+    assert.deepEqual((await question(ada, "sync")).paths, ["login"]);
+    assert.deepEqual(files(), ["debug", "login"]);
   });
 }
 
@@ -176,7 +176,7 @@ scenario("the conflict of a rebuild can be abandoned or resolved", async () => {
   assert.equal(git(ada.dir, "status", "--porcelain"), "");
 
   await runJson(ada, ["sync"], 1);
-  assert.match(readFileSync(list, "utf8"), /^<{7} origin\/main\nben\n={7}\nada\n/m);
+  assert.match(readFileSync(list, "utf8"), /^<{7} HEAD\nada\n={7}\nben\n/m);
   assert.notEqual(tryGit(ada.dir, ["commit", "--no-edit"]).status, 0);
   writeFileSync(list, "one\nben\nada\n");
   const { parents, subject } = await runJson(ada, ["commit"]);

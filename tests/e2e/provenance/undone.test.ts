@@ -7,7 +7,7 @@ import { makeAgent, runJson } from "../harness/agent.ts";
 import { pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 import { overOne } from "../harness/transports.ts";
-import { change, follow, land, METHODS, newWorld, repair } from "./world.ts";
+import { change, follow, land, METHODS, newWorld, question, repair } from "./world.ts";
 
 const RECORD = "refs/weave/main/spec/removed";
 
@@ -53,8 +53,7 @@ scenario("a rebased copy of a removed commit is barred too", async () => {
   git(ada.dir, "rebase", "-q", "origin/main");
   change(ada, "Next task", { next: "n\n" });
   rmSync(join(ada.dir, ".git", "logs"), { recursive: true });
-  await repair(ada);
-  await runJson(ada, ["submit"]);
+  await follow(ada, (await question(ada, "submit")).setAside);
   assert.deepEqual(files(), ["next", "other"]);
 });
 

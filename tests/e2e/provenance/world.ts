@@ -38,10 +38,22 @@ export function land(agent, message, files, ...flags) {
   return runJson(agent, ["submit", ...flags]);
 }
 
-/** Runs a suggested command. */
-export function follow(agent, command, status = 0) {
-  assert.match(command, /^agentq [\w -]+$/);
-  return runJson(agent, command.split(" ").slice(1), status);
+/** Runs a suggested command, or several that are joined by `&&`. */
+export async function follow(agent, command, status = 0) {
+  const [first, ...rest] = command.split(" && ");
+  assert.match(first, /^agentq [\w -]+$/);
+  const document = await runJson(agent, first.split(" ").slice(1), rest.length > 0 ? 0 : status);
+  return rest.length > 0 ? await follow(agent, rest.join(" && "), status) : document;
+}
+
+/** Expects that a command stops to ask and changes nothing. Returns the details of its error. */
+export async function question(agent, ...args) {
+  const state = () => git(agent.dir, "rev-parse", "HEAD") + git(agent.dir, "status", "--porcelain");
+  const before = state();
+  const { error } = await runJson(agent, args, 1);
+  assert.equal(error?.code, args[0] === "sync" ? "needs-choice" : "needs-sync");
+  assert.equal(state(), before);
+  return error.details;
 }
 
 /** Expects that `submit` refuses before it queues, and runs the command that it names. */

@@ -6,8 +6,8 @@
  *   reads the branch,     no I/O                  the candidate's own changes, on top of the branch
  *   the queue, the reflog
  *
- * Equal patches never make a copy, because a change may be made again after a revert. A copy also has the author,
- * author date and message of its original, or the clone's reflog links the two.
+ * A resemblance may stop a ticket, but only a recorded fact lets `sync` drop or rewrite a commit. Equal patches alone
+ * never make a copy, because a change may be made again after a revert.
  */
 import type { Oid } from "../../../git/types.ts";
 
@@ -22,6 +22,10 @@ export type Kind =
   | "copy"
   /** It was made from a landed commit, and differs from it. Only the difference is new. */
   | "amended"
+  /** It resembles a landed commit and differs from it. Nothing records which of the two is the later version. */
+  | "look-alike"
+  /** The user asked `sync` to leave it out. */
+  | "set-aside"
   /** Git merged a squash as if it were other work, and so restored or lost changes. */
   | "wrong-merge"
   /** It belongs to a waiting ticket, or was made from such a commit. */
@@ -32,12 +36,14 @@ export type Kind =
 /** A landed commit from which the commit may have been made. */
 export interface Original {
   readonly oid: Oid;
-  /** `fingerprint` means the same author, author date and message. */
-  readonly evidence: "reflog" | "fingerprint";
+  /** `record` means the reflog or a header. `fingerprint` means the same author, author date and message. */
+  readonly evidence: "record" | "fingerprint";
   /** Rebasing the original gives exactly the commit's files. */
   readonly isExact: boolean;
   /** Both change one of the same paths. */
   readonly sharesPath: boolean;
+  /** Its author amended or rebased it before it landed. */
+  readonly isRevised?: boolean;
   /** The commit is on top of the original. */
   readonly isAncestor: boolean;
   /** A rebase put an amended version of the original on top of it, and changed its files beyond the amends. */
@@ -71,17 +77,23 @@ export function classify(facts: Facts): Classification {
   if (facts.amendsRemoved) return { kind: "removed", original: facts.amendsRemoved };
   if (facts.isRemoved) return { kind: "removed" };
   if (facts.isWrongMerge) return { kind: "wrong-merge" };
-  const originals = (facts.originals ?? []).filter((one) => isMadeFrom(one, facts));
-  const original = originals.find(({ isExact }) => isExact) ?? originals[0];
+  const { originals = [] } = facts;
+  const proven = originals.filter((one) => isMadeFrom(one, facts));
+  const original = proven.find(({ isExact }) => isExact) ?? proven[0];
   if (original) return { kind: original.isExact ? "copy" : "amended", original: original.oid };
+  if (originals.some((one) => resembles(one, facts))) return { kind: "look-alike" };
   return { kind: facts.isWaiting ? "waiting" : "new" };
 }
 
-function isMadeFrom(original: Original, { isPicked, isRewritten = false }: Facts): boolean {
+function isMadeFrom(original: Original, { isPicked }: Facts): boolean {
   if (original.isAncestor) return original.isReplayed === true;
-  if (original.evidence === "reflog") return true;
-  // Two agents can make different commits with one fingerprint, so that alone is not enough.
-  return !isPicked && (original.isExact || original.sharesPath && isRewritten);
+  return original.evidence === "record" || !isPicked && original.isExact;
+}
+
+/** Two agents can make different commits with one fingerprint, so one of the two must have been rewritten. */
+function resembles(original: Original, { isPicked, isRewritten = false }: Facts): boolean {
+  const { isAncestor, sharesPath, isRevised = false } = original;
+  return !isAncestor && !isPicked && sharesPath && (isRewritten || isRevised);
 }
 
 /** What a merge of the candidate and the branch would give. */
@@ -98,6 +110,6 @@ export function verdictOn(kinds: readonly Kind[], restores = false): Verdict {
   if (restores) return "sound";
   const has = (kind: Kind): boolean => kinds.includes(kind);
   // A lander has no reflog and may miss an amended commit, so one that is harmless now is not queued either.
-  if (has("removed") || has("amended") || has("wrong-merge")) return "rebuild";
+  if (has("removed") || has("amended") || has("look-alike") || has("wrong-merge")) return "rebuild";
   return has("copy") ? "compare" : "sound";
 }

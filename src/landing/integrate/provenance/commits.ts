@@ -51,6 +51,9 @@ export function summaryOf(objects: CommitReader, oid: Oid): Summary {
 export const parentsOf = (objects: CommitReader, oid: Oid): readonly Oid[] =>
   commitInfo(objects, oid).parents;
 
+export const hasCommit = (objects: CommitReader, oid: Oid): boolean =>
+  objects.has(oid) && objects.stat(oid).type === "commit";
+
 /** What a rebase keeps. */
 export const fingerprint = ({ author, message }: Summary): string => `${author}\n${message.trim()}`;
 

@@ -24,7 +24,7 @@ import { mergeCommits } from "../../../merge/merge-commits.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import type { WorkingObjects } from "../../storage/working-objects.ts";
 import type { Landings } from "../types.ts";
-import { mayInclude, mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts";
+import { hasCommit, mayInclude, mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts";
 
 /** Maps the last commit of a squash or rebase to the candidate that it was made from. */
 export type Rewrites = ReadonlyMap<Oid, Oid>;
@@ -70,8 +70,9 @@ export async function findRewrites(
       .map(([landed, candidate]) => ({ landed, candidate, depth: depthOf(landed) }))
       .sort((a, b) => b.depth - a.depth)
   );
+  await fetchKept(objects, open.map(({ candidate }) => candidate), signal);
   for (const { landed, candidate } of open) {
-    if (!await fetchIfKept(objects, candidate, signal)) continue;
+    if (!hasCommit(objects, candidate)) continue;
     const isLanding = recorded.has(landed) ||
       await lazily(() => hasChangesOf(withRewrites(objects, rewrites), landed, candidate));
     if (isLanding) rewrites.set(landed, candidate);
@@ -85,12 +86,23 @@ export async function fetchIfKept(
   candidate: Oid,
   signal?: AbortSignal,
 ): Promise<boolean> {
+  await fetchKept(objects, [candidate], signal);
+  return hasCommit(objects, candidate);
+}
+
+/** Fetches those of the candidates that the origin still has. If it has them all, this takes one request. */
+export async function fetchKept(
+  objects: FetchingObjects,
+  candidates: readonly Oid[],
+  signal?: AbortSignal,
+): Promise<void> {
   try {
-    await objects.ensure([candidate], signal);
+    if (candidates.length > 0) await objects.ensure(candidates, signal);
   } catch (error) {
     if (!isAgentqError(error, "object-missing")) throw error;
+    if (candidates.length === 1) return;
+    for (const candidate of candidates) await fetchKept(objects, [candidate], signal);
   }
-  return objects.has(candidate) && objects.stat(candidate).type === "commit";
 }
 
 /** Whether `landed` is the merge of `candidate` into its parent, or has all of its changes in another way. */

@@ -19,12 +19,21 @@ const PREDICATES: Partial<Record<Kind, string>> = {
   "removed": "was removed from the branch",
   "copy": "is a copy of a commit that has already landed",
   "amended": "rewrites a commit that has already landed",
+  "look-alike": "has the author, date and message of a landed commit, but other changes",
+  "set-aside": "was set aside",
   "wrong-merge": "is a merge by git, which did not know that some of its commits had been squashed",
   "reverted": "landed earlier and was reverted, so its changes are not on the branch",
 };
 
 /** The kinds that `sync` does not keep as they are. */
-export const FOREIGN: readonly Kind[] = ["removed", "copy", "amended", "wrong-merge"];
+export const FOREIGN: readonly Kind[] = [
+  "removed",
+  "copy",
+  "amended",
+  "look-alike",
+  "set-aside",
+  "wrong-merge",
+];
 
 const LISTED = 10;
 const MAX_SUBJECT = 80;
@@ -37,7 +46,9 @@ export function describeCommits(commits: readonly Classified[], kinds: readonly 
     // The subject of a removed commit may be the reason why it was removed, and a report is published.
     const title = kind === "removed" ? "" : ` ${JSON.stringify(subject.slice(0, MAX_SUBJECT))}`;
     const owner = typeof ticket === "number" ? `ticket ${ticket}` : "an earlier submission";
-    const predicate = PREDICATES[kind] ?? `belongs to ${owner}, which is still waiting`;
+    const predicate = commit.isUnproven
+      ? "resembles a commit that was removed from the branch"
+      : PREDICATES[kind] ?? `belongs to ${owner}, which is still waiting`;
     const fate = isOriginalReverted ? " and was then reverted" : "";
     return `commit ${oid.slice(0, 12)}${title} ${predicate}${fate}`;
   });

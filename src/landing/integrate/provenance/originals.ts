@@ -10,20 +10,24 @@ import { groupBy } from "../../../platform/group-by.ts";
 import {
   changedPaths,
   fingerprint,
+  hasCommit,
   mayInclude,
   parentsOf,
   type Summary,
   summaryOf,
 } from "./commits.ts";
-import { fetchIfKept, type FetchingObjects } from "./landed.ts";
+import { recordedIn } from "./headers.ts";
+import { type FetchingObjects, fetchKept } from "./landed.ts";
 import { type CloneHistory, madeBy } from "./reflog.ts";
 
-/** What the reflog says about one commit. */
+/** What the reflog and the headers say about one commit. */
 export interface Lineage {
-  /** Its earlier versions, newest first. */
+  /** Its earlier versions, newest first. Their objects may be missing. */
   readonly versions: Oid[];
   /** The amends among the steps between them, newest first. */
   readonly amends: Amend[];
+  /** The versions that a rebuild combined with other commits. */
+  readonly parts: Set<Oid>;
 }
 
 export interface Amend {
@@ -37,16 +41,35 @@ export function amendsSince({ versions, amends }: Lineage, version: Oid): Amend[
   return amends.filter(({ old }) => since.includes(old)).reverse();
 }
 
-/** Follows each of `commits` back through the clone's amends and rebases. */
+/** Follows each of `commits` back through the clone's amends, rebases and rebuilds. */
 export function lineagesOf(
   objects: CommitReader,
   commits: readonly Oid[],
   clone: CloneHistory | undefined,
 ): Map<Oid, Lineage> {
   const lineages = new Map<Oid, Lineage>(
-    commits.map((oid) => [oid, { versions: [], amends: [] }]),
+    commits.map((oid) => [oid, { versions: [], amends: [], parts: new Set() }]),
   );
   const byOldest = new Map(lineages);
+  const amended = new Set(
+    clone?.rewrites.filter((one) => one.subjects.length === 0 && one.old !== one.new)
+      .map((one) => one.new),
+  );
+  function link(lineage: Lineage, made: Oid, sources: readonly Oid[]): void {
+    for (const source of sources.toReversed()) {
+      if (lineage.versions.includes(source)) continue;
+      lineage.versions.push(source);
+      if (sources.length > 1 || lineage.parts.has(made)) lineage.parts.add(source);
+      byOldest.delete(made);
+      byOldest.set(source, lineage);
+      followHeader(lineage, source);
+    }
+  }
+  function followHeader(lineage: Lineage, made: Oid): void {
+    if (amended.has(made) || !hasCommit(objects, made)) return;
+    link(lineage, made, recordedIn(objects, made).sources);
+  }
+  lineages.forEach(followHeader);
   for (const rewrite of clone?.rewrites ?? []) {
     const isAmend = rewrite.subjects.length === 0;
     let replaced: Oid[] | undefined;
@@ -57,10 +80,8 @@ export function lineagesOf(
       const source = isAmend ? rewrite.old : sourceOf(objects, made, replaced);
       if (source === undefined || source === made) continue;
       replaced = replaced.filter((oid) => oid !== source);
-      lineage.versions.push(source);
       if (isAmend) lineage.amends.push({ old: source, new: made });
-      byOldest.delete(made);
-      byOldest.set(source, lineage);
+      link(lineage, made, [source]);
     }
   }
   return lineages;
@@ -101,7 +122,9 @@ function commitsSince(objects: CommitReader, tip: Oid, seconds: number): Oid[] {
 export interface LandedCommits {
   /** The landed commits that have the fingerprint of `commit`. */
   twinsOf(commit: Oid): Oid[];
-  /** The commit of the branch that is `commit`, or its squash or rebase. */
+  /** The landed commit that agentq made from `commit`, as for an urgent ticket. */
+  copyOf(commit: Oid): Oid | undefined;
+  /** The commit of the branch that is `commit` or that copy, or its squash or rebase. */
   landingOf(commit: Oid): Oid | undefined;
 }
 
@@ -116,7 +139,7 @@ export async function landedCommits(
   const read = (oid: Oid): Summary => summaryOf(objects, oid);
   const landings = new Map<Oid, Oid>();
   const squashes = await lazily(() => {
-    const own = commits.map(read);
+    const own = commits.filter((oid) => hasCommit(objects, oid)).map(read);
     const oldest = own.reduce((time, { authoredAt }) => Math.min(time, authoredAt), Infinity);
     return commitsSince(objects, tip, oldest).flatMap((landed) => {
       const { parents, time } = commitInfo(objects, landed);
@@ -131,8 +154,9 @@ export async function landedCommits(
       return isRelated ? [{ landed, candidate, includes }] : [];
     });
   });
+  await fetchKept(objects, squashes.map(({ candidate }) => candidate), signal);
   for (const { landed, candidate, includes } of squashes) {
-    if (!await fetchIfKept(objects, candidate, signal)) continue;
+    if (!hasCommit(objects, candidate)) continue;
     await lazily(() => {
       for (const oid of commitsBetween(objects, tip, candidate)) {
         const isIncluded = parentsOf(objects, oid).length === 1
@@ -143,10 +167,18 @@ export async function landedCommits(
     });
   }
   const twins = groupBy([...landings.keys()], (oid) => fingerprint(read(oid)));
+  const copies = new Map<Oid, Oid>();
+  for (const copy of landings.keys()) {
+    const { sources, conflict } = recordedIn(objects, copy);
+    // A resolution by hand may have left changes out.
+    for (const source of conflict ? [] : sources) if (!copies.has(source)) copies.set(source, copy);
+  }
   return {
+    copyOf: (commit) => copies.get(commit),
     twinsOf: (commit) =>
       (twins.get(fingerprint(read(commit))) ?? []).filter((oid) => oid !== commit),
     landingOf: (commit) =>
-      landings.get(commit) ?? (isAncestor(objects, commit, tip) ? commit : undefined),
+      landings.get(copies.get(commit) ?? commit) ??
+        (isAncestor(objects, commit, tip) ? commit : undefined),
   };
 }

@@ -89,6 +89,8 @@ export interface CloneHistory {
   readonly rewrites: readonly Rewrite[];
   /** The commits that `git cherry-pick` made. */
   readonly picked: ReadonlySet<Oid>;
+  /** The commits that `git commit` or `agentq commit` made here. */
+  readonly committed: ReadonlySet<Oid>;
   /** Where the origin's branch was before each force-push that the clone has seen. */
   readonly formerTips: readonly Oid[];
 }
@@ -105,6 +107,9 @@ export function cloneHistory(repository: Repository, tracking: string | null): C
   return {
     rewrites: [...rewritesIn(repository, log)].filter((one) => exists(one.old) && exists(one.new)),
     picked: new Set(log.filter(({ message }) => CHERRY_PICK.test(message)).map((one) => one.new)),
+    committed: new Set(
+      log.filter(({ message }) => /^commit\b/.test(message)).map((one) => one.new),
+    ),
     formerTips: moves.filter(isForced).map(({ old }) => old!),
   };
 }

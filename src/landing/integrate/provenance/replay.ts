@@ -8,12 +8,16 @@
  * Commits are picked one by one, and so keep their fingerprints. From the first conflict or merge that was resolved by
  * hand, the rest is applied together, so that no resolution is lost and the conflicts come in one round.
  */
-import { type CommitReader, isAncestor } from "../../../git/history/history.ts";
+import { commitInfo, type CommitReader, isAncestor } from "../../../git/history/history.ts";
 import { serializeCommit } from "../../../git/objects/commit.ts";
+import { asBuffer } from "../../../git/objects/oid.ts";
+import { isFileMode } from "../../../git/objects/tree.ts";
 import type { Oid } from "../../../git/types.ts";
+import type { Version } from "../../../merge/entry.ts";
 import { mergeCommits } from "../../../merge/merge-commits.ts";
 import { mergeTrees, type TreeMerge } from "../../../merge/merge-trees.ts";
 import { type Overlay, overlay } from "../../../merge/overlay.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 import type { MergeOptions } from "../../../merge/types.ts";
 import { changedPaths, mergeOptionsAt, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import { withRewrites } from "./landed.ts";
@@ -41,13 +45,15 @@ export interface ReplayOptions {
   readonly onto?: Oid;
   /** Leave out the commits of waiting tickets too. */
   readonly withoutWaiting?: boolean;
+  /** Make the own changes "ours", as in a merge in the clone. */
+  readonly isInClone?: boolean;
   /** Default: those of a lander. */
   readonly merge?: MergeOptions;
 }
 
-/** Whether a commit has only changes that landed or were removed. */
+/** Whether a commit has only changes that landed, were removed or were set aside. */
 export const hasNothingNew = ({ kind, original }: Classified): boolean =>
-  kind === "copy" || kind === "removed" && original === undefined;
+  kind === "copy" || kind === "set-aside" || kind === "removed" && original === undefined;
 
 const unchanged = (tree: Oid): Merged => ({ clean: true, tree, conflicts: [], stages: [] });
 
@@ -55,79 +61,125 @@ const unchanged = (tree: Oid): Merged => ({ clean: true, tree, conflicts: [], st
 export function replay(
   reader: CommitReader,
   { tip, head, rewrites, commits }: Provenance,
-  { onto = tip, withoutWaiting, merge = mergeOptionsAt(reader, tip) }: ReplayOptions = {},
+  { onto = tip, withoutWaiting, isInClone, merge = mergeOptionsAt(reader, tip) }: ReplayOptions =
+    {},
 ): Replay {
   const objects = overlay(withRewrites(reader, rewrites));
   const treeOf = (commit: Oid): Oid => summaryOf(objects, commit).tree;
   const isLeftOut = (commit: Classified): boolean =>
     hasNothingNew(commit) || withoutWaiting === true && commit.kind === "waiting";
-  const removed = new Set(commits.filter(({ kind }) => kind === "removed").map(({ oid }) => oid));
-  function joinsRemoved({ oid, original }: Classified): boolean {
-    const parents = parentsOf(objects, oid);
-    return original === undefined && parents.length > 1 && parents.every((one) => removed.has(one));
-  }
-  /** An amended merge counts as the amend alone, and one of removed commits as its edits outside the conflicts. */
-  const isMerge = (commit: Classified): boolean =>
-    commit.original === undefined && parentsOf(objects, commit.oid).length > 1 &&
-    !joinsRemoved(commit);
-  const changesOf = (commit: Classified): [Oid, Oid][] =>
-    joinsRemoved(commit)
-      ? [besidesResolution(objects, commit.oid, merge)]
-      : ownChanges(objects, commit, merge);
-  const pick = (commit: Classified, tree: Oid): Merged =>
-    changesOf(commit).reduce(
-      (result, [from, to]) => followedBy(result, mergeTrees(objects, from, result.tree, to, merge)),
-      unchanged(tree),
-    );
+  const sides = (branch: Oid, own: Oid): [Oid, Oid] => isInClone ? [own, branch] : [branch, own];
+  const hasOneParent = ({ oid }: Classified): boolean => parentsOf(objects, oid).length < 2;
   const corrected = ({ oid, kind }: Classified): Merged | null =>
     kind === "wrong-merge" ? correctedMerge(reader, objects, oid) : null;
 
-  function isAutomatic(commit: Classified): boolean {
-    const [ours, theirs] = parentsOf(objects, commit.oid);
-    const { tree } = mergeCommits(objects, ours!, theirs!, { ...merge, allowUnrelated: true });
-    return tree === (corrected(commit)?.tree ?? treeOf(commit.oid));
+  /** For each merge whose resolution is not needed, its other edits. An amended merge counts as the amend alone. */
+  const mergeEdits = new Map<Classified, [Oid, Oid]>();
+  const resolutions = new Set<Classified>();
+  const ownPaths = new Set<string>();
+  for (const commit of commits.filter((one) => !isLeftOut(one))) {
+    if (hasOneParent(commit) || commit.original !== undefined) {
+      for (const path of changedPaths(objects, commit.oid)) ownPaths.add(path);
+      continue;
+    }
+    const after = corrected(commit)?.tree ?? treeOf(commit.oid);
+    const before = beforeEdits(objects, commit.oid, after, ownPaths, merge);
+    if (before === null) resolutions.add(commit);
+    else mergeEdits.set(commit, [before, after]);
   }
+  const changesOf = (commit: Classified): [Oid, Oid][] =>
+    mergeEdits.has(commit) ? [mergeEdits.get(commit)!] : ownChanges(objects, commit, merge);
+  const pick = (commit: Classified, start: Merged): Merged =>
+    changesOf(commit).reduce(
+      (result, [from, to]) =>
+        followedBy(result, mergeTrees(objects, from, ...sides(result.tree, to), merge)),
+      start,
+    );
 
   /** Applies the commits from `first` on to `tree`, which has the earlier ones. */
   function together(first: number, tree: Oid): Merged {
-    const rest = commits.slice(first).filter((commit) => !isLeftOut(commit));
-    const foreign = commits.filter((one) => !rest.includes(one) || one.original !== undefined);
+    const merged = [onto, ...commits.slice(0, first).map(({ oid }) => oid)];
     let result = unchanged(tree);
-    // The merge below takes everything up to the foreign commits for merged, so own changes among those come first.
-    for (const commit of rest.filter((one) => !isMerge(one))) {
-      if (!foreign.some(({ oid }) => isAncestor(objects, commit.oid, oid))) continue;
-      result = followedBy(result, pick(commit, result.tree));
+    function mergeUpTo(commit: Oid): void {
+      if (merged.some((oid) => isAncestor(objects, commit, oid))) return;
+      const soFar = scratchCommit(objects, result.tree, merged);
+      result = followedBy(result, mergeCommits(objects, ...sides(soFar, commit), merge));
+      merged.push(commit);
     }
-    const { committer } = summaryOf(objects, head);
-    const parents = [onto, ...foreign.map(({ oid }) => oid)];
-    const fields = { tree: result.tree, parents, author: committer, committer, message: "\n" };
-    const merged = objects.write("commit", serializeCommit(fields));
-    result = followedBy(result, mergeCommits(objects, merged, head, merge));
-    for (const commit of rest) {
+    const foreign = commits.filter((one) => isLeftOut(one) || one.original !== undefined);
+    for (const commit of commits.slice(first).filter((one) => foreign.includes(one))) {
+      parentsOf(objects, commit.oid).forEach(mergeUpTo);
+      if (!isLeftOut(commit)) result = pick(commit, result);
+      merged.push(commit.oid);
+    }
+    mergeUpTo(head);
+    result = withPlainMerge(result, foreign);
+    for (const commit of commits.slice(first)) {
       const right = corrected(commit);
       if (right === null) continue;
-      const repaired = mergeTrees(objects, treeOf(commit.oid), result.tree, right.tree, merge);
+      const from = treeOf(commit.oid);
+      const repaired = mergeTrees(objects, from, ...sides(result.tree, right.tree), merge);
       result = followedBy(followedBy(result, right), repaired);
     }
     return result;
   }
 
+  /** Takes the conflicted files that no foreign commit changes from a plain merge, which keeps their resolutions. */
+  function withPlainMerge(result: Merged, foreign: readonly Classified[]): Merged {
+    if (result.clean) return result;
+    const plain = mergeCommits(objects, ...sides(onto, head), { ...merge, allowUnrelated: true });
+    const paths = new Set(result.stages.map(({ path }) => path));
+    const exists = (tree: Oid, path: string) => treePaths(objects).at(tree, path).mode !== 0;
+    for (const { oid } of [...foreign, ...commits.filter(({ kind }) => kind === "wrong-merge")]) {
+      for (const path of changedPaths(objects, oid)) {
+        // A rename may have taken the foreign change to any other path.
+        if (exists(treeOf(oid), path) && !exists(plain.tree, path)) return result;
+        paths.delete(path);
+      }
+    }
+    if (paths.size === 0) return result;
+    const choose = <T extends { path: string }>(old: readonly T[], wanted: readonly T[]): T[] => [
+      ...old.filter(({ path }) => !paths.has(path)),
+      ...wanted.filter(({ path }) => paths.has(path)),
+    ];
+    const conflicts = choose(result.conflicts, plain.conflicts);
+    const tree = withPathsOf(objects, result.tree, plain.tree, paths);
+    return {
+      clean: conflicts.length === 0,
+      tree,
+      conflicts,
+      stages: choose(result.stages, plain.stages),
+    };
+  }
+
   const steps: Step[] = [];
   let tree = treeOf(onto);
   for (const [index, commit] of commits.entries()) {
-    if (isLeftOut(commit) || isMerge(commit) && isAutomatic(commit)) continue;
-    const picked = isMerge(commit) ? null : pick(commit, tree);
+    if (isLeftOut(commit)) continue;
+    const picked = resolutions.has(commit) ? null : pick(commit, unchanged(tree));
     if (!picked?.clean) {
       const result = together(index, tree);
-      const own = commits.slice(index).filter((one) => !isLeftOut(one) && !isMerge(one));
-      const isEmpty = result.clean && result.tree === tree;
-      if (!isEmpty) steps.push({ tree: result.tree, sources: own.length > 0 ? own : [commit] });
+      const sources = commits.slice(index).filter((one) => !isLeftOut(one));
+      if (!result.clean || result.tree !== tree) steps.push({ tree: result.tree, sources });
       return { ...result, steps, objects };
     }
     if (picked.tree !== tree) steps.push({ tree: picked.tree, sources: [commit] });
     tree = picked.tree;
   }
   return { ...unchanged(tree), steps, objects };
+}
+
+/** A commit that exists only to be merged or examined. */
+export function scratchCommit(
+  objects: Overlay,
+  tree: Oid,
+  parents: readonly Oid[],
+  subject = "",
+): Oid {
+  const time = Math.max(0, ...parents.map((oid) => commitInfo(objects, oid).time)) + 1;
+  const author = `agentq <agentq@localhost> ${time} +0000`;
+  const fields = { tree, parents, author, committer: author, message: `${subject}\n` };
+  return objects.write("commit", serializeCommit(fields));
 }
 
 /** The later merge, with the conflicts of both. */
@@ -179,20 +231,36 @@ export function withOnlyAmends(
   return withPathsOf(objects, treeOf(commit), tree, paths);
 }
 
-/** What a merge commit changes in the files that had no conflict, as a pair of trees. */
-function besidesResolution(objects: Overlay, commit: Oid, options: MergeOptions): [Oid, Oid] {
-  const [ours, theirs] = parentsOf(objects, commit);
+/**
+ * The tree of a merge before any edits outside its conflicts. Null if its resolution holds own work: it is in one of
+ * `ownPaths`, or has lines that neither side had.
+ */
+function beforeEdits(
+  objects: Overlay,
+  commit: Oid,
+  after: Oid,
+  ownPaths: ReadonlySet<string>,
+  options: MergeOptions,
+): Oid | null {
+  const [ours, theirs, third] = parentsOf(objects, commit);
+  if (third !== undefined) return null;
   const { tree, stages } = mergeCommits(objects, ours!, theirs!, {
     ...options,
     allowUnrelated: true,
   });
-  const after = summaryOf(objects, commit).tree;
-  return [withPathsOf(objects, tree, after, new Set(stages.map(({ path }) => path))), after];
+  const linesOf = ({ mode, oid }: Version): string[] =>
+    isFileMode(mode) ? asBuffer(objects.read(oid).data).toString("latin1").split("\n") : [];
+  const paths = new Set(stages.map(({ path }) => path));
+  const known = new Set(stages.flatMap(linesOf));
+  const isOwn = (path: string): boolean =>
+    ownPaths.has(path) ||
+    linesOf(treePaths(objects).at(after, path)).some((line) => !known.has(line));
+  return [...paths].some(isOwn) ? null : withPathsOf(objects, tree, after, paths);
 }
 
 /** The changes that a commit adds, as pairs of trees. For one that has an original, these are only the differences. */
 function ownChanges(objects: Overlay, commit: Classified, options: MergeOptions): [Oid, Oid][] {
-  const { oid, original, amends = [], isEdited } = commit;
+  const { oid, original, amends = [], isCombined } = commit;
   const treeOf = (commit: Oid): Oid => summaryOf(objects, commit).tree;
   const [before, after] = [treeBefore(objects, oid), treeOf(oid)];
   if (original === undefined) return [[before, after]];
@@ -201,9 +269,9 @@ function ownChanges(objects: Overlay, commit: Classified, options: MergeOptions)
   }
   const { tree, stages } = rebased(objects, original, oid, options);
   // Resolving the conflict of a landed commit is not new work, but an amend of the same file is.
-  if (stages.length > 0 && amends.length > 0) {
+  if (stages.length > 0 && amends.length > 0 && !isCombined) {
     return amends.map((amend) => [treeOf(amend.old), treeOf(amend.new)]);
   }
   const conflicted = new Set(stages.map(({ path }) => path));
-  return [[withPathsOf(objects, tree, isEdited ? before : after, conflicted), after]];
+  return [[withPathsOf(objects, tree, isCombined ? before : after, conflicted), after]];
 }

@@ -3,7 +3,7 @@ import { type CommitReader, commitsBetween, isAncestor } from "../../../git/hist
 import type { Oid } from "../../../git/types.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { overlay } from "../../../merge/overlay.ts";
-import { parentsOf, summaryOf, treeBefore } from "./commits.ts";
+import { fingerprint, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 
 const BY_AGENTQ = /^Revert ticket \d+, which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/gm;
 const BY_GIT = /^This reverts commit ([0-9a-f]{40})\b/gm;
@@ -38,7 +38,29 @@ export function revertOf(objects: CommitReader, tip: Oid, landed: Oid): Revert |
   }
   const revert = reverts.length > 0 ? inEffect(landed) : undefined;
   if (revert === undefined) return null;
-  const [before, now] = [treeBefore(objects, landed), summaryOf(objects, tip).tree];
-  const again = mergeTrees(overlay(objects), before, now, summaryOf(objects, landed).tree);
-  return again.clean && again.tree === now ? null : revert;
+  return hasChange(objects, tip, treeBefore(objects, landed), landed) ? null : revert;
+}
+
+/** Whether `commit` already has the whole change from the tree `before` to the commit `after`. */
+function hasChange(objects: CommitReader, commit: Oid, before: Oid, after: Oid): boolean {
+  const { tree } = summaryOf(objects, commit);
+  const again = mergeTrees(overlay(objects), before, tree, summaryOf(objects, after).tree);
+  return again.clean && again.tree === tree;
+}
+
+/**
+ * The commit of the branch that has the whole change of a removed commit, as after the owner's rebase.
+ * @param before the tree from which the change starts
+ * @throws `object-missing`
+ */
+export function survivorOf(
+  objects: CommitReader,
+  tip: Oid,
+  removed: Oid,
+  before: Oid = treeBefore(objects, removed),
+): Oid | undefined {
+  const wanted = fingerprint(summaryOf(objects, removed));
+  const twins = commitsBetween(objects, removed, tip)
+    .filter((oid) => fingerprint(summaryOf(objects, oid)) === wanted);
+  return [...twins, tip].find((commit) => hasChange(objects, commit, before, removed));
 }

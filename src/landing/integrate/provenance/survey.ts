@@ -1,16 +1,20 @@
 /** Answers "what does this candidate add?": gathers the facts about its commits, and classifies them. */
+import { isAgentqError } from "../../../errors.ts";
 import { type CommitReader, commitsBetween, isAncestor } from "../../../git/history/history.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
 import type { Oid } from "../../../git/types.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { NOTHING_REMOVED } from "../../chain/removed.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
+import { requiresAtLeast } from "../../checks/requires.ts";
 import type { Landings } from "../types.ts";
 import { type Classification, classify, type Facts, type Original } from "./classify.ts";
 import {
   changedPaths,
   emailOf,
+  hasCommit,
   isMarked,
   isRewritten,
-  marksOf,
   mergeOptionsAt,
   parentsOf,
   summaryOf,
@@ -57,8 +61,12 @@ export interface Classified extends Classification {
   readonly ticket?: number | null | undefined;
   /** The amends that lead from its original to it, oldest first. */
   readonly amends?: readonly Amend[] | undefined;
-  /** The reflog does not say how it came to differ from its original, so any difference may be new work. */
-  readonly isEdited?: boolean | undefined;
+  /** The commits that it was made from, newest first. Their objects may be missing. */
+  readonly versions?: readonly Oid[] | undefined;
+  /** A rebuild combined its original, or the waiting ticket's commit, with other work. */
+  readonly isCombined?: boolean | undefined;
+  /** It only has the fingerprint and a path of a removed commit. */
+  readonly isUnproven?: boolean | undefined;
   /** Its original is one of its ancestors. */
   readonly isOnOriginal?: boolean | undefined;
   /** It is new, but without the reflog it would be taken for a copy. */
@@ -110,11 +118,30 @@ export async function survey(
   const lineages = await lazily(() => lineagesOf(objects, ahead, clone));
   const versionsOf = (oid: Oid): Oid[] => [oid, ...lineages.get(oid)!.versions];
   const known = await landedCommits(objects, tip, ahead.flatMap(versionsOf), signal);
+  const presentVersionsOf = (oid: Oid): Oid[] =>
+    versionsOf(oid).filter((version) => hasCommit(objects, version));
+
+  function isRevised(original: Oid): boolean {
+    const commit = summaryOf(objects, original);
+    const isByAuthor = parseIdentity(commit.committer).email.toLowerCase() === emailOf(commit);
+    return isByAuthor && isRewritten(commit) && asksFirst(objects, tip);
+  }
 
   function originalsOf(oid: Oid): Original[] {
+    const copy = known.copyOf(oid);
+    if (copy !== undefined) {
+      return [{
+        oid: copy,
+        evidence: "record",
+        isExact: true,
+        sharesPath: true,
+        isAncestor: false,
+      }];
+    }
     const { tree } = summaryOf(objects, oid);
     const lineage = lineages.get(oid)!;
-    const versions = lineage.versions.filter(known.landingOf);
+    const versions = presentVersionsOf(oid).slice(1).filter(known.landingOf)
+      .filter((one) => !lineage.parts.has(one) || parentsOf(objects, one).length === 1);
     // Only the newest landed version counts, and work that was reverted may be made again on purpose.
     function isReplayed(original: Oid): boolean {
       const amends = amendsSince(lineage, original);
@@ -128,24 +155,25 @@ export async function survey(
       evidence,
       isAncestor: isAncestor(objects, original, oid),
       isReplayed: isReplayed(original),
+      isRevised: isRevised(original),
       sharesPath: sharePath(objects, original, oid),
       isExact: tree !== treeBefore(objects, oid) &&
         rebased(overlay(objects), original, oid, mergeOptionsAt(objects, tip)).tree === tree,
     });
     return [
-      ...versions.map(compare("reflog")),
+      ...versions.map(compare("record")),
       ...(parentsOf(objects, oid).length === 1 ? known.twinsOf(oid) : []).map(
         compare("fingerprint"),
       ),
     ];
   }
 
-  /** Identifies copies of a waiting ticket's last change. A rebuild by `sync` makes them without a link in the reflog. */
-  function marksOfWaiting(candidate: Oid): Set<string> {
-    if (clone === undefined || !objects.has(candidate)) return new Set();
-    const last = newCommits(history, tip, candidate)
-      .findLast((oid) => parentsOf(objects, oid).length === 1);
-    return new Set(last === undefined ? [] : marksOf(objects, last));
+  /** A waiting candidate and its last change. A rebuild leaves out the merges that follow that change. */
+  function endsOf(candidate: Oid): Oid[] {
+    if (clone === undefined || !objects.has(candidate)) return [candidate];
+    const changes = newCommits(history, tip, candidate)
+      .filter((oid) => parentsOf(objects, oid).length === 1);
+    return [candidate, ...changes.slice(-1)];
   }
 
   const commits = await lazily(() => {
@@ -155,26 +183,28 @@ export async function survey(
     const former = new Set(formerTips.flatMap((old) => commitsBetween(objects, tip, old)));
     const isGone = (oid: Oid): boolean => removed.commits.has(oid) || former.has(oid);
     const stacks = waiting.flatMap(({ ticket, candidate }) => {
-      if (versionsOf(head).includes(candidate)) return [];
-      const marks = marksOfWaiting(candidate);
-      const top = ahead.findLast((oid) =>
-        oid !== head && (versionsOf(oid).includes(candidate) || isMarked(objects, oid, marks))
-      );
-      return top === undefined ? [] : [{ ticket, top }];
+      const ends = endsOf(candidate);
+      const isPartOf = (oid: Oid): boolean => ends.some((end) => lineages.get(oid)!.parts.has(end));
+      const top = ahead.findLast((oid) => ends.some((end) => versionsOf(oid).includes(end)));
+      // The waiting ticket itself may be made urgent.
+      if (top === undefined || top === head && !isPartOf(head)) return [];
+      return [{ ticket, top, isCombined: isPartOf(top) }];
     });
     return ahead.map((oid): Classified => {
       const stack = stacks.find(({ top }) => isAncestor(objects, oid, top));
       const isPicked = ticket?.repeats ||
         versionsOf(oid).some((version) => clone?.picked.has(version));
       const lineage = lineages.get(oid)!;
-      const gone = versionsOf(oid).find(isGone) ??
-        versionsOf(oid).findLast((version) => isMarked(objects, version, removed.marks));
+      const gone = presentVersionsOf(oid).find(isGone) ??
+        presentVersionsOf(oid).findLast((version) => isMarked(objects, version, removed.marks));
+      const addsToGone = gone !== undefined &&
+        (amendsSince(lineage, gone).length > 0 || lineage.parts.has(gone));
       const facts = {
         isRemoved: gone !== undefined,
-        amendsRemoved: gone && amendsSince(lineage, gone).length > 0 ? gone : undefined,
+        amendsRemoved: addsToGone ? gone : undefined,
         isWaiting: stack !== undefined,
         isPicked,
-        isRewritten: isRewritten(summaryOf(objects, versionsOf(oid).at(-1)!)),
+        isRewritten: isRewritten(summaryOf(objects, presentVersionsOf(oid).at(-1)!)),
         isWrongMerge: rewrites.size > 0 && correctedMerge(objects, overlay(history), oid) !== null,
         originals: originalsOf(oid),
       };
@@ -187,7 +217,9 @@ export async function survey(
         landing,
         ticket: stack?.ticket,
         amends: original === undefined ? [] : amendsSince(lineage, original),
-        isEdited: original !== undefined && !lineage.versions.includes(original),
+        versions: lineage.versions,
+        isCombined: original === undefined ? stack?.isCombined : lineage.parts.has(original),
+        isUnproven: gone !== undefined && !isGone(gone),
         isOnOriginal: original !== undefined && isAncestor(objects, original, oid),
         looksLikeCopy: kind === "new" && classify({ ...facts, ...withoutReflog }).kind !== "new",
         isOriginalReverted: landing !== undefined && revertOf(objects, tip, landing) !== null,
@@ -196,6 +228,16 @@ export async function survey(
   });
   const isOnPurged = landed.some(({ oid }) => removed.purged?.has(oid));
   return { tip, head, rewrites, commits, landed, isOnPurged };
+}
+
+/** Whether the branch has turned on the stops of 0.5. Invalid settings must not stop the `sync` that repairs them. */
+export function asksFirst(objects: CommitReader, tip: Oid): boolean {
+  try {
+    return requiresAtLeast(branchConfigAt(objects, tip), "0.5");
+  } catch (error) {
+    if (!isAgentqError(error) || error.code === "object-missing") throw error;
+    return true;
+  }
 }
 
 function sharePath(objects: CommitReader, a: Oid, b: Oid): boolean {

@@ -7,9 +7,10 @@ import {
   serializeTree,
 } from "../../../git/objects/tree.ts";
 import { EMPTY_TREE, type Oid } from "../../../git/types.ts";
-import type { Version } from "../../../merge/entry.ts";
+import { NOTHING, type Version } from "../../../merge/entry.ts";
 import type { Overlay } from "../../../merge/overlay.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
+import type { ConflictStage } from "../../../merge/types.ts";
 
 /** `tree` with what `source` has at each of `paths`. */
 export function withPathsOf(
@@ -21,6 +22,20 @@ export function withPathsOf(
   const lookup = treePaths(objects);
   return [...paths].reduce(
     (edited, path) => withEntry(objects, edited, path.split("/"), lookup.at(source, path)),
+    tree,
+  );
+}
+
+/** `tree` with one side's version of each conflicted path. */
+export function withStage(
+  objects: Overlay,
+  tree: Oid,
+  stages: readonly ConflictStage[],
+  side: ConflictStage["stage"],
+): Oid {
+  const deletions = stages.map(({ path }) => ({ ...NOTHING, path }));
+  return [...deletions, ...stages.filter(({ stage }) => stage === side)].reduce(
+    (edited, version) => withEntry(objects, edited, version.path.split("/"), version),
     tree,
   );
 }

@@ -54,7 +54,20 @@ export async function assertOwnWork(
       await assertNotRewound(context, session);
     }
     const command = commandFor(context, session.queue, "sync");
+    const { choiceIn } = await import("../../working-copy/rebuild/choice.ts");
+    const spell = (words: string): string => commandFor(context, session.queue, words);
+    const submit = asked.urgent ? "submit --urgent" : "submit";
+    const choice = await objects.withLazyFetch(
+      () => choiceIn(context.repository(), objects, provenance, { spell, submit }),
+      context.signal,
+    );
     const isHead = context.repository().head().oid === candidate;
+    if (choice !== null) {
+      throw new AgentqError("needs-sync", `nothing was queued: ${choice.message}`, {
+        hint: (isHead ? "" : `Check out ${candidate.slice(0, 12)} first. `) + choice.hint,
+        details: { reason: objection.reason, command, ...choice.details },
+      });
+    }
     throw new AgentqError("needs-sync", `nothing was queued: ${objection.sentences.join("; ")}`, {
       hint: `${isHead ? "Run" : `With ${candidate.slice(0, 12)} checked out, run`} ${command}, ` +
         "which rebuilds your own commits on the branch. Then submit again.",

@@ -14,7 +14,7 @@ import type { Provenance } from "../../integrate/provenance/survey.ts";
 import { isForQueue, isOwn } from "../../outbox/matching.ts";
 import type { Outbox } from "../../outbox/submissions.ts";
 import type { WorkingObjects } from "../../storage/working-objects.ts";
-import { commitSteps } from "../../working-copy/rebuild.ts";
+import { commitSteps } from "../../working-copy/rebuild/rebuild.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
 import { commandFor } from "../../call/commands.ts";
@@ -74,6 +74,7 @@ async function ownChanges(
   provenance: Provenance,
 ): Promise<Oid | null> {
   const { tip, head, rewrites } = provenance;
+  if (provenance.commits.some((one) => one.kind === "waiting" && one.isCombined)) return null;
   const [onto = tip] = mergeBases(withRewrites(objects, rewrites), tip, head);
   const replayed = replay(objects, provenance, { onto, withoutWaiting: true });
   if (!replayed.clean || replayed.steps.length === 0) return null;
@@ -84,7 +85,7 @@ async function ownChanges(
 /** Whether both tickets together give the clone's files. Deleting a file of the waiting one, say, does nothing alone. */
 function addsUp({ objects, tree }: Replay, provenance: Provenance, onto: Oid): boolean {
   const commits = provenance.commits.map((commit) =>
-    commit.kind === "waiting" ? commit : { ...commit, kind: "removed" as const }
+    commit.kind === "waiting" ? commit : { ...commit, kind: "set-aside" as const }
   );
   const waiting = replay(objects, { ...provenance, commits }, { onto });
   const whole = replay(objects, provenance, { onto });

@@ -1,26 +1,28 @@
 /**
  * Rebuilds a clone's own commits on the branch, without the commits that were removed from it or have already landed.
- * A ref keeps the old HEAD. A conflict is left like that of a merge, with MERGE_HEAD equal to HEAD, so that concluding
- * it makes an ordinary commit.
+ * A ref keeps the old HEAD. After a conflict, HEAD stays where it is: see conflict.ts.
  */
-import type { CommitReader } from "../../git/history/history.ts";
-import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { storeTree } from "../../git/objects/tree-store.ts";
-import { updateRef } from "../../git/refs/ref-update.ts";
-import { readReflog } from "../../git/refs/reflog.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { repositoryMergeOptions } from "../../merge/repository-options.ts";
-import { pathText } from "../../merge/state.ts";
-import { byNameAt } from "../integrate/by-name.ts";
-import { summaryOf } from "../integrate/provenance/commits.ts";
-import { describeCommits, FOREIGN } from "../integrate/provenance/objection.ts";
-import { type Replay, replay, type Step } from "../integrate/provenance/replay.ts";
-import type { Provenance } from "../integrate/provenance/survey.ts";
-import { applyMerge } from "./apply-merge.ts";
-import { identityLine, signIfConfigured } from "./identity.ts";
-import type { SyncDocument } from "./schemas.ts";
+import type { CommitReader } from "../../../git/history/history.ts";
+import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { storeTree } from "../../../git/objects/tree-store.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import { readReflog } from "../../../git/refs/reflog.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { repositoryMergeOptions } from "../../../merge/repository-options.ts";
+import { pathText } from "../../../merge/state.ts";
+import { byNameAt } from "../../integrate/by-name.ts";
+import { parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { headersFor } from "../../integrate/provenance/headers.ts";
+import { describeCommits, FOREIGN } from "../../integrate/provenance/objection.ts";
+import { type Replay, replay, type Step } from "../../integrate/provenance/replay.ts";
+import type { Classified, Provenance } from "../../integrate/provenance/survey.ts";
+import { applyMerge } from "../apply-merge.ts";
+import { identityLine, signIfConfigured } from "../identity.ts";
+import type { SyncDocument } from "../schemas.ts";
+import { leaveConflict } from "./conflict.ts";
 
+export const BACKUP_REFS = "refs/agentq-discarded/";
 const REFLOG_PREFIX = "sync: rebuilding on ";
 
 export const needsRebuild = ({ commits }: Provenance): boolean =>
@@ -34,24 +36,27 @@ export async function rebuild(
   { upstream, signal }: { readonly upstream: string; readonly signal?: AbortSignal | undefined },
 ): Promise<Pick<SyncDocument, "outcome"> & Partial<SyncDocument>> {
   const { head, tip, commits } = provenance;
-  const labels = { ours: upstream, theirs: "your changes" };
+  const labels = { ours: "HEAD", theirs: upstream };
   const merge = {
     ...repositoryMergeOptions(repository, signal),
     labels,
     resolveConflict: byNameAt(objects, tip),
   };
-  const replayed = replay(objects, provenance, { merge });
-  const { clean, tree, stages, steps } = replayed;
+  const replayed = replay(objects, provenance, { merge, isInClone: true });
+  const { clean, steps } = replayed;
   const finished = { ...replayed, steps: clean ? steps : steps.slice(0, -1) };
   const commit = await commitSteps(repository, finished, tip, signal);
 
-  const saved = `refs/agentq-discarded/${head.slice(0, 12)}`;
+  const saved = BACKUP_REFS + head.slice(0, 12);
   updateRef(repository, { ref: saved, new: head });
-  const notes = await applyMerge(repository, { ours: head, theirs: commit, tree, stages, clean }, {
-    objects: replayed.objects,
-    message: clean ? "" : messageOf(objects, steps.at(-1)!),
-    advance: { commit, message: REFLOG_PREFIX + upstream },
-  });
+  const notes = clean
+    ? await moveHead(repository, head, commit, REFLOG_PREFIX + upstream)
+    : await leaveConflict(repository, replayed, {
+      head,
+      onto: commit,
+      message: messageOf(objects, steps.at(-1)!),
+      sources: wholeSources(steps.at(-1)!),
+    });
   const warnings = [...describeCommits(commits, FOREIGN), ...notes];
   if (clean) return { outcome: "rebuilt", saved, warnings };
   const conflicts = replayed.conflicts.map((one) => ({
@@ -73,7 +78,8 @@ export async function commitSteps(
 ): Promise<Oid> {
   let last = onto;
   for (const step of steps) {
-    const [first, newest] = [step.sources[0]!, step.sources.at(-1)!];
+    const described = describedBy(objects, step);
+    const [first, newest] = [described[0]!, described.at(-1)!];
     const content = serializeCommit({
       tree: step.tree,
       parents: [last],
@@ -82,6 +88,7 @@ export async function commitSteps(
         ? identityLine(repository.config, "author")
         : summaryOf(objects, first.oid).author,
       committer: summaryOf(objects, newest.oid).committer,
+      headers: headersFor(step.tree, { sources: wholeSources(step) }),
       message: messageOf(objects, step),
     });
     const unsigned = repository.objects.batch(() => {
@@ -93,17 +100,33 @@ export async function commitSteps(
   return last;
 }
 
-function messageOf(objects: CommitReader, { sources }: Step): string {
-  return sources.map(({ oid, kind, original }) => {
+/** The rest of an amended commit is new work, not another version of that commit. */
+const wholeSources = ({ sources }: Step): Oid[] =>
+  sources.filter(({ original }) => original === undefined).map(({ oid }) => oid);
+
+/** The commits that give a step its author and message. Merges do so only if it has nothing else. */
+function describedBy(objects: CommitReader, { sources }: Step): Classified[] {
+  const changes = sources.filter(({ oid, original }) =>
+    original !== undefined || parentsOf(objects, oid).length < 2
+  );
+  return changes.length > 0 ? changes : sources.slice(0, 1);
+}
+
+function messageOf(objects: CommitReader, step: Step): string {
+  return describedBy(objects, step).map(({ oid, kind, original, isCombined }) => {
     const { message, subject } = summaryOf(objects, oid);
     const isUnchanged = original !== undefined && summaryOf(objects, original).subject === subject;
     if (!isUnchanged) return `${message.trimEnd()}\n`;
+    const rest = isCombined
+      ? message.replace(summaryOf(objects, original).message.trim(), "").trim()
+      : "";
+    if (rest !== "") return `${rest}\n`;
     // The subject of a removed commit may be the reason why it was removed.
     return kind === "removed" ? "Amend a removed commit\n" : `Amend "${subject}"\n`;
   }).join("\n");
 }
 
-/** Where HEAD was before the rebuild whose conflict is in progress. Null for an ordinary merge. */
+/** Where HEAD was before a conflicted rebuild by 0.4, which moved it at once. Null for any other merge. */
 export function headBeforeRebuild(repository: Repository, merging: Oid): Oid | null {
   const [last] = readReflog(repository);
   const isRebuild = repository.head().oid === merging && last?.message.startsWith(REFLOG_PREFIX);
@@ -111,9 +134,14 @@ export function headBeforeRebuild(repository: Repository, merging: Oid): Oid | n
 }
 
 /** Moves HEAD and the files to `commit`. Edits to other files stay. Returns warnings. @throws `work-tree-dirty` */
-export function moveHead(repository: Repository, from: Oid, commit: Oid): Promise<string[]> {
+export function moveHead(
+  repository: Repository,
+  from: Oid,
+  commit: Oid,
+  message = `reset: moving to ${commit}`,
+): Promise<string[]> {
   const { tree } = parseCommit(repository.objects.read(commit).data, commit);
-  const advance = { commit, message: `reset: moving to ${commit}` };
+  const advance = { commit, message };
   const move = { ours: from, theirs: commit, tree, stages: [] };
   return applyMerge(repository, move, { message: "", advance });
 }

@@ -1,0 +1,129 @@
+/** The commits that only the user may drop, and the answer that `sync --set-aside` gives. */
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { type CommitReader, isAncestor } from "../../../git/history/history.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { pathText } from "../../../merge/state.ts";
+import { changedPaths, emailOf, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { describeCommits, FOREIGN } from "../../integrate/provenance/objection.ts";
+import { cloneHistory } from "../../integrate/provenance/reflog.ts";
+import { survivorOf } from "../../integrate/provenance/reverts.ts";
+import { asksFirst, type Classified, type Provenance } from "../../integrate/provenance/survey.ts";
+import { identityLine } from "../identity.ts";
+import { BACKUP_REFS } from "./rebuild.ts";
+
+/** Spells out `agentq WORDS` with the flags that select the caller's queue. */
+export type Speller = (words: string) => string;
+
+export interface Choice {
+  readonly message: string;
+  readonly hint: string;
+  readonly details: {
+    readonly commits: readonly Oid[];
+    readonly paths: readonly string[];
+    readonly include: string;
+    readonly setAside: string;
+  };
+}
+
+export interface ChoiceOptions {
+  readonly spell: Speller;
+  /** The commits that the user has set aside already. */
+  readonly named?: readonly Oid[];
+  /** The words of the `submit` that is being stopped, if any. */
+  readonly submit?: string;
+}
+
+/** The id that gives a commit up. For an amended commit it is the original, so that the amend is kept. */
+const idToDrop = ({ oid, kind, original }: Classified): Oid =>
+  kind === "copy" ? oid : original ?? oid;
+
+/** What the user must decide before a rebuild. Null if recorded facts decide everything. @throws `object-missing` */
+export function choiceIn(
+  repository: Repository,
+  objects: CommitReader,
+  { tip, commits }: Provenance,
+  { spell, named = [], submit }: ChoiceOptions,
+): Choice | null {
+  const { committed } = cloneHistory(repository, null);
+  function isOwn({ oid, versions = [] }: Classified): boolean {
+    const { claim = oid } = summaryOf(objects, oid);
+    return [oid, claim, ...versions].some((one) => committed.has(one)) ||
+      emailOf(summaryOf(objects, oid)) === userEmail(repository);
+  }
+  function isOpen(commit: Classified): boolean {
+    const { kind, isUnproven, isOriginalReverted } = commit;
+    const id = idToDrop(commit);
+    if (named.includes(id)) return false;
+    if (kind === "look-alike" || kind === "amended" && isOriginalReverted) return true;
+    const isUndone = kind === "removed" || kind === "copy" && isOriginalReverted;
+    if (!isUndone || parentsOf(objects, id).length > 1) return false;
+    if (!isUnproven && !(asksFirst(objects, tip) && isOwn(commit))) return false;
+    return kind === "copy" || survivorOf(objects, tip, id) === undefined;
+  }
+  const open = commits.filter(isOpen).map(idToDrop);
+  if (open.length === 0) return null;
+
+  // Either answer applies to the other foreign commits too, so they are all listed.
+  const foreign = commits.filter(({ kind }) => FOREIGN.includes(kind) && kind !== "set-aside");
+  const changes = foreign.map(idToDrop).filter((oid) =>
+    open.includes(oid) || parentsOf(objects, oid).length < 2
+  );
+  const paths = [...new Set(changes.flatMap((oid) => changedPaths(objects, oid)))].sort();
+  const flags = [...new Set([...named, ...open])].map((oid) => `--set-aside ${oid.slice(0, 12)}`);
+  const setAside = [`sync ${flags.join(" ")}`, ...submit ? [submit] : []].map(spell).join(" && ");
+  const include = spell(`${submit ?? "submit"} --restore`);
+  return {
+    message: `${describeCommits(foreign, FOREIGN).join("; ")}. That work changes ${
+      listPaths(paths)
+    }.`,
+    hint: `Choose one. To go on without that work, which a backup ref keeps, run ${setAside}. ` +
+      `To land it with all your other commits, run ${include}`,
+    details: { commits: open, paths: paths.map(pathText), include, setAside },
+  };
+}
+
+/** Null if the clone has no identity. */
+export function userEmail({ config }: Repository): string | null {
+  try {
+    return parseIdentity(identityLine(config, "author")).email.toLowerCase();
+  } catch (error) {
+    if (!isAgentqError(error)) throw error;
+    return null;
+  }
+}
+
+/**
+ * Marks the named commits.
+ * @throws `usage` if one is not an unlanded commit of HEAD, unless an earlier call has set it aside
+ */
+export function withSetAside(
+  repository: Repository,
+  history: CommitReader,
+  { tip, commits }: Pick<Provenance, "tip" | "commits">,
+  named: readonly Oid[],
+): Classified[] {
+  const chosen = new Set<Classified>();
+  for (const id of named) {
+    const commit = commits.find(({ oid }) => oid === id);
+    if (commit !== undefined) chosen.add(commit);
+    if (commit !== undefined || commits.some(({ original }) => original === id)) continue;
+    const later = commits.find(({ versions }) => versions?.includes(id));
+    const refuse = (why: string, hint: string) =>
+      new AgentqError("usage", `Cannot set ${id.slice(0, 12)} aside: ${why}.`, { hint });
+    const list = "List your unlanded commits with agentq diff --outgoing.";
+    if (later !== undefined) throw refuse(`it was rewritten as ${later.oid.slice(0, 12)}`, list);
+    if (isAncestor(history, id, tip)) {
+      throw refuse("it has landed", "To undo a landing, run agentq revert TICKET.");
+    }
+    const isSaved = repository.refs.list(BACKUP_REFS).some(({ oid }) =>
+      isAncestor(history, id, oid)
+    );
+    if (!isSaved) throw refuse("HEAD does not contain it", list);
+  }
+  return commits.map((commit) =>
+    chosen.has(commit) ? { oid: commit.oid, subject: commit.subject, kind: "set-aside" } : commit
+  );
+}
