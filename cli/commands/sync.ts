@@ -1,4 +1,4 @@
-/** `agentq sync [--abort | --discard]` */
+/** `agentq sync [--abort | --discard | --set-aside COMMIT…]` */
 import type { SyncDocument } from "../../src/landing/client/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
@@ -6,9 +6,23 @@ import { escapeLine } from "../output/escape.ts";
 
 export const { run }: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.sync(options);
-  print(document, () => describe(document));
+  print(document, () => [describe(document), ...unlandedLines(document)].join("\n"));
   return document.outcome === "conflict" ? 1 : 0;
 });
+
+const LISTED = 10;
+
+function unlandedLines({ unlanded = [], setAside }: SyncDocument): string[] {
+  if (unlanded.length === 0) return [];
+  return [
+    "these commits have not landed, and are part of your next submit:",
+    ...unlanded.slice(0, LISTED).map(({ commit, subject }) =>
+      `  ${commit.slice(0, 12)} ${subject}`
+    ),
+    ...unlanded.length > LISTED ? [`  and ${unlanded.length - LISTED} more`] : [],
+    `To abandon one that you no longer want, run ${setAside}`,
+  ].map((line) => escapeLine(line));
+}
 
 function describe({ outcome, upstream, head, conflicts, hint, saved }: SyncDocument): string {
   const at = head?.slice(0, 12);

@@ -164,6 +164,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         "overwritten. After a conflict, edit the listed files and call submit with a message.",
       inputSchema: z.strictObject({
         abort: optionalFlag("Abandon the merge in progress instead."),
+        setAside: optionalList("Unlanded commits to give up. The others are kept."),
         discard: optionalFlag(
           "Start again from the branch. Your unlanded work is saved under the ref in `saved`.",
         ),

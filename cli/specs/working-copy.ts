@@ -107,8 +107,20 @@ export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
       kind: "boolean",
       argvOnly: true,
       description: "save all commits and edits under a ref, then start again from the branch",
+    }, {
+      name: "set-aside",
+      kind: "text",
+      value: "COMMIT…",
+      multiple: true,
+      argvOnly: true,
+      description: "save HEAD under a ref, then rebuild your other commits without these",
     }],
-    examples: ["agentq sync", "agentq sync --abort", "agentq sync --discard"],
+    examples: [
+      "agentq sync",
+      "agentq sync --abort",
+      "agentq sync --set-aside HEAD~",
+      "agentq sync --discard",
+    ],
     load: () => import("../commands/sync.ts"),
   },
 ];

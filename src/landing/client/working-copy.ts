@@ -83,8 +83,17 @@ export const commit = method(
 );
 
 export const sync = method(
-  z.object({ abort: flag, discard: flag }),
-  async (context, { abort, discard }) => {
+  z.object({
+    abort: flag,
+    discard: flag,
+    setAside: z.optional(z.array(text.check(z.minLength(1)))),
+  }),
+  async (context, { abort, discard, setAside = [] }) => {
+    if (setAside.length > 0 && (abort || discard)) {
+      throw new AgentqError("usage", "--set-aside cannot be combined with --abort or --discard", {
+        hint: "--set-aside gives up the named commits. --discard gives up all commits and edits.",
+      });
+    }
     if (abort && discard) {
       throw new AgentqError("usage", "--abort cannot be combined with --discard", {
         hint: "--abort abandons only the merge. --discard also sets your commits and edits aside.",
@@ -92,7 +101,14 @@ export const sync = method(
     }
     const repository = context.repository();
     if (abort) return await workingCopy.abortSync(repository);
-    const options = { ...upstreamOptions(context), discard, onNote: context.progress.line };
+    const { commandFor } = await import("../call/commands.ts");
+    const options = {
+      ...upstreamOptions(context),
+      discard,
+      setAside,
+      commandFor: commandFor.bind(null, context),
+      onNote: context.progress.line,
+    };
     return await workingCopy.sync(repository, await context.origin(), options);
   },
 );

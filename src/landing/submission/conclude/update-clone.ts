@@ -32,7 +32,7 @@ export async function updateClone(
     if (!objects.has(landed)) await fetch([landed]);
     const config = await withLazyFetch(() => branchConfigAt(objects, landed), fetch);
     if (!config.updateClone || uncommittedChanges(repository, { limit: 1 }).length > 0) return;
-    const { moveHead } = await import("../../working-copy/rebuild.ts");
+    const { moveHead } = await import("../../working-copy/rebuild/rebuild.ts");
     const warnings = await withLazyFetch(() => moveHead(repository, candidate, landed), fetch);
     for (const warning of warnings) progress.warn(warning);
   } catch (error) {

@@ -14,6 +14,7 @@ import { type Change, filterDoubt, uncommittedChanges } from "../../../git/workt
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { compiledEagerly } from "../../../platform/jit.ts";
 import { checkRequest, type SubmitRequest } from "../../submit/submit-request.ts";
+import { finishRebuild } from "../../working-copy/rebuild/conflict.ts";
 import type { CommitDocument } from "../../working-copy/schemas.ts";
 import { addedAndDeleted } from "../../working-copy/summary.ts";
 import { untrackedWarnings } from "./advice.ts";
@@ -71,6 +72,7 @@ export async function prepareRequest(
     ...worktreeOf(context),
   };
   checkRequest(terms);
+  await finishRebuild(repository, context.signal);
   if (message === undefined) {
     if (command === "try" && candidate !== undefined) await fetchSubmitted(context, candidate);
     const request = { ...resolveCandidate(repository, candidate, command), ...terms };
