@@ -5,19 +5,19 @@
 import { isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { hasResult } from "../chain/early.ts";
 import { foundAfterStop, isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { mergeDuplicates } from "./duplicates.ts";
-import { isOwn, isSame, newRecord, type SubmitPlace } from "../outbox/matching.ts";
+import { isSame, newRecord, type SubmitPlace } from "../outbox/matching.ts";
 import { owner } from "../outbox/record.ts";
 import { resume, withdraw, withRecordHint } from "./resume.ts";
-import { draftOf, isBeingSubmitted, isDue, type SubmissionRecord } from "../outbox/submissions.ts";
+import { draftOf, isBeingSubmitted, type SubmissionRecord } from "../outbox/submissions.ts";
 import { enqueue, findSubmission } from "./enqueue.ts";
 import { pushing } from "../outbox/in-flight.ts";
 import type { PushTurn } from "./shared-push.ts";
 import type { SubmitRequest } from "./submit-request.ts";
 import type { SubmitOptions, Submitted } from "./submit-types.ts";
+import { resumeOrder } from "../outbox/state.ts";
 
 export type { SubmitOptions, Submitted };
 
@@ -83,18 +83,7 @@ export async function submit(
       await mergeDuplicates(queue, snapshot, kept, options, request);
       earlier = await list();
     }
-    // Try offline records first, then outstanding ones (oldest first), then those with an unreported result (newest
-    // first). Records from a clone that no longer exists come after all of this clone's own.
-    const outstanding = (record: SubmissionRecord) =>
-      record.ticket === null || !hasResult(snapshot, record.ticket);
-    const ordered = (records: readonly SubmissionRecord[]) => [
-      ...records.filter(isDue),
-      ...records.filter((record) => outstanding(record) && !isDue(record)),
-      ...records.filter((record) => !outstanding(record)).reverse(),
-    ];
-    const own = (record: SubmissionRecord) => isOwn(record, place);
-    const left = earlier.filter((record) => !own(record));
-    for (const record of [...ordered(earlier.filter(own)), ...ordered(left)]) {
+    for (const record of resumeOrder(earlier, place, snapshot)) {
       const asked = isBeingSubmitted(record) ? undefined : request;
       const found = await resume(queue, snapshot, record, options, asked);
       if (found) return found;

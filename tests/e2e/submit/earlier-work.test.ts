@@ -15,7 +15,7 @@ test("submit lists cancelled work, and its first command lands only the new task
       `agentq: nothing was queued, because earlier work would land with this change:
   ID "Release" of cancelled ticket 0 (version)
 hint: To land only your new work, and keep the earlier work under a backup ref, run: agentq sync --set-aside ID && agentq submit --title='Fix grammar'
-hint: If the earlier work should land too, run: agentq submit --title='Fix grammar' --include ID
+If the earlier work should land too, run: agentq submit --title='Fix grammar' --include ID
 `,
     );
     assert.match(await ada(commandsIn(stop)[0]), /^ {2}"Fix grammar" changed docs$/m);

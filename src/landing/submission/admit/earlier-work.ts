@@ -103,7 +103,9 @@ async function unlandedCommits(admission: Admission, candidate: Oid): Promise<Co
   for (const oid of ahead.toReversed()) {
     if (landed.has(oid)) continue;
     const keys = [oid, ...orElse([], () => marksOf(objects, oid))];
-    const noted = keys.map((key) => owners.get(key)).find(Boolean);
+    // A commit that only looks like one of a task is no copy while the task's own commits are here.
+    const noted = owners.get(oid) ??
+      keys.map((key) => owners.get(key)).find((task) => task && !ahead.includes(task.candidate));
     if (noted && !current.has(noted)) current.set(noted, await withReason(admission, noted));
     const task = noted && current.get(noted);
     if (task === undefined || !isOnBranch(task)) {

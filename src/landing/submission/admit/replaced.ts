@@ -14,11 +14,11 @@ import { isAgentqError } from "../../../errors.ts";
 import { commitsBetween } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import { numberOf } from "../../chain/chain.ts";
-import { findResult, hasResult } from "../../chain/early.ts";
+import { findResult } from "../../chain/early.ts";
 import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import { repeatsChanges } from "../../integrate/provenance/repeats.ts";
 import { isForQueue, isOwn, type SubmitPlace } from "../../outbox/matching.ts";
-import { isDue, type SubmissionRecord } from "../../outbox/submissions.ts";
+import type { SubmissionRecord } from "../../outbox/submissions.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
@@ -27,6 +27,7 @@ import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
 import { readControl } from "../../lease/control.ts";
 import { contains, orElse, upstreamOf } from "./clone-view.ts";
 import type { Admission, Superseded } from "./types.ts";
+import { stateOf } from "../../outbox/state.ts";
 
 type Search = Pick<Admission, "context" | "place" | "outbox" | "session" | "replace">;
 
@@ -123,10 +124,10 @@ export async function isWaiting(
   record: SubmissionRecord,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (record.ticket === null) return isDue(record);
-  if (session === null || hasResult(session.snapshot, record.ticket)) return false;
+  const state = stateOf(record, session?.snapshot);
+  if (state !== "queued" || session === null) return state === "saved";
   const { cancelled } = await readControl(session.queue, session.snapshot.lock, signal);
-  return !cancelled.includes(record.ticket);
+  return !cancelled.includes(record.ticket!);
 }
 
 /** The request's `replaces`. */
@@ -166,8 +167,8 @@ async function refusedOriginal(
       await repeatsChanges(repository, candidate, earlier, tip));
 
   // After `--no-wait`, nobody may have asked for the result.
-  const isFinished = ({ ticket }: SubmissionRecord): boolean =>
-    ticket !== null && session !== null && hasResult(session.snapshot, ticket);
+  const isFinished = (record: SubmissionRecord): boolean =>
+    stateOf(record, session?.snapshot) === "finished";
   const { next = 0, early = [] } = session?.snapshot ?? {};
   const before = Math.max(next, ...early.map((entry) => numberOf(entry) + 1));
   const finished = before === 0 ? [] : (await outbox?.list({ before }) ?? []).filter(isFinished);

@@ -24,6 +24,5 @@ async function requestsOf({ ada, ben, server }) {
 test("an ordinary submit makes no more requests than in 0.4", async () => {
   const before = await withWorld(requestsOf, releasedBinary("0.4.0"));
   const now = await withWorld(requestsOf);
-  console.log(JSON.stringify({ before, now }));
   assert.deepEqual(Object.keys(now).filter((kind) => now[kind] > before[kind]), []);
 });
