@@ -44,6 +44,8 @@ export interface LocalCheck {
 export interface HostedConfig {
   readonly host: "github" | "gitlab" | "gitea";
   readonly checks: readonly string[];
+  /** Patterns for the workflow files and services that need not report. */
+  readonly notExpected?: readonly string[];
 }
 
 export interface Setup {
@@ -295,7 +297,9 @@ function joinHosted(entries: readonly HostedConfig[]): HostedConfig | null {
   const host = entries[0]?.host;
   if (host === undefined) return null;
   if (entries.some((entry) => entry.host !== host)) throw invalid("names more than one host");
-  return { host, checks: [...new Set(entries.flatMap(({ checks }) => checks))] };
+  const checks = [...new Set(entries.flatMap((entry) => entry.checks))];
+  const notExpected = entries.flatMap((entry) => entry.notExpected ?? []);
+  return { host, checks, ...(notExpected.length > 0 && { notExpected }) };
 }
 
 function parseJsonc(text: string): unknown {

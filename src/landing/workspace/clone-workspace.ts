@@ -186,6 +186,7 @@ export function createCloneWorkspace(
     merge: guard(merge),
     prefetch: guard(objects.ensure),
     reading: guard(reading),
+    withLazyFetch: objects.withLazyFetch,
     parents: guard(async (commit: Oid, signal: AbortSignal) =>
       parseCommit((await reading(commit, signal)).read(commit).data, commit).parents
     ),

@@ -33,6 +33,8 @@ function weakenedChecks(before: BranchConfig, after: BranchConfig): string[] {
     !after.hosted?.checks.includes(name)
   );
   if (before.hosted?.checks.length === 0 && !after.hosted) removed.push(before.hosted.host);
+  const excused = before.hosted && after.hosted?.notExpected || [];
+  removed.push(...excused.filter((name) => !before.hosted?.notExpected?.includes(name)));
   const limited: string[] = [];
   for (const { run, name, paths } of before.checks) {
     const kept = after.checks.filter((check) => check.run === run);

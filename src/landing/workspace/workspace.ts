@@ -33,6 +33,8 @@ export interface Workspace extends Integrator {
   readonly openHost?: OpenHost;
   /** Returns a reader for `commit` and everything that it reaches, fetching from the origin if necessary. */
   reading(commit: Oid, signal: AbortSignal): Promise<ObjectReader>;
+  /** Runs `work` on such a reader, and fetches the objects that a partial clone lacks. */
+  withLazyFetch?<T>(work: () => T, signal: AbortSignal): Promise<T>;
   /** Fetches the commits that are missing in one request, ahead of the merges that need them. */
   prefetch?(commits: readonly Oid[], signal: AbortSignal): Promise<void>;
   /** Parents of a commit of the branch. */
