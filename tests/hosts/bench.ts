@@ -17,8 +17,12 @@ export const { signal } = new AbortController();
 
 export type Bench = Awaited<ReturnType<typeof openBench>>;
 
-export async function openBench(repository: HostedRepository, settings: object | null = {}) {
-  const dir = seed(repository, settings);
+export async function openBench(
+  repository: HostedRepository,
+  settings: object | null = {},
+  files = {},
+) {
+  const dir = seed(repository, settings, files);
   const first = mainOf(repository);
   const clone = openRepository(dir);
   const origin = await openOrigin(repository.url, { repository: clone });
@@ -28,6 +32,8 @@ export async function openBench(repository: HostedRepository, settings: object |
   const cleanups = [() => origin.close(), () => clone.close()];
   const warnings: string[] = [];
   const warn = (text: string): void => void warnings.push(text);
+  const notices: string[] = [];
+  const onProgress = (text: string): void => void notices.push(text);
   let time = 0;
   let tickets = 0;
   const clock = { ...systemClock, monotonic: () => time, wall: () => Date.now() + time };
@@ -44,24 +50,27 @@ export async function openBench(repository: HostedRepository, settings: object |
   };
 
   /** Commits a new file on top of `base`, and pushes it to `branch` if one is given. */
-  function change(message: string, branch?: string, base = first): string {
+  function change(message: string, branch?: string, base = first, files?: object): string {
     git(dir, "checkout", "-q", "--detach", base);
-    const oid = commit(dir, message, { [message.replace(/\W/g, "")]: "text\n" });
+    const oid = commit(dir, message, files ?? { [message.replace(/\W/g, "")]: "text\n" });
     if (branch) git(dir, "push", "-qf", "origin", `HEAD:refs/heads/${branch}`);
     return oid;
   }
 
   return {
-    ...{ repository, dir, caller, queue, config, warnings, change },
+    ...{ repository, dir, caller, queue, config, warnings, notices, change },
     skip: (ms: number): void => void (time += ms),
     /** A lock holder that knows nothing of earlier ones. */
     async holder(): Promise<HostedBranch> {
       const host = await connectHost(caller, "main", config.hosted?.host);
-      return await openHostedBranch({ host, queue, config, history, clock, warn }, signal);
+      return await openHostedBranch(
+        { host, queue, config, history, clock, warn, onProgress },
+        signal,
+      );
     },
     /** A ticket, merged with main. With `branch`, it has a pull request. */
-    async staging(subject: string, branch?: string) {
-      const candidate = change(subject, branch ?? `candidate-${tickets}`);
+    async staging(subject: string, branch?: string, files?: object) {
+      const candidate = change(subject, branch ?? `candidate-${tickets}`, first, files);
       const pr = branch ? await repository.openPull(branch) : undefined;
       const message = { ticket: tickets++, candidate, agentq: { subject, pr } };
       const ticket = { oid: candidate, seconds: 1_700_000_000, message } as TicketEntry;

@@ -55,6 +55,7 @@ export function githubCiRoutes(state: FakeState, repo: string): Route[] {
     return {
       id: run.id,
       name: run.workflow,
+      path: `.github/workflows/${run.workflow}.yml`,
       workflow_id: state.jobs.find(({ workflow }) => workflow === run.workflow)!.id,
       event: run.event ?? "pull_request",
       head_branch: state.pulls.find(({ head }) => head === run.commit)?.source ?? null,
@@ -67,6 +68,10 @@ export function githubCiRoutes(state: FakeState, repo: string): Route[] {
   }
 
   return [
+    [`GET ${repo}/actions/workflows`, PAGED, ({ page }) => {
+      const workflows = page(state.disabled).map((path) => ({ path, state: "disabled_manually" }));
+      return [200, { total_count: state.disabled.length, workflows }];
+    }],
     [`GET ${repo}/actions/runs`, { ...PAGED, head_sha: z.string() }, ({ input, page }) => {
       const jobs = state.newestJobs(input.head_sha).filter(({ workflow }) => workflow);
       const runs = [...new Set(jobs.map(runOf))].reverse();

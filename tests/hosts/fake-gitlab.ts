@@ -72,6 +72,7 @@ function routes(state: FakeState): Route[] {
       id: jobs[0].id,
       sha,
       ref: refOf(jobs[0]),
+      source: jobs.some(({ workflow }) => workflow) ? "merge_request_event" : "external",
       status,
       web_url: jobUrl("pipeline"),
       updated_at,

@@ -36,6 +36,8 @@ export interface FakeJob {
   readonly event?: "pull_request" | "push";
   /** Tells further runs of one workflow and event apart, on GitHub. */
   readonly run?: number;
+  /** Tells jobs of one name in one run apart, as in a matrix with a fixed name. */
+  readonly leg?: number;
   readonly log?: string;
   readonly mayFail?: boolean;
 }
@@ -81,6 +83,8 @@ export class FakeState {
   canFastForward = true;
   /** A rule that agentq does not know. It gives the host's reason for not merging. */
   objection: (pull: FakePull) => string | null = () => null;
+  /** The files of the workflows that are turned off. */
+  readonly disabled: string[] = [];
   /** Paths that the token may not read. */
   denied: RegExp | null = null;
   /** The names of the jobs that were run again through the API. */
@@ -115,7 +119,9 @@ export class FakeState {
   newestJobs(commit: string): FakeJob[] {
     const jobs = this.jobs.filter((job) => job.commit === commit);
     return [
-      ...new Map(jobs.map((job) => [`${job.workflow} ${job.event} ${job.run} ${job.name}`, job]))
+      ...new Map(
+        jobs.map((job) => [`${job.workflow} ${job.event} ${job.run} ${job.leg} ${job.name}`, job]),
+      )
         .values(),
     ];
   }

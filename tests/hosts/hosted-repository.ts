@@ -54,12 +54,16 @@ export interface HostedRepository {
 export const jobUrl = (job: string): string => `https://ci.example/${encodeURIComponent(job)}`;
 
 /** Pushes the first commit, with a hosted check unless `settings` is null. Returns the owner's clone. */
-export function seed(repository: HostedRepository, settings: object | null = {}): string {
+export function seed(
+  repository: HostedRepository,
+  settings: object | null = {},
+  files = {},
+): string {
   const dir = makeRepo();
   const verify = [{ host: repository.kind, checks: ["ci"] }];
   const config = settings && { "agentq.json": JSON.stringify({ verify, ...settings }) };
   // A scratch repository has the branch and the job reports of earlier tests.
-  commit(dir, `Start\n\n${crypto.randomUUID()}`, { README: "hello\n", ...config });
+  commit(dir, `Start\n\n${crypto.randomUUID()}`, { README: "hello\n", ...config, ...files });
   git(dir, "remote", "add", "origin", repository.ownerUrl);
   git(dir, "push", "-qf", "origin", "main");
   return dir;

@@ -56,6 +56,8 @@ scenario("every route of the fake takes and gives what GitHub describes", async 
     const failed = jobs.filter(({ run }) => run?.name === "failure");
     await host.log(failed[0], commit, signal);
     await host.rerun(failed, pull, signal);
+    state.disabled.push("old.yml");
+    assert.deepEqual(await host.disabled(["old.yml", "new.yml"], signal), ["old.yml"]);
     await host.cancel(commit, pull, signal);
     await host.reports("0".repeat(40), null, signal);
     state.denied = /check-runs/;

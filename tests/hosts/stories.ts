@@ -42,7 +42,7 @@ export function hostedStories(host: string, create: Create): void {
     const agent = agentOf(repo);
     const { hosted, warnings } = await runJson(agent, ["init"]);
     assert.deepEqual(hosted, { host: repo.kind, checks: [] });
-    assert.match(warnings.join(), /without CI, changes land unchecked/);
+    assert.match(warnings.join(), /without CI, nothing lands/);
     await runJson(agent, ["submit", "-m", "Set up agentq"]);
     await runJson(agent, ["sync"]);
     agentCommit(agent, { bad: "1\n" }, "Break it");

@@ -10,7 +10,7 @@ import { startFake } from "./fake-host.ts";
 
 test("every named check must report and pass", () => {
   const cases: [checks: string[], jobs: Record<string, JobReport["state"]>, verdict: string][] = [
-    [[], {}, "pending:CI"],
+    [[], {}, "pending:any CI"],
     [["a", "b"], { a: "passed" }, "pending:b"],
     [["a", "b"], { a: "failed" }, "failed:a"],
     [["a"], { a: "cancelled" }, "pending:a"],

@@ -27,6 +27,11 @@ const jobsSchema = mapped(
   (page) => page.jobs,
 );
 
+const settingsSchema = z.object({ has_actions: z.optional(z.boolean()) });
+const workflowsSchema = z.object({
+  workflows: z.nullable(z.array(z.object({ id: z.string(), state: z.string() }))),
+});
+
 const STATES = new Map<string, JobReport["state"]>([
   ["success", "passed"],
   ["warning", "passed"],
@@ -39,8 +44,11 @@ const STATES = new Map<string, JobReport["state"]>([
 const JOB_LINK = /(\/actions\/runs\/\d+)\/jobs\/\d+$/;
 
 function runOf(context: string, link: string): WorkflowRun | undefined {
-  const parts = JOB_LINK.test(link) && /^(.*?) \/ .* \((\w+)\)$/.exec(context.slice(0, 1000));
-  return parts ? { workflow: parts[1]!, name: parts[1]!, event: parts[2]! } : undefined;
+  const parts = JOB_LINK.test(link) && /^(|.*? )\/ .* \((\w+)\)$/.exec(context.slice(0, 1000));
+  if (!parts) return undefined;
+  // It is empty if the workflow has no name.
+  const name = parts[1]!.trimEnd();
+  return { workflow: name, name, event: parts[2]! };
 }
 
 export function giteaCi(api: Api, repository: string): HostCi {
@@ -70,6 +78,16 @@ export function giteaCi(api: Api, repository: string): HostCi {
       const jobs = await api.list(`${actions}/runs/${id}/jobs`, jobsSchema, signal);
       const job = jobs.find(({ html_url }) => html_url.endsWith(link[0]));
       return job ? await api.log(`${actions}/jobs/${job.id}/logs`, signal) : null;
+    },
+    async disabled(paths, signal) {
+      const settings = await api.get(repository, settingsSchema, signal);
+      if (settings.has_actions === false) return [...paths];
+      // This list has no pages, and a workflow's id is the name of its file.
+      const list = await api.get(`${actions}/workflows`, workflowsSchema, signal).catch(
+        nullOn(403, 404),
+      );
+      const off = list?.workflows?.filter(({ state }) => state.startsWith("disabled")) ?? [];
+      return paths.filter((path) => off.some(({ id }) => path.endsWith(`/${id}`)));
     },
     // The API cannot run a job again.
     rerun: () => Promise.resolve(false),

@@ -12,6 +12,7 @@ const runSchema = z.object({
   id: count,
   name: z.nullish(z.string()),
   workflow_id: count,
+  path: z.optional(z.string()),
   event: z.string(),
   head_branch: z.nullish(z.string()),
   check_suite_id: z.optional(count),
@@ -43,6 +44,10 @@ const statusSchema = z.object({
   updated_at: time,
 });
 
+const workflowsPage = mapped(
+  z.object({ workflows: z.array(z.object({ path: z.string(), state: z.string() })) }),
+  (p) => p.workflows,
+);
 const runsPage = mapped(z.object({ workflow_runs: z.array(runSchema) }), (p) => p.workflow_runs);
 const jobsPage = mapped(z.object({ jobs: z.array(jobSchema) }), (p) => p.jobs);
 const checksPage = mapped(z.object({ check_runs: z.array(jobSchema) }), (p) => p.check_runs);
@@ -79,8 +84,16 @@ const reportOf = (job: Job): JobReport => ({
 function reportsOfRun(found: Run, jobs: readonly Job[]): JobReport[] {
   const { id, event, run_started_at: startedAt } = found;
   const name = found.name ?? `run ${id}`;
-  const run = { workflow: String(found.workflow_id), name, event, id, isRunning: isRunning(found) };
-  const reports = newestBy(jobs, (job) => job.name).map(reportOf).map((job): JobReport => {
+  const path = found.path?.replace(/(?<=\.ya?ml)@.*/, "");
+  const run = {
+    workflow: String(found.workflow_id),
+    path,
+    name,
+    event,
+    id,
+    isRunning: isRunning(found),
+  };
+  const reports = jobs.toSorted((a, b) => a.id - b.id).map(reportOf).map((job): JobReport => {
     // A run that was started again lists its earlier jobs until their successors exist.
     const isReplaced = run.isRunning && job.state !== "passed" && job.at !== null &&
       job.at < (startedAt ?? 0);
@@ -100,17 +113,23 @@ function reportsOfRun(found: Run, jobs: readonly Job[]): JobReport[] {
  */
 function withLaterRun(earlier: readonly JobReport[], later: readonly JobReport[]): JobReport[] {
   const isInProgress = later.some(({ run }) => run!.isRunning);
+  const timesRun = (name: string, jobs: readonly JobReport[]): number =>
+    jobs.filter((job) => job.name === name && !job.isWholeRun && job.state !== "skipped").length;
   const kept = earlier.flatMap((job): JobReport[] => {
     if (job.isWholeRun) return job.state === "pending" ? [job] : [];
     if (job.state === "skipped") return [];
-    const successor = later.find(({ name, isWholeRun }) => name === job.name && !isWholeRun);
-    if (successor) return successor.state === "skipped" ? [job] : [];
+    if (timesRun(job.name, later) >= timesRun(job.name, earlier)) return [];
+    if (
+      later.some(({ name, state, isWholeRun }) =>
+        name === job.name && state === "skipped" && !isWholeRun
+      )
+    ) return [job];
     // A matrix that was cancelled before it started has a name that no later run repeats.
     if (job.state === "cancelled") return [];
     return [isInProgress ? { ...job, state: "pending" } : job];
   });
   const isNew = (job: JobReport) =>
-    job.isWholeRun || !kept.some(({ name, isWholeRun }) => name === job.name && !isWholeRun);
+    job.isWholeRun || job.state !== "skipped" || timesRun(job.name, kept) === 0;
   return [...kept, ...later.filter(isNew)];
 }
 
@@ -174,7 +193,11 @@ export function githubCi(api: Api, repository: string): HostCi {
       const isOf = (run: Run, { check_suite }: Job) => check_suite?.id === run.check_suite_id;
       const reports = new Map<string, JobReport[]>();
       for (const run of [...runs].sort((a, b) => a.id - b.id)) {
-        const jobs = checks?.filter((check) => isOf(run, check)) ?? await jobsOf(run, signal);
+        if (run.name === LANDER_WORKFLOW) continue;
+        const listed = checks?.filter((check) => isOf(run, check));
+        // Check runs of one name may be attempts of one job, or several jobs. The run lists its last attempt.
+        const isClear = listed && new Set(listed.map(({ name }) => name)).size === listed.length;
+        const jobs = isClear ? listed : await jobsOf(run, signal);
         const key = `${run.workflow_id} ${run.event}`;
         reports.set(key, withLaterRun(reports.get(key) ?? [], reportsOfRun(run, jobs)));
       }
@@ -205,6 +228,13 @@ export function githubCi(api: Api, repository: string): HostCi {
         // 409 means that it has ended meanwhile.
         await post(`${actions}/runs/${run.id}/cancel`, signal).catch(nullOn(409));
       }
+    },
+    async disabled(paths, signal) {
+      const all = await api.list(`${actions}/workflows`, workflowsPage, signal).catch(
+        nullOn(403, 404),
+      );
+      const off = all?.filter(({ state }) => state.startsWith("disabled")) ?? [];
+      return paths.filter((path) => off.some((one) => one.path === path));
     },
     blindSpots: () =>
       [...denied].map((part) =>

@@ -6,12 +6,16 @@ import { type Api, nullOn, time } from "./api.ts";
 import { type HostCi, type JobReport, newestBy, type WorkflowRun } from "./host.ts";
 
 export const PIPELINE = "pipeline";
+export const PIPELINE_FILE = ".gitlab-ci.yml";
+/** The source of a pipeline that only holds the statuses of outside services. It stands in for the path too. */
+export const EXTERNAL = "external";
 
 const pipelineSchema = z.object({
   id: count,
   sha: oid,
   ref: z.nullish(z.string()),
   status: z.string(),
+  source: z.nullish(z.string()),
   web_url: z.string(),
   updated_at: z.nullish(time),
 });
@@ -40,7 +44,8 @@ const mergeRequestOf = (ref?: string | null): string | undefined =>
   /^refs\/merge-requests\/(\d+)\//.exec(ref ?? "")?.[1];
 
 /** A commit can have a pipeline for its branch and one for its merge request. */
-const runOf = (ref?: string | null): WorkflowRun => ({
+const runOf = ({ source }: Pipeline, ref?: string | null): WorkflowRun => ({
+  path: source === EXTERNAL ? EXTERNAL : PIPELINE_FILE,
   workflow: PIPELINE,
   name: PIPELINE,
   event: mergeRequestOf(ref) ? "merge_request" : "push",
@@ -83,19 +88,23 @@ export function gitlabCi(api: Api, project: string): HostCi {
       const own = all.filter((job) =>
         pull === null || [undefined, String(pull)].includes(mergeRequestOf(job.ref))
       );
-      const jobs = newestBy(own, (job) => `${runOf(job.ref).event} ${job.name}`).map((job) => ({
+      const jobs = newestBy(own, (job) => `${runOf(pipeline, job.ref).event} ${job.name}`).map((
+        job,
+      ) => ({
         name: job.name,
         state: STATES.get(job.status) ?? "pending",
         url: job.target_url ?? url,
         at: job.finished_at ?? null,
         mayFail: job.allow_failure === true,
-        run: runOf(job.ref),
+        run: runOf(pipeline, job.ref),
         id: job.id,
       }));
       const whole = { name: PIPELINE, state: STATES.get(status) ?? "pending", url, at };
       // A pipeline whose configuration is invalid has no jobs, and then stands in for each of them.
-      const standIn = jobs.length === 0 ? [{ ...whole, run: runOf(ref), isWholeRun: true }] : [];
-      return [{ ...whole, run: runOf(ref) }, ...standIn, ...jobs];
+      const standIn = jobs.length === 0
+        ? [{ ...whole, run: runOf(pipeline, ref), isWholeRun: true }]
+        : [];
+      return [{ ...whole, run: runOf(pipeline, ref) }, ...standIn, ...jobs];
     },
     log: async ({ id }, _commit, signal) =>
       id === undefined ? null : await api.log(`${project}/jobs/${id}/trace`, signal),

@@ -3,6 +3,7 @@
  *
  *   hosted-branch.ts   what the lander calls: runs.ts, publisher.ts and admission.ts, over staging.ts
  *   judge.ts           reads a staged commit's jobs, and gets their verdict from verdict.ts
+ *   expected/          tells the judge which CI must report
  *   connect.ts         finds the API from the remote (address.ts) and picks a client
  *   github.ts, gitlab.ts, gitea.ts   implement {@link Host} over api.ts, with their CI in *-ci.ts
  */
@@ -41,6 +42,8 @@ export interface WorkflowRun {
   readonly workflow: string;
   readonly name: string;
   readonly event: string;
+  /** The file that defines the workflow, if the API gives it. */
+  readonly path?: string;
   /** The host's number for this run, if the API gives it. */
   readonly id?: number;
   readonly isRunning?: boolean;
@@ -76,6 +79,8 @@ export interface HostCi {
   rerun(jobs: readonly JobReport[], pull: PullRequest, signal: AbortSignal): Promise<boolean>;
   /** Stops the runs that `pull` started for `commit`. Gitea has no such call. */
   cancel?(commit: Oid, pull: PullRequest, signal: AbortSignal): Promise<void>;
+  /** Those of the workflow files that the host is known not to run. */
+  disabled?(paths: readonly string[], signal: AbortSignal): Promise<string[]>;
   /** What the token could not see in the reports so far. */
   blindSpots?(): string[];
 }

@@ -5,17 +5,16 @@
  *            │                              ├── something is still running ───▶ pending
  *            └── failed or pending          └── no ───────────────────────────▶ failed, with the host's reason
  */
-import { isAgentqError } from "../../errors.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { parseTree } from "../../git/objects/tree.ts";
 import type { Oid } from "../../git/types.ts";
+import { expectationOf } from "./expected/expectation.ts";
+import { type CiFiles, readCiFiles } from "./expected/files.ts";
 import { HOST_NAMES, type JobReport } from "./host.ts";
 import { excerpts } from "./logs.ts";
 import { assertCanPublish } from "./publisher.ts";
 import type { Rerun } from "./stage-refs.ts";
 import type { Staged } from "./staging.ts";
 import { readTip, type Target } from "./target.ts";
-import { isCi, isPending, type Verdict, verdictOf } from "./verdict.ts";
+import { isAwaited, isCi, isPending, type Verdict, verdictOf } from "./verdict.ts";
 
 /** A commit that is staged or run again still has its old results. CI gets this long to replace them. */
 const RESTART_MS = 60_000;
@@ -31,9 +30,6 @@ const BASE_MS = 300_000;
 const OUTSTANDING =
   /waiting for|pending|in progress|is expected|are expected|queued|still running/i;
 const PUSH_AGAIN_MS = 30_000;
-
-const CI_FILES =
-  /^(\.gitlab-ci\.yml|\.woodpecker.*|\.drone\.yml|\.circleci|\.buildkite|\.travis\.yml|Jenkinsfile|azure-pipelines\.yml)$/;
 
 export interface Subject extends Staged {
   readonly startedAt: number;
@@ -54,37 +50,32 @@ export interface Judge {
 
 export function createJudge(target: Target): Judge {
   const { host, config, clock, history } = target;
-  const hasLocalChecks = config.checks.length > 0;
   let rulesDue = clock.monotonic() + RULES_MS;
-  let base = { reports: [] as readonly JobReport[], due: -Infinity };
+  let base = { tip: "", reports: [] as readonly JobReport[], due: -Infinity };
+  const filesRead = new WeakMap<Subject, { tip: Oid; files: CiFiles }>();
 
   /** The host's own required checks always apply, because it would not merge without them. */
   const required = async (signal: AbortSignal, fresh = false): Promise<string[]> => [
     ...new Set([...config.hosted?.checks ?? [], ...(await target.rules(signal, fresh)).checks]),
   ];
 
-  async function baseReports(signal: AbortSignal): Promise<readonly JobReport[]> {
-    if (clock.monotonic() >= base.due) {
-      const tip = await readTip(target, signal);
-      const reports = tip === null ? [] : await host.reports(tip, null, signal);
-      base = { reports, due: reports.length > 0 ? clock.monotonic() + BASE_MS : -Infinity };
+  async function baseReports(tip: Oid, signal: AbortSignal): Promise<readonly JobReport[]> {
+    if (base.tip !== tip || clock.monotonic() >= base.due) {
+      const reports = await host.reports(tip, null, signal);
+      base = { tip, reports, due: reports.length > 0 ? clock.monotonic() + BASE_MS : -Infinity };
     }
     return base.reports;
   }
 
-  async function hasCiFiles(commit: Oid, signal: AbortSignal): Promise<boolean> {
-    const objects = await history.reading(commit, signal);
-    const entries = (tree: Oid) => parseTree(objects.read(tree).data, tree);
-    try {
-      return entries(parseCommit(objects.read(commit).data, commit).tree).some((entry) =>
-        CI_FILES.test(entry.path) || /^\.(github|gitea|forgejo)$/.test(entry.path) &&
-          entries(entry.oid).some(({ path }) => path === "workflows")
-      );
-    } catch (error) {
-      if (!isAgentqError(error)) throw error;
-      // A partial clone may lack the tree. The answer only makes the wait longer.
-      return true;
-    }
+  async function ciFiles(subject: Subject, tip: Oid, signal: AbortSignal): Promise<CiFiles> {
+    const known = filesRead.get(subject);
+    if (known?.tip === tip) return known.files;
+    await history.reading(tip, signal);
+    const objects = await history.reading(subject.commit, signal);
+    const read = (): CiFiles => readCiFiles(objects, host.kind, tip, subject.commit);
+    const files = await history.withLazyFetch?.(read, signal) ?? read();
+    filesRead.set(subject, { tip, files });
+    return files;
   }
 
   /** The reports, with the results that CI is about to replace shown as pending. */
@@ -104,7 +95,7 @@ export function createJudge(target: Target): Judge {
   }
 
   async function verdictOfJobs(
-    commit: Oid,
+    subject: Subject,
     reports: readonly JobReport[],
     quietMs: number,
     signal: AbortSignal,
@@ -117,16 +108,28 @@ export function createJudge(target: Target): Judge {
     const fresh = !isWaiting || hasJustEnded || clock.monotonic() >= rulesDue;
     if (fresh) rulesDue = clock.monotonic() + RULES_MS;
     const checks = await required(signal, fresh);
-    const isSilent = checks.length === 0 && !reports.some(isCi);
-    const isAllGreen = first.state === "passed" && reports.length > 0 &&
-      reports.every(({ state }) => state === "passed");
-    const isTooEarly = reports.length === 0 && quietMs < MERGE_STATE_MS;
-    return verdictOf(host.kind, checks, reports, {
-      quietMs,
-      hasLocalChecks,
-      base: isAllGreen || isTooEarly ? [] : await baseReports(signal),
-      hasCiFiles: isSilent && await hasCiFiles(commit, signal),
-    });
+    const tip = reports.length === 0 && quietMs < MERGE_STATE_MS
+      ? null
+      : await readTip(target, signal);
+    // It is too early to miss anything, or the branch is gone.
+    if (tip === null) return { ...first, state: "pending", report: "", jobs: [] };
+    const isComplete = checks.length > 0 && reports.every(({ state }) => state === "passed") &&
+      checks.every((check) => reports.some(({ name }) => name === check));
+    const base = isComplete ? [] : await baseReports(tip, signal);
+    const files = await ciFiles(subject, tip, signal);
+    const proposal = {
+      base: subject.pull.base,
+      source: subject.pull.source ?? "",
+      activity: subject.inPlace ? "synchronize" : "opened",
+    } as const;
+    const verdictWithout = (disabled: readonly string[]): Verdict => {
+      const expected = expectationOf({ kind: host.kind, config, files, proposal, base, disabled });
+      return verdictOf(host.kind, checks, reports, { quietMs, base, expected });
+    };
+    const verdict = verdictWithout([]);
+    const lacksRun = verdict.jobs.some((job) => isAwaited(job) && job.run);
+    if (!lacksRun || !host.disabled) return verdict;
+    return verdictWithout(await host.disabled([...files.workflows.keys()], signal));
   }
 
   async function withMergeState(
@@ -169,7 +172,7 @@ export function createJudge(target: Target): Judge {
       const ci = reports.filter(isCi);
       const times = [...ci, ...reruns].map(({ at }) => at ?? 0);
       const quietMs = now - times.reduce((a, b) => Math.max(a, b), startedAt);
-      const verdict = await verdictOfJobs(commit, reports, quietMs, signal);
+      const verdict = await verdictOfJobs(subject, reports, quietMs, signal);
       if (verdict.state === "pending") return verdict;
       if (verdict.state === "passed") {
         const isSettled = quietMs >= MERGE_STATE_MS && !ci.some(isPending);

@@ -16,6 +16,8 @@ const LIST_MS = 10_000;
 const LATE_ROUND = 8;
 /** A look that also reads rules and logs is rare, and must not put off the next one for long. */
 const MAX_PAUSE_MS = 60_000;
+/** How long CI may take to start before the user is told what is awaited. */
+const LATE_MS = 15_000;
 
 /** A staged commit, what the host last said about it, and when to ask again. */
 interface Watch extends Subject {
@@ -28,6 +30,8 @@ interface Watch extends Subject {
   rerun?: "wanted" | "refused";
   /** The checks that this process has run again. */
   repeated?: readonly string[];
+  /** What the user was last told about CI that has not reported. */
+  notice?: string;
 }
 
 /** Refusals that concern the branch or the account and not the ticket, which therefore stays queued. */
@@ -69,10 +73,22 @@ export function createRuns(
     // A lost approval has a better explanation in the admission than in the merge state.
     if (judgement.isBlocked) admission.expire();
     run.judgement = judgement;
+    reportSilence(run, judgement);
     const requests = judgement.state === "pending" && run.round < LATE_ROUND
       ? Math.min(host.requests() - before, 3)
       : host.requests() - before;
     run.due = clock.monotonic() + Math.min(pauseAfter(++run.round, requests), MAX_PAUSE_MS);
+  }
+
+  function reportSilence(run: Watch, { state, jobs, advice = "" }: Judgement): void {
+    const silent = jobs.filter((job) => job.state === "has not reported");
+    if (state !== "pending" || silent.length === 0 || clock.wall() < run.startedAt + LATE_MS) {
+      return;
+    }
+    const names = oneLine([...new Set(silent.map(({ name }) => name))].join(", "));
+    const notice = `pull request ${run.pull.number}: waiting for ${names} to report.`;
+    if (notice !== run.notice) target.onProgress?.(`${notice} ${advice}`.trimEnd());
+    run.notice = notice;
   }
 
   function describe(run: Watch): HostedRun {

@@ -13,11 +13,12 @@ export interface Target {
   readonly host: Host;
   readonly queue: Queue;
   readonly config: BranchConfig;
-  readonly history: Pick<Workspace, "contains" | "reading">;
+  readonly history: Pick<Workspace, "contains" | "reading" | "withLazyFetch">;
   readonly clock: Clock;
   /** The host's rules, which may be a few minutes old unless `fresh` is set. */
   rules(signal: AbortSignal, fresh?: boolean): Promise<BranchRules>;
   warn(text: string): void;
+  onProgress?(text: string): void;
 }
 
 export async function readTip({ queue }: Target, signal: AbortSignal): Promise<Oid | null> {

@@ -2,21 +2,25 @@
 import { Buffer } from "node:buffer";
 import { compileWildmatch } from "../../git/paths/wildmatch.ts";
 import type { HostedStatus } from "../workspace/hosted.ts";
+import {
+  ANY_CI,
+  type Expectation,
+  type ExpectedRun,
+  isNameOf,
+  reportsOf,
+} from "./expected/runs.ts";
 import { type HostKind, type JobReport, LANDER_WORKFLOW, oneLine } from "./host.ts";
 
 const MAX_LINES = 20;
 const MAX_ALTERNATIVES = 256;
 
-/**
- * No host says that all CI has reported. These are the times of silence, in milliseconds, after which
- * no further job is expected to start.
- */
+/** Times without a report, in milliseconds. None of them makes up for a report that is expected. */
 const QUIET = {
-  /** Some CI has reported. */
+  /** CI that nothing has announced gets this long to appear. */
   settled: 10_000,
-  /** Nothing has reported, and the project shows no sign of CI. */
+  /** The same, if it would be the commit's first report. */
   withoutCi: 20_000,
-  /** The project has CI, but it may not apply to this commit. */
+  /** CI has ended without a required job. */
   notStarted: 60_000,
   /** A job that ought to run has not appeared. */
   overdue: 120_000,
@@ -41,27 +45,29 @@ export interface Circumstances {
   readonly base: readonly JobReport[];
   /** The time since the commit was staged or a job last reported. */
   readonly quietMs: number;
-  readonly hasCiFiles: boolean;
-  readonly hasLocalChecks: boolean;
+  readonly expected: Expectation;
 }
 
 export interface Verdict extends HostedStatus {
   /** It is pending, but nothing is running and nothing more is expected. */
   readonly hasEnded: boolean;
+  /** What to do about expected CI that has not reported. */
+  readonly advice?: string;
   /** The jobs that the verdict rests on. */
   readonly jobs: readonly Job[];
 }
 
 interface Missing extends Omit<JobReport, "state"> {
   readonly state: "has not reported";
+  /** No rule requires it by name, so `notExpected` can end the wait for it. */
+  readonly isInferred?: boolean;
 }
 export type Job = JobReport | Missing;
 
 const NOTHING_KNOWN: Circumstances = {
   base: [],
   quietMs: 0,
-  hasCiFiles: false,
-  hasLocalChecks: false,
+  expected: { runs: [], services: [], whyNoCi: null },
 };
 
 const missing = (name: string): Missing => ({
@@ -70,6 +76,13 @@ const missing = (name: string): Missing => ({
   url: null,
   at: null,
 });
+const awaited = (name: string): Missing => ({ ...missing(name), isInferred: true });
+const awaitedRun = ({ path, name, event }: ExpectedRun): Missing => ({
+  ...awaited(path),
+  run: { workflow: path, name, event: event ?? "any event" },
+  isWholeRun: true,
+});
+export const isAwaited = (job: Job): boolean => "isInferred" in job;
 const isGreen = ({ state }: Job): boolean => state === "passed" || state === "skipped";
 const isFailed = ({ state }: Job): boolean => state === "failed";
 export const isPending = ({ state }: Job): boolean => state === "pending";
@@ -80,7 +93,7 @@ export const isCi = ({ run }: JobReport): boolean => run?.name !== LANDER_WORKFL
 
 /**
  * Every job with the name of a check must pass, and each check needs at least one. Without checks, every job
- * must pass. On Gitea, a check is a pattern.
+ * must pass, and all that is expected must report. On Gitea, a check is a pattern.
  */
 export function verdictOf(
   kind: HostKind,
@@ -91,37 +104,89 @@ export function verdictOf(
   const { base, ...circumstances } = { ...NOTHING_KNOWN, ...known };
   const ci = reports.filter(isCi);
   const all = { ...circumstances, base: base.filter(isCi) };
-  return checks.length === 0 ? verdictOfAll(ci, all) : verdictOfNamed(kind, checks, ci, all);
+  const verdict = checks.length === 0
+    ? verdictOfAll(ci, all)
+    : verdictOfNamed(kind, checks, ci, all);
+  const silent = verdict.jobs.filter(isAwaited);
+  if (verdict.state !== "pending" || silent.length === 0) return verdict;
+  // An outside service may say nothing until it has finished.
+  const isOverdue = all.quietMs >= QUIET.overdue && !ci.some(isPending) &&
+    silent.some(({ name }) => !all.expected.services.includes(name));
+  const advice = adviceOn(ci.length === 0 ? [...silent, awaited(ANY_CI)] : silent);
+  return {
+    ...verdict,
+    advice,
+    hasEnded: verdict.hasEnded || isOverdue,
+    report: `${verdict.report}\n${advice}`,
+  };
 }
 
-function verdictOfAll(reports: readonly JobReport[], known: Circumstances): Verdict {
-  const { base, quietMs, hasCiFiles, hasLocalChecks } = known;
-  const jobs = reports.filter(({ mayFail }) => !mayFail);
+function adviceOn(silent: readonly Job[]): string {
+  const names = [...new Set(silent.map(({ name }) => oneLine(name)))].slice(0, MAX_LINES);
+  return "If CI is late or broken, it has to run first. If it never applies to such a pull request, the " +
+    `project's owner can add "notExpected": ${
+      JSON.stringify(names)
+    } beside "host" in agentq.json, ` +
+    "in a ticket that changes nothing else.";
+}
+
+const silentServices = ({ services }: Expectation, reports: readonly JobReport[]): Missing[] =>
+  services.filter((service) => !reports.some(({ name }) => name === service)).map(awaited);
+
+function verdictOfAll(
+  reports: readonly JobReport[],
+  { expected, quietMs }: Circumstances,
+): Verdict {
+  const jobs = [
+    ...reports.filter(({ mayFail }) => !mayFail),
+    ...expected.runs.filter((run) => reportsOf(run, reports).length === 0).map(awaitedRun),
+    ...silentServices(expected, reports),
+  ];
   if (jobs.length > 0) {
     const verdict = conclude(jobs, reports, quietMs);
     return verdict.state === "passed" && quietMs < QUIET.settled
       ? { ...verdict, state: "pending", checks: ["further jobs"] }
       : verdict;
   }
-  const isOnlyCheck = !hasLocalChecks &&
-    base.some(({ run }) => run === undefined || /^(pull|merge)_request/.test(run.event));
-  const wait = hasCiFiles || base.length > 0 ? QUIET.notStarted : QUIET.withoutCi;
-  if (isOnlyCheck || quietMs < wait) {
-    return { ...status("pending", [missing("CI")]), hasEnded: quietMs >= QUIET.overdue };
-  }
-  return { ...status("passed", []), report: "No CI reported on this commit." };
+  if (expected.whyNoCi === null) return status("pending", [awaited(ANY_CI)]);
+  if (quietMs < QUIET.withoutCi) return status("pending", [missing(ANY_CI)]);
+  return { ...status("passed", []), report: expected.whyNoCi };
+}
+
+const meets = (kind: HostKind, check: string, name: string): boolean =>
+  name === check || kind === "gitea" && matchesGlob(check, name);
+
+/** What may still bring another job for a check that has one already. */
+function outstanding(
+  kind: HostKind,
+  check: string,
+  reports: readonly JobReport[],
+  expected: Expectation,
+): Job[] {
+  const isNamed = ({ name, isWholeRun }: Job): boolean => !isWholeRun && meets(kind, check, name);
+  const ofRuns = expected.runs.flatMap((run): Job[] => {
+    const declared = run.jobs.filter((job) => meets(kind, check, job) || isNameOf(job, check));
+    if (declared.length === 0) return [];
+    const own = reportsOf(run, reports);
+    if (own.length === 0) return [awaitedRun(run)];
+    if (own.filter(isNamed).length >= declared.length) return [];
+    return own.filter((job) => isPending(job) || job.isWholeRun);
+  });
+  // The run has failed, and the host does not list the job that did it.
+  const unexplained = reports.filter((job) =>
+    job.isWholeRun && isFailed(job) && reports.some((one) => isNamed(one) && isSameRun(one, job))
+  );
+  return [...ofRuns, ...unexplained, ...silentServices(expected, reports).filter(isNamed)];
 }
 
 function verdictOfNamed(
   kind: HostKind,
   checks: readonly string[],
   reports: readonly JobReport[],
-  { base, quietMs }: Circumstances,
+  { base, quietMs, expected }: Circumstances,
 ): Verdict {
   const named = (check: string, among: readonly JobReport[]): JobReport[] =>
-    among.filter(({ name, isWholeRun }) =>
-      !isWholeRun && (name === check || kind === "gitea" && matchesGlob(check, name))
-    );
+    among.filter(({ name, isWholeRun }) => !isWholeRun && meets(kind, check, name));
   const jobs = checks.flatMap((check): Job[] => {
     const found = named(check, reports);
     const usual = named(check, base).flatMap(({ run }) => run?.workflow ?? []);
@@ -130,7 +195,10 @@ function verdictOfNamed(
       job.run && usual.includes(job.run.workflow) && !isGreen(job) && !job.mayFail &&
       !found.some((one) => isSameRun(one, job))
     );
-    return [...found, ...standIns, ...found.length === 0 ? [missing(check)] : []];
+    const rest = found.length === 0
+      ? [missing(check)]
+      : outstanding(kind, check, reports, expected);
+    return [...found, ...standIns, ...rest];
   });
   // A job is also skipped when its prerequisite did not pass, and hosts do not say which job that is.
   const skipped = jobs.filter(({ state }) => state === "skipped");
@@ -209,7 +277,7 @@ function status(
   return {
     state,
     checks: [...new Set(named.map(({ name }) => oneLine(name)))],
-    report: [...lines, ...more].join("\n"),
+    report: [...new Set(lines), ...more].join("\n"),
     hasEnded: false,
     jobs,
   };

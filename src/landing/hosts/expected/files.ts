@@ -1,0 +1,69 @@
+/** Reads what a staged commit's files say about its CI. */
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { isFileMode, isTreeMode } from "../../../git/objects/tree.ts";
+import { EMPTY_TREE, type ObjectReader, type Oid } from "../../../git/types.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { decodeSavedText } from "../../../platform/text.ts";
+import { type BranchConfig, readBranchConfig } from "../../checks/branch-config.ts";
+import type { HostKind } from "../host.ts";
+import { parseWorkflow, type Workflow } from "./workflows.ts";
+import { pathText } from "../../../merge/state.ts";
+
+/** A host reads only the first of its folders that exists. Gitea reads subfolders too. */
+const WORKFLOW_FOLDERS: Readonly<Record<HostKind, readonly string[]>> = {
+  github: [".github/workflows"],
+  gitea: [".forgejo/workflows", ".gitea/workflows", ".github/workflows"],
+  gitlab: [],
+};
+const MAX_WORKFLOW_BYTES = 512 * 1024;
+
+export interface CiFiles {
+  /** By path. Null stands for a file that cannot be read as a workflow. */
+  readonly workflows: ReadonlyMap<string, Workflow | null>;
+  /** The names in the top folder. */
+  readonly top: readonly string[];
+  /** The paths that differ from the branch's tip. */
+  readonly changed: readonly string[];
+  /** The commit's own settings, if they are valid. */
+  readonly config: BranchConfig | null;
+}
+
+/** @throws `object-missing` */
+export function readCiFiles(objects: ObjectReader, kind: HostKind, tip: Oid, commit: Oid): CiFiles {
+  const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
+  const [trees, tree] = [treePaths(objects), treeOf(commit)];
+  const folder = WORKFLOW_FOLDERS[kind].find((path) => isTreeMode(trees.at(tree, path).mode));
+  const entries = folder ? trees.differences(EMPTY_TREE, trees.at(tree, folder).oid) : [];
+  const files = entries.map(({ path, right }) => ({ path, ...right })).filter(({ path, mode }) =>
+    isFileMode(mode) && /\.ya?ml$/.test(path) && (kind === "gitea" || !path.includes("/"))
+  );
+  // A partial clone then fetches them in one request.
+  const oids = files.map(({ oid }) => oid).filter((oid) => !objects.has(oid));
+  if (oids.length > 0) {
+    throw new AgentqError("object-missing", `files of ${folder} are missing`, {
+      details: { oids },
+    });
+  }
+  const workflowIn = (oid: Oid): Workflow | null =>
+    objects.stat(oid).size > MAX_WORKFLOW_BYTES
+      ? null
+      : parseWorkflow(decodeSavedText(objects.read(oid).data) ?? "");
+  return {
+    workflows: new Map(
+      files.map(({ path, oid }) => [`${folder}/${pathText(path)}`, workflowIn(oid)]),
+    ),
+    top: [...trees.entries(tree).keys()],
+    changed: trees.differences(treeOf(tip), tree).map(({ path }) => pathText(path)),
+    config: validConfig(objects, tree),
+  };
+}
+
+function validConfig(objects: ObjectReader, tree: Oid): BranchConfig | null {
+  try {
+    return readBranchConfig(objects, tree);
+  } catch (error) {
+    if (!isAgentqError(error) || error.code === "object-missing") throw error;
+    return null;
+  }
+}
