@@ -93,10 +93,10 @@ function hostOpener(context: Context, queue: Queue, workspace: () => Workspace):
     const { connectHost } = await import("../hosts/connect.ts");
     const { openHostedBranch } = await import("../hosts/hosted-branch.ts");
     const host = await connectHost(context, queue.names.branchName, config.hosted?.host);
-    const { warn } = context.progress;
+    const { warn, line: onProgress } = context.progress;
     const history = workspace();
     return await openHostedBranch(
-      { host, queue, config, history, clock: systemClock, warn },
+      { host, queue, config, history, clock: systemClock, warn, onProgress },
       signal,
     );
   };

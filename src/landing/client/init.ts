@@ -184,8 +184,9 @@ function requiredChecks(
       const checks = [...new Set([...hosted.checks, ...check?.checks ?? []])];
       if (wantedHosted && checks.length + verify.length === 0) {
         warnings.push(
-          "No required check and no test command was found. All CI that reports on a pull request must " +
-            `pass, but without CI, changes land unchecked. To prevent that, add a test command to "verify" in ${CONFIG_FILE}.`,
+          "No required check and no test command was found. The host's CI must pass on each pull request, " +
+            `so without CI, nothing lands. In that case, add a test command to "verify" in ${CONFIG_FILE}, or ` +
+            'add "notExpected": ["any CI"] beside "host" to land changes unchecked.',
         );
       }
       return {
