@@ -57,6 +57,8 @@ export const ticketSchema = z.looseObject({
     restore: z.optional(z.boolean()),
     /** The number of the pull request whose head is the candidate. */
     pr: z.optional(count),
+    /** The label that queued the pull request. The ticket lands only while it is set. */
+    label: z.optional(text),
     /** The candidate's subject and author, so that a listing needs no other object. */
     subject: z.optional(text),
     author: z.optional(text),

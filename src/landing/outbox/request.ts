@@ -56,6 +56,8 @@ export interface Deferred {
 export interface Draft extends Omit<SubmitRequest, "createBranch"> {
   readonly submitter: string;
   readonly submission: string;
+  /** The label that queued the pull request. */
+  readonly label?: string;
   /** Milliseconds since 1970. For display only. */
   readonly submittedAt: number;
 }

@@ -220,6 +220,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),
       ...(draft.worktree && { worktree: draft.worktree }),
+      ...(draft.label && { label: draft.label }),
       ...flagsOf(draft),
       ...lists,
     },
