@@ -1,11 +1,13 @@
 /** Applies the host's rules to tickets, and chooses how each ticket's pull request becomes "merged". */
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Refusal } from "../workspace/workspace.ts";
-import { oneLine, type PullRequest, takesOnlyApproved } from "./host.ts";
+import { hasLabel, oneLine, type PullRequest, takesOnlyApproved } from "./host.ts";
 import { readHeads } from "./stage-refs.ts";
 import type { Target } from "./target.ts";
 
 export const PULL_REFUSED = "pull request refused";
+/** How the report starts if the label that queued a ticket was removed. */
+export const WITHDRAWN = "The ticket was withdrawn";
 const CACHE_MS = 120_000;
 
 /** A refusal, a pull request on whose own branch the ticket is staged, or null for an ordinary ticket. */
@@ -51,10 +53,20 @@ export function createAdmission(target: Target): Admission {
     );
   }
 
-  async function withPull(number: number, candidate: string, signal: AbortSignal): Promise<Route> {
+  async function withPull(
+    number: number,
+    { message }: TicketEntry,
+    signal: AbortSignal,
+  ): Promise<Route> {
+    const { candidate, agentq: { label } = {} } = message;
     const pull = await host.pull(number, signal);
     const unusable = whyUnusable(pull, branch);
     if (pull === null || unusable !== null) return refusal(`Pull request ${number} ${unusable}.`);
+    if (label !== undefined && !hasLabel(host.kind, pull, label)) {
+      return refusal(
+        `${WITHDRAWN}: pull request ${number} no longer has the label "${oneLine(label)}".`,
+      );
+    }
     const refuse = (text: string): Refusal =>
       refusal(`Pull request ${number} ${text}\n${oneLine(pull.url)}`);
     const again = `run agentq submit --pr ${number} again.`;
@@ -92,10 +104,10 @@ export function createAdmission(target: Target): Admission {
       for (const [oid, { expires }] of cache) if (expires <= now) cache.delete(oid);
       const cached = cache.get(ticket.oid);
       if (cached && (!fresh || cached.route?.verdict === "refused")) return cached.route;
-      const { candidate, agentq } = ticket.message;
+      const { agentq } = ticket.message;
       const route = agentq?.pr === undefined
         ? await withoutPull(fresh, signal)
-        : await withPull(agentq.pr, candidate, signal);
+        : await withPull(agentq.pr, ticket, signal);
       cache.set(ticket.oid, { route, expires: now + CACHE_MS });
       return route;
     },

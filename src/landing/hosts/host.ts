@@ -101,6 +101,12 @@ export interface PullRequest {
   readonly labels: readonly string[];
 }
 
+/** GitHub ignores the case of labels. */
+export function hasLabel(kind: HostKind, { labels }: PullRequest, label: string): boolean {
+  const normal = (name: string): string => kind === "github" ? name.toLowerCase() : name;
+  return labels.map(normal).includes(normal(label));
+}
+
 export interface Review {
   readonly required: boolean;
   /** What keeps the pull request from being merged, such as "needs 1 more approval". */

@@ -82,6 +82,46 @@ test("a head that lost its approval in the queue is queued again", async (repo) 
   assert.equal((await repo.comments(pr)).length, 2);
 });
 
+test("a label that is removed during CI withdraws the ticket, until it is set again", async (repo) => {
+  const head = pushTo(seed(repo, { requires: "0.5", method: "squash" }), "topic", { work: "1\n" });
+  await repo.protect();
+  const [agent, pr, tip] = [agentOf(repo), await openLabelled(repo, "topic"), mainOf(repo)];
+  const landing = landLabelled(repo, agent);
+  await until(
+    "the first look at CI",
+    () => repo.state.calls.some(({ path }) => path.endsWith("/status")),
+  );
+  repo.state.pulls[0].labels.length = 0;
+  const ci = startCi(repo);
+  try {
+    await landing;
+    assert.deepEqual([mainOf(repo), git(repo.dir, "rev-parse", "topic")], [tip, head]);
+    assert.match(
+      (await repo.comments(pr))[0],
+      /no longer has the label "land".*label is set again\.$/s,
+    );
+    await repo.label(pr, "land");
+    const { results: [result] } = await landLabelled(repo, agent);
+    assert.deepEqual([result.ticket, result.candidate, result.outcome], [1, head, "landed"]);
+  } finally {
+    await ci.stop();
+  }
+});
+
+test("a lander without --label withdraws the ticket too", async (repo) => {
+  pushTo(seed(repo, LOCAL), "topic", { work: "1\n" });
+  const [agent, pr] = [agentOf(repo), await openLabelled(repo, "topic")];
+  await runJson(agent, ["pause"]);
+  await landLabelled(repo, agent, 3);
+  repo.state.pulls[0].labels.length = 0;
+  await runJson(agent, ["resume"]);
+  assert.equal((await runJson(agent, ["land"])).outcome, "refused");
+  // The label is back before the refusal has its comment.
+  await repo.label(pr, "land");
+  await landLabelled(repo, agent);
+  assert.ok(filesOn(repo).includes("work"));
+});
+
 test("a comment that the host rejects stays due", async (repo) => {
   pushTo(seed(repo, LOCAL), "topic", { work: "1\n" });
   const [agent, pr] = [agentOf(repo), await openLabelled(repo, "topic")];

@@ -13,6 +13,7 @@ const NEXT_STEPS = {
   push: "To try again, push a new commit. It is queued while the label is set.",
   newer: "The pull request has a newer commit, which is queued while the label is set.",
   approve: "It is queued again when it is approved, while the label is set.",
+  label: "It is queued again when the label is set again.",
   close: "If this pull request stays open, close it.",
 } as const;
 export type NextStep = keyof typeof NEXT_STEPS;

@@ -30,7 +30,7 @@ export interface Seen {
 
 /** Queues the pull request unless its head has been seen. Returns why it is passed over, if that is worth saying. */
 export async function intake(route: Route, pull: PullRequest, seen: Seen): Promise<string | null> {
-  const { context, session: { origin, queue }, host, records, submitter } = route;
+  const { context, session: { origin, queue }, host, records, submitter, label } = route;
   const { signal } = context;
   if (pull.source === null) return "comes from a fork";
   if (pull.source.startsWith(stagingBranch(queue.names, ""))) return null;
@@ -78,7 +78,7 @@ export async function intake(route: Route, pull: PullRequest, seen: Seen): Promi
   }
   // Every lander derives the same submission, and `enqueue` gives a submission only one ticket.
   const submission = `label-${pull.number}-${candidate}`;
-  const entry = await deliverWithoutRecord(admitted, { submission, submitter }, {
+  const entry = await deliverWithoutRecord(admitted, { submission, submitter, label }, {
     since: seen.snapshot.queueHead,
     alongside: (ticket) => records.prepare(head, ticket),
   });

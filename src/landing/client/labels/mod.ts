@@ -10,7 +10,7 @@ import type { Repository } from "../../../git/repository/repository.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
 import { connectHost } from "../../hosts/connect.ts";
-import type { PullRequest } from "../../hosts/host.ts";
+import { hasLabel } from "../../hosts/host.ts";
 import { type LandEnd, landQueue } from "../../lander/land-queue.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, workingRepository } from "../../call/session.ts";
@@ -40,13 +40,12 @@ export async function landLabelled(
     context,
     session,
     host,
+    label,
     records: labelRecords(queue, signal),
     submitter: options.me,
     repository: async () =>
       opened ??= await workingRepository(context, origin, await origin.shallow?.(signal)),
   };
-  const normal = (name: string): string => host.kind === "github" ? name.toLowerCase() : name;
-  const hasLabel = ({ labels }: PullRequest): boolean => labels.map(normal).includes(normal(label));
   let said = new Set<string>();
   let lookAt = 0;
 
@@ -72,7 +71,7 @@ export async function landLabelled(
       const isListed = pulls.some(({ number }) => number === record.pull);
       await settle(route, record, snapshot, isListed).catch(failed(record.pull));
     }
-    for (const pull of pulls.filter(hasLabel)) {
+    for (const pull of pulls.filter((one) => hasLabel(host.kind, one, label))) {
       const why = await intake(route, pull, { snapshot, records }).catch(failed(pull.number));
       if (why !== null) say(`pull request ${pull.number} is not queued: it ${why}`, progress.line);
     }

@@ -5,7 +5,7 @@ import { findResult } from "../../chain/early.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { Snapshot } from "../../chain/snapshot.ts";
 import { documentOfResult } from "../../documents.ts";
-import { PULL_REFUSED } from "../../hosts/admission.ts";
+import { PULL_REFUSED, WITHDRAWN } from "../../hosts/admission.ts";
 import type { Host } from "../../hosts/host.ts";
 import { readHeads } from "../../hosts/stage-refs.ts";
 import type { ResultDocument } from "../../schemas.ts";
@@ -18,6 +18,7 @@ export interface Route {
   readonly context: Context;
   readonly session: LandingSession;
   readonly host: Host;
+  readonly label: string;
   readonly records: LabelRecords;
   /** This process, as tickets name it. */
   readonly submitter: string;
@@ -45,17 +46,18 @@ export async function settle(
   if (result.candidate !== record.candidate) return void await records.write(record, null);
   const step = await nextStep(route, record, result);
   const commented = await commentOnce(route, record, resultComment(result, step));
-  // A head that only lost its approval is queued again.
-  if (commented && step === "approve") await records.remove(commented);
+  // A head that only lost its approval or its label is queued again.
+  if (commented && (step === "approve" || step === "label")) await records.remove(commented);
 }
 
 async function nextStep(
   { context: { signal }, session: { queue }, host }: Route,
   record: Head,
-  { landed, reason }: ResultDocument,
+  { landed, reason, report }: ResultDocument,
 ): Promise<NextStep | null> {
   const pull = await host.pull(record.pull, signal);
   if (pull?.state !== "open") return null;
+  if (reason === PULL_REFUSED && report.startsWith(WITHDRAWN)) return "label";
   const { head, authored } = await readHeads(queue, pull, signal);
   if (head === landed) return null;
   const lacksApproval = reason === PULL_REFUSED &&

@@ -130,7 +130,7 @@ export async function saveForLater(
 /** Queues a request that has no outbox record, because every lander derives the same submission id for it. */
 export async function deliverWithoutRecord(
   { admission: { context, session }, request }: Admitted,
-  sender: Pick<Draft, "submission" | "submitter">,
+  sender: Pick<Draft, "submission" | "submitter" | "label">,
   options: Pick<EnqueueOptions, "since" | "alongside">,
 ): Promise<TicketEntry> {
   const draft = { ...request, ...sender, submittedAt: systemClock.wall() };
