@@ -9,6 +9,8 @@ const TIMEOUT_MS = 15_000;
 export interface HostedSettings {
   /** The checks that the host requires now. Null if direct pushes are known to work, or there is no host. */
   readonly check: { readonly host: HostKind; readonly checks: string[] } | null;
+  /** The branch whose rules were read. */
+  readonly branch?: string;
   readonly method?: "squash";
   /** This account can land only approved pull requests. */
   readonly needsApproval?: boolean;
@@ -34,7 +36,9 @@ export async function hostedSettings(
     const host = client(branch);
     const rules = await host.rules(signal);
     const method = rules.linearHistory ? "squash" : undefined;
-    if (rules.canPush && rules.checks.length === 0) return { check: null, method, warnings: [] };
+    if (rules.canPush && rules.checks.length === 0) {
+      return { check: null, branch, method, warnings: [] };
+    }
     const warnings = rules.canPush ? [] : [
       ...rules.obstacles.map((text) => `Nothing can land on ${branch} while ${text}.`),
       ...rules.warnings,
@@ -43,7 +47,7 @@ export async function hostedSettings(
         : [],
     ];
     const check = { host: host.kind, checks: [...rules.checks] };
-    return { check, method, needsApproval: takesOnlyApproved(rules), warnings };
+    return { check, branch, method, needsApproval: takesOnlyApproved(rules), warnings };
   } catch (error) {
     if (caller.signal.aborted || !signal.aborted && !isAgentqError(error)) throw error;
     const why = isAgentqError(error)

@@ -2,7 +2,12 @@
 import { AgentqError } from "../../errors.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { WORKFLOW_LABEL } from "../chain/pull-request-route.ts";
+import { eventsThatStart, parseWorkflow } from "../hosts/expected/workflows.ts";
 import { type HostKind, LANDER_WORKFLOW, PERMISSIONS } from "../hosts/host.ts";
+import { adoptCi } from "./ci/adopt.ts";
+import { readCi } from "./ci/steps.ts";
+import { findPackages } from "./ecosystems/find-packages.ts";
+import type { DetectedSettings } from "./plan.ts";
 import type { Project } from "./project.ts";
 
 export interface Workflow {
@@ -18,6 +23,16 @@ export interface WorkflowOptions {
   readonly queueArguments: readonly string[];
   readonly needsApproval: boolean;
 }
+
+const HOURLY = `  # A review starts no run, so approved pull requests are looked for every hour.
+  schedule:
+    - cron: "17 * * * *"
+`;
+const IF_PUBLIC =
+  `  # In a public repository, GitHub blocks that event unless an Actions policy allows it.
+  schedule:
+    - cron: "7,22,37,52 * * * *"
+`;
 
 /** @throws `usage` */
 export function landerWorkflow(project: Project, options: WorkflowOptions): Workflow {
@@ -42,13 +57,22 @@ export function landerWorkflow(project: Project, options: WorkflowOptions): Work
   const folder = host === "gitea" && project.list(".gitea/workflows").length > 0
     ? ".gitea"
     : ".github";
-  const flags = ["--label", WORKFLOW_LABEL, "--no-ticket-commands", ...queueArguments].map(
+  const flags = [
+    "--label",
+    WORKFLOW_LABEL,
+    "--jobs",
+    "0",
+    "--no-ticket-commands",
+    ...queueArguments,
+  ].map(
     shellWord,
   );
-  const schedule = `  # A review starts no run, so approved pull requests are looked for every hour.
-  schedule:
-    - cron: "17 * * * *"
-`;
+  const isPolled = host === "github" && !needsApproval;
+  const schedule = needsApproval ? HOURLY : isPolled ? IF_PUBLIC : "";
+  const otherEvents = isPolled
+    ? "github.event_name == 'workflow_dispatch' ||\n" +
+      "      github.event_name == 'schedule' && !github.event.repository.private"
+    : "github.event_name != 'pull_request_target'";
   const content =
     `# Lands the pull requests that have the label "${WORKFLOW_LABEL}". It needs two settings of the repository:
 #   the secret AGENTQ_TOKEN     an access token. The job's own token will not do, because its pushes start no CI.
@@ -60,14 +84,14 @@ on:
   # Unlike pull_request, this event never runs a pull request's own version of this file.
   pull_request_target:
     types: [labeled, synchronize, reopened, ${host === "github" ? "ready_for_review" : "edited"}]
-${needsApproval ? schedule : ""}  workflow_dispatch:
+${schedule}  workflow_dispatch:
 
 permissions: {}
 
 jobs:
   land:
     if: >-
-      github.event_name != 'pull_request_target' ||
+      ${otherEvents} ||
       github.event.pull_request.head.repo.full_name == github.repository &&
       contains(github.event.pull_request.labels.*.name, '${WORKFLOW_LABEL}')
     runs-on: ubuntu-latest
@@ -76,11 +100,14 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
-      # The commands in agentq.json run in this job. Install the tools that they need here.
       - name: Install agentq
         env:
           SOURCE: \${{ vars.AGENTQ_SOURCE }}
+          # npm 12 refuses git and tarball URLs without these.
+          npm_config_allow_git: root
+          npm_config_allow_remote: root
         run: npm install -g --install-links --ignore-scripts "\${SOURCE:?Set the variable AGENTQ_SOURCE.}"
+      # With --jobs 0, no code of a pull request runs beside the token. The host's CI tests it.
       - name: Land
         env:
           AGENTQ_TOKEN: \${{ secrets.AGENTQ_TOKEN }}
@@ -94,9 +121,41 @@ jobs:
     content,
     advice: `The workflow needs three things on the host: the label "${WORKFLOW_LABEL}", ` +
       "the variable AGENTQ_SOURCE with the git or tarball URL of agentq, " +
-      `and the secret AGENTQ_TOKEN with a token that has ${permissions}.`,
+      `and the secret AGENTQ_TOKEN with a token that has ${permissions}.` +
+      (host === "github"
+        ? " In a public repository, it starts only on its schedule unless an Actions policy allows pull_request_target."
+        : ""),
   };
 }
+
+/** The workflow runs no checks, so the detected ones are left out if CI runs the project's tests on pull requests. */
+export async function settingsForWorkflow(
+  project: Project,
+  detected: DetectedSettings,
+  base: string,
+): Promise<DetectedSettings> {
+  const proposal = {
+    base,
+    source: `agentq/${base}/commit`,
+    activity: "opened",
+    paths: null,
+  } as const;
+  const jobs = (await readCi(project)).jobs.filter(({ source }) => {
+    const workflow = parseWorkflow(project.read(source));
+    return workflow !== null && eventsThatStart(workflow, proposal).length > 0;
+  });
+  const { uses } = adoptCi(findPackages(project), jobs);
+  const isTested = [...uses.values()].some(({ tests, testsNeed }) =>
+    tests.length > 0 || testsNeed !== null
+  );
+  const { regenerate } = detected;
+  return isTested ? { verify: [], ...(regenerate && { regenerate }) } : detected;
+}
+
+export const LOCAL_CHECKS_ADVICE: string =
+  "The workflow runs no code of a pull request, because that code could read the token. So it cannot run the " +
+  'commands in "verify", and its tickets wait for another lander. Move those commands from agentq.json to a ' +
+  "workflow that runs on pull_request, or keep agentq land --watch running on a machine of yours.";
 
 /** Follows the section in AGENTS.md. */
 export const LABEL_INSTRUCTIONS: string = `

@@ -27,25 +27,14 @@ function test(name: string, dialect: Dialect, body: (repo: FakeRepository) => Pr
   });
 }
 
-test("the workflow's command lands a labelled pull request", github, async (repo) => {
-  const owner = seed(repo, null);
-  const agent = agentOf(repo);
-  const { files, warnings } = await runJson(agent, ["init", "--workflow", "--verify-cmd", "true"]);
-  assert.deepEqual(files.at(-1), { path: WORKFLOW, action: "created" });
-  assert.match(warnings.join(), /AGENTQ_SOURCE.*AGENTQ_TOKEN/);
-  assert.match(read(agent, "AGENTS.md"), /give\sit the label `land`/);
-  const again = await runJson(agent, ["init", "--workflow"]);
-  assert.deepEqual([again.files.at(-1).action, again.warnings, again.leftOut], [
-    "kept",
-    [],
-    undefined,
-  ]);
-  // A named check spares the test the wait for other CI.
-  agentCommit(agent, { "agentq.json": read(agent, "agentq.json").replace("[]", '["ci"]') });
-  git(agent.dir, "push", "-q", repo.dir, "HEAD:main");
+const PACKAGE = { "package.json": JSON.stringify({ scripts: { test: "node test.js" } }) };
+const tests = (on: string) => ({
+  ".github/workflows/CI.yml":
+    `on: ${on}\njobs:\n  test:\n    runs-on: ubuntu-latest\n    steps:\n      - run: npm test\n`,
+});
 
-  const head = pushTo(owner, "task", { work: "1\n" });
-  const [pr, ci] = [await openLabelled(repo, "task"), startCi(repo)];
+/** Runs the workflow's last step as a runner would. */
+function runWorkflow(repo: FakeRepository, agent: Agent) {
   const bin = tempDir();
   fs.symlinkSync(binary(), join(bin, "agentq"));
   const env = {
@@ -56,7 +45,45 @@ test("the workflow's command lands a labelled pull request", github, async (repo
     GITHUB_REPOSITORY: "acme/app",
   };
   const { run } = parse(read(agent, WORKFLOW)).jobs.land.steps.at(-1);
-  await promisify(execFile)("sh", ["-ec", run], { cwd: dirname(agent.dir), env }).finally(ci.stop);
+  return promisify(execFile)("sh", ["-ec", run], { cwd: dirname(agent.dir), env });
+}
+
+test("the workflow runs no check beside its token, and init says so", github, async (repo) => {
+  const owner = seed(repo, null, { ...PACKAGE, ...tests("{push: {branches: [main]}}") });
+  const agent = agentOf(repo);
+  const { checks, warnings } = await runJson(agent, ["init", "--workflow"]);
+  assert.deepEqual(checks, ["npm test"]);
+  assert.match(warnings.join(), /its tickets wait for another lander/);
+  agentCommit(agent, {});
+  git(agent.dir, "push", "-q", repo.dir, "HEAD:main");
+  pushTo(owner, "task", { "test.js": "" });
+  await openLabelled(repo, "task");
+  await assert.rejects(runWorkflow(repo, agent), { code: 3, stderr: /--jobs is 0/ });
+});
+
+test("the workflow's command lands a labelled pull request", github, async (repo) => {
+  const owner = seed(repo, null, { ...PACKAGE, ...tests("pull_request") });
+  // The lander then has to fetch the workflow files.
+  git(repo.dir, "config", "uploadpack.allowFilter", "true");
+  const agent = agentOf(repo);
+  const { files, warnings } = await runJson(agent, ["init", "--workflow"]);
+  assert.ok(parse(read(agent, WORKFLOW)).on.schedule);
+  assert.deepEqual(files.at(-1), { path: WORKFLOW, action: "created" });
+  assert.match(warnings.join(), /AGENTQ_SOURCE.*AGENTQ_TOKEN/);
+  assert.match(read(agent, "AGENTS.md"), /give\sit the label `land`/);
+  const again = await runJson(agent, ["init", "--workflow"]);
+  assert.deepEqual([again.files.at(-1).action, again.leftOut], ["kept", undefined]);
+  assert.doesNotMatch(again.warnings.join(), /AGENTQ_SOURCE/);
+  agentCommit(agent, {});
+  git(agent.dir, "push", "-q", repo.dir, "HEAD:main");
+
+  const head = pushTo(owner, "task", { work: "1\n" });
+  const pr = await openLabelled(repo, "task");
+  const ci = startCi(repo, (commit) => {
+    repo.state.report({ commit, name: "test", state: "success", workflow: "CI" });
+    return [];
+  });
+  await runWorkflow(repo, agent).finally(ci.stop);
   assert.deepEqual(await repo.comments(pr), [
     `agentq landed ${head} (ticket 0) as ${mainOf(repo)}.`,
   ]);
