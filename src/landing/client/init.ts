@@ -28,7 +28,13 @@ import {
 } from "../setup/instructions.ts";
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
 import type { InitDocument } from "../setup/schemas.ts";
-import { LABEL_INSTRUCTIONS, landerWorkflow, type Workflow } from "../setup/workflow.ts";
+import {
+  LABEL_INSTRUCTIONS,
+  landerWorkflow,
+  LOCAL_CHECKS_ADVICE,
+  settingsForWorkflow,
+  type Workflow,
+} from "../setup/workflow.ts";
 import { type Call, text } from "../call/options.ts";
 
 export const OPTIONS = z.object({
@@ -60,7 +66,10 @@ export async function run(
   // Without a hosted check, a squashed pull request would stay open.
   const check = rules.check ?? (workflow && { host: workflow.host, checks: [] });
   const plan = planChecks(project, await readCi(project), verifyCmd);
-  const settings = initialSettings(plan.settings, check, verifyCmd !== undefined);
+  const detected = workflow && rules.branch && verifyCmd === undefined
+    ? await settingsForWorkflow(project, plan.settings, rules.branch)
+    : plan.settings;
+  const settings = initialSettings(detected, check, verifyCmd !== undefined);
   const config = `${JSON.stringify(settings, null, 2)}\n`;
   const origin = await ensureOrigin(context, warnings);
   const instructions = check && rules.needsApproval
@@ -87,7 +96,9 @@ export async function run(
     return { path, action };
   });
   const required = requiredChecks(top, settings, rules, warnings);
-  if (workflow && files.at(-1)!.action === "created") warnings.push(workflow.advice);
+  if (workflow && files.at(-1)!.action === "created") {
+    warnings.push(workflow.advice, ...required.checks.length > 0 ? [LOCAL_CHECKS_ADVICE] : []);
+  }
   // The plan says nothing about checks that the user wrote or that the host runs.
   const isPlanned = !required.hosted &&
     required.checks.join("\n") === plan.settings.verify.map(({ run }) => run).join("\n");
@@ -184,7 +195,7 @@ function requiredChecks(
       const checks = [...new Set([...hosted.checks, ...check?.checks ?? []])];
       if (wantedHosted && checks.length + verify.length === 0) {
         warnings.push(
-          "No required check and no test command was found. The host's CI must pass on each pull request, " +
+          "No job is required by name, and there is no local check. The host's CI must pass on each pull request, " +
             `so without CI, nothing lands. In that case, add a test command to "verify" in ${CONFIG_FILE}, or ` +
             'add "notExpected": ["any CI"] beside "host" to land changes unchecked.',
         );
