@@ -4,17 +4,18 @@
  */
 import type { CommitReader } from "../../git/history/history.ts";
 import type { Oid } from "../../git/types.ts";
-import { mergeTrees } from "../../merge/merge-trees.ts";
-import { overlay } from "../../merge/overlay.ts";
 import { pathText } from "../../merge/state.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import type { TicketEntry } from "../chain/chain.ts";
-import { parentsOf, summaryOf, treeBefore } from "./provenance/commits.ts";
+import { parentsOf, summaryOf } from "./provenance/commits.ts";
+import { fateOf } from "./surviving-work.ts";
 
 const PLACEHOLDER =
   /^(?:\W*wip\b|(?:fixup|squash|amend)! |(?:tmp|temp|checkpoint|work in progress)[\W\d]*$|[.\s-]*$)/i;
 /** A subject such as "WIP: Add login" has a title after its mark. */
 const DRAFT = /^(?:wip:|\[wip\]) *(\S.*)/i;
+/** A subject that makes sense only after the commit that it corrects. */
+const REPAIR = /^(?:fix|repair|correct|resolve|address|oops)\b|\b(?:typos?|lint|pass(?:es)?)\b/i;
 const AUTOMATIC_MERGE = /^Merge (?:remote-tracking branch|branch|branches|commit|tag) '/;
 
 /** Whether a subject says nothing about the change. */
@@ -35,8 +36,8 @@ export interface TitleSources {
 const MAX_COMMITS = 64;
 
 /**
- * The subject of the first commit that describes work which the candidate still has. Failing that, the title names the
- * changed files.
+ * The subject of the first commit that describes work which the candidate still has. Work that was rewritten keeps
+ * its title if only repairs follow. Failing that, the title names the changed files.
  * @throws `object-missing`
  */
 export function chooseTitle(objects: CommitReader, sources: TitleSources): string {
@@ -44,11 +45,18 @@ export function chooseTitle(objects: CommitReader, sources: TitleSources): strin
   const subjectOf = (oid: Oid): string => summaryOf(objects, oid).subject;
   const isMerge = (oid: Oid): boolean => parentsOf(objects, oid).length > 1;
   const ordinary = commits.filter((oid) => !isMerge(oid));
-  const firstKept = (matches: (subject: string) => boolean): string | undefined => {
-    const found = ordinary.filter((oid) => matches(subjectOf(oid))).slice(0, MAX_COMMITS)
-      .find((oid) => ordinary.length === 1 || !isUndone(objects, oid, candidate));
-    return found && subjectOf(found);
-  };
+  const paths = (): string[] =>
+    treePaths(objects).differences(...sources.trees).map(({ path }) => path).sort();
+  function firstKept(matches: (subject: string) => boolean): string | undefined {
+    let task: string | undefined;
+    for (const oid of ordinary.filter((one) => matches(subjectOf(one))).slice(0, MAX_COMMITS)) {
+      if (task !== undefined && REPAIR.test(subjectOf(oid))) continue;
+      const fate = ordinary.length === 1 ? "kept" : fateOf(objects, oid, candidate, paths());
+      if (fate === "kept") return subjectOf(oid);
+      if (fate === "rewritten") task = subjectOf(oid);
+    }
+    return task;
+  }
   const others = [
     ...subject && !subjectOf(candidate).startsWith(subject.trim()) ? [subject] : [],
     ...commits.filter(isMerge).map(subjectOf),
@@ -56,7 +64,7 @@ export function chooseTitle(objects: CommitReader, sources: TitleSources): strin
   return firstKept((text) => !isPlaceholder(text)) ??
     others.find((text) => !isPlaceholder(text)) ??
     firstKept((text) => DRAFT.test(text))?.replace(DRAFT, "$1") ??
-    describeFiles(objects, ...sources.trees);
+    describeFiles(paths());
 }
 
 /** The ticket as if it had been submitted with `--title`. */
@@ -65,15 +73,7 @@ export function withTitle(ticket: TicketEntry, title: string): TicketEntry {
   return { ...ticket, message: { ...ticket.message, agentq: { ...agentq, title } } };
 }
 
-/** Whether reverting `commit` would change nothing in `head`. Work that was corrected later has a conflict instead. */
-function isUndone(objects: CommitReader, commit: Oid, head: Oid): boolean {
-  const [made, now] = [summaryOf(objects, commit).tree, summaryOf(objects, head).tree];
-  const { clean, tree } = mergeTrees(overlay(objects), made, now, treeBefore(objects, commit));
-  return clean && tree === now;
-}
-
-function describeFiles(objects: CommitReader, before: Oid, after: Oid): string {
-  const paths = treePaths(objects).differences(before, after).map(({ path }) => path).sort();
+function describeFiles(paths: readonly string[]): string {
   if (paths.length === 0) return "";
   const [first, second] = paths.slice(0, 2).map((path) => pathText(path));
   const rest = paths.length > 2 ? `${paths.length - 1} more files` : second;

@@ -27,6 +27,30 @@ for (
       "Other",
     ],
     ["nor if its file is deleted", [["Try", { a: "a" }], ["Docs", { a: null, docs: "d" }]], "Docs"],
+    [
+      "replaced work gives no title",
+      [["Poll", { a: "sleep(1)" }], ["Watch", { a: "inotify()" }]],
+      "Watch",
+    ],
+    ["nor if a fix removes what it names", [["Use Redis", { a: "redis" }], ["Fix the cache", {
+      a: "memory",
+    }]], "Fix the cache"],
+    ["a repair of the second approach", [["Poll", { a: "x" }], ["Watch", { a: "y" }], ["Fix it", {
+      a: "z",
+    }]], "Watch"],
+    ["a small repair of the only line", [["Greet", { a: "say(helo, to, all)" }], ["Spell it out", {
+      a: "say(hello, to, all)",
+    }]], "Greet"],
+    [
+      "one line is enough",
+      [["Add a", { a: "one\ntwo 2\n" }], ["Rework", { a: "one\nthree\n" }]],
+      "Add a",
+    ],
+    [
+      "moved work survives",
+      [["Add a", { a: "one\n" }], ["Move", { a: null, b: "one\ntwo\n" }]],
+      "Add a",
+    ],
     ["the message of submit comes next", [["wip", { a: "a" }]], "Add login", {
       subject: "Add login",
     }],
