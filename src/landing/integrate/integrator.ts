@@ -29,7 +29,7 @@ import { fetchIfKept, newCommits, withRewrites } from "./provenance/landed.ts";
 import { describeCommits, type Objection, objectionTo } from "./provenance/objection.ts";
 import { survey } from "./provenance/survey.ts";
 import { createSealer } from "./seal.ts";
-import { commitThatStartsCi } from "./skip-ci.ts";
+import { commitThatStartsCi, spreadsMarker } from "./skip-ci.ts";
 import { chooseTitle, withTitle } from "./title.ts";
 
 export interface IntegratorOptions {
@@ -97,7 +97,11 @@ export function createIntegrator(
       : await objects.withLazyFetch(() => keepsHead(objects, ticket, tip, gated, config), signal)
       ? gated
       : await run(() => linearize(history, titled, tip, gated, config));
-    if (made.verdict === "ready" && config.hosted !== null) {
+    const ownCommits = () => newCommits(history, tip, candidate);
+    if (
+      made.verdict === "ready" &&
+      (config.hosted !== null || spreadsMarker(made, ticket, config, ownCommits))
+    ) {
       const commit = commitThatStartsCi(made.objects, made.commit, { ticket: titled, tip, config });
       if (commit !== null) {
         objects.keep([commit]);

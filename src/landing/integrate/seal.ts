@@ -1,16 +1,20 @@
 /**
  * Signing at publication. Commits are built and verified without signatures, so that all machines
  * agree on their ids. The publisher then makes them again with signatures and the same trees.
+ *
+ * Hosts read `[skip ci]` at the tip of a push. Only the publisher knows which tickets share a push, so it also
+ * disables a marker that would apply to the tickets ahead.
  */
 import { Buffer } from "node:buffer";
 import process from "node:process";
 import { isAgentqError } from "../../errors.ts";
-import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
+import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { hashObject } from "../../git/objects/oid.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
 import type { WorkingObjects } from "../storage/working-objects.ts";
+import { skipsCi, withoutSkipMarkers } from "./skip-ci.ts";
 import type { Integrator, ReadyMerge } from "./types.ts";
 
 /** How long the outcome of a trial signature is remembered, so that polling does not repeat it. */
@@ -48,16 +52,19 @@ export function createSealer(
     merge: ReadyMerge,
     tip: Oid,
     parent: Oid,
+    startsCi: boolean,
     signal: AbortSignal,
   ): Promise<Oid> {
     const config = await configAt(tip, signal);
-    if (!config.sign && parent === tip) return merge.commit;
+    if (!config.sign && parent === tip && !startsCi) return merge.commit;
     const commits = [];
     for (let oid = merge.commit; oid !== tip; oid = commits.at(-1)!.parents[0]!) {
       commits.push(parseCommit(merge.objects.read(oid).data, oid));
     }
     for (const commit of commits.reverse()) {
-      const moved = { ...commit, parents: commit.parents.with(0, parent) };
+      const isReworded = startsCi && commit === commits.at(-1);
+      const message = isReworded ? withoutSkipMarkers(commitMessage(commit)) : commit.message;
+      const moved = { ...commit, message, parents: commit.parents.with(0, parent) };
       let data = serializeCommit(moved);
       if (config.sign) {
         const value = await signature(data, config, signal);
@@ -90,8 +97,12 @@ export function createSealer(
         method === undefined && (base === null || base === tips[index])
       );
       const commits = merges.slice(0, fixed + 1).map(({ commit }) => commit);
+      const isMarked = (merge: ReadyMerge): boolean => skipsCi(merge.objects, merge.commit);
+      const hidesOthers = merges.length > 1 && isMarked(merges.at(-1)!) && !merges.every(isMarked);
       for (let index = fixed + 1; index < merges.length; index++) {
-        commits.push(await remake(merges[index]!, tips[index]!, commits.at(-1) ?? tip!, signal));
+        const startsCi = hidesOthers && index === merges.length - 1;
+        const parent = commits.at(-1) ?? tip!;
+        commits.push(await remake(merges[index]!, tips[index]!, parent, startsCi, signal));
       }
       return { commits, objects };
     },

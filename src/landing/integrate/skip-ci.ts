@@ -1,11 +1,13 @@
-/** Keeps `[skip ci]` and its variants out of a commit that the host's CI must test. */
+/** Keeps `[skip ci]` and its variants out of a commit that the host's CI must test, or that brings unmarked work. */
 import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { hashObject } from "../../git/objects/oid.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
+import { requiresAtLeast } from "../checks/requires.ts";
 import { committerLine, landingCommit } from "./merge-commit.ts";
 import { authored, rebasedMessage } from "./messages.ts";
+import type { ReadyMerge } from "./types.ts";
 
 const SERVICE = "(?:ci|actions|azp|azpipelines|azurepipelines|travis(?:[ -]?ci)?|appveyor)";
 const MARKER = new RegExp(`\\[((?:skip|no)[ _-]*${SERVICE}|${SERVICE}[ _-]*skip)\\]`, "gi");
@@ -15,6 +17,36 @@ export function withoutSkipMarkers(text: string): string {
   return text.replace(MARKER, "($1)")
     .replace(/\*\*\*NO_CI\*\*\*/g, "(NO_CI)")
     .replace(/^(skip-checks:[ \t]*)(true)/gim, "$1($2)");
+}
+
+export const hasSkipMarker = (text: string): boolean => withoutSkipMarkers(text) !== text;
+
+/** Whether the host starts no CI for a push that ends at this commit. */
+export function skipsCi(objects: ObjectReader, oid: Oid): boolean {
+  return hasSkipMarker(authored(parseCommit(objects.read(oid).data, oid)).message);
+}
+
+/**
+ * Whether the landing commit has a marker that only some of the ticket's commits asked for. A marker in `--title`
+ * speaks for all of them.
+ * @param commits lists the commits that the ticket adds
+ */
+export function spreadsMarker(
+  made: ReadyMerge,
+  { message }: TicketEntry,
+  config: BranchConfig,
+  commits: () => readonly Oid[],
+): boolean {
+  const { objects, commit, method } = made;
+  if (!skipsCi(objects, commit) || hasSkipMarker(message.agentq?.title ?? "")) return false;
+  const isFastForward = commit === message.candidate;
+  // The submitter ended with this message, so git push would have skipped CI too.
+  if ((isFastForward || method === "rebase") && !requiresAtLeast(config, "0.5")) return false;
+  // Sealing leaves a fast-forward alone, so a merge commit on top of it would have no signature.
+  if (isFastForward && config.sign) return false;
+  const isMerge = (oid: Oid): boolean =>
+    parseCommit(objects.read(oid).data, oid).parents.length > 1;
+  return commits().some((oid) => !isMerge(oid) && !skipsCi(objects, oid));
 }
 
 /**
@@ -27,8 +59,7 @@ export function commitThatStartsCi(
   { ticket, tip, config }: { ticket: TicketEntry; tip: Oid; config: BranchConfig },
 ): { readonly oid: Oid; readonly type: "commit"; readonly data: Uint8Array } | null {
   const original = parseCommit(objects.read(oid).data, oid);
-  const written = authored(original).message;
-  if (withoutSkipMarkers(written) === written) return null;
+  if (!skipsCi(objects, oid)) return null;
   const isCandidate = oid === ticket.message.candidate;
   const merges = config.method === "merge";
   const commit = isCandidate && merges
