@@ -17,6 +17,8 @@ export const TOKENS = {
   slack: ["xoxb", "1234567890", dummy(24, 104)].join("-"),
   anthropic: ["sk", "ant", "api03", `${dummy(93, 105)}AA`].join("-"),
   aws: `AKIA${dummy(16, 106).toUpperCase()}`,
+  stripe: ["sk", "live", dummy(24, 108)].join("_"),
+  google: `AIza${dummy(35, 109)}`,
 };
 
 /** A PEM block that is not a usable key. */

@@ -4,12 +4,26 @@ import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import {
+  type BranchConfig,
   branchConfigAt,
   CONFIG_FILE,
   DEFAULT_CONFIG,
   parseBranchConfig,
   type SecretSettings,
 } from "./branch-config.ts";
+import { requiresAtLeast } from "./requires.ts";
+
+export interface GuardSettings extends SecretSettings {
+  readonly requires05: boolean;
+}
+
+const settingsOf = (config: BranchConfig): GuardSettings => ({
+  ...config.secrets,
+  requires05: requiresAtLeast(config, "0.5"),
+});
+
+/** Nobody knows what unreadable settings allow, and a publication cannot be undone. */
+const UNREADABLE: GuardSettings = { guard: "refuse", allow: [], variables: [], requires05: false };
 
 const STRICTEST_FIRST = ["refuse", "warn", "off"] as const;
 
@@ -17,12 +31,12 @@ const STRICTEST_FIRST = ["refuse", "warn", "off"] as const;
 export function secretSettingsAt(
   objects: ObjectReader,
   commits: readonly (Oid | null)[],
-): SecretSettings {
+): GuardSettings {
   const all = commits.flatMap((commit) => {
     try {
-      return commit === null ? [] : branchConfigAt(objects, commit).secrets;
+      return commit === null ? [] : settingsOf(branchConfigAt(objects, commit));
     } catch (error) {
-      if (isAgentqError(error)) return [];
+      if (isAgentqError(error)) return UNREADABLE;
       throw error;
     }
   });
@@ -30,17 +44,18 @@ export function secretSettingsAt(
     guard: STRICTEST_FIRST.find((mode) => all.some(({ guard }) => guard === mode)) ?? "warn",
     allow: all.flatMap(({ allow }) => allow),
     variables: [...new Set(all.flatMap(({ variables }) => variables))],
+    requires05: all.some(({ requires05 }) => requires05),
   };
 }
 
 /** The settings in the working copy's `agentq.json`. */
-export function secretSettingsIn(workTree: string): SecretSettings {
+export function secretSettingsIn(workTree: string): GuardSettings {
   try {
     const path = join(workTree, CONFIG_FILE);
     const isFile = fs.lstatSync(path, { throwIfNoEntry: false })?.isFile();
-    return (isFile ? parseBranchConfig(fs.readFileSync(path)) : DEFAULT_CONFIG).secrets;
+    return settingsOf(isFile ? parseBranchConfig(fs.readFileSync(path)) : DEFAULT_CONFIG);
   } catch {
     // The file is unreadable or invalid, which submit reports.
-    return DEFAULT_CONFIG.secrets;
+    return settingsOf(DEFAULT_CONFIG);
   }
 }

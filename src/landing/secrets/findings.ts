@@ -1,6 +1,5 @@
-/** Finds the credentials and dependency folders that commits add. It reads objects and changes nothing. */
+/** Finds the secrets and stray files that commits add. It reads objects and changes nothing. */
 import { Buffer, isUtf8 } from "node:buffer";
-import { posix } from "node:path";
 import { isAgentqError } from "../../errors.ts";
 import { newLeaves } from "../../git/history/new-leaves.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
@@ -8,18 +7,12 @@ import { asBuffer } from "../../git/objects/oid.ts";
 import { isFileMode, type TreeEntry } from "../../git/objects/tree.ts";
 import { quotePath } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
+import type { Version } from "../../merge/entry.ts";
 import { pathText } from "../../merge/state.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
-import { hash } from "../../platform/hash.ts";
-import {
-  credentialKind,
-  DEPENDENCIES,
-  dependencyFolders,
-  isKeyFile,
-  KEY_FILE_BYTES,
-  PRIVATE_KEY,
-} from "./suspect-paths.ts";
-import { findTokens, isExample, type Match } from "./token-formats.ts";
+import { type Difference, treePaths } from "../../merge/tree-paths.ts";
+import { KEY_FILE_BYTES } from "./suspect-paths.ts";
+import { type Category, findingId, suspectsIn } from "./suspects.ts";
+import { findSecrets } from "./token-formats.ts";
 import { isPlainWord } from "./variables.ts";
 
 export interface Finding {
@@ -31,6 +24,9 @@ export interface Finding {
   /** Null if the whole file or folder is meant. */
   readonly line: number | null;
   readonly kind: string;
+  readonly category: Category;
+  /** The files and folders that `scrub` removes. Empty for a secret within a text. */
+  readonly paths: readonly string[];
   /** Set if a whole file is meant. */
   readonly blob?: Oid;
   /** The secret itself, or null for a whole file or folder. It must never be printed. */
@@ -44,6 +40,10 @@ export interface Search {
   /** The secret values of the environment, each with the name of its variable. */
   readonly variables: ReadonlyMap<string, string>;
   readonly isAllowed: (path: string, isDirectory?: boolean) => boolean;
+  /** See `Change.wasRejected`. */
+  readonly wasRejected?: ((path: string) => boolean) | undefined;
+  /** Called for each file that is too large to be examined. */
+  readonly onUnexamined?: (path: string, commit: Oid) => void;
 }
 
 /** The content of a larger file is not examined. */
@@ -75,21 +75,6 @@ export function readText(objects: ObjectReader, blob: Oid): FileText | null {
   return type !== "blob" || size > MAX_EXAMINED_BYTES ? null : decodeText(objects.read(blob).data);
 }
 
-/** The first occurrence of each secret in a text, in order. */
-export function findSecrets(
-  text: string,
-  variables: ReadonlyMap<string, string>,
-  fileName = "",
-): Match[] {
-  const known = [...variables].flatMap(([value, name]) => {
-    const start = text.indexOf(value);
-    return start < 0 ? [] : { kind: `the value of $${name}`, start, value };
-  });
-  const tokens = findTokens(text, fileName).filter((match) => !isExample(match));
-  const distinct = new Map([...known, ...tokens].toReversed().map((one) => [one.value, one]));
-  return [...distinct.values()].sort((a, b) => a.start - b.start);
-}
-
 /** What `commit` adds that none of its parents has. */
 export function findingsIn(commit: Oid, search: Search): Finding[] {
   const { objects, isAllowed } = search;
@@ -97,51 +82,64 @@ export function findingsIn(commit: Oid, search: Search): Finding[] {
   const variables = new Map([...search.variables].filter(([value]) => !isPlainWord(value)));
   const past = pastOf(search, tree, parents);
   const leaves = [...newLeaves(objects, commit, parents)];
-  const folderOf = dependencyFolders(leaves.map(({ path }) => path));
-  const folders = new Set<string>();
-
-  function finding(path: string | null, version: Oid | null, kind: string): Finding {
-    const id = `secret-${hash("sha256", `${path}\0${version}`).slice(0, 8)}`;
-    return { id, commit, path, line: null, kind, value: null };
-  }
+  const textOf = ({ mode, oid }: Version): string =>
+    mode === 0 ? "" : readText(objects, oid)?.text ?? "";
+  const sizeOf = ({ oid }: Version): number => objects.has(oid) ? objects.stat(oid).size : 0;
+  const suspects = suspectsIn({
+    added: leaves.filter(({ path }) => !past.hadPath(path)),
+    deleted: past.deleted,
+    hadFolder: past.hadPath,
+    startOf: (leaf) => textOf(leaf).slice(0, KEY_FILE_BYTES),
+    textOfDeleted: textOf,
+    sizeOf,
+    gitmodules: () => textOf(treePaths(objects).at(tree, ".gitmodules")),
+    isAllowed,
+    wasRejected: search.wasRejected ?? (() => false),
+  });
+  // Accepting a file for its size must not accept a token in it.
+  const covered = new Set(
+    suspects.flatMap(({ category, path }) => category === "size" ? [] : path),
+  );
+  const isCovered = (path: string): boolean =>
+    covered.has(path) || path.includes("/") && isCovered(path.slice(0, path.lastIndexOf("/")));
 
   function inText(path: string | null, version: Oid, text: string): Finding[] {
     let [line, counted] = [1, 0];
-    return findSecrets(text, variables, posix.basename(path ?? ""))
+    return findSecrets(text, variables, path ?? "")
       .filter(({ value }) => path === null || !past.hadValue(path, value))
       .map(({ kind, start, value }) => {
         line += text.slice(counted, start).split("\n").length - 1;
         counted = start;
-        return { ...finding(path, version, kind), line, value };
+        const id = findingId("secret", path, version);
+        return { id, commit, path, paths: [], line, kind, category: "secret", value };
       });
   }
 
-  function inFile({ path, oid, mode }: TreeEntry): Finding[] {
-    const folder = folderOf(path);
-    if (folder !== null && folders.has(folder) || isAllowed(path)) return [];
-    if (
-      folder !== null && !isAllowed(folder, true) && !past.hadPath(folder) && !past.hadBlob(oid)
-    ) {
-      folders.add(folder);
-      return [finding(folder, null, DEPENDENCIES)];
-    }
-    if (!isFileMode(mode)) return [];
-    const text = readText(objects, oid)?.text ?? "";
-    const isKey = isKeyFile(path, text.slice(0, KEY_FILE_BYTES));
-    const kind = credentialKind(path) ?? (isKey ? PRIVATE_KEY : null);
-    const isNewCredential = kind !== null && !past.hadPath(path) && !past.hadBlob(oid);
-    return isNewCredential ? [{ ...finding(path, oid, kind), blob: oid }] : inText(path, oid, text);
+  function inFile(leaf: TreeEntry): Finding[] {
+    const { path, oid, mode } = leaf;
+    if (!isFileMode(mode) || isCovered(path) || isAllowed(path)) return [];
+    if (sizeOf(leaf) > MAX_EXAMINED_BYTES) search.onUnexamined?.(path, commit);
+    return inText(path, oid, textOf(leaf));
   }
 
-  return [...leaves.flatMap(inFile), ...inText(null, commit, decodeText(message)?.text ?? "")];
+  const inFiles: Finding[] = [
+    ...suspects.map((suspect) => ({ ...suspect, commit, line: null, value: null })),
+    ...leaves.flatMap(inFile),
+  ];
+  inFiles.sort((a, b) => a.path! < b.path! ? -1 : Number(a.path! > b.path!));
+  return [...inFiles, ...inText(null, commit, decodeText(message)?.text ?? "")];
 }
 
 /** Says what existed before a commit, so that keeping or moving something is not taken for adding it. */
 function pastOf({ objects, published }: Search, tree: Oid, parents: readonly Oid[]) {
   const trees = treePaths(objects);
-  const treeOf = (commit: Oid) => parseCommit(objects.read(commit).data, commit).tree;
+  const roots = new Map<Oid, Oid>();
+  function treeOf(commit: Oid): Oid {
+    if (!roots.has(commit)) roots.set(commit, parseCommit(objects.read(commit).data, commit).tree);
+    return roots.get(commit)!;
+  }
   /** Collects from each commit. A shallow or partial clone may lack some. */
-  const from = (commits: readonly Oid[], read: (tree: Oid) => Oid[]): Oid[] =>
+  const from = <T>(commits: readonly Oid[], read: (tree: Oid) => T[]): T[] =>
     commits.flatMap((commit) => {
       try {
         return read(treeOf(commit));
@@ -153,14 +151,13 @@ function pastOf({ objects, published }: Search, tree: Oid, parents: readonly Oid
   const oidOf = ({ mode, oid }: { mode: number; oid: Oid }) => mode === 0 ? [] : [oid];
   const versionsAt = (path: string) =>
     from([...parents, ...published], (old) => oidOf(trees.at(old, path)));
-  let replacedBlobs: Set<Oid> | undefined;
-  const replaced = () =>
-    replacedBlobs ??= new Set(
-      from(parents, (old) => [...trees.walk(old, tree)].flatMap(({ left }) => oidOf(left))),
-    );
+  let differences: Difference[] | undefined;
+  const changed = () => differences ??= from(parents, (old) => [...trees.walk(old, tree)]);
+  const replaced = () => new Set(changed().flatMap(({ left }) => oidOf(left)));
   return {
     hadPath: (path: string) => versionsAt(path).length > 0,
-    hadBlob: (blob: Oid) => replaced().has(blob),
+    deleted: () =>
+      changed().flatMap(({ path, left, right }) => right.mode === 0 ? { path, ...left } : []),
     hadValue: (path: string, value: string) =>
       [...versionsAt(path), ...replaced()].some((blob) =>
         readText(objects, blob)?.text.includes(value)
@@ -171,12 +168,12 @@ function pastOf({ objects, published }: Search, tree: Oid, parents: readonly Oid
 /** A finding as documents list it. */
 export function documentOfFinding(
   { id, commit, path, line, kind }: Finding,
-): Omit<Finding, "value"> {
+): Pick<Finding, "id" | "commit" | "path" | "line" | "kind"> {
   return { id, commit, path: path === null ? null : pathText(path), line, kind };
 }
 
 /** Names the place and the kind, never the value. */
-export function describeFinding({ commit, path, line, kind }: Omit<Finding, "value">): string {
+export function describeFinding({ commit, path, line, kind }: Finding): string {
   const short = commit.slice(0, 12);
   if (path === null) return `the message of ${short}, line ${line}: ${kind}`;
   return `${quotePath(path)}${line === null ? "" : `:${line}`}: ${kind} (added in ${short})`;

@@ -22,7 +22,7 @@ export async function rewriteWithout(
   findings: readonly Finding[],
   sign: (commit: Oid) => Promise<Oid>,
 ): Promise<Map<Oid, Oid>> {
-  const removed = new Set(findings.flatMap(({ path, value }) => value === null ? path! : []));
+  const removed = new Set(findings.flatMap(({ paths }) => paths));
   const values = [...new Set(findings.flatMap(({ value }) => value ?? []))]
     .sort((a, b) => b.length - a.length);
   const masked = new Set<string>();

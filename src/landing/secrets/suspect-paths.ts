@@ -1,11 +1,16 @@
 /** Recognizes files that hold credentials and folders that hold installed dependencies. Paths are byte strings. */
 
 const ENV_FILE = /(?:^|\/)\.env(?:\.[^/]+)?$/;
-const ENV_TEMPLATE = /\.(?:example|sample|template|tmpl|tpl|dist|defaults?|schema)(?:\.[^/]+)?$/;
+const ENV_TEMPLATE =
+  /(?:^|[./_-])(?:example|sample|template|tmpl|tpl|dist|defaults?|schema)(?:\.[^/]+)?$/;
+const LOCAL_ENV_FILE = /(?:^|\/)\.env(?:(?:\.[^/]+)?\.local)?$/;
+const SETTINGS_FILE = /(?:^|\/)(?:\.env(?:rc)?(?:\.[^/]+)?|[^/]+\.env|\.npmrc|\.yarnrc\.yml)$/;
+/** Translations, schemas and fixtures have these names too. */
+const CREDENTIAL_JSON = /(?:^|\/)(?:credentials|client_secret[^/]*)\.json$/;
 const CREDENTIAL_FILE =
-  /(?:^|\/)(?:\.?credentials\.json|client_secret[^/]*\.json|[._]netrc|\.git-credentials|\.pgpass|\.pypirc|\.aws\/credentials|\.cargo\/credentials(?:\.toml)?|\.docker\/config\.json|\.kube\/config|[^/]+\.tfstate(?:\.backup)?)$/;
+  /(?:^|\/)(?:\.credentials\.json|[._]netrc|\.git-credentials|\.pgpass|\.pypirc|\.aws\/credentials|\.cargo\/credentials(?:\.toml)?|\.docker\/config\.json|\.kube\/config|[^/]+\.tfstate(?:\.backup)?)$/;
 const DEPENDENCY_FOLDER =
-  /^(?:.*?\/)??(?:node_modules|bower_components|\.venv|\.tox|\.terraform|site-packages)(?=\/)/s;
+  /^(?:.*?\/)??(?:node_modules|bower_components|\.pnpm-store|_cacache|\.venv|\.tox|\.terraform|site-packages)(?=\/)/s;
 /** The file that marks a Python virtual environment, whatever its folder is called. */
 const VIRTUAL_ENVIRONMENT = /^(.+)\/pyvenv\.cfg$/s;
 
@@ -21,12 +26,28 @@ const KEY_BUNDLE = /\.(?:pem|key)$/;
 export const KEY_FILE_BYTES = 16 * 1024;
 
 export const DEPENDENCIES = "a dependency folder";
+export const CREDENTIALS = "a credential file";
 export const PRIVATE_KEY = "a private key";
 
 /** What a file's name says that it holds, or null if it says nothing. */
 export function credentialKind(path: string): string | null {
   if (ENV_FILE.test(path) && !ENV_TEMPLATE.test(path)) return "an environment file";
-  return CREDENTIAL_FILE.test(path) ? "a credential file" : null;
+  return CREDENTIAL_FILE.test(path) || CREDENTIAL_JSON.test(path) ? CREDENTIALS : null;
+}
+
+/** Whether files of this name belong to one machine, unlike `.env.production`. */
+export function isLocalFile(path: string): boolean {
+  return CREDENTIAL_FILE.test(path) || LOCAL_ENV_FILE.test(path) && !ENV_TEMPLATE.test(path);
+}
+
+/** Whether a file is named like a credential but lies among the sources, so that only its content can tell. */
+export function mayBeSource(path: string): boolean {
+  return CREDENTIAL_JSON.test(path) && path.includes("/") && !path.startsWith(".");
+}
+
+/** Whether a file consists of assignments, some of which may be secret. */
+export function isSettingsFile(path: string): boolean {
+  return SETTINGS_FILE.test(path) && !ENV_TEMPLATE.test(path);
 }
 
 export function isKeyFile(path: string, start: string): boolean {

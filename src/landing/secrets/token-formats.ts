@@ -4,17 +4,12 @@
  * The rules are called directly. secretlint's own runner is asynchronous, and its profiler keeps entries for every
  * text until the process ends, which a lander that redacts logs for days cannot afford.
  */
+import { posix } from "node:path";
+import { isPlaceholder } from "./placeholders.ts";
 import loadRules from "./secretlint.cjs";
-import { PRIVATE_KEY } from "./suspect-paths.ts";
+import { findAssignedSecrets, type Match } from "./settings-files.ts";
+import { isSettingsFile, PRIVATE_KEY } from "./suspect-paths.ts";
 import { isPlainWord } from "./variables.ts";
-
-/** A secret within a text. */
-export interface Match {
-  /** What it is, for a message. It never contains the value. */
-  readonly kind: string;
-  readonly start: number;
-  readonly value: string;
-}
 
 /** The parts of secretlint's rule interface that the preset's scanners use. */
 interface Rule {
@@ -47,8 +42,11 @@ const UNUSED_MESSAGE = "AWSAccountID";
 const URL_RULES = ["basicauth", "database-connection-string"];
 const URL_PARTS = /:\/\/[^:]*:([^@]*)@([^/:?\s]*)/;
 const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|0\.0\.0\.0)$/;
-/** Documentation fills a format with one letter, or says that the value is an example. */
-const PLACEHOLDER = /(.)\1{15}|x{8}|X{8}|EXAMPLE/;
+/** Formats that the preset lacks. Stripe's test keys and publishable keys move no money. */
+const MORE_FORMATS = {
+  stripe: /\b(?:[sr]k_live_[A-Za-z0-9]{24,}|whsec_[A-Za-z0-9]{32,})/g,
+  google: /\b(?:AIza[\w-]{35}|GOCSPX-[\w-]{28})(?![\w-])/g,
+};
 
 let scan: ((source: Source) => Match[]) | undefined;
 
@@ -58,13 +56,36 @@ let scan: ((source: Source) => Match[]) | undefined;
  */
 export function findTokens(text: string, fileName = ""): Match[] {
   scan ??= createScanner();
-  return scan({ content: text, filePath: fileName, ext: "" });
+  const more = Object.entries(MORE_FORMATS).flatMap(([service, format]) =>
+    [...text.matchAll(format)].map((match) => ({
+      kind: `a credential for ${service}`,
+      start: match.index,
+      value: match[0],
+    }))
+  );
+  return [...scan({ content: text, filePath: fileName, ext: "" }), ...more];
+}
+
+/** The first occurrence of each secret in a text, in order. */
+export function findSecrets(
+  text: string,
+  variables: ReadonlyMap<string, string>,
+  path = "",
+): Match[] {
+  const known = [...variables].flatMap(([value, name]) => {
+    const start = text.indexOf(value);
+    return start < 0 ? [] : { kind: `the value of $${name}`, start, value };
+  });
+  const tokens = findTokens(text, posix.basename(path)).filter((match) => !isExample(match));
+  const all = [...known, ...tokens, ...isSettingsFile(path) ? findAssignedSecrets(text) : []];
+  const distinct = new Map(all.toReversed().map((one) => [one.value, one]));
+  return [...distinct.values()].sort((a, b) => a.start - b.start);
 }
 
 /** Whether a match is probably an example or a development default, and so no reason to refuse a commit. */
-export function isExample({ kind, value }: Match): boolean {
-  if (kind !== URL_PASSWORD) return kind !== PRIVATE_KEY && PLACEHOLDER.test(value);
-  return isPlainWord(value);
+function isExample({ kind, value }: Match): boolean {
+  return kind !== PRIVATE_KEY && isPlaceholder(value) ||
+    kind === URL_PASSWORD && isPlainWord(value);
 }
 
 const URL_PASSWORD = "a password in a URL";

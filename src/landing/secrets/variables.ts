@@ -33,12 +33,12 @@ export const isPlainWord = (value: string): boolean =>
  * @param listed more names of variables, in which `*` matches any characters
  */
 export function secretVariables(env: Env, listed: readonly string[] = []): Map<string, string> {
-  const patterns = listed.map((name) => new RegExp(`^${name.replaceAll("*", ".*")}$`));
+  const isListed = variableMatcher(listed);
   const found = new Map<string, string>();
   for (const [name, given = ""] of Object.entries(env)) {
     const value = given.trim();
     if (value.length < TELLING) continue;
-    if (patterns.some((pattern) => pattern.test(name))) found.set(value, name);
+    if (isListed(name)) found.set(value, name);
     const embedded = [...value.matchAll(URL_PASSWORD), ...value.matchAll(PARAMETER)]
       .flatMap(([, password]) => [password!, percentDecoded(password!)]);
     const isWhole = isSecretName(name) && !(isAbsolute(value) && existsSync(value));
@@ -47,6 +47,12 @@ export function secretVariables(env: Env, listed: readonly string[] = []): Map<s
     }
   }
   return found;
+}
+
+/** Returns a function that says whether the setting `secrets.variables` lists a name. */
+export function variableMatcher(listed: readonly string[]): (name: string) => boolean {
+  const patterns = listed.map((name) => new RegExp(`^${name.replaceAll("*", ".*")}$`));
+  return (name) => patterns.some((pattern) => pattern.test(name));
 }
 
 export function percentDecoded(text: string): string {

@@ -1,10 +1,16 @@
-/** The guard that keeps secrets out of the origin. All unlanded commits are pushed with a ticket, so all are examined. */
+/** The guard that keeps secrets and stray files out of the origin. All unlanded commits are pushed with a ticket, so all are examined. */
 import { AgentqError } from "../../errors.ts";
+import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
+import type { GuardSettings } from "../checks/secret-settings.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
-import { describeFinding, documentOfFinding, findSecrets } from "../secrets/findings.ts";
-import { secretVariables } from "../secrets/variables.ts";
+import { describeFinding, documentOfFinding, MAX_EXAMINED_BYTES } from "../secrets/findings.ts";
+import { guardedVariables } from "../secrets/placeholders.ts";
+import { findingId } from "../secrets/suspects.ts";
+import { findSecrets } from "../secrets/token-formats.ts";
+import { isPlainWord } from "../secrets/variables.ts";
 import { type Destination, examineUnlanded } from "./unlanded-secrets.ts";
 
 export interface GuardOptions {
@@ -27,35 +33,50 @@ export async function guard(
   { command, commandFor, onWarning }: GuardOptions,
 ): Promise<void> {
   const { candidate, accepts = [], pr } = request;
-  const examined = await examineUnlanded(clone, candidate, destination);
-  refuseSecretTerms(request, examined.settings.variables);
+  const examined = await examineUnlanded(clone, candidate, destination, {
+    hasFindings: (settings) => secretTerms(request, settings).length > 0,
+  });
+  const { settings, unexamined } = examined;
+  guardTerms(request, settings, onWarning);
+  if (unexamined.length > 0 && settings.guard !== "off") {
+    const limit = `${MAX_EXAMINED_BYTES / 2 ** 20} MiB`;
+    onWarning(
+      `files above ${limit} are too large to examine for secrets: ${listPaths(unexamined)}`,
+    );
+  }
   const findings = examined.findings.filter(({ id }) => !accepts.includes(id));
   if (findings.length === 0) return;
   const listed = findings.slice(0, MAX_LISTED);
   const lines = listed.map(describeFinding);
   if (findings.length > MAX_LISTED) lines.push(`and ${findings.length - MAX_LISTED} more`);
-  if (examined.settings.guard === "warn") {
+  const hasSecret = findings.some(({ category }) => category === "secret");
+  if (settings.guard === "warn") {
     onWarning(
-      `submitting these commits publishes ${lines.join("; ")}. Rotate any real credential. ` +
+      `submitting these commits publishes ${lines.join("; ")}. ` +
+        (hasSecret ? "Rotate any real credential. " : "") +
         'To refuse such commits, set "secrets": {"guard": "refuse"} in agentq.json.',
     );
     return;
   }
   const revision = clone.head().oid === candidate ? null : candidate.slice(0, 12);
-  const scrub = commandFor(words("scrub", revision, ...acceptFlags(accepts)));
+  const scrub = commandFor(scrubWords(clone, candidate, accepts));
   const allow = commandFor(words(
     command,
     ...requestFlags(request, revision),
     ...acceptFlags([...accepts, ...listed.map(({ id }) => id)]),
   ));
+  const rotate = hasSecret ? ", and rotate any real credential" : "";
   const remedy = pr === undefined
     ? `To take this out of your unlanded commits and keep your files, run: ${scrub}`
-    : `Remove it from the commits of pull request ${pr}, and rotate any real credential.`;
+    : `Remove it from the commits of pull request ${pr}${rotate}.`;
+  const condition = hasSecret
+    ? "Only if everyone who can read the origin may see it"
+    : "If it is part of your change and belongs in the branch's history";
   throw new AgentqError(
     "secret-found",
     ["nothing was pushed, because the commits would publish:", ...lines].join("\n  "),
     {
-      hint: `${remedy}\nOnly if everyone who can read the origin may see it, run: ${allow}`,
+      hint: `${remedy}\n${condition}, run: ${allow}`,
       details: {
         findings: findings.slice(0, MAX_REPORTED).map(documentOfFinding),
         ...(pr === undefined && { command: scrub }),
@@ -63,6 +84,12 @@ export async function guard(
       },
     },
   );
+}
+
+/** The arguments of the `scrub` that takes out all findings but `accepts`. */
+export function scrubWords(clone: Repository, candidate: Oid, accepts: readonly string[]): string {
+  const revision = clone.head().oid !== candidate && candidate.slice(0, 12);
+  return words("scrub", revision, ...acceptFlags(accepts));
 }
 
 type Word = string | false | null | undefined;
@@ -87,22 +114,53 @@ export function requestFlags(request: SubmitRequest, revision: string | null): W
   ];
 }
 
-/** The command and the title are published in the ticket. No setting allows a secret there. @throws `secret-found` */
-function refuseSecretTerms({ verifyCmd, title }: SubmitRequest, listed: readonly string[]): void {
-  for (const [flag, text] of [["--verify-cmd", verifyCmd], ["--title", title]] as const) {
-    if (!text) continue;
-    const variables = secretVariables(process.env, listed);
-    const [match] = findSecrets(text, variables);
-    if (match === undefined) continue;
-    throw new AgentqError(
-      "secret-found",
-      `nothing was pushed, because ${flag} contains ${match.kind}, which the ticket would publish`,
-      {
-        hint: flag === "--title"
+interface SecretTerm {
+  readonly id: string;
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+/** The secrets in the command and the title, which are published in the ticket. */
+function secretTerms(
+  { verifyCmd, title, accepts = [] }: SubmitRequest,
+  settings: GuardSettings,
+): SecretTerm[] {
+  return ([["--verify-cmd", verifyCmd], ["--title", title]] as const).flatMap(([flag, text]) => {
+    if (!text) return [];
+    const variables = guardedVariables(process.env, settings.variables);
+    return findSecrets(text, variables)
+      .filter(({ value }) => flag !== "--title" || !isPlainWord(value))
+      .map(({ kind, value }) => ({
+        id: findingId("secret", flag, kind),
+        problem: `${flag} contains ${kind}`,
+        remedy: flag === "--title"
           ? "Submit again with another title."
-          : quotingHint(variables.get(match.value) ?? "TOKEN"),
-      },
-    );
+          : quotingHint(variables.get(value) ?? "TOKEN"),
+      }));
+  }).filter(({ id }) => !accepts.includes(id));
+}
+
+/** With settings from before 0.5, a secret there is refused whatever `guard` says. @throws `secret-found` */
+function guardTerms(
+  request: SubmitRequest,
+  settings: GuardSettings,
+  onWarning: GuardOptions["onWarning"],
+): void {
+  const mode = settings.requires05 ? settings.guard : "refuse";
+  if (mode === "off") return;
+  for (const { id, problem, remedy } of secretTerms(request, settings)) {
+    if (mode === "refuse") {
+      // The hint cannot spell out the command, which holds the value.
+      throw new AgentqError(
+        "secret-found",
+        `nothing was pushed, because ${problem}, which the ticket would publish`,
+        {
+          hint:
+            `${remedy}\nOnly if everyone who can read the origin may see it, add --accept ${id}`,
+        },
+      );
+    }
+    onWarning(`${problem}, which the ticket publishes. Rotate any real credential.`);
   }
 }
 

@@ -4,11 +4,12 @@ import { newCommits } from "../../git/history/enumerate.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import type { SecretSettings } from "../checks/branch-config.ts";
+import { branchConfigAt } from "../checks/branch-config.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
-import { secretSettingsAt } from "../checks/secret-settings.ts";
-import { type Finding, findingsIn } from "../secrets/findings.ts";
-import { secretVariables } from "../secrets/variables.ts";
+import { type GuardSettings, secretSettingsAt } from "../checks/secret-settings.ts";
+import { type Finding, findingsIn, type Search } from "../secrets/findings.ts";
+import { guardedVariables } from "../secrets/placeholders.ts";
+import { isSince05 } from "../secrets/suspects.ts";
 import { leadsTo } from "../storage/same-origin.ts";
 import { trackedTip } from "../storage/tracked-tip.ts";
 import { createWorkingObjects } from "../storage/working-objects.ts";
@@ -29,63 +30,126 @@ export interface Destination {
 }
 
 export interface Examined {
-  readonly settings: SecretSettings;
+  readonly settings: GuardSettings;
   /** The unlanded commits, parents first. */
   readonly commits: readonly Oid[];
   readonly findings: readonly Finding[];
+  /** The paths of the files that are too large to be examined. */
+  readonly unexamined: readonly string[];
+}
+
+export interface ExamineOptions {
+  /** A file that the origin has rejected for its size is a finding under any `guard`. */
+  readonly wasRejected?: (path: string) => boolean;
+  /** Whether the caller has findings of its own, for which it needs the current settings. */
+  readonly hasFindings?: (settings: GuardSettings) => boolean;
 }
 
 /**
- * The clone's tracking branch usually shows what has landed, which saves a request. The origin's tip is fetched only
- * if there is no such branch, or to confirm findings.
+ * First examines the commits with what the clone knows, which takes no request. The clone may be behind, so only the
+ * origin's tip can say what becomes of a finding.
  */
 export async function examineUnlanded(
   clone: Repository,
   candidate: Oid,
   destination: Destination,
+  { wasRejected, hasFindings }: ExamineOptions = {},
 ): Promise<Examined> {
   const { origin, tip, signal } = destination;
-  if (tip !== null && clone.objects.has(tip)) return await examine(clone.objects, [tip]);
-  const tracked = trackedTips(clone, destination);
-  if (origin === null && tracked.length === 0) return await examine(clone.objects, [candidate]);
-  if (origin === null || tip === null) return await examine(clone.objects, tracked);
-  if (tracked.length > 0 || clone.shallow.size > 0) {
-    const quick = await examine(clone.objects, tracked);
-    // Fetching into a shallow clone could bring the whole history.
-    if (quick.findings.length === 0 || clone.shallow.size > 0) return quick;
+  const hasTip = tip !== null && clone.objects.has(tip);
+  const known = hasTip ? [tip] : trackedTips(clone, destination);
+  const local = secretSettingsAt(clone.objects, [candidate, ...known.slice(0, 1)]);
+  if (origin === null && known.length === 0) return await judge(clone.objects, [candidate], local);
+  if (origin === null || tip === null || hasTip && !clone.objects.isPartial) {
+    return await judge(clone.objects, known, local);
   }
+  if (known.length > 0 || clone.shallow.size > 0) {
+    const quick = await examine(clone.objects, known, local);
+    if (quick.findings.length === 0 && !hasFindings?.(local)) return quick;
+  }
+  const settings = await fetchSettings(clone, origin, [candidate, tip], signal);
+  // Fetching into a shallow clone could bring the whole history.
+  if (clone.shallow.size > 0) return await judge(clone.objects, known, settings);
   const objects = createWorkingObjects(origin, clone.objects);
-  await objects.ensure([tip], signal).catch((error) => {
-    // The clone may be read-only, and a shallow origin's history may end before the clone's begins.
-    if (!isAgentqError(error, "object-missing", "io-error")) throw error;
-  });
-  return await examine(objects, objects.has(tip) ? [tip] : tracked);
+  return await judge(objects, objects.has(tip) ? [tip] : known, settings);
 
-  async function examine(objects: ObjectReader, published: readonly Oid[]): Promise<Examined> {
-    const settings = secretSettingsAt(objects, [candidate, ...published.slice(0, 1)]);
-    if (settings.guard === "off") return { settings, commits: [], findings: [] };
+  /** Like `examine`, but keeps only the findings that count under the settings. */
+  async function judge(
+    objects: ObjectReader,
+    published: readonly Oid[],
+    settings: GuardSettings,
+  ): Promise<Examined> {
+    const isOn = settings.guard !== "off";
+    if (!isOn && !wasRejected) return { settings, commits: [], findings: [], unexamined: [] };
+    const examined = await examine(objects, published, settings);
+    const counts = ({ category, path }: Finding): boolean =>
+      category === "size" && wasRejected?.(path!) ||
+      isOn && (settings.requires05 || !isSince05(category));
+    return { ...examined, findings: examined.findings.filter(counts) };
+  }
+
+  async function examine(
+    objects: ObjectReader,
+    published: readonly Oid[],
+    settings: GuardSettings,
+  ): Promise<Examined> {
     const commitsAfter = (landed: readonly Oid[]) =>
       newCommits(objects, [candidate], [...published, ...clone.shallow, ...landed]).commits
         .map(({ oid }) => oid);
     const commits = commitsAfter([]);
-    await destination.assertNotPurged?.(commits);
-    const variables = secretVariables(process.env, settings.variables);
-    const search = { objects, published, variables, isAllowed: pathMatcher(settings.allow) };
+    if (settings.guard !== "off") await destination.assertNotPurged?.(commits);
     const findings: Finding[] = [];
+    const skipped: { path: string; commit: Oid }[] = [];
+    const search: Search = {
+      objects,
+      published,
+      variables: guardedVariables(process.env, settings.variables),
+      isAllowed: pathMatcher(settings.allow),
+      wasRejected,
+      onUnexamined: (path, commit) => skipped.push({ path, commit }),
+    };
     const pause = pacer(signal);
     for (const commit of commits) {
       for (const finding of findingsIn(commit, search)) findings.push(finding);
       await pause();
     }
     const landed = findings.length > 0 && await destination.landedAmong?.(commits) || [];
-    if (landed.length === 0) return { settings, commits, findings };
-    const unlanded = new Set(commitsAfter(landed));
+    const unlanded = new Set(landed.length === 0 ? commits : commitsAfter(landed));
+    const isUnlanded = ({ commit }: { commit: Oid }): boolean => unlanded.has(commit);
     return {
       settings,
       commits: [...unlanded],
-      findings: findings.filter(({ commit }) => unlanded.has(commit)),
+      findings: findings.filter(isUnlanded),
+      unexamined: [...new Set(skipped.filter(isUnlanded).map(({ path }) => path))],
     };
   }
+}
+
+/** The combined settings of both commits. This fetches the tip into a clone that is not shallow. */
+async function fetchSettings(
+  clone: Repository,
+  origin: Origin,
+  commits: readonly [candidate: Oid, tip: Oid],
+  signal: AbortSignal | undefined,
+): Promise<GuardSettings> {
+  if (origin.objects()) {
+    return secretSettingsAt(createWorkingObjects(origin, clone.objects), commits);
+  }
+  function read(objects: ObjectReader): GuardSettings {
+    // Unlike secretSettingsAt, this reports missing objects, so that they are fetched.
+    for (const commit of commits.toReversed()) branchConfigAt(objects, commit);
+    return secretSettingsAt(objects, commits);
+  }
+  const { readingTip } = await import("../workspace/read-tip.ts");
+  const fetched = await readingTip(origin, commits[1], { clone, ...(signal && { signal }) }, read)
+    .catch(async (error) => {
+      // The clone may be read-only, and a shallow origin's history may end before the clone's begins.
+      if (!isAgentqError(error, "object-missing", "io-error")) throw error;
+      const { peek } = await import("../../git/history/shallow-fetch.ts");
+      return await peek(origin, clone, read, signal);
+    })
+    .catch((error) => isAgentqError(error, "pins-invalid") ? null : Promise.reject(error));
+  return fetched ?? secretSettingsAt(clone.objects, commits);
 }
 
 /** Where the clone last saw the branch. If it has not seen it, as with a new branch, the origin's other branches. */

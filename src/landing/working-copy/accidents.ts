@@ -1,60 +1,129 @@
-/** Recognises new files that are rarely meant to be published. */
+/**
+ * Applies the list of secrets/suspects.ts to the working copy, and decides what stays out of a commit. The first line
+ * that applies wins:
+ *
+ *   named or accepted                          is committed
+ *   staged                                     is committed, and the guard decides (*)
+ *   left out or scrubbed before                stays out
+ *   the caller is not cautious                 is committed
+ *   large, or a flood                          is committed, and the guard decides
+ *   may be work, or the guard is off           is committed, and the guard decides (*)
+ *   anything else                              stays out
+ *
+ * (*) With settings from before 0.5, only if the guard would refuse it. Otherwise an upgrade would publish credentials.
+ */
 import { Buffer } from "node:buffer";
-import { posix } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { parseConfig } from "../../git/config/config-file.ts";
 import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { isGitlinkMode } from "../../git/objects/tree.ts";
+import { listPaths } from "../../git/paths/path-quote.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { ObjectReader } from "../../git/types.ts";
 import { isDenied } from "../../git/worktree/unreadable.ts";
-import { openWorkTree, parentOf, type WorkTree } from "../../git/worktree/work-tree.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
-import {
-  credentialKind,
-  isKeyFile,
-  KEY_FILE_BYTES,
-  PRIVATE_KEY,
-} from "../secrets/suspect-paths.ts";
+import { openWorkTree, parentOf } from "../../git/worktree/work-tree.ts";
+import { groupBy } from "../../platform/group-by.ts";
+import { pathMatcher } from "../checks/path-patterns.ts";
+import { secretSettingsIn } from "../checks/secret-settings.ts";
+import { decodeText, readText } from "../secrets/findings.ts";
+import { KEY_FILE_BYTES } from "../secrets/suspect-paths.ts";
+import { type Change, isSince05, type Suspect, suspectsIn } from "../secrets/suspects.ts";
+import { readLeftOut } from "./left-out.ts";
+import { selector } from "./named-paths.ts";
 
-/** Returns a function that says why a new path looks like an accident, or returns null if it does not. */
-export function accidentDetector(workTree: string): (leaf: TreeLeaf) => string | null {
-  const files = openWorkTree(workTree);
-  const buffer = Buffer.allocUnsafe(KEY_FILE_BYTES);
-  let submodules: readonly string[] | undefined;
+export interface AccidentOptions {
+  /** The paths that the user named. */
+  readonly named?: readonly string[];
+  /** The ids of findings that the user accepted. */
+  readonly accepts?: readonly string[] | undefined;
+  /** Leave out likely accidents. */
+  readonly cautious?: boolean | undefined;
+  /** The changes are about to be removed from the work tree, so no guard will ask about them. */
+  readonly discards?: boolean;
+}
 
-  function isPrivateKey(path: string): boolean {
-    try {
-      return isKeyFile(path, buffer.toString("latin1", 0, files.readAt(path, buffer, 0)));
-    } catch (error) {
-      if (isDenied(error)) return false;
-      throw error;
-    }
+type Entries = Readonly<Record<"added" | "deleted" | "committed" | "staged", readonly TreeLeaf[]>>;
+
+export function findAccidents(
+  { objects, gitDir }: Repository,
+  workTree: string,
+  { added, deleted, committed, staged }: Entries,
+  { named = [], accepts = [], cautious = false, discards = false }: AccidentOptions,
+): { leftOut: string[]; warnings: string[] } {
+  if (added.length === 0) return { leftOut: [], warnings: [] };
+  const { guard, allow, requires05 } = secretSettingsIn(workTree);
+  const earlier = readLeftOut(gitDir);
+  const isStaged = holder(staged);
+  const suspects = suspectsIn({
+    ...contentsOf(objects, workTree),
+    added,
+    deleted: () => deleted,
+    hadFolder: holder(committed),
+    isAllowed: pathMatcher(allow),
+    wasRejected: (path) => earlier.has(path),
+  });
+
+  function staysOut({ id, category, mayBeWork }: Suspect, path: string): boolean {
+    if (accepts.includes(id) || named.some(selector([path]))) return false;
+    const guardDecides = !discards && (requires05 || guard === "refuse" && !isSince05(category));
+    if (guardDecides && isStaged(path)) return false;
+    if (earlier.has(path)) return true;
+    if (!cautious || category === "size") return false;
+    return !(guardDecides && (mayBeWork || guard === "off"));
   }
 
-  return ({ path, mode }) => {
-    if (isGitlinkMode(mode)) {
-      submodules ??= listedSubmodules(files);
-      return submodules.includes(path) ? null : "a git repository that .gitmodules does not list";
+  const decided = suspects.map((suspect) => ({
+    ...suspect,
+    out: suspect.paths.filter((path) => staysOut(suspect, path)),
+  }));
+  const warnings: string[] = [];
+  for (const [kind, group] of groupBy(decided, ({ kind }) => kind)) {
+    const left = group.filter(({ out }) => out.length > 0).map(({ path }) => path);
+    const included = group.filter(({ out }) => out.length === 0).map(({ path }) => path);
+    if (left.length > 0) {
+      warnings.push(`left out ${listPaths(left)} (${kind}). List it in .gitignore.`);
     }
-    const stat = files.glance(path);
-    if (stat?.isSymbolicLink()) {
-      const target = files.readLink(path).toString("latin1");
-      const leaves = posix.isAbsolute(target) ||
-        posix.join(parentOf(path), target).split("/")[0] === "..";
-      return leaves ? "a link that leads out of the repository" : null;
+    if (included.length === 0 || group[0]!.category === "size" && !requires05) continue;
+    warnings.push(
+      `the changes include ${listPaths(included)} (${kind}). Check that it belongs on the branch.`,
+    );
+  }
+  return { leftOut: decided.flatMap(({ out }) => out), warnings };
+}
+
+/** Returns a function that says whether `leaves` have a file or folder. Most commits never call it. */
+function holder(leaves: readonly TreeLeaf[]): (path: string) => boolean {
+  let paths: Set<string> | undefined;
+  return (wanted) => {
+    if (paths === undefined) {
+      paths = new Set([""]);
+      for (const { path } of leaves) {
+        for (let up = path; !paths.has(up); up = parentOf(up)) paths.add(up);
+      }
     }
-    return credentialKind(path) ?? (stat?.isFile() && isPrivateKey(path) ? PRIVATE_KEY : null);
+    return paths.has(wanted);
   };
 }
 
-/** An unreadable or invalid `.gitmodules` lists nothing. */
-function listedSubmodules(files: WorkTree): string[] {
-  if (!files.glance(".gitmodules")?.isFile()) return [];
-  try {
-    return parseConfig(new TextDecoder().decode(files.readFile(".gitmodules")), ".gitmodules")
-      .filter(({ key }) => /^submodule\..+\.path$/.test(key))
-      .map(({ value }) => byteString(value ?? ""));
-  } catch (error) {
-    if (isAgentqError(error)) return [];
-    throw error;
+/** New files are read from the work tree, because `diff` stores no blobs. */
+function contentsOf(
+  objects: ObjectReader,
+  workTree: string,
+): Pick<Change, "startOf" | "textOfDeleted" | "sizeOf" | "gitmodules"> {
+  const files = openWorkTree(workTree);
+  const buffer = Buffer.allocUnsafe(KEY_FILE_BYTES);
+  function textAt(path: string, read: () => Uint8Array): string {
+    try {
+      const stat = files.glance(path);
+      if (stat?.isSymbolicLink()) return files.readLink(path).toString("latin1");
+      return stat?.isFile() ? decodeText(read())?.text ?? "" : "";
+    } catch (error) {
+      if (isDenied(error)) return "";
+      throw error;
+    }
   }
+  return {
+    startOf: ({ path }) => textAt(path, () => buffer.subarray(0, files.readAt(path, buffer, 0))),
+    gitmodules: () => textAt(".gitmodules", () => files.readFile(".gitmodules")),
+    textOfDeleted: ({ oid }) => readText(objects, oid)?.text ?? "",
+    sizeOf: ({ path, oid }) =>
+      objects.has(oid) ? objects.stat(oid).size : Number(files.glance(path)?.size ?? 0),
+  };
 }

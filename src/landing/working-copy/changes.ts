@@ -4,8 +4,7 @@
  *
  *   a path that cannot be read               keeps its committed version
  *   a submodule that a merge left behind     keeps its committed version, unless it is named
- *   a likely accident (see accidents.ts)     gets a warning, and is left out if the caller is cautious
- *   an accident that was left out before     stays out, unless it is named
+ *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
 import { isAgentqError } from "../../errors.ts";
 import { newEntry } from "../../git/checkout/checkout-plan.ts";
@@ -15,29 +14,20 @@ import { compareEntries } from "../../git/index/index-format.ts";
 import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
 import { changedLeaves } from "../../git/index/write-tree.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
-import { listPaths, quotePath, shellPath } from "../../git/paths/path-quote.ts";
+import { quotePath, shellPath } from "../../git/paths/path-quote.ts";
 import { readReflog } from "../../git/refs/reflog.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { type Staged, type StageOptions, stageWorkTree } from "../../git/worktree/stage.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
-import { secretSettingsIn } from "../checks/secret-settings.ts";
-import { DEPENDENCIES, dependencyFolders } from "../secrets/suspect-paths.ts";
-import { accidentDetector } from "./accidents.ts";
-import { readLeftOut } from "./left-out.ts";
+import { type AccidentOptions, findAccidents } from "./accidents.ts";
 import { selector } from "./named-paths.ts";
 import type { WorkingCopy } from "./state.ts";
 
-export interface ChangeOptions extends Pick<StageOptions, "selects" | "onBlob"> {
+export interface ChangeOptions extends AccidentOptions, Pick<StageOptions, "selects" | "onBlob"> {
   readonly index: IndexFile;
   /** The files of HEAD. */
   readonly committed: readonly TreeLeaf[];
-  /** The paths that the user named. */
-  readonly named?: readonly string[];
-  /** Leave out likely accidents. */
-  readonly cautious?: boolean | undefined;
 }
 
 /** How many earlier positions of HEAD are searched for a submodule's commit. */
@@ -47,9 +37,10 @@ const MAX_REFLOG_ENTRIES = 500;
 export function collectChanges(
   repository: Repository,
   { workTree, merging }: WorkingCopy,
-  { index, committed, named = [], cautious = false, selects, onBlob }: ChangeOptions,
+  options: ChangeOptions,
 ): Staged & { readonly leftOut: readonly string[] } {
   const { objects } = repository;
+  const { index, committed, named = [], selects, onBlob } = options;
   const warnings: string[] = [];
   const trees = treePaths(objects);
   function holds(commit: Oid | null, { path, oid }: TreeLeaf): boolean {
@@ -89,50 +80,19 @@ export function collectChanges(
   warnings.push(...staged.warnings);
 
   const changes = changedLeaves(committed, staged.entries);
-  const deleted = new Set(changes.flatMap(({ before, after }) => after ? [] : before!.oid));
-  const detect = accidentDetector(workTree);
-  const folderOf = dependencyFolders(changes.flatMap(({ path, before }) => before ? [] : path));
-  // A dependency folder that the project tracks, or that it moves, is there on purpose.
-  const intended = new Set<string>();
-  for (const [folder, files] of groupBy(changes, ({ path }) => folderOf(path))) {
-    if (folder === null) continue;
-    const isMoved = files.every(({ after }) => after && deleted.has(after.oid));
-    if (isMoved || committed.some(({ path }) => path.startsWith(`${folder}/`))) {
-      intended.add(folder);
-    }
-  }
-  const suspects = changes.flatMap(({ path, before, after }) => {
+  const deleted = changes.flatMap(({ before, after }) => after ? [] : before!);
+  const added = changes.flatMap(({ path, before, after }) => {
     if (after === null || selects?.(path) === false) return [];
     const hasSameType = before !== null && (before.mode ^ after.mode) >> 12 === 0;
-    const folder = folderOf(path);
-    const isDependency = folder !== null && !intended.has(folder);
-    // Leaving out a moved file would delete it.
-    if (hasSameType || deleted.has(after.oid) && !isDependency) return [];
-    const kind = isDependency ? DEPENDENCIES : detect(after);
-    if (kind === null || merging.some((commit) => holds(commit, after))) return [];
-    return { path: isDependency ? folder : path, kind, isFolder: isDependency };
+    const isMerged = merging.some((commit) => holds(commit, after));
+    return hasSameType || isMerged ? [] : after;
   });
-  if (suspects.length === 0) return { entries: staged.entries, warnings, leftOut: [] };
-
-  const isAllowed = pathMatcher(secretSettingsIn(workTree).allow);
-  const accidents = suspects.filter(({ path, isFolder }) => !isAllowed(path, isFolder));
-  const earlier = readLeftOut(repository.gitDir);
-  const staysOut = (path: string): boolean =>
-    (cautious || earlier.has(path)) && !named.some(selector([path]));
-  const leftOut = [...new Set(accidents.map(({ path }) => path))].filter(staysOut);
-  const isLeftOut = selector(leftOut);
-  for (const [kind, group] of groupBy(accidents, ({ kind }) => kind)) {
-    const paths = [...new Set(group.map(({ path }) => path))];
-    const [out, included] = [paths.filter(isLeftOut), paths.filter((path) => !isLeftOut(path))];
-    if (out.length > 0) {
-      warnings.push(`left out ${listPaths(out)} (${kind}). List it in .gitignore.`);
-    }
-    if (included.length === 0) continue;
-    warnings.push(
-      `the changes include ${listPaths(included)} (${kind}). Check that it belongs on the branch.`,
-    );
-  }
+  const indexed = changedLeaves(committed, index.entries).flatMap(({ after }) => after ?? []);
+  const lists = { added, deleted, committed, staged: indexed };
+  const { leftOut, warnings: more } = findAccidents(repository, workTree, lists, options);
+  warnings.push(...more);
   if (leftOut.length === 0) return { entries: staged.entries, warnings, leftOut };
+  const isLeftOut = selector(leftOut);
   const entries = [
     ...staged.entries.filter(({ path }) => !isLeftOut(path)),
     ...committed.filter(({ path }) => isLeftOut(path)).map((leaf) => newEntry(leaf, UNKNOWN_STAT)),

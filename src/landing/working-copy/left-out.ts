@@ -1,6 +1,6 @@
 /**
- * Remembers the paths that `submit -m` left out or `scrub` took out. Many hints say "run agentq commit", and that must
- * not add them.
+ * Remembers the paths that `submit -m` left out, that `scrub` took out, or that the origin rejected for their size.
+ * Many hints say "run agentq commit", and that must not add them.
  */
 import fs from "node:fs";
 import { join } from "node:path";

@@ -22,7 +22,7 @@ import { documentOfFinding } from "../secrets/findings.ts";
 import { rewriteWithout } from "../secrets/rewrite.ts";
 import { type Destination, examineUnlanded } from "../submit/unlanded-secrets.ts";
 import { signIfConfigured } from "./identity.ts";
-import { noteLeftOut } from "./left-out.ts";
+import { noteLeftOut, readLeftOut } from "./left-out.ts";
 import type { ScrubDocument } from "../secrets/schemas.ts";
 import { openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
 
@@ -42,7 +42,10 @@ export async function scrub(
   const head = repository.head().oid;
   const movesHead = head !== null && isAncestor(objects, commit, head);
   const warnings = movesHead && repository.workTree !== null ? assertIdle(repository) : [];
-  const examined = await examineUnlanded(repository, movesHead ? head : commit, destination);
+  const rejected = readLeftOut(repository.gitDir);
+  const examined = await examineUnlanded(repository, movesHead ? head : commit, destination, {
+    wasRejected: (path) => rejected.has(path),
+  });
   const findings = examined.findings.filter(({ id }) => !accepts.includes(id));
   const rewritten = await rewriteWithout(
     objects,
@@ -51,7 +54,7 @@ export async function scrub(
     (oid) => signIfConfigured(repository, oid, destination.signal),
   );
   destination.signal?.throwIfAborted();
-  const removed = findings.flatMap(({ path, value }) => value === null ? path! : []);
+  const removed = findings.flatMap(({ paths }) => paths);
   const newHead = movesHead ? rewritten.get(head) : undefined;
   const changes = newHead === undefined ? [] : moveHead(repository, head!, newHead, removed);
   return {

@@ -187,3 +187,27 @@ scenario(
       ]);
     }),
 );
+
+scenario(
+  "stray files stop a submit, and the work lands whole without them",
+  () =>
+    withOpenOrigin(async (team, originDir) => {
+      const [ada] = team.agents;
+      const before = git(originDir, "rev-parse", "main");
+      const test = ada.addTest("login");
+      write(ada.dir, "locales/en/credentials.json", '{"heading": "Welcome back"}');
+      write(ada.dir, ".pnpm-store/v3/files/1", "1");
+      write(ada.dir, "dump.db", "\0".repeat(17 << 20));
+      for (let i = 0; i <= 1000; i++) write(ada.dir, `traces/${i}`, `${i}`);
+      const { status, stderr } = await run(ada, ["submit", "-m", "Add the login page"]);
+      assert.equal(status, 1, stderr);
+      assert.match(stderr, /too large to examine for secrets: dump.db/);
+      assert.match(stderr, /dump.db: a large file of 17.0 MiB .*\n *traces: 1001 new files/);
+      await follow(ada, `${/run: (.*)/.exec(stderr)[1]} && agentq submit -m "Add the login page"`);
+      assert.equal(
+        git(originDir, "diff", "--name-only", before, "main"),
+        `locales/en/credentials.json\n${test}`,
+      );
+      await team.testFreshClone();
+    }),
+);
