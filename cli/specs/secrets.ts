@@ -4,7 +4,7 @@ import type { CommandSpec } from "../args/spec.ts";
 export const SECRET_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["scrub"],
-    summary: "Take credentials and dependency folders out of your unlanded commits",
+    summary: "Take credentials and stray files out of your unlanded commits",
     details:
       "Removes such files and folders from the commits, and replaces a token within a file or a\n" +
       "commit message with REDACTED. The files in your working copy stay as they are.",

@@ -43,6 +43,8 @@ export interface CommitOptions extends HookOptions {
   readonly noVerify?: boolean | undefined;
   /** For a commit that is published at once: leave out likely accidents, and refuse conflicts that nobody has touched. */
   readonly cautious?: boolean | undefined;
+  /** The ids of findings that are committed although they look like accidents. */
+  readonly accepts?: readonly string[] | undefined;
   /** During a merge, read only these paths (byte strings) from the work tree. They must include every conflict. */
   readonly resolved?: ((path: string) => boolean) | undefined;
   /** Receives the warnings if there is nothing to commit, and so no document. */
@@ -99,6 +101,7 @@ export async function commit(
         committed: base.leaves,
         named,
         cautious,
+        accepts: options.accepts,
         selects: selects ?? options.resolved,
       });
       staged = result.entries;

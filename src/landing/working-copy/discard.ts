@@ -40,7 +40,7 @@ export async function discardWork(
     const index = readIndex(join(gitDir, "index"), objects);
     const base = expandTree(objects, headTree(repository), { known: index });
     const target = expandTree(objects, parseCommit(objects.read(tip).data, tip).tree);
-    const options = { index, committed: base.leaves, cautious: true };
+    const options = { index, committed: base.leaves, cautious: true, discards: true };
     const { entries, warnings } = objects.batch(() => collectChanges(repository, copy, options));
     const work = objects.batch(() => {
       const tree = writeTree(objects, entries, base).oid!;

@@ -56,6 +56,9 @@ export async function deliver(
     if (options.offline && !context.signal.aborted && (isBlocked || isConnectionLost(error))) {
       return { failure: error as AgentqError };
     }
+    if (!isBlocked && isAgentqError(error, "push-refused", "push-too-large")) {
+      throw await (await import("./oversized.ts")).withScrubHint(context, session, request, error);
+    }
     if (!isBlocked && !isAgentqError(error, "io-error")) throw error;
     throw await withOutboxHint(context, request, error);
   }

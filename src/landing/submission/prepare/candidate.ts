@@ -86,7 +86,12 @@ export async function prepareRequest(
       hint: "-m commits the working copy and submits that commit. Leave out one of the two.",
     });
   }
-  const made = await commitChanges(context, { message, noVerify, drops: options.drop }, warn);
+  const made = await commitChanges(context, {
+    message,
+    noVerify,
+    drops: options.drop,
+    accepts: options.accept,
+  }, warn);
   const request = { ...resolveCandidate(repository, made?.commit ?? "HEAD", command), ...terms };
   const subject = shorten(message.trim().split("\n", 1)[0]!.trimEnd());
   if (made !== null) {
@@ -108,7 +113,12 @@ export async function prepareRequest(
 /** Commits the working copy for publication. Returns null if it has no changes. */
 async function commitChanges(
   context: Context,
-  options: { message: string; noVerify: boolean; drops: readonly string[] },
+  options: {
+    message: string;
+    noVerify: boolean;
+    drops: readonly string[];
+    accepts: readonly string[];
+  },
   warn: (text: string) => void,
 ): Promise<CommitDocument | null> {
   const { signal, progress } = context;
