@@ -41,17 +41,17 @@ export interface QueueMetrics {
 }
 
 const GAUGES = {
-  pending: "Messages available for dequeue.",
-  processing: "Messages dequeued but not yet acknowledged.",
-  unacked: "Pending and processing messages of one snapshot.",
+  pending: "Jobs that no worker holds, including delayed jobs and retries.",
+  processing: "Jobs that a worker has taken and not yet settled.",
+  unacked: "The sum of the pending and processing gauges.",
 };
 const COUNTERS: Record<keyof WorkerMetrics, [name: string, help: string]> = {
-  processed: ["processed_total", "Messages that workers handled and acknowledged."],
-  requeue_count: ["requeue_total", "Messages that workers put back to be tried again."],
-  error_count: ["error_total", "Handler failures and failed backend calls of workers."],
-  failed_count: ["failed_total", "Messages that workers moved to the dead letters."],
-  recovered_count: ["recovered_total", "Deliveries that workers recovered from other owners."],
-  stale_count: ["stale_total", "Deliveries that workers lost before they settled them."],
+  processed: ["processed_total", "Jobs that succeeded and left the queue."],
+  requeue_count: ["requeue_total", "Failed attempts after which the job got another try."],
+  error_count: ["error_total", "Errors that workers met, in a job or in the backend."],
+  failed_count: ["failed_total", "Jobs that became dead letters."],
+  recovered_count: ["recovered_total", "Jobs that were taken back from another worker."],
+  stale_count: ["stale_total", "Jobs whose lease a worker lost before it could settle them."],
 };
 
 /** The Prometheus text format, version 0.0.4. */

@@ -204,6 +204,27 @@ describe("attributes()", () => {
     );
   });
 
+  test("agrees with git check-attr on generated macros", { timeout: 600_000 }, () => {
+    const word = fc.constantFrom(
+      ...["m", "n", "binary", "text"].flatMap((
+        name,
+      ) => [name, name, `-${name}`, `!${name}`, `${name}=1`]),
+    );
+    const line = fc.tuple(
+      fc.constantFrom("[attr]m", "[attr]n", "*", "x", "y"),
+      fc.array(word, { maxLength: 3 }),
+    );
+    const file = fc.array(line, { maxLength: 6 }).map((lines) =>
+      lines.map((one) => one.flat().join(" ")).join("\n")
+    );
+    const files = fc.record({
+      ".gitattributes": file,
+      "a/.gitattributes": file,
+      ".git/info/attributes": file,
+    });
+    fc.assert(fc.property(files, (all) => agree(all, ["x", "y", "a/x", "a/z"])), { numRuns: 40 });
+  });
+
   test("does not backtrack exponentially on a pathological pattern", () => {
     const lookup = attributeLookup({
       files: (directory) =>

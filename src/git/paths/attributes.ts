@@ -64,13 +64,13 @@ interface Frame {
 /** Creates a lookup. A subdirectory's file is read and parsed when a path first needs it. */
 export function attributeLookup(options: AttributeLookupOptions): AttributeLookup {
   const ignoreCase = options.ignoreCase ?? false;
-  const parse = (content: Uint8Array | null | undefined, macros: boolean): ParsedFile =>
-    parseAttributes(content ?? null, macros, ignoreCase);
-  const info = parse(options.info, true);
-  const root = parse(options.files(""), true);
-  const global = parse(options.global, true);
-  const system = parse(options.system, true);
-  const builtIn = parse(Buffer.from(BUILT_IN, "latin1"), true);
+  const parse = (content: Uint8Array | null | undefined): ParsedFile =>
+    parseAttributes(content ?? null, ignoreCase);
+  const info = parse(options.info);
+  const root = parse(options.files(""));
+  const global = parse(options.global);
+  const system = parse(options.system);
+  const builtIn = parse(Buffer.from(BUILT_IN, "latin1"));
   // Go from lowest to highest precedence, so that the highest definition of a macro wins.
   const macros = new Map<string, readonly Assignment[]>();
   for (const file of [builtIn, system, global, root, info]) {
@@ -87,7 +87,7 @@ export function attributeLookup(options: AttributeLookupOptions): AttributeLooku
     const known = directories.get(directory);
     if (known !== undefined) return known;
     const parent = framesOf(directory.slice(0, Math.max(directory.lastIndexOf("/"), 0)));
-    const { rules } = parse(options.files(directory), false);
+    const { rules } = parse(options.files(directory));
     const frames = rules.length > 0 ? [{ rules, strip: directory.length + 1 }, ...parent] : parent;
     directories.set(directory, frames);
     return frames;
@@ -98,68 +98,56 @@ export function attributeLookup(options: AttributeLookupOptions): AttributeLooku
       const slash = path.lastIndexOf("/");
       const frames = framesOf(slash < 0 ? "" : path.slice(0, slash));
       if (frames.length === 0 && above.length === 0) return NOTHING;
-      const decided = new Map<string, AttributeValue | null>();
-      for (const frame of above) applyFrame(frame, path, decided, macros);
-      for (const frame of frames) applyFrame(frame, path, decided, macros);
-      if (decided.size === 0) return NOTHING;
-      for (const [name, value] of decided) if (value === null) decided.delete(name);
-      return decided as Map<string, AttributeValue>;
+      const stack = [...above, ...frames].reverse().flatMap((frame) => assignmentsFor(path, frame));
+      return stack.length === 0 ? NOTHING : resolve(stack, macros);
     },
   };
 }
 
-function applyFrame(
-  frame: Frame,
-  path: string,
-  decided: Map<string, AttributeValue | null>,
-  macros: ReadonlyMap<string, readonly Assignment[]>,
-): void {
-  const relative = frame.strip === 0 ? path : path.slice(frame.strip);
-  for (let i = frame.rules.length - 1; i >= 0; i--) {
-    const rule = frame.rules[i]!;
-    if (rule.pattern.matches(relative, false)) assign(rule.assignments, decided, macros);
-  }
+/** What one file assigns to a path, in the order in which it is written. */
+function assignmentsFor(path: string, { rules, strip }: Frame): Assignment[] {
+  const relative = path.slice(strip);
+  return rules.filter(({ pattern }) => pattern.matches(relative, false)).flatMap((rule) =>
+    rule.assignments
+  );
 }
 
-/** Later assignments override earlier ones. Setting a macro also applies the macro's assignments. */
-function assign(
-  assignments: readonly Assignment[],
-  decided: Map<string, AttributeValue | null>,
-  macros: ReadonlyMap<string, readonly Assignment[]>,
-): void {
-  for (let i = assignments.length - 1; i >= 0; i--) {
-    const { name, value } = assignments[i]!;
-    if (decided.has(name)) continue;
-    decided.set(name, value);
-    const macro = value === true ? macros.get(name) : undefined;
-    if (macro !== undefined) assign(macro, decided, macros);
+/**
+ * Empties a stack of assignments, whose top has the highest precedence. Only the topmost one of each name counts.
+ * If that sets a macro, the macro's definition takes its place on the stack.
+ */
+function resolve(stack: Assignment[], macros: ParsedFile["macros"]): Attributes {
+  const attributes = new Map<string, AttributeValue>();
+  const seen = new Set<string>();
+  while (stack.length > 0) {
+    const { name, value } = stack.pop()!;
+    if (seen.has(name)) continue;
+    seen.add(name);
+    if (value !== null) attributes.set(name, value);
+    if (value === true) stack.push(...macros.get(name) ?? []);
   }
+  return attributes;
 }
 
-function parseAttributes(
-  content: Uint8Array | null,
-  macrosAllowed: boolean,
-  ignoreCase: boolean,
-): ParsedFile {
+/** The lines of a file as byte strings, without indentation, comments and what is over the limits. */
+function statementsOf(content: Uint8Array | null): string[] {
+  if (content === null || content.length >= MAX_FILE) return [];
+  return Buffer.from(content).toString("latin1").replace(/^\xef\xbb\xbf/, "").split("\n")
+    .filter((line) => line.length < MAX_LINE)
+    .map((line) => line.replace(/^[ \t\r]+/, ""))
+    .filter((line) => /^[^#]/.test(line));
+}
+
+function parseAttributes(content: Uint8Array | null, ignoreCase: boolean): ParsedFile {
   const rules: Rule[] = [];
   const macros = new Map<string, readonly Assignment[]>();
-  if (content === null || content.length > MAX_FILE) return { rules, macros };
-  const text = Buffer.from(content.buffer, content.byteOffset, content.length).toString("latin1");
-  for (const raw of text.replace(/^\xef\xbb\xbf/, "").split("\n")) {
-    if (raw.length >= MAX_LINE) continue;
-    const line = raw.replace(/^[ \t\r]+/, "");
-    if (line === "" || line.startsWith("#")) continue;
-    const { name, rest } = splitName(line);
+  for (const { name, rest } of statementsOf(content).map(splitName)) {
     const assignments = parseAssignments(rest);
-    if (assignments === null) continue;
-    if (name.length > 6 && name.startsWith("[attr]")) {
-      const macro = name.slice(6);
-      if (macrosAllowed && isAttributeName(macro)) macros.set(macro, assignments);
-      continue;
-    }
-    const pattern = parsePathPattern(name, ignoreCase);
-    // Negative patterns are not allowed in attribute files. Git warns and ignores them.
-    if (!pattern.negative && assignments.length > 0) rules.push({ pattern, assignments });
+    // Negative patterns are forbidden.
+    if (assignments === null || name.startsWith("!")) continue;
+    const macro = /^\[attr\](.+)/s.exec(name)?.[1];
+    if (macro !== undefined) macros.set(macro, assignments);
+    else rules.push({ pattern: parsePathPattern(name, ignoreCase), assignments });
   }
   return { rules, macros };
 }

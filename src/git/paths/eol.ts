@@ -51,27 +51,26 @@ export function conversionFor(attributes: Attributes, settings: EolSettings): Co
   };
 }
 
-function lineEndsFor(attributes: Attributes, settings: EolSettings): LineEnds {
-  const native = settings.autocrlf === true
-    ? "crlf"
-    : settings.autocrlf === "input"
-    ? "lf"
-    : settings.eol;
-  // `crlf` is the old name of `text`. It applies only if `text` is unspecified.
-  const text = meaning(attributes.get("text")) ?? meaning(attributes.get("crlf"));
-  if (text === "binary") return "binary";
-  const eol = attributes.get("eol");
-  if (eol === "lf" || eol === "crlf") return text === "auto" ? `auto-${eol}` : `text-${eol}`;
-  if (text === "input") return "text-lf";
-  if (text === "auto") return `auto-${native}`;
-  if (text === "text") return `text-${native}`;
-  return settings.autocrlf === false ? "binary" : `auto-${native}`;
-}
+/** What the values of `text`, and of its old name `crlf`, declare. Any other value declares nothing. */
+const DECLARATIONS = new Map<unknown, { content: "text" | "binary" | "auto"; ending?: "lf" }>([
+  [true, { content: "text" }],
+  [false, { content: "binary" }],
+  ["auto", { content: "auto" }],
+  ["input", { content: "text", ending: "lf" }],
+]);
 
-function meaning(value: true | false | string | undefined) {
-  if (value === true) return "text";
-  if (value === false) return "binary";
-  return value === "input" || value === "auto" ? value : undefined;
+/** Answers two separate questions: whether the file is text, and which ending it has in the work tree. */
+function lineEndsFor(attributes: Attributes, { autocrlf, eol }: EolSettings): LineEnds {
+  const [declared] = ["text", "crlf"].flatMap((name) =>
+    DECLARATIONS.get(attributes.get(name)) ?? []
+  );
+  const requested = (["lf", "crlf"] as const).find((ending) => ending === attributes.get("eol"));
+  const configured = ({ true: "crlf", input: "lf", false: eol } as const)[`${autocrlf}` as const];
+
+  const undeclared = requested ? "text" : autocrlf ? "auto" : "binary";
+  const content = declared?.content ?? undeclared;
+  const ending = requested ?? declared?.ending ?? configured;
+  return content === "binary" ? content : `${content}-${ending}`;
 }
 
 /** True if the file and its blob always have the same bytes, apart from filters. */

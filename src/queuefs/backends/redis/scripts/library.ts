@@ -233,6 +233,17 @@ local function give_back(id, r, back, members)
   return 1
 end
 `,
+  with_payloads: `
+-- Adds to keys the payload key of each id in a list and of each ID|OWNER in a sorted set, and returns keys.
+local function with_payloads(keys, prefix, list, set)
+  local function add(entries, id_pattern)
+    for _, entry in ipairs(entries) do table.insert(keys, prefix .. string.match(entry, id_pattern)) end
+  end
+  add(redis.call('LRANGE', list, 0, -1), '.*')
+  add(redis.call('ZRANGE', set, 0, -1), '[^|]*')
+  return keys
+end
+`,
   delete_all: `
 -- Deletes keys in batches, because a single call could overflow the Lua stack.
 local function delete_all(list)

@@ -1,5 +1,6 @@
 /** Scripts on whole queues: create, remove, count and clear. */
-import { MASTER, SERVER_ROLE } from "./library.ts";
+import { basePrefix, redisKeys } from "../keys.ts";
+import { LIBRARY, MASTER, SERVER_ROLE } from "./library.ts";
 import { queueScript, script } from "./prelude.ts";
 import { COUNT_RETRIES, RETRY_SCORES } from "./retries.ts";
 
@@ -15,39 +16,31 @@ return 1
 `,
 );
 
+/** What follows a queue's name in each of its own keys, as Lua strings. Shared keys and prefixes are left out. */
+const OWN_SUFFIXES = Object.values(redisKeys("", ""))
+  .map((key) => key.slice(basePrefix("").length))
+  .filter((suffix) => suffix.startsWith(":") && !suffix.endsWith(":"))
+  .map((suffix) => `'${suffix}'`).join(", ");
+
 /** KEYS: base prefix, names. ARGV: queue. Removes the queue and its subqueues, and returns their names. */
 export const REMOVE = script(
   "remove",
-  `
-local removed, keys, tree = {}, {}, ARGV[1] .. '/'
-local function delete_all(list)
-  for from = 1, #list, 1000 do
-    redis.call('UNLINK', unpack(list, from, math.min(from + 999, #list)))
+  `${LIBRARY.with_payloads}${LIBRARY.delete_all}
+-- Everything is read before the first deletion, so a key of the wrong type leaves every queue whole.
+local queues, keys = {}, {}
+for _, name in ipairs(redis.call('SMEMBERS', KEYS[2])) do
+  if string.find(name .. '/', ARGV[1] .. '/', 1, true) == 1 then
+    local own = KEYS[1] .. name
+    table.insert(queues, name)
+    for _, suffix in ipairs({ ${OWN_SUFFIXES} }) do table.insert(keys, own .. suffix) end
+    with_payloads(keys, own .. ':msg:', own .. ':pending', own .. ':processing')
   end
 end
-for _, queue in ipairs(redis.call('SMEMBERS', KEYS[2])) do
-  if queue == ARGV[1] or string.sub(queue, 1, string.len(tree)) == tree then
-    local own = KEYS[1] .. queue .. ':'
-    for _, id in ipairs(redis.call('LRANGE', own .. 'pending', 0, -1)) do
-      keys[#keys + 1] = own .. 'msg:' .. id
-    end
-    for _, member in ipairs(redis.call('ZRANGE', own .. 'processing', 0, -1)) do
-      keys[#keys + 1] = own .. 'msg:' .. string.match(member, '^([^|]*)')
-    end
-    for _, name in ipairs({ 'meta', 'pending', 'processing', 'agentq:deliveries', 'agentq:held',
-                            'agentq:delayed', 'agentq:delayed:data',
-                            'agentq:failed', 'agentq:failed:data', 'agentq:failed:order' }) do
-      keys[#keys + 1] = own .. name
-    end
-    removed[#removed + 1] = queue
-  end
-end
--- Delete only after every queue has been read successfully.
 delete_all(keys)
-for _, queue in ipairs(removed) do redis.call('SREM', KEYS[2], queue) end
--- A no-op write, so that a replica, which may be behind, refuses the call.
-if #removed == 0 then redis.call('SREM', KEYS[2], ARGV[1]) end
-return removed
+-- A replica refuses this write, even if it does not know the queue yet.
+redis.call('SREM', KEYS[2], ARGV[1])
+for _, name in ipairs(queues) do redis.call('SREM', KEYS[2], name) end
+return queues
 `,
 );
 
@@ -207,22 +200,12 @@ return { waiting, out - retries, waiting == 0 and server_role(ARGV[2]) or ${MAST
 export const CLEAR = queueScript(
   "clear",
   `
-local keys = {}
-local waiting = redis.call('LRANGE', pending, 0, -1)
-for _, id in ipairs(waiting) do keys[#keys + 1] = messages .. id end
-local out = redis.call('ZRANGE', processing, 0, -1)
-for _, member in ipairs(out) do keys[#keys + 1] = messages .. string.match(member, '^([^|]*)') end
-keys[#keys + 1] = pending
-keys[#keys + 1] = processing
-keys[#keys + 1] = deliveries
-keys[#keys + 1] = held
-keys[#keys + 1] = delayed
-keys[#keys + 1] = delayed_data
-local later = redis.call('ZCARD', delayed)
-local last = redis.call('HGET', deliveries, '#')
-delete_all(keys)
-if last then redis.call('HSET', deliveries, '#', last) end
-return #waiting + #out + later
+local count = redis.call('LLEN', pending) + redis.call('ZCARD', processing) + redis.call('ZCARD', delayed)
+-- Delivery numbers go on, so that no old receipt fits a later message.
+local last_delivery = redis.call('HGET', deliveries, '#')
+delete_all(with_payloads({ pending, processing, deliveries, held, delayed, delayed_data }, messages, pending, processing))
+if last_delivery then redis.call('HSET', deliveries, '#', last_delivery) end
+return count
 `,
 );
 
