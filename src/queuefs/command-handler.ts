@@ -12,7 +12,10 @@ import { shellWord } from "../platform/process/shell-word.ts";
 import { requireContent, requireProgram, whyNotRun } from "./command-program.ts";
 import { quoted } from "./names.ts";
 import type { Handler } from "./worker.ts";
-import { excerpt } from "./worker/reason.ts";
+import { excerpt, ProgramFailure } from "./worker/reason.ts";
+
+/** The signals that stop a worker, and the exit statuses with which a shell reports them. */
+const STOP_SIGNALS: readonly unknown[] = ["SIGHUP", "SIGINT", "SIGTERM", 129, 130, 143];
 
 export interface CommandHandlerOptions {
   readonly cwd?: string;
@@ -69,7 +72,9 @@ export function commandHandler(
       ? `ended by ${result.killedBy}`
       : `exit status ${result.exit}`;
     const output = Buffer.from(result.tail).toString("utf8").replace(/\r\n/g, "\n").trim();
-    throw new Error(output === "" ? how : excerpt(`${how}: ${output}`));
+    const reason = output === "" ? how : excerpt(`${how}: ${output}`);
+    if (result.timedOut) throw new Error(reason);
+    throw new ProgramFailure(reason, STOP_SIGNALS.includes(result.exit ?? result.killedBy));
   };
 }
 

@@ -10,7 +10,10 @@ import type { OutcomeBuffer } from "./outcome-buffer.ts";
 import type { WorkerMetrics } from "../metrics.ts";
 import type { Handler, WorkerEvent } from "./types.ts";
 import { MAX_DELAY_MS } from "../arguments.ts";
-import { failureReason } from "./reason.ts";
+import { failureReason, ProgramFailure } from "./reason.ts";
+
+/** A service manager signals a worker and its jobs in any order. The worker waits this long for its own signal. */
+const STOP_LAG_MS = 1000;
 
 /** A message that the worker holds, from delivery until settlement. */
 export interface Held {
@@ -145,6 +148,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
     // Set if the handler's program cannot start. That is not the message's fault, so no attempt is counted.
     let unable: AgentqError | null = null;
     let begins = true;
+    let isStopped = false;
     try {
       await handler(delivery, { signal: abort.signal, attempt });
     } catch (error) {
@@ -152,6 +156,11 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       const never = isAgentqError(error, "command-not-started", "current-directory-gone");
       unable = never ? error : null;
       begins = !isAgentqError(error, "interrupted");
+      if (error instanceof ProgramFailure) {
+        if (error.wasSignalled) await systemClock.sleep(STOP_LAG_MS, stopping).catch(() => {});
+        // A program that catches the signal may exit with any status.
+        isStopped = stopping.aborted;
+      }
     }
     running--;
     if (isShortage(unable)) {
@@ -168,7 +177,9 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       metrics.processed++;
       return tell({ type: "acked", id: delivery.id });
     }
-    if (unable !== null || !begins || abort.signal.aborted) return await release(delivery);
+    if (unable !== null || !begins || isStopped || abort.signal.aborted) {
+      return await release(delivery);
+    }
     metrics.error_count++;
     if (attempt >= maxAttempts) await giveUp(one, reason);
     else await tryAgain(one, reason, attempt);

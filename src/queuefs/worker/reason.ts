@@ -21,3 +21,14 @@ export function failureReason(error: unknown): string {
   } while (error !== undefined && messages.length <= MAX_CAUSES);
   return excerpt(messages.join("\ncaused by: "));
 }
+
+/** A job's program has failed. Unlike a handler in this process, it may have been stopped from outside. */
+export class ProgramFailure extends Error {
+  /** It ended as if by one of the signals that stop a worker. */
+  readonly wasSignalled: boolean;
+
+  constructor(message: string, wasSignalled: boolean) {
+    super(message);
+    this.wasSignalled = wasSignalled;
+  }
+}

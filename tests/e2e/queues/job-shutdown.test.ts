@@ -1,6 +1,6 @@
 /** A job that is stopped gets SIGTERM, and time to clean up, before it is killed. */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeAgent, runJson, start } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
@@ -24,6 +24,30 @@ scenario("a job cleans up when its worker stops, and its message is pending agai
   assert.ok(cleaned());
   assert.equal((await runJson(agent, ["queue", "status", "jobs"])).pending, 1);
 });
+
+for (
+  const [when, job, pending] of [
+    ["after its worker", "kill $WORKER; sleep 0.3; kill $$", 1],
+    ["after its worker, and exits 1", 'trap "exit 1" TERM; kill $WORKER; sleep 1; kill $$', 1],
+    ["just before its worker", 'trap "kill $WORKER; exit 143" TERM; kill $$', 1],
+    ["alone", "kill $$", 0],
+  ]
+) {
+  scenario(`a job that gets SIGTERM ${when} uses ${pending ? "no" : "an"} attempt`, async () => {
+    const agent = makeAgent(makeOrigin());
+    await runJson(agent, ["queue", "create", "jobs"]);
+    await runJson(agent, ["queue", "enqueue", "jobs", "x"]);
+    const work = ["queue", "work", "jobs", "--max-attempts=1", "--until-empty", "--"];
+    const script = `until [ -s worker ]; do sleep 0.05; done; WORKER=$(cat worker); ${job}`;
+    const worker = start(agent, [...work, "sh", "-c", script]);
+    writeFileSync(join(agent.dir, "worker"), String(worker.pid));
+    await worker.done;
+    assert.match(
+      (await start(agent, [...work, "true"]).done).stderr,
+      new RegExp(`${pending} done, 0 retried, 0 failed`),
+    );
+  });
+}
 
 scenario("a job cleans up at its timeout, and fails even if it then exits 0", async () => {
   const { worker, cleaned } = await startJob(
