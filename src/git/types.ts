@@ -90,7 +90,7 @@ export interface FetchOptions {
   filter?: string | undefined;
   /** Fetches everything between `haves` and the wants, unfiltered, even if the commits are present. */
   refetch?: boolean;
-  /** Limits the history. The shallow boundary is not recorded, so use it only for a temporary store. */
+  /** Limits the history. The shallow boundary is not recorded, so use it only for a temporary store or one with a `depth`. */
   depth?: number | undefined;
   signal?: AbortSignal;
 }
@@ -204,6 +204,8 @@ export interface FetchTarget extends ObjectDatabase {
   fetched?: FetchedTips;
   /** The fetch filter of a private repository that agentq itself made partial. */
   filter?: string;
+  /** Set in a private repository that lacks old commits: how many generations to fetch at first. */
+  depth?: number;
 }
 
 /** A record of fetched commits whose whole history is on disk. It persists across processes. */

@@ -11,6 +11,8 @@ import type { FetchTarget, ObjectReader, Oid } from "../types.ts";
 
 /** The size at which a pack is flushed. Writing a pack is synchronous, so a large one would delay heartbeats. */
 const PACK_BYTES = 16 * 1024 * 1024;
+/** The zlib level. A submit waits for this copy of a whole tree. */
+const FASTEST = 1;
 
 /**
  * Copies the blobs among `oids`. Commits and trees are skipped, because the presence of one is taken to mean that its
@@ -29,7 +31,10 @@ export async function copyBlobs(
   function flush(): void {
     bytes = 0;
     // `git gc` keeps promised objects only if they are in a promisor pack.
-    if (storePack(into.packDirectory, from, list.splice(0), { promisor: true }) === null) return;
+    if (
+      storePack(into.packDirectory, from, list.splice(0), { promisor: true, level: FASTEST }) ===
+        null
+    ) return;
     tidyPacks(into.packDirectory);
     into.refresh();
   }

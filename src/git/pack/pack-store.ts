@@ -37,6 +37,8 @@ export interface StoreOptions {
   readonly promisor?: boolean;
   /** The text of a `.keep` file, which is written before the pack becomes visible so that `git gc` leaves it. */
   readonly keep?: string;
+  /** The zlib level of `storePack`. */
+  readonly level?: number;
 }
 
 /** Removes the unfinished packs of agentq processes that are known to be dead. Never throws. */
@@ -167,7 +169,7 @@ export function storePack(
   if (list.length === 0) return null;
   const { path, fd } = temporaryFile(packDirectory, "pack");
   try {
-    const { checksum, entries } = writeObjects(fd, objects, list);
+    const { checksum, entries } = writeObjects(fd, objects, list, options.level);
     fsyncSync(fd);
     return installPack(packDirectory, path, checksum, entries, options);
   } catch (error) {
@@ -178,9 +180,14 @@ export function storePack(
   }
 }
 
-function writeObjects(fd: number, objects: ObjectReader, list: readonly Enumerated[]) {
+function writeObjects(
+  fd: number,
+  objects: ObjectReader,
+  list: readonly Enumerated[],
+  level?: number,
+) {
   const entries: PackedEntry[] = [];
-  const chunks = writePack(objects, list, { onEntry: (entry) => entries.push(entry) });
+  const chunks = writePack(objects, list, { level, onEntry: (entry) => entries.push(entry) });
   let waiting: Buffer[] = [];
   let size = 0;
   let step = chunks.next();

@@ -7,6 +7,7 @@
  * reach, and `git gc` may have pruned the history of an unreferenced commit.
  */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { shallowBoundary } from "../../history/boundary.ts";
 import { enumerate } from "../../history/enumerate.ts";
 import { fetchedList } from "../../refs/fetched-list.ts";
 import { indexPack } from "../../pack/index-pack.ts";
@@ -29,6 +30,8 @@ import {
 /** The commits that this process last fetched into a repository, for when they can't be recorded there. */
 const fetched = new WeakMap<FetchTarget, readonly Oid[]>();
 const REMEMBERED = 32;
+/** How many commits below the haves are offered if their history may be cut off. */
+const MAX_OFFERED = 4096;
 
 /** @throws `object-missing` if every way fails; `details.absent` names an object that the server lacks */
 export async function fetchObjects(
@@ -53,6 +56,7 @@ export async function fetchObjects(
   );
   const promisor = into.isPartial === true;
   const shallow = [...into.shallow?.() ?? []];
+  if (depth && into.depth) shallow.push(...shallowBoundary(into, haves, MAX_OFFERED));
   let gaps: readonly Gap[] = [];
   let refusal = null as AgentqError | null;
 
