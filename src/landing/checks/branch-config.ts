@@ -91,6 +91,8 @@ export interface BranchConfig {
   /** Seconds between SIGTERM and SIGKILL when a check is stopped. */
   readonly stopTimeout?: number;
   readonly mergeByName?: boolean;
+  /** Whether checks need all commits and tags. Absent if `requires` decides. */
+  readonly fullHistory?: boolean;
   readonly gate: "strict" | "lenient" | "off";
   readonly method: "merge" | "squash" | "rebase";
   readonly committer: { readonly name: string; readonly email: string } | null;
@@ -223,6 +225,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     batch: data.batch ?? defaults.batch,
     retries: data.retries ?? defaults.retries,
     ...(data.mergeByName && { mergeByName: true }),
+    ...(data.fullHistory !== undefined && { fullHistory: data.fullHistory }),
     ...(data.stopTimeout && { stopTimeout: data.stopTimeout }),
     gate: data.gate ?? defaults.gate,
     method: data.method ?? defaults.method,

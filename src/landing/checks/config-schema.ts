@@ -183,4 +183,8 @@ export const branchConfigSchema = z.looseObject({
   ),
   ...SETTINGS_SINCE_0_3,
   ...SETTINGS_SINCE_0_4,
+  fullHistory: described(
+    z.boolean("is not true or false"),
+    'Checks need all commits and tags, so a lander with a shallow clone downloads them. Default: false with "requires": "0.5", else true.',
+  ),
 });
