@@ -14,6 +14,7 @@ import { diskNotes, emptyIfFull, isFull, ranOutOfSpace } from "../checks/reclaim
 import { assertSandboxWorks, unstartableSandbox } from "../checks/sandbox.ts";
 import { detachCheckRepository, resetCheckout } from "../checks/check-repository.ts";
 import { redactorFor } from "../secrets/redactor.ts";
+import type { HistoryDownload } from "../storage/full-history.ts";
 import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { beginSetup, forgetSetup, listUntracked } from "./checkout-state.ts";
@@ -47,6 +48,8 @@ export interface Job {
   readonly stopTimeout?: number;
   /** The checks passed in `agentq try`, so only those that name the ticket need to run. */
   readonly wasTried?: boolean;
+  /** History to fetch before the checks start. */
+  readonly download?: HistoryDownload | undefined;
 }
 
 export interface ExecuteOptions {
@@ -294,6 +297,13 @@ export async function execute(
   }
 
   try {
+    if (job.download) {
+      say("downloading the branch's history for the checks");
+      const { downloadInRun } = await import("../storage/full-history.ts");
+      if (!await downloadInRun(job.download, signal)) {
+        throw new Interruption("the run could not download the history");
+      }
+    }
     writeCacheState(job.gitDir, "interrupted");
     signal.addEventListener("abort", noteStop);
     const verdict = await reachVerdict();

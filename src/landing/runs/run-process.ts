@@ -1,6 +1,6 @@
 /**
  * The process of a detached run. It reads its assignment from standard input, because that holds secrets,
- * and exits when the outcome is recorded. It never contacts the origin.
+ * and exits when the outcome is recorded. It never writes to the origin.
  */
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
