@@ -7,6 +7,7 @@ import { removeAbandonedPacks } from "../../git/pack/pack-store.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { infoRules } from "../../git/worktree/work-tree-settings.ts";
+import { RECENT_LANDINGS } from "../../merge/gate/undone.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { createHash } from "../../platform/hash.ts";
 import { isReadOnly } from "../../platform/fs/read-only.ts";
@@ -14,18 +15,22 @@ import { removeFile } from "../../platform/fs/remove-file.ts";
 import { ensurePrivateRepository } from "./private-repository.ts";
 
 const FILTER = "blob:none";
+/** Enough for the landings that the gate examines. */
+const DEPTH = RECENT_LANDINGS + 1;
 
 /**
  * The repository a lander works in: the clone, unless there is none, it is shallow or read-only, or it uses reftable.
  * Then it is a bare repository below `directory`, which is kept for the next time.
  * @param shallow the origin's shallow boundary, if known. It is recorded in the private repository, never in a clone.
  * @param filtering the origin's remote name, if the origin supports partial clone filters
+ * @param mayLackHistory the caller reads only through `WorkingObjects`, which fetch old commits on demand
  */
 export function landingRepository(
   clone: Repository | null,
   directory: string,
   shallow?: readonly Oid[],
   filtering?: string,
+  mayLackHistory = false,
 ): Repository {
   if (
     clone?.refStorage === "files" && clone.shallow.size === 0 &&
@@ -48,6 +53,9 @@ export function landingRepository(
     const digest = createHash("sha256").update(part).digest("hex").slice(0, 16);
     directory = directory.replace(/(\.git)?$/, `-${digest}.git`);
   }
+  const isRecent = mayLackHistory && isOurChoice && !shallow?.length;
+  // Other callers, and older versions, assume that a repository has the history of all its commits.
+  if (isRecent) directory = directory.replace(/\.git$/, "-recent.git");
   ensurePrivateRepository(directory, config, attributes);
   const repository = openRepository(directory);
   // Do this before any write, because abandoned packs may have filled the disk.
@@ -55,7 +63,8 @@ export function landingRepository(
   if (shallow) endHistoryAt(repository, shallow);
   // Without a known boundary, a missing commit raises an error, which makes the caller ask the origin for it.
   repository.objects.pinHistory(new Set(shallow));
-  repository.objects.fetched = fetchedRefs(repository);
+  if (isRecent) repository.objects.depth = DEPTH;
+  else repository.objects.fetched = fetchedRefs(repository);
   if (isOurChoice) repository.objects.filter = FILTER;
   return repository;
 }

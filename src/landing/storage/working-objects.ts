@@ -4,6 +4,9 @@
  *
  * Merges read from all three and are pushed from memory. Objects are written to the clone only for a checkout, or when
  * they take too much memory.
+ *
+ * A store with a `depth` gets only the newest commits. A walk that passes their end throws `object-missing`, and is
+ * repeated with more of them. So it never takes that end for the start of history, and answers as in a full clone.
  */
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { parseCommit, parseCommitLinks } from "../../git/objects/commit.ts";
@@ -17,7 +20,7 @@ import type { NewObject } from "../../merge/overlay.ts";
 export interface WorkingObjects extends CommitReader {
   /** Adds new objects, which stay in memory for as long as possible. */
   keep(objects: readonly NewObject[]): void;
-  /** Makes sure that `oids`, and all they reach, can be read, fetching what is missing. */
+  /** Makes sure that `oids`, and all they reach, can be read, fetching what is missing down to the store's `depth`. */
   ensure(oids: readonly Oid[], signal?: AbortSignal): Promise<void>;
   /**
    * Puts `oids`, their history and all of `tree` on disk, for a checkout. The history may run through
@@ -33,6 +36,8 @@ export interface WorkingObjects extends CommitReader {
 
 /** How much may be kept in memory before it is written to the clone. */
 const KEPT_BYTES = 16 * 1024 * 1024;
+/** A depth must fit into a signed 32-bit integer. */
+const MAX_DEPTH = 2 ** 30;
 
 /** @param nearby the clone's objects if `store` is a private repository's; blobs are copied from them if possible */
 export function createWorkingObjects(
@@ -72,16 +77,22 @@ export function createWorkingObjects(
     return { made: [...seen].filter(isMade), others: [...seen].filter((oid) => !isMade(oid)) };
   }
 
-  async function fetch(oids: readonly Oid[], signal?: AbortSignal): Promise<void> {
+  async function fetch(
+    oids: readonly Oid[],
+    signal?: AbortSignal,
+    depth = store.depth,
+  ): Promise<void> {
     if (oids.length > 0 && nearby && store.isPartial) {
       const { copyBlobs } = await import("../../git/objects/copy-blobs.ts");
       oids = await copyBlobs(nearby, oids, store, signal);
     }
-    if (oids.length > 0) await origin.fetch(oids, store, signal ? { signal } : {});
+    if (oids.length > 0) {
+      await origin.fetch(oids, store, { ...signal && { signal }, ...depth && { depth } });
+    }
   }
 
   /** Writes individual objects to the store, copying them from memory or a local origin if possible, else fetching. */
-  async function supply(oids: readonly Oid[], signal?: AbortSignal): Promise<void> {
+  async function supply(oids: readonly Oid[], signal?: AbortSignal, depth?: number): Promise<void> {
     const here = direct ? oids.filter((oid) => objects.has(oid)) : [];
     store.batch(() => {
       for (const oid of here) {
@@ -90,7 +101,7 @@ export function createWorkingObjects(
         else store.write(object.type, object.data);
       }
     });
-    await fetch(oids.filter((oid) => !here.includes(oid)), signal);
+    await fetch(oids.filter((oid) => !here.includes(oid)), signal, depth);
   }
 
   const objects: WorkingObjects = {
@@ -146,7 +157,14 @@ export function createWorkingObjects(
         if (store.has(oid) && kept.delete(oid)) keptBytes -= data.length;
       }
     },
-    withLazyFetch: (work, signal) => withLazyFetch(work, (oids) => supply(oids, signal)),
+    withLazyFetch(work, signal) {
+      let { depth } = store;
+      return withLazyFetch(work, async (oids) => {
+        await supply(oids, signal, depth);
+        // Doubling keeps the number of requests small, however far a walk goes.
+        if (depth && store.stat(oids[0]!).type === "commit") depth = Math.min(2 * depth, MAX_DEPTH);
+      });
+    },
   };
   return objects;
 }

@@ -89,6 +89,7 @@ export function createCloneWorkspace(
   const isSubmittedHere = options.isSubmittedHere ?? (() => Promise.resolve(false));
   const prepare = createPreparer({
     ...{ origin, repository, stamp, objects, place, state, findCheckouts, isSubmittedHere },
+    detach: options.detach,
     worktrees: jobs + SPARE_WORKTREES,
     warn: (text) => warn?.(text),
   });
@@ -182,6 +183,7 @@ export function createCloneWorkspace(
 
   const integrator = createIntegrator({ objects, repository, clone, isPrivate });
   return {
+    isShallow: repository.objects.depth !== undefined,
     contains: guard(contains),
     merge: guard(merge),
     prefetch: guard(objects.ensure),

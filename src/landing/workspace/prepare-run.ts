@@ -1,16 +1,12 @@
 /** Prepares a run: fetches what its checks can see, checks out its commit, and describes the job. */
 import { join } from "node:path";
-import { isAgentqError } from "../../errors.ts";
 import type { CheckoutResult } from "../../git/checkout/checkout.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
 import { shownPath } from "../../git/paths/path-quote.ts";
 import { sparseMatcher } from "../../git/paths/sparse.ts";
-import { isRefName } from "../../git/refs/ref-name.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
+import { openRepository } from "../../git/repository/repository.ts";
 import { sentSecrets } from "../../git/transport/redaction.ts";
-import type { Oid, Origin } from "../../git/types.ts";
+import type { Oid } from "../../git/types.ts";
 import { prepareWorktree, type Worktree } from "../../git/worktree/worktree.ts";
-import { missingBetween } from "../../merge/missing.ts";
 import { pathText } from "../../merge/state.ts";
 import { withoutRunSettings } from "../../platform/process/run-settings.ts";
 import type { TicketEntry } from "../chain/chain.ts";
@@ -41,25 +37,15 @@ import type { Job } from "../runs/execute.ts";
 import { takeOverCheckout } from "../runs/handover.ts";
 import { breakDeadLocks, livesIn } from "../runs/locks.ts";
 import { sequenceOf } from "../runs/sequence.ts";
-import {
-  configureCheckout,
-  credentialSettings,
-  emulateClone,
-  type LanderPlace,
-} from "./clone-emulation.ts";
+import { configureCheckout, credentialSettings, emulateClone } from "./clone-emulation.ts";
 import type { RepositoryStamp } from "../storage/own-damage.ts";
-import type { WorkingObjects } from "../storage/working-objects.ts";
+import { createHistoryFetcher, type HistorySources } from "./run-history.ts";
 import type { CheckoutRequest, PreparedRun } from "../runs/runner.ts";
 
 export type { CheckoutRequest, PreparedRun };
 
-export interface PrepareOptions {
-  readonly origin: Origin;
-  readonly repository: Repository;
+export interface PrepareOptions extends HistorySources {
   readonly stamp: RepositoryStamp;
-  readonly objects: WorkingObjects;
-  /** Without it the branch is unknown, and checks see the refs of `repository`. */
-  readonly place: LanderPlace | undefined;
   readonly state: string | null;
   readonly findCheckouts: () => CheckoutsPlace;
   /** How many worktrees may be in use at once. */
@@ -68,7 +54,6 @@ export interface PrepareOptions {
   readonly warn: (text: string) => void;
 }
 
-const TAGS = "refs/tags/";
 /** Clones that share a pool may have different job limits. */
 const MAX_SHARED_WORKTREES = 256;
 
@@ -77,64 +62,12 @@ export function createPreparer(
 ): (request: CheckoutRequest, signal: AbortSignal) => Promise<PreparedRun> {
   const { origin, repository, stamp, objects, place, state } = options;
   const { isPrivate } = stamp;
-  const shallow = [...repository.shallow];
   const warned = new Set<string>();
-  /** Tags whose objects could not be fetched. Finding one takes several requests. */
-  const broken = new Set<Oid>();
   const warnOnce = (text: string) => {
     if (!warned.has(text)) options.warn(text);
     warned.add(text);
   };
-
-  /** Fetches the tags that are missing here. One that the origin cannot send is left out. */
-  async function fetchTags(tags: [string, Oid][], signal: AbortSignal): Promise<[string, Oid][]> {
-    const missing = new Set(
-      tags.map(([, oid]) => oid).filter((oid) => !repository.objects.has(oid)),
-    );
-    try {
-      if (missing.size > 0) await origin.fetch([...missing], repository.objects, { signal });
-      return tags;
-    } catch (error) {
-      if (!isAgentqError(error, "object-missing", "object-too-large")) throw error;
-      if (tags.length === 1) {
-        broken.add(tags[0]![1]);
-        warnOnce(`checks do not see ${tags[0]![0]}: the origin cannot send it`);
-        return [];
-      }
-      const half = tags.length >> 1;
-      const first = await fetchTags(tags.slice(0, half), signal);
-      return [...first, ...await fetchTags(tags.slice(half), signal)];
-    }
-  }
-
-  /** Puts the run's history and the origin's tags on disk, and returns the tags. */
-  async function fetchObjects(request: CheckoutRequest, signal: AbortSignal) {
-    const { commit, tree, base } = request;
-    const branch = `refs/heads/${place?.branch}`;
-    const refs = place ? (await origin.refs([TAGS, branch], signal)).refs : new Map<string, Oid>();
-    const candidates = request.tickets.map(({ message }) => message.candidate);
-    if (isPrivate && repository.objects.filter) {
-      const { backfill } = await import("./backfill.ts");
-      // The base may be a merge that the origin does not have yet.
-      const tip = refs.get(branch);
-      const sides = [...candidates, ...tip && objects.has(tip) ? [tip] : []];
-      const sources = { origin, objects, nearby: place?.clone?.objects };
-      await backfill(repository, sources, request, sides, signal);
-    } else await objects.ensureOnDisk([commit, ...candidates, ...base ? [base] : []], tree, signal);
-    if (base !== null && repository.objects.isPartial) {
-      // Checks often diff against the base, and their git may be unable to fetch.
-      const before = parseCommit(objects.read(base).data, base).tree;
-      const blobs = await objects.withLazyFetch(
-        () => missingBetween(objects, before, tree),
-        signal,
-      );
-      await objects.ensure(blobs, signal);
-    }
-    const tags = [...refs].filter(([name, oid]) =>
-      name.startsWith(TAGS) && isRefName(name) && oid !== NO_TIP && !broken.has(oid)
-    );
-    return new Map(await fetchTags(tags, signal));
-  }
+  const fetchHistory = createHistoryFetcher(options, warnOnce);
 
   /** Required checks, and other people's commands, were not written for this clone's part of the tree. */
   async function mayBeSparse({ checks, tickets }: CheckoutRequest): Promise<boolean> {
@@ -153,7 +86,7 @@ export function createPreparer(
   return async (request, signal) => {
     const { commit, tree, base, retries, stopTimeout, fresh, wasTried = false } = request;
     const checks = sequenceOf(request);
-    const tags = await fetchObjects(request, signal);
+    const { tags, shallow, download, caveat } = await fetchHistory(request, signal);
     const where = options.findCheckouts();
     const environment = setupEnvironment(checks, repository, process.env);
     if (environment !== null && place) {
@@ -203,6 +136,7 @@ export function createPreparer(
       if (state !== null) sweepState(state, directory);
       const caveats = [...caveatsOf(checkout), ...where.isExposed ? [exposedWarning(where)] : []];
       caveats.forEach(warnOnce);
+      if (caveat) caveats.push(caveat);
       environmentWarnings(place ? place.clone : repository).forEach(warnOnce);
       homeCacheWarnings(path).forEach(warnOnce);
       if (checkout.outsideSparse > 0) warnOnce(SPARSE_WARNING);
@@ -229,6 +163,7 @@ export function createPreparer(
       const job: Job = {
         ...{ checks, retries, path, commit, tree, gitDir, caveats, usedCache, wasTried },
         stopTimeout,
+        download,
         hasDoubtfulCaches: usedCache && cacheState === "stopped" ||
           cacheState === "inherited" && !fresh,
         repository: stamp,

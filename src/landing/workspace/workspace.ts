@@ -31,6 +31,8 @@ export interface Workspace extends Integrator {
   readonly runner?: Runner;
   /** Connects to the origin's host, for hosted checks and pull requests. */
   readonly openHost?: OpenHost;
+  /** Old commits are fetched only when a walk reaches them, so `reading` may lack them. */
+  readonly isShallow?: boolean;
   /** Returns a reader for `commit` and everything that it reaches, fetching from the origin if necessary. */
   reading(commit: Oid, signal: AbortSignal): Promise<ObjectReader>;
   /** Runs `work` on such a reader, and fetches the objects that a partial clone lacks. */
