@@ -16,7 +16,7 @@ import type { OpenHost } from "../workspace/hosted.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import type { Context } from "./context.ts";
 import type { landerOptions } from "./options.ts";
-import { type LandingSession, stateOrNull, workingRepository } from "./session.ts";
+import { type LandingSession, recentRepository, stateOrNull } from "./session.ts";
 
 type LanderOptions = z.output<typeof landerOptions> & { attempts?: number; noDetach: boolean };
 
@@ -66,7 +66,7 @@ async function openWorkspace(
   const { createCloneWorkspace } = await import("../workspace/clone-workspace.ts");
   const decoder = new TextDecoder();
   const shallow = await session.origin.shallow?.(context.signal);
-  const repository = await workingRepository(context, session.origin, shallow);
+  const repository = await recentRepository(context, session.origin, shallow);
   const workspace: Workspace = createCloneWorkspace(session.origin, repository, {
     openHost: hostOpener(context, session.queue, () => workspace),
     noTicketCommands: options.noTicketCommands,

@@ -231,6 +231,7 @@ export async function workingRepository(
   origin: Origin,
   shallow: readonly Oid[] | undefined,
   clone = context.repositoryOrNull(),
+  mayLackHistory = false,
 ): Promise<Repository> {
   const { landingRepository } = await import("../storage/landing-repository.ts");
   const { remoteName } = await import("../workspace/clone-emulation.ts");
@@ -240,10 +241,19 @@ export async function workingRepository(
     privateRepositoryPath(context, origin),
     shallow,
     filters ? remoteName({ clone, remote: context.remote }) : undefined,
+    mayLackHistory,
   );
   if (repository !== clone) context.defer(() => repository.close());
   return repository;
 }
+
+/** Like {@link workingRepository}, for callers that read through `WorkingObjects` and so need no old commits at first. */
+export const recentRepository = (
+  context: Context,
+  origin: Origin,
+  shallow: readonly Oid[] | undefined,
+  clone?: Repository | null,
+): Promise<Repository> => workingRepository(context, origin, shallow, clone, true);
 
 /** Whether `commit` contains `ancestor`, fetching missing history. Pass null as `clone` to avoid using the clone. */
 export async function reaches(
@@ -260,7 +270,7 @@ export async function reaches(
   // Without a full clone, fetching would bring the whole history.
   const lacksHistory = here === null || here.shallow.size > 0;
   if (lacksHistory && await reachesNearby(origin, commit, ancestor, context.signal)) return true;
-  const open = (shallow?: readonly Oid[]) => workingRepository(context, origin, shallow, clone);
+  const open = (shallow?: readonly Oid[]) => recentRepository(context, origin, shallow, clone);
   return await originReaches(origin, open, commit, ancestor, context.signal);
 }
 

@@ -15,7 +15,7 @@ import {
   outboxOrNull,
   placeOfQueue,
   stateOrNull,
-  workingRepository,
+  recentRepository,
 } from "../call/session.ts";
 import { assertBranchIsClear } from "../call/branch.ts";
 import { admit } from "../submission/admit/mod.ts";
@@ -55,7 +55,7 @@ export async function run(
     warn: (text) => void warnings.push(text),
   }, request);
   let { origin } = session;
-  const repository = await workingRepository(context, origin, await origin.shallow?.(signal));
+  const repository = await recentRepository(context, origin, await origin.shallow?.(signal));
   if (repository !== clone) {
     origin = await copyUnpushed(origin, repository, { clone, candidate, tip }, signal);
   }

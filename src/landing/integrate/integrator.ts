@@ -79,6 +79,10 @@ export function createIntegrator(
       signal,
     );
     const recent = readsRecords ? await recentLandings(landings()) : [];
+    if (repository.objects.depth !== undefined) {
+      // The gate passes over a landing whose start is missing.
+      for (const landing of recent) await fetchIfKept(objects, landing.tip, signal);
+    }
     const judged = await withoutPurgedOriginal(objects, ticket, signal);
     const gated = await run(() => landingMerge(history, judged, tip, recent));
     if (gated.verdict === "refused" || tip === null) return gated;

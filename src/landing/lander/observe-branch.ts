@@ -39,6 +39,9 @@ export async function observeBranch(
   for (const one of control.announced ?? []) {
     const open = one.results.filter(({ ticket }) => !hasResult(snapshot, ticket));
     if (open.length === 0 || tip === null) continue;
+    if (workspace.isShallow && tip !== one.tip) {
+      await workspace.reading(one.commit, signal).catch(isMissing);
+    }
     if ((await workspace.reading(tip, signal)).has(one.commit) && await contains(tip, one.commit)) {
       results ??= open;
     } else if (one.byHost && tip !== one.tip && !await contains(one.commit, tip).catch(isMissing)) {

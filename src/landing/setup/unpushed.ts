@@ -24,7 +24,7 @@ export async function copyUnpushed(
   const boundary = [...clone.shallow].filter((oid) => isAncestor(clone.objects, oid, candidate));
   const pushed = tip === null ? boundary : [tip, ...boundary];
   const missing = pushed.filter((oid) => !store.has(oid));
-  if (missing.length > 0) await origin.fetch(missing, store, { signal });
+  if (missing.length > 0) await origin.fetch(missing, store, { depth: store.depth, signal });
 
   const holder = (oid: Oid) => store.has(oid) ? store : clone.objects;
   const both: ObjectReader = {

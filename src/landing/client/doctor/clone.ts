@@ -159,7 +159,7 @@ function limitationChecks(repository: Repository): Check[] {
       "shallow",
       "warn",
       "a shallow clone: the first landing fetches the history into the state directory",
-      "No action is needed. If the server supports filters, old files are fetched only before the first check. submit --no-wait needs no history.",
+      "No action is needed. If the server supports filters, only recent commits are fetched, unless checks need all history. submit --no-wait needs no history.",
     ));
   }
   const promisor = promisorOf(repository);

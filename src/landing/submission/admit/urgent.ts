@@ -6,7 +6,7 @@ import type { Outbox } from "../../outbox/submissions.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import { wasUrgent } from "../conclude/refusals.ts";
-import { type LandingSession, placeOfQueue, workingRepository } from "../../call/session.ts";
+import { type LandingSession, placeOfQueue, recentRepository } from "../../call/session.ts";
 import { withoutWaiting } from "./without-waiting.ts";
 
 /**
@@ -48,7 +48,7 @@ export async function whyNotUrgent(
   const { signal } = context;
   const clone = origin.objects()
     ? null
-    : await workingRepository(context, origin, await origin.shallow?.(signal));
+    : await recentRepository(context, origin, await origin.shallow?.(signal));
   const config = await readingTip(
     origin,
     tip,
