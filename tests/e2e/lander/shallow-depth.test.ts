@@ -20,9 +20,10 @@ const READS_HISTORY =
 const OLD_BYTES = 400_000;
 const edited = (line, text = SHARED_FILE) => text.replace(`line ${line}\n`, "edited\n");
 
-function addCommits(origin, count, message = "Count") {
+function addCommits(origin, count, age = 0, message = "Count") {
   const data = (text) => `data ${text.length}\n${text}\n`;
-  const [tip, time] = git(origin.dir, "log", "-1", "--format=%H %ct", "main").split(" ");
+  const tip = git(origin.dir, "rev-parse", "main");
+  const time = Math.floor(Date.now() / 1000) - age;
   const input = Array.from(
     { length: count },
     (_, i) =>
@@ -42,8 +43,9 @@ function longOrigin(settings) {
     config: { "uploadpack.allowFilter": "true", "http.receivepack": "true" },
   });
   git(origin.dir, "tag", "-am", "Release", "v1", "main");
-  addCommits(origin, 1, randomBytes(OLD_BYTES).toString("base64"));
-  addCommits(origin, 300);
+  addCommits(origin, 1, 3600, randomBytes(OLD_BYTES).toString("base64"));
+  // A lander reads every commit that is as new as the candidate.
+  addCommits(origin, 300, 3600);
   return origin;
 }
 
