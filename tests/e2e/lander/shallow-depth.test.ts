@@ -105,7 +105,8 @@ served("a check that needs history is told the setting, which works at once", {
   const submit = (exit) => runJson(agent, ["submit", "--verify-cmd", READS_HISTORY], exit);
   agentCommit(agent, { mine: "1\n" });
   assert.match((await submit(1)).report, /set "fullHistory": true in agentq.json/);
-  agentCommit(agent, { "agentq.json": '{"requires": "0.5", "fullHistory": true}' });
+  write(agent.dir, "agentq.json", '{"requires": "0.5", "fullHistory": true}');
+  git(agent.dir, "commit", "-qa", "--amend", "--no-edit");
   await submit(0);
   addCommits(origin, 70);
   agentCommit(agent, { mine: "2\n" });
