@@ -39,6 +39,7 @@ scenario("a landing says nothing about the failing ticket ahead of it", async ()
   assert.deepEqual(lines, [
     "queued ID as ticket 1",
     "ticket 1: landed ID as ID on ID",
+    `  "work of ${ben.name}" changed good`,
   ]);
   assert.ok((await output(ada, "show", "0", "--log")).includes("  failure 3000"));
 });
@@ -53,10 +54,11 @@ scenario("a refusal takes 60 lines and names the command that has the rest", asy
       "building",
       ...failures(1, 13),
       "… shortened; agentq show 0 prints more",
-      ...failures(2961, 3000),
+      ...failures(2962, 3000),
       "a required check in agentq.json exited 1: sh check.sh",
       "It ran on MACHINE, on commit ID. To reproduce it: agentq try --candidate ID",
       "For the whole output, run agentq show 0 --log",
+      "To give this task up instead, run agentq sync --discard",
     ].map((line) => `  ${line}`),
   ]);
   assert.ok((await output(ada, "show", "0", "--log")).includes("failure 1500"));

@@ -73,7 +73,8 @@ scenario(
     assert.equal(kept[0].error.code, "submission-busy");
     assert.match(kept[0].error.message, /queue dequeue/);
     const drop = await runJson(agent, ["flush", "--drop", kept[0].submission], 2);
-    assert.equal(drop.error.hint, kept[0].error.hint);
+    const untimed = ({ hint }) => hint.replace(/in \d+ s/, "");
+    assert.equal(untimed(drop.error), untimed(kept[0].error));
     // Submit does not wait for a lease that outlasts its own timeout.
     for (const flags of [[], ["--offline"]]) {
       const refused = await runJson(agent, ["submit", "--no-wait", ...flags], 2);
