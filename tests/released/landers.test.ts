@@ -1,4 +1,4 @@
-/** The binary of 0.2.0 and this version in one queue. */
+/** Released binaries and this version in one queue. */
 import assert from "node:assert/strict";
 import { agentCommit, makeAgent, run, runJson } from "../e2e/harness/agent.ts";
 import { results } from "../e2e/harness/chains.ts";
@@ -15,12 +15,43 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-scenario("both versions land in one parallel queue", async () => {
-  const { agents, old } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
-  const done = await Promise.all(
-    agents.map((agent, i) => run(agent, ["submit"], i % 2 ? old : {})),
-  );
-  assert.deepEqual(done.map(({ status }) => status), [0, 0, 1, 0]);
+for (const version of ["0.2.0", "0.4.0"]) {
+  scenario(`${version} and this version land in one parallel queue`, async () => {
+    const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
+    const old = { binary: releasedBinary(version) };
+    const done = await Promise.all(
+      agents.map((agent, i) => run(agent, ["submit"], i % 2 ? old : {})),
+    );
+    assert.deepEqual(done.map(({ status }) => status), [0, 0, 1, 0]);
+  });
+}
+
+scenario(
+  "0.4.0 lands in a queue that this version has purged, and keeps removed commits out",
+  async () => {
+    const { origin, agents: [a, b] } = fleet([{ run: "true" }], ["removed", "waiting"]);
+    const old = { binary: releasedBinary("0.4.0") };
+    await runJson(a, ["submit"]);
+    await runJson(b, ["submit", "--no-wait"]);
+    git(origin.dir, "update-ref", "refs/heads/main", origin.initial);
+    await runJson(b, ["resume", "--accept-tip", origin.initial]);
+    for (const args of [["pause"], ["purge", "--apply"], ["resume"]]) await runJson(b, args);
+    await runJson(b, ["wait", "1"], 0, old);
+    agentCommit(a, { next: "next" });
+    assert.equal((await runJson(a, ["submit"], 1, old)).error.code, "needs-sync");
+    assert.equal(git(origin.dir, "ls-tree", "--name-only", "main"), "agentq.json\nchange-1");
+  },
+);
+
+scenario("where 0.5 is required, 0.4.0 queues and reads results but lands nothing", async () => {
+  const { origin, agents: [a, b] } = fleet([{ run: "true" }], ["old", "new"]);
+  const old = { binary: releasedBinary("0.4.0") };
+  pushOutside(origin, { "agentq.json": '{"requires": "0.5", "verify": [{"run": "true"}]}' });
+  await runJson(a, ["submit", "--no-wait"], 0, old);
+  assert.match((await runJson(a, ["land"], 2, old)).error.message, /requires agentq 0\.5/);
+  assert.deepEqual(results(origin), []);
+  await runJson(b, ["submit"]);
+  assert.equal((await runJson(a, ["wait", "0"], 0, old)).outcome, "landed");
 });
 
 scenario("0.2.0 reads a queue with an urgent ticket, and records nothing in it", async () => {

@@ -8,7 +8,8 @@ import { binary } from "../e2e/harness/agent.ts";
 import { commit, git, tempDir } from "../helpers/git.ts";
 
 /** Installations, which tests/e2e/package covers, and blocks that need a hosting service. */
-export const NOT_RUN = /^(\.\/compile\.sh|npm |docker |install )|reads the branch's rules/;
+export const NOT_RUN =
+  /^(\.\/compile\.sh|npm |docker |install )|reads the branch's rules|--pr |--label |--workflow/;
 
 /** The commands that the manuals expect to end with a conflict. */
 export const CONFLICTS = /^agentq sync +# merges/;
@@ -17,6 +18,7 @@ const EDIT = "cd ../ada && echo fixed > parser.txt";
 const COMMIT = `${EDIT} && git add . && git commit -qm Fix`;
 const LANDED = `${COMMIT} && agentq submit`;
 const NEXT = "echo more >> parser.txt && agentq submit -m More";
+const REWIND = "git push -qf origin HEAD^:main";
 const JOBS = "agentq queue create jobs";
 const PACKAGE = `'{"name":"app","version":"1.0.0","scripts":{"test":"true"}}'`;
 const HANDLER = "printf '#!/bin/sh\\ncat\\n' > handle.sh && chmod +x handle.sh";
@@ -24,6 +26,13 @@ const HANDLER = "printf '#!/bin/sh\\ncat\\n' > handle.sh && chmod +x handle.sh";
 /** The commands that precede a shell example. The first pattern that matches the example applies. */
 export const SETUPS: [RegExp, string][] = [
   [/agentq clone/, "true"],
+  [/smoke-test/, `cd ../ada && echo true > smoke-test && chmod +x smoke-test && ${COMMIT}`],
+  [
+    /# rebuilds your own/,
+    `${LANDED} && ${REWIND} && agentq resume --accept-tip $(git rev-parse HEAD^) && echo more > more && agentq commit -m More`,
+  ],
+  [/--accept-tip/, `${LANDED} && ${REWIND} && git reset -q --hard HEAD^`],
+  [/agentq revert 8/, `${LANDED} && agentq revert 0`],
   [/agentq revert/, `${EDIT} && agentq init && agentq submit -m Init && ${NEXT}`],
   [/agentq show|git fetch/, LANDED],
   [/agentq cancel/, `${COMMIT} && agentq submit --no-wait`],
@@ -40,7 +49,7 @@ export const SETUPS: [RegExp, string][] = [
   [/--amend/, `${COMMIT} && echo more >> parser.txt`],
   [/agentq submit( --|$)/, COMMIT],
   [/handle\.sh/, `echo 'resize b.png' > more-jobs.txt && ${HANDLER}`],
-  [/queue dequeue/, `${JOBS} && agentq queue enqueue jobs 'resize a.png' --id 3f0c`],
+  [/queue (dequeue|cancel)/, `${JOBS} && agentq queue enqueue jobs 'resize a.png' --id 3f0c`],
   [/queue wait/, JOBS],
   [/store unlock/, "agentq store init && agentq store init --store DIR"],
 ];
@@ -92,7 +101,7 @@ export function exampleWorld(files: Record<string, string> = PROJECT) {
         .replaceAll("/work/app", join(dir, "ada"))
         .replaceAll("/var/lib/jobs", join(dir, "jobs"))
         .replace(/(?<=agentq (wait|show|cancel) )7/g, "0")
-        .replace("agentq revert 7", "agentq revert 1")
+        .replace(/agentq revert [78]/, "agentq revert 1")
         .replaceAll("3f0c…", "3f0c")
         .replace(/# edit files$/m, "&& echo fixed > parser.txt")
         .replace(/^&& /m, "")

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { parseBranchConfig } from "../../src/landing/checks/branch-config.ts";
 import { stepsOf } from "../e2e/docs/transcript.ts";
-import { releasedFiles } from "../helpers/released.ts";
+import { releasedBinary, releasedFiles } from "../helpers/released.ts";
 import { CONFLICTS, exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
 
 const LIMIT = { timeout: 280_000 };
@@ -48,7 +48,7 @@ function replayTour(steps, world): void {
   }
 }
 
-for (const version of ["0.1.0", "0.2.0", "0.3.0"]) {
+for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.4.0"]) {
   test(`${version}: the tours end as they show`, LIMIT, () => {
     const pages = pagesOf(version);
     const files = version === "0.1.0" ? { "notes.txt": "one\ntwo\nthree\n" } : undefined;
@@ -99,6 +99,29 @@ for (const version of ["0.1.0", "0.2.0", "0.3.0"]) {
       const [{ status, output }] = world.run([{ command: `"${process.execPath}" ${file}` }]);
       assert.equal(status, 0, `${block}\n${output}`);
       assert.doesNotMatch(output, /refused|failed/);
+    }
+  });
+}
+
+for (
+  const [page, work] of [
+    ["secrets", "echo A=1 > .env && echo work > work && git add . && git commit -qm Work"],
+    ["leaks", "echo leak > leak && agentq submit -m Leak"],
+    ["uninstall", "echo work > work && agentq submit -m Work --no-wait"],
+  ]
+) {
+  test(`0.4.0: the steps of ${page}.md work with the settings that 0.4.0 writes`, LIMIT, () => {
+    const world = exampleWorld();
+    world.prepare(
+      `cd ../ada && "${releasedBinary("0.4.0")}" init && agentq submit -m Init && ${work}`,
+    );
+    // The last step of uninstall.md removes a section that only some clones have.
+    world.prepare("cd ../ada && git config agentq.remote origin");
+    const steps = stepsOf(pagesOf("0.4.0").get(`docs/${page}.md`));
+    assert.ok(steps.length >= 3);
+    for (const [index, { status, output }] of world.run(steps).entries()) {
+      const { command, expected } = steps[index];
+      assert.equal(status, expected[0]?.startsWith("agentq: ") ? 1 : 0, `$ ${command}\n${output}`);
     }
   });
 }

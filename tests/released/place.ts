@@ -3,7 +3,8 @@
  * records hold absolute paths, host names and boot ids. This keeps them the same on every machine.
  */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
@@ -28,20 +29,27 @@ export function makePlace(binary: string, boot: number) {
   const dir = tempDir();
   const bootId = join(tempDir(), "boot_id");
   writeFileSync(bootId, `00000000-0000-4000-8000-00000000000${boot}\n`);
+  const namespaces = ["--user", "--map-root-user", "--mount", "--uts"];
+  const enter = (cwd: string) => [...namespaces, "sh", "-c", ENTER, dir, bootId, cwd, binary];
+  const env = { PATH: process.env.PATH, HOME: "/mnt/home", AGENTQ_STATE: "/mnt/state" };
+  /** Returns the exit code. Unlike `run`, it lets a server in this process answer. */
+  const runAsync = async (args: string[]) =>
+    (await once(spawn("unshare", [...enter("."), ...args], { env, stdio: "inherit" }), "exit"))[0];
   const run = (args: string[], { cwd = ".", status = 0, input = "" } = {}): Buffer => {
-    const namespaces = ["--user", "--map-root-user", "--mount", "--uts"];
-    const result = spawnSync(
-      "unshare",
-      [...namespaces, "sh", "-c", ENTER, dir, bootId, cwd, binary, ...args],
-      { env: { PATH: process.env.PATH, HOME: "/mnt/home", AGENTQ_STATE: "/mnt/state" }, input },
-    );
+    const result = spawnSync("unshare", [...enter(cwd), ...args], { env, input });
     assert.equal(result.status, status, `${args.join(" ")}: ${result.stdout}${result.stderr}`);
     return result.stdout;
   };
   /** The documents that a command prints with --json, one on each line. */
   const documents = (args: string[], options = {}) =>
     String(run([...args, "--json"], options)).trim().split("\n").map((line) => JSON.parse(line));
-  return { dir, run, documents, json: (args, options = {}) => documents(args, options)[0] };
+  return {
+    dir,
+    run,
+    runAsync,
+    documents,
+    json: (args, options = {}) => documents(args, options)[0],
+  };
 }
 
 /** The job queue backends that keep files, and the address of each one's fixture. */

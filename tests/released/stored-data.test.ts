@@ -4,8 +4,12 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { binary } from "../e2e/harness/agent.ts";
+import { binary, runJson } from "../e2e/harness/agent.ts";
 import { commit, git } from "../helpers/git.ts";
+import { github } from "../hosts/fake-github.ts";
+import { startFake } from "../hosts/fake-host.ts";
+import { agentOf } from "../hosts/hosted-repository.ts";
+import { landLabelled, openLabelled } from "../hosts/labels.ts";
 import { startRedis } from "../queuefs/helpers/redis.ts";
 import { FILE_BACKENDS, makePlace, pendingMessages } from "./place.ts";
 
@@ -145,6 +149,55 @@ since("0.3.0")("early result: it stands, and the ticket before it lands on top",
   assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "b.txt", "c.txt"]);
   json(["revert", "1"], clone);
   assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "b.txt"]);
+});
+
+for (const name of ["removed", "purged"]) {
+  since("0.4.0")(`${name} commits: they stay out, and the waiting ticket lands`, (version) => {
+    const { dir, json, documents } = unpack(`${version}/${name}`);
+    const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+    const isPurged = name === "purged";
+
+    assert.equal(json(["wait", "3"], clone).outcome, "landed");
+    const results = documents(["log"], clone).reverse();
+    assert.deepEqual(results.map(({ reason }) => reason), [
+      "landed",
+      isPurged ? "removed" : "landed",
+      "verify command failed",
+      "landed",
+    ]);
+    assert.equal(/^bad$/m.test(results[2].report), !isPurged);
+    for (const branch of isPurged ? ["ticket-1", "ticket-0"] : ["ticket-1"]) {
+      git(join(dir, "clone"), "checkout", "-qf", branch);
+      commit(join(dir, "clone"), "Go on", { "next.txt": "next\n" });
+      assert.equal(json(["submit"], { ...clone, status: 1 }).error.code, "needs-sync");
+    }
+    json(["sync"], clone);
+    json(["submit"], clone);
+    assert.deepEqual(filesOfMain(origin), [
+      "a.txt",
+      "agentq.json",
+      "kept.txt",
+      "next.txt",
+      "waiting.txt",
+    ]);
+    git(origin, "fsck", "--strict");
+  });
+}
+
+since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
+  const { dir } = unpack(`${version}/labels`);
+  const repo = await startFake(github);
+  try {
+    git(repo.dir, "fetch", "-q", join(dir, "origin.git"), "refs/*:refs/*");
+    for (const name of ["bad", "good"]) await openLabelled(repo, name);
+    const agent = agentOf(repo);
+    await runJson(agent, ["resume"]);
+    const { results } = await landLabelled(repo, agent);
+    assert.deepEqual(results.map(({ ticket, outcome }) => [ticket, outcome]), [[1, "landed"]]);
+    assert.deepEqual(repo.state.pulls.map(({ comments }) => comments.length), [0, 1]);
+  } finally {
+    await repo.server.close();
+  }
 });
 
 function checkJobs({ run, json }, version: string, name: string, backend: string): void {

@@ -6,11 +6,16 @@
  *   git worktree add ../released 03c3b74e && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { commit, git } from "../helpers/git.ts";
+import { github } from "../hosts/fake-github.ts";
+import { startFake } from "../hosts/fake-host.ts";
+import { seed } from "../hosts/hosted-repository.ts";
+import { openLabelled, pushTo } from "../hosts/labels.ts";
 import { startRedis } from "../queuefs/helpers/redis.ts";
 import { FILE_BACKENDS, makePlace, pendingMessages } from "./place.ts";
 import { formatSurface, surfaceOf } from "./surface.ts";
@@ -104,6 +109,45 @@ function writeUrgent(): void {
   archive("urgent", dir, "origin.git", "clone", "state");
 }
 
+/**
+ * Ticket 0 landed, 1 was removed by a force-push, 2 failed and 3 waits. The clone has their candidates as the branches
+ * `ticket-N`. The second archive is the same queue after a purge.
+ */
+function writeRemovedAndPurged(): void {
+  const settings = { requires: "0.4", verify: [{ run: "! cat bad.txt" }], method: "squash" };
+  const { dir, clone, submit, agentq } = landingPlace({ "agentq.json": JSON.stringify(settings) });
+  const origin = join(dir, "origin.git");
+  for (const [ticket, name] of ["kept", "removed", "bad", "waiting"].entries()) {
+    submit({ [`${name}.txt`]: `${name}\n` }, ["--no-wait"]);
+    git(clone, "branch", `ticket-${ticket}`);
+    if (name !== "waiting") agentq(["land"]);
+  }
+  git(origin, "update-ref", "refs/heads/main", "main^");
+  agentq(["resume", "--accept-tip", git(origin, "rev-parse", "main")]);
+  archive("removed", dir, "origin.git", "clone");
+  for (const args of [["pause"], ["purge", "--apply"], ["resume"]]) agentq(args);
+  git(origin, "gc", "-q", "--prune=now");
+  archive("purged", dir, "origin.git", "clone");
+}
+
+/** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
+async function writeLabels(): Promise<void> {
+  const repo = await startFake(github);
+  const { dir, runAsync } = makePlace(binary, 0);
+  const agentq = (...args: string[]) => runAsync([...args, "--remote", repo.url]);
+  const owner = seed(repo, { verify: [{ run: "test ! -e bad" }], method: "squash" });
+  for (const name of ["bad", "good"]) pushTo(owner, name, { [name]: "1\n" });
+  await openLabelled(repo, "bad");
+  assert.equal(await agentq("land", "--label", "land"), 0);
+  assert.equal(await agentq("pause"), 0);
+  await openLabelled(repo, "good");
+  assert.equal(await agentq("land", "--label", "land"), 3);
+  git(dir, "init", "-q", "--template=", "-b", "main", "--bare", "origin.git");
+  git(repo.dir, "push", "-q", "--mirror", join(dir, "origin.git"));
+  archive("labels", dir, "origin.git");
+  await repo.server.close();
+}
+
 /** A dead letter, a message in progress, the pending messages, an empty nested queue, and delayed messages. */
 function writeJobs(name: string, backend: string): string {
   const { dir, run } = makePlace(binary, 0);
@@ -152,6 +196,8 @@ writeOutbox();
 writeRefusal();
 writeVerdict();
 writeUrgent();
+writeRemovedAndPurged();
+await writeLabels();
 for (const [name, backend] of Object.entries(FILE_BACKENDS)) {
   archive(name, writeJobs(name, backend), ".");
 }
