@@ -36,19 +36,24 @@ async function exportFacts(file: string): Promise<string[]> {
   ];
 }
 
+/** Every path by which a pattern in `exports` could reach a module. */
+export function importablePaths(root: string): string[] {
+  const paths = readdirSync(join(root, "src"), { recursive: true })
+    .filter((name) => name.endsWith(".ts"))
+    .flatMap((name) => [`src/${name}`, `src/${name.replace(/^compat\//, "")}`]);
+  return ["mod.ts", ...new Set(paths)].sort();
+}
+
 /** Maps each path that the package exports to the file that serves it. */
 function exportedFiles(root: string): [path: string, file: string][] {
-  const manifest = join(root, "package.json");
-  const { exports } = JSON.parse(readFileSync(manifest, "utf8"));
-  const paths = "./src/*.ts" in exports
-    ? [
-      "mod.ts",
-      ...readdirSync(join(root, "src"), { recursive: true }).map((name) => `src/${name}`),
-    ]
-    : Object.keys(exports).map((path) => path.slice("./".length));
-  const require = createRequire(manifest);
-  return paths.filter((path) => path.endsWith(".ts")).sort()
-    .map((path) => [path, require.resolve(`agentq/${path}`)]);
+  const require = createRequire(join(root, "package.json"));
+  return importablePaths(root).flatMap((path) => {
+    try {
+      return [[path, require.resolve(`agentq/${path}`)]];
+    } catch {
+      return [];
+    }
+  });
 }
 
 function flagFacts(flags = []): string[] {
