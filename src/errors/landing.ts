@@ -18,6 +18,10 @@ export const LANDING_ERRORS = {
       "Land the listed commits with agentq submit --restore, or give them up with agentq sync --set-aside COMMIT.",
     exit: 1,
   },
+  "resolution-refused": {
+    hint: "Restore the listed lines, or accept the findings if they are meant to go.",
+    exit: 1,
+  },
   "needs-sync": {
     hint: "Run agentq sync, which rebuilds your own commits on the branch. Then submit again.",
     exit: 1,
