@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git } from "../../helpers/git.ts";
-import { runJson } from "../harness/agent.ts";
+import { run, runJson } from "../harness/agent.ts";
 import { pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 import { change, land, newWorld } from "./world.ts";
@@ -16,6 +16,7 @@ for (
     ["has an edit", false, ({ dir }) => writeFileSync(join(dir, "login"), "edited\n")],
     ["has a new file", false, ({ dir }) => writeFileSync(join(dir, "other"), "mine\n")],
     ["has a new commit", false, (agent) => change(agent, "Next task", { next: "n\n" })],
+    ["tracks nothing", false, ({ dir }) => git(dir, "switch", "-qc", "hotfix")],
     [
       "tracks a feature branch",
       false,
@@ -54,4 +55,14 @@ scenario("without the setting, the clone stays", async () => {
   pushOutside(origin, { other: "x\n" });
   const { candidate } = await land(ada, "Add login", { login: "login\n" });
   assert.equal(headOf(ada), candidate);
+});
+
+scenario("the files that the move changed are named", async () => {
+  const { origin, ada } = newWorld({ method: "squash", updateClone: true });
+  pushOutside(origin, { other: "x\n" });
+  change(ada, "Add login", { login: "login\n" });
+  assert.match(
+    (await run(ada, ["submit"])).stderr,
+    /^moved this clone to \w{12}, which changed other$/m,
+  );
 });

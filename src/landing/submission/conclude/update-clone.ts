@@ -1,6 +1,8 @@
 /** The setting `updateClone`. After a squash or a rebase, git sees the clone as diverged and suggests a harmful pull. */
 import { isAgentqError } from "../../../errors.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
 import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -28,13 +30,23 @@ export async function updateClone(
   const { objects } = repository;
   const fetch = (oids: readonly Oid[]) => origin.fetch(oids, objects, { signal });
   try {
-    if (!isAt(repository, candidate, queue.names.branch)) return;
+    if (!isAt(repository, candidate, context.remote, queue.names.branch)) return;
     if (!objects.has(landed)) await fetch([landed]);
     const config = await withLazyFetch(() => branchConfigAt(objects, landed), fetch);
     if (!config.updateClone || uncommittedChanges(repository, { limit: 1 }).length > 0) return;
     const { moveHead } = await import("../../working-copy/rebuild/rebuild.ts");
     const warnings = await withLazyFetch(() => moveHead(repository, candidate, landed), fetch);
     for (const warning of warnings) progress.warn(warning);
+    const { treePaths } = await import("../../../merge/tree-paths.ts");
+    const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
+    const paths = treePaths(objects).differences(treeOf(candidate), treeOf(landed)).map((
+      { path },
+    ) => path);
+    if (paths.length > 0) {
+      progress.line(
+        `moved this clone to ${landed.slice(0, 12)}, which changed ${listPaths(paths)}`,
+      );
+    }
   } catch (error) {
     if (signal.aborted) return;
     if (!isAgentqError(error)) throw error;
@@ -45,12 +57,13 @@ export async function updateClone(
   }
 }
 
-/** Whether HEAD is still the candidate, and may move. A branch that tracks another one would diverge from that. */
-function isAt(repository: Repository, candidate: Oid, target: string): boolean {
+/** Whether HEAD is still the candidate, and may move. A branch that does not track the target may also be meant for another one. */
+function isAt(repository: Repository, candidate: Oid, remote: string, target: string): boolean {
   const { oid, branch } = repository.head();
   if (repository.workTree === null || oid !== candidate) return false;
   const name = branch?.replace(/^refs\/heads\//, "");
-  const upstream = name && repository.config.get(`branch.${name}.merge`);
-  return (!upstream || upstream === target) && operationInProgress(repository) === null &&
+  const setting = (key: string) => name && repository.config.get(`branch.${name}.${key}`);
+  return setting("merge") === target && setting("remote") === remote &&
+    operationInProgress(repository) === null &&
     !isManagedByJj(repository) && !isReadOnly(repository.gitDir);
 }
