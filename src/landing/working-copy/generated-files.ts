@@ -8,14 +8,17 @@
  * After the last starting point, or any other failure, the stored files are put back. The index stays unmerged until
  * the commit. A marker file tells the next command that this one was killed.
  */
+import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { IndexFile } from "../../git/index/index-file.ts";
+import { type IndexFile, readIndex } from "../../git/index/index-file.ts";
 import { compareEntries, type IndexEntry } from "../../git/index/index-format.ts";
+import { expandTree } from "../../git/index/tree-leaves.ts";
+import { writeTree } from "../../git/index/write-tree.ts";
 import { setRegenerating } from "../../git/merge-state/merge-state.ts";
 import { replaceFiles } from "../../git/merge-state/replace-files.ts";
 import { listPaths, shownPath } from "../../git/paths/path-quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
+import { EMPTY_TREE, type Oid, type Origin } from "../../git/types.ts";
 import { stageWorkTree } from "../../git/worktree/stage.ts";
 import { untrackedPaths } from "../../git/worktree/untracked.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
@@ -55,6 +58,9 @@ export interface GeneratorJob extends RegenerateOptions {
   readonly conflicts: readonly GeneratedConflict[];
   /** An earlier call was killed, so the files only look resolved. */
   readonly wasInterrupted: boolean;
+  readonly origin: () => Origin | Promise<Origin>;
+  /** The commit will include the untracked files, so the commands may see them. */
+  readonly commitsAll?: boolean;
   /** Repeats `work` after fetching the objects that it lacked. */
   readonly fetching: <T>(work: () => T | Promise<T>) => Promise<T>;
 }
@@ -88,7 +94,9 @@ export async function withRegeneratedFiles<T>(
   const before = files.store();
   try {
     setRegenerating(repository, tip);
-    await regenerateWithoutLoss(job, files, before.entries);
+    if (job.commitsAll || !files.hasUntracked) {
+      await regenerateWithoutLoss(job, files, before.entries);
+    } else await files.write(await regenerateElsewhere(job, before.entries));
     setRegenerating(repository, null);
     const binary = await fetching(() =>
       conflicts.filter((one) => !isText(repository.objects, one))
@@ -104,7 +112,29 @@ export async function withRegeneratedFiles<T>(
   }
 }
 
+/** Runs the commands in a temporary checkout, where they cannot see untracked files. Returns its files. */
+async function regenerateElsewhere(
+  job: GeneratorJob,
+  before: readonly IndexEntry[],
+): Promise<readonly IndexEntry[]> {
+  const { linkInstalled, withScratchWorktree } = await import("./scratch-worktree.ts");
+  const { repository: clone, signal } = job;
+  const { objects } = clone;
+  const tree = objects.batch(() => writeTree(objects, before, expandTree(objects, EMPTY_TREE)))
+    .oid!;
+  const checkout = { commit: clone.head().oid!, tree, signal };
+  return await withScratchWorktree(clone, await job.origin(), checkout, async (repository) => {
+    linkInstalled(clone, repository);
+    const index = readIndex(join(repository.gitDir, "index"), repository.objects);
+    const moved = { ...job, repository, index };
+    const files = openGeneratedFiles(moved);
+    await regenerateWithoutLoss(moved, files, index.entries);
+    return files.store().entries;
+  });
+}
+
 interface GeneratedFiles {
+  readonly hasUntracked: boolean;
   readonly commands: readonly string[];
   readonly selects: (path: string) => boolean;
   /** Stores the generators' files and the conflicted ones as they are now. The result has no unmerged entries. */
@@ -129,6 +159,7 @@ function openGeneratedFiles(
     entries: objects.batch(() => stageWorkTree(repository, workTree, index, staging)).entries,
   });
   return {
+    hasUntracked: untracked.size > 0,
     commands: [...new Set(rules.map(({ run }) => run))],
     selects,
     store,

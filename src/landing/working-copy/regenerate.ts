@@ -107,7 +107,10 @@ export async function regenerateAndCommit(
   const job = await openJob(repository, origin, { tip, settings }, options);
   const conflicts = await job.fetching(() => awaitingGenerator(job, head));
   if (conflicts.length === 0) return await conclude();
-  return await withRegeneratedFiles({ ...job, conflicts }, ({ warnings }) => conclude(warnings));
+  return await withRegeneratedFiles(
+    { ...job, conflicts, commitsAll: true },
+    ({ warnings }) => conclude(warnings),
+  );
 }
 
 /**
@@ -160,5 +163,15 @@ async function openJob(
   });
   const conflicts = conflictsOf(index.entries, repository.head().oid === tip);
   const wasInterrupted = isRegenerating(repository, tip);
-  return { ...options, repository, tip, config, index, conflicts, wasInterrupted, fetching };
+  return {
+    ...options,
+    repository,
+    origin,
+    tip,
+    config,
+    index,
+    conflicts,
+    wasInterrupted,
+    fetching,
+  };
 }

@@ -28,7 +28,10 @@ async function diverged(generate: string, make: MakeOrigin = makeOrigin) {
 }
 
 overOne("https", "submit regenerates a file and lands", async (make) => {
-  const { origin, agent } = await diverged("ls parts >list; echo 1 >out/new; echo 1 >.log", make);
+  const { origin, agent } = await diverged(
+    "ls parts >list; mkdir -p out; echo 1 >out/new; echo 1 >.log",
+    make,
+  );
   write(agent.dir, "out/notes", "mine\n");
   const { ticket } = await runJson(agent, ["submit"]);
   assert.equal(ticket, 1);
@@ -37,7 +40,7 @@ overOne("https", "submit regenerates a file and lands", async (make) => {
     git(origin.dir, "show", "--format=%s", "--name-only", "main"),
     "Add b\n\nlist\nout/new\nparts/b",
   );
-  assertSound(agent, "?? .log\n?? out/notes");
+  assertSound(agent, "?? out/notes");
   git(agent.dir, "clean", "-fq");
   assert.equal((await runJson(agent, ["submit", "-m", "Add b"])).ticket, ticket);
   assert.equal((await runJson(agent, ["sync"])).outcome, "moved");
@@ -125,4 +128,26 @@ overOne("https", "submit and wait name a conflict before the ticket's turn", asy
     json.candidate.slice(0, 12),
   ], 1);
   assert.deepEqual([tried.candidate, tried.files], [json.candidate, ["yarn.lock"]]);
+});
+
+for (const command of [["sync"], ["wait", "0"]]) {
+  scenario(`the generator of ${command[0]} sees ignored tools, but no untracked work`, async () => {
+    const { agent } = await diverged("sh tools/list");
+    await runJson(agent, ["submit", "--no-wait"]);
+    write(agent.dir, ".git/info/exclude", "tools/\n");
+    write(agent.dir, "tools/list", "ls parts >list");
+    write(agent.dir, "parts/draft", "draft\n");
+    await runJson(agent, command);
+    assert.equal(git(agent.dir, "show", "HEAD:list"), "a\nb");
+    assert.equal(read(agent, "tools/list"), "ls parts >list");
+    assertSound(agent, "?? parts/draft");
+  });
+}
+
+scenario("wait does not regenerate and land work that was discarded", async () => {
+  const { origin, agent } = await diverged("ls parts >list");
+  await runJson(agent, ["submit", "--no-wait"]);
+  const { tip } = await runJson(agent, ["sync", "--discard"]);
+  assert.equal((await runJson(agent, ["wait", "0"], 1)).reason, "merge refused");
+  assert.equal(git(origin.dir, "rev-parse", "main"), tip);
 });

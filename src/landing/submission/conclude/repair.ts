@@ -1,5 +1,6 @@
 /** Repairs a refused merge without the agent: with the `regenerate` commands, or with the clone's own merge drivers. */
 import { isAgentqError } from "../../../errors.ts";
+import { isAncestor } from "../../../git/history/history.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -7,6 +8,7 @@ import { uncommittedChanges } from "../../../git/worktree/status.ts";
 import { landingsOf } from "../../chain/early.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
+import { recordedIn } from "../../integrate/provenance/headers.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { charge, type WaitBudget } from "../../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../../schemas.ts";
@@ -42,6 +44,9 @@ export async function requestAfterRefusal(
 ): Promise<SubmitRequest | null> {
   const { request, tries, attempts } = retry;
   if (document.reason !== REASONS.merge || request.pr !== undefined) return null;
+  const clone = context.repositoryOrNull();
+  const isUnattended = retry.onlyIfGenerated && tries.regenerations === 0;
+  if (isUnattended && clone !== null && !holdsWork(clone, request)) return null;
   let commit = null as Oid | null;
   const conclude: Conclude = async (repository, tip, isResolved) => {
     commit = await concludeMerge(context, session, retry, { repository, tip, isResolved });
@@ -60,6 +65,18 @@ export async function requestAfterRefusal(
   if (commit === null) return request;
   const refused = { ticket: document.ticket!, candidate: request.candidate };
   return { ...request, candidate: commit, replaces: request.replaces ?? refused };
+}
+
+/** Whether HEAD or a branch still has the ticket's work. Work that was given up gets no new ticket. */
+function holdsWork(clone: Repository, { candidate, replaces }: SubmitRequest): boolean {
+  const { objects, refs } = clone;
+  if (!objects.has(candidate)) return false;
+  const versions = [candidate, replaces?.candidate, recordedIn(objects, candidate).sources.at(-1)];
+  const heads = [clone.head(), ...refs.list("refs/heads/", "refs/agentq-reverts/")];
+  return versions.some((version) =>
+    version && objects.has(version) &&
+    heads.some(({ oid }) => oid && isAncestor(objects, version, oid))
+  );
 }
 
 /** Tries to conclude the merge of `tip` that is in progress in a work tree. */
