@@ -33,7 +33,10 @@ export async function run(
   if (author !== undefined) document.author = author;
   if (document.result?.landed && document.result.landed !== snapshot.tip) {
     const { howUndone } = await import("../submission/conclude/standing.ts");
-    const undone = await howUndone(context, session, document.result.landed);
+    const undone = await howUndone(context, session, {
+      tip: result!.message.tip,
+      landed: document.result.landed,
+    });
     if (undone) document.result.undone = undone;
   }
   if (options.log) {

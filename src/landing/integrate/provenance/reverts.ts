@@ -3,7 +3,8 @@ import { type CommitReader, commitsBetween, isAncestor } from "../../../git/hist
 import type { Oid } from "../../../git/types.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { overlay } from "../../../merge/overlay.ts";
-import { fingerprint, parentsOf, summaryOf, treeBefore } from "./commits.ts";
+import { forRevert } from "../revert-merge.ts";
+import { fingerprint, mergeOptionsAt, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 
 const BY_AGENTQ = /^Revert ticket \d+, which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/gm;
 const BY_GIT = /^This reverts commit ([0-9a-f]{40})\b/gm;
@@ -11,7 +12,7 @@ const BY_GIT = /^This reverts commit ([0-9a-f]{40})\b/gm;
 export interface Revert {
   /** The commit of the branch whose message names the landing. */
   readonly commit: Oid;
-  /** `agentq revert` made it, so its ticket changes nothing else. */
+  /** `agentq revert` made it. */
   readonly isByAgentq: boolean;
 }
 
@@ -39,6 +40,20 @@ export function revertOf(objects: CommitReader, tip: Oid, landed: Oid): Revert |
   const revert = reverts.length > 0 ? inEffect(landed) : undefined;
   if (revert === undefined) return null;
   return hasChange(objects, tip, treeBefore(objects, landed), landed) ? null : revert;
+}
+
+/** Whether a revert changes nothing but to undo the landing from `before` to `landed`. @throws `object-missing` */
+export function undoesOnly(
+  objects: CommitReader,
+  { commit }: Revert,
+  before: Oid,
+  landed: Oid,
+): boolean {
+  const treeOf = (oid: Oid): Oid => summaryOf(objects, oid).tree;
+  const options = forRevert(mergeOptionsAt(objects, commit));
+  const onto = treeBefore(objects, commit);
+  return mergeTrees(overlay(objects), treeOf(landed), onto, treeOf(before), options).tree ===
+    treeOf(commit);
 }
 
 /** Whether `commit` already has the whole change from the tree `before` to the commit `after`. */

@@ -52,12 +52,12 @@ async function currentDocument(
   if (next) return { ...document, command: commandFor(context, session.queue, next) };
   const isHere = reason === REASONS.nothing && context.repositoryOrNull()?.objects.has(candidate);
   const landing = isHere ? await earlierResult(context, session, candidate) : result;
-  const { landed, ticket } = (landing ?? result).message;
+  const { landed, ticket, tip } = (landing ?? result).message;
   if (!landed || landed === session.lastTip()) return document;
   const { describeUndone, howUndone, isByAnother } = await import("./standing.ts");
   // A clone that has only caught up with somebody else's landing must not be advised to land that again.
   if (isHere && landed === candidate && isByAnother(context, candidate)) return document;
-  const undone = await howUndone(context, session, landed);
+  const undone = await howUndone(context, session, { tip, landed });
   if (undone === null) return document;
   const [report, { how, command }] = [describeUndone(ticket, undone), undone];
   const { machine: _machine, verified: _verified, ...rest } = document;

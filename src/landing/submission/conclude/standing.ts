@@ -1,14 +1,13 @@
 /** A result says what happened at the time. This finds out whether a landing still stands. */
 import { isAgentqError } from "../../../errors.ts";
-import { parseIdentity } from "../../../git/objects/identity.ts";
-import type { Oid } from "../../../git/types.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { landingsOf } from "../../chain/early.ts";
 import { readRemoved } from "../../chain/removed.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
-import { revertOf } from "../../integrate/provenance/reverts.ts";
+import { revertOf, survivorOf, undoesOnly } from "../../integrate/provenance/reverts.ts";
 import type { Undone } from "../../result-schema.ts";
-import { identityLine } from "../../working-copy/identity.ts";
+import { userEmail } from "../../working-copy/rebuild/choice.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, reaches } from "../../call/session.ts";
@@ -18,32 +17,50 @@ import { commandFor } from "../../call/commands.ts";
 export async function howUndone(
   context: Context,
   session: LandingSession,
-  landed: Oid,
+  { tip: before, landed }: { readonly tip: Oid; readonly landed: Oid },
 ): Promise<Undone | null> {
   const { signal } = context;
   const { origin, queue, snapshot } = session;
   const tip = session.lastTip();
   if (tip === null || tip === landed) return null;
+  const place = { clone: context.repositoryOrNull(), signal };
+  const reading = <T>(work: (objects: ObjectReader) => T) => readingTip(origin, tip, place, work);
+  const spell = (words: string): string => commandFor(context, queue, words);
+  async function findSurvivor(): Promise<Oid | null | undefined> {
+    try {
+      const store = place.clone?.objects;
+      if (store && !store.has(landed)) await origin.fetch([landed], store, { signal });
+      return await reading((objects) =>
+        survivorOf(objects, tip!, landed, summaryOf(objects, before).tree)
+      );
+    } catch (error) {
+      // A purge takes removed commits off the origin.
+      if (!isAgentqError(error)) throw error;
+      return null;
+    }
+  }
   try {
     const removed = await readRemoved(origin, snapshot.removedHead, signal);
-    if (removed.commits.has(landed) && !await reaches(context, origin, tip, landed)) {
-      const command = commandFor(context, queue, "sync");
-      return { how: "removed", ticket: null, commit: null, command };
-    }
-    const place = { clone: context.repositoryOrNull(), signal };
-    const revert = await readingTip(
-      origin,
-      tip,
-      place,
-      (objects) => revertOf(objects, tip, landed),
-    );
+    const isRemoved = removed.commits.has(landed) && !await reaches(context, origin, tip, landed);
+    const standing = isRemoved ? await findSurvivor() : landed;
+    if (!standing) return { how: "removed", ticket: null, commit: null, command: spell("sync") };
+    const revert = await reading((objects) => revertOf(objects, tip, standing));
     if (revert === null) return null;
     const { commit } = revert;
     const ticket = await ticketOf(context, session, commit, landed);
-    const command = ticket !== null && revert.isByAgentq
-      ? commandFor(context, queue, `revert ${ticket}`)
-      : `${commandFor(context, queue, "sync")} && git revert --no-edit ${commit.slice(0, 12)} && ` +
-        commandFor(context, queue, "submit");
+    const isExact = await reading((objects) => undoesOnly(objects, revert, before, landed));
+    const [from, to, undo] = [before, landed, commit].map((oid) => oid.slice(0, 12));
+    let steps = [spell("sync"), `git revert --no-edit ${undo}`, spell("submit")];
+    if (!isExact) {
+      // Reverting that commit would also undo its other changes.
+      steps = [
+        spell("sync"),
+        `git diff-tree -p --binary ${from} ${to} | git -C "$(git rev-parse --show-toplevel)" apply --3way`,
+        `git commit -m "Land ${to} again"`,
+        spell("submit"),
+      ];
+    } else if (ticket !== null && revert.isByAgentq) steps = [spell(`revert ${ticket}`)];
+    const command = steps.join(" && ");
     return { how: "reverted", ticket, commit, command };
   } catch (error) {
     signal.throwIfAborted();
@@ -54,14 +71,9 @@ export async function howUndone(
 
 /** Whether the commit's author is not the clone's user. False if the clone has no identity. */
 export function isByAnother(context: Context, commit: Oid): boolean {
-  const { config, objects } = context.repository();
-  try {
-    const { email } = parseIdentity(identityLine(config, "author"));
-    return email.toLowerCase() !== emailOf(summaryOf(objects, commit));
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return false;
-  }
+  const clone = context.repository();
+  const email = userEmail(clone);
+  return email !== null && email !== emailOf(summaryOf(clone.objects, commit));
 }
 
 /** The ticket that landed `commit` after `since`. Its trailers may be from another queue, so the results decide. */
