@@ -66,6 +66,7 @@ export async function commit(
   const { workTree, merging, warnings } = copy;
   refuseGitOperation(repository);
   refuseReadOnly(repository);
+  await finishRebuild(repository, options.signal);
   if (merging.length > 0 && (amend || paths.length > 0)) {
     const what = amend ? "amend a commit" : "commit single paths";
     throw new AgentqError("operation-in-progress", `Cannot ${what} while a merge is in progress.`, {

@@ -99,3 +99,17 @@ scenario("git can conclude the conflict of a rebuild", async () => {
   assert.equal(git(ada.dir, "log", "--format=%s", "origin/main.."), "Add b\nExtend");
   assert.deepEqual([read("list"), files()], ["one\nben\nada\n", ["b"]]);
 });
+
+for (const isIntended of [false, true]) {
+  scenario(`the gate judges the resolution of a rebuild (intended: ${isIntended})`, async () => {
+    const { ada, read } = await inConflict();
+    git(ada.dir, "checkout", "--ours", "list");
+    await runJson(ada, ["commit"]);
+    const { error } = await runJson(ada, ["submit"], 1);
+    assert.deepEqual([error.code, error.details.paths], ["resolution-refused", ["list"]]);
+    assert.match(error.message, /^-ben$/m);
+    if (isIntended) await follow(ada, /If this is intended, run: (.*)/.exec(error.message)[1]);
+    else await land(ada, "Keep both", { list: "one\nben\nada\n" });
+    assert.equal(read("list"), isIntended ? "one\nada\n" : "one\nben\nada\n");
+  });
+}

@@ -89,3 +89,37 @@ scenario("a killed conflicting sync, sync --abort or merge commit can be rerun",
   await killEverywhere(agent, ["commit", "-m", "merge"], "nothing-to-commit");
   assertSound(agent);
 });
+
+for (const hasConflict of [false, true]) {
+  scenario(`a killed rebuild can be rerun (conflict: ${hasConflict})`, async () => {
+    const origin = makeOrigin({ files: FILES });
+    const agent = await cloned(origin);
+    await committed(agent, { unwanted: "x\n" });
+    const args = ["sync", "--set-aside", git(agent.dir, "rev-parse", "HEAD")];
+    await committed(agent, { b: "mine\n" });
+    if (hasConflict) await committed(agent, { a: "mine\n" });
+    pushed(origin, UPSTREAM);
+    const before = stateOf(agent);
+    await killEverywhere(agent, args);
+    if (hasConflict) {
+      await killEverywhere(agent, ["sync", "--abort"], "no-merge-in-progress");
+      assert.deepEqual(stateOf(agent), before);
+      await runJson(agent, args, 1);
+      write(agent.dir, "a", "mine\ntheirs\n");
+      await killEverywhere(agent, ["commit", "-m", "resolve"], "nothing-to-commit");
+    }
+    assert.equal(git(agent.dir, "log", "--full-history", "--format=%s", "--", "unwanted"), "");
+    assertSound(agent);
+  });
+}
+
+scenario("a plain sync recovers from a killed rebuild after a force-push", async () => {
+  const origin = makeOrigin({ files: FILES });
+  pushed(origin, { leak: "placeholder\n" });
+  const agent = await cloned(origin);
+  await committed(agent, { a: "mine\n" });
+  git(origin.dir, "update-ref", "refs/heads/main", "main~");
+  pushed(origin, UPSTREAM);
+  await killEverywhere(agent, ["sync"]);
+  assert.match(git(agent.dir, "status", "--porcelain"), /^UU a$[^]*^D {2}leak$/m);
+});

@@ -5,23 +5,20 @@
  *          \                          ─▶
  *           C'───D        C' is a copy
  *
- * Commits are picked one by one, and so keep their fingerprints. From the first conflict or merge that was resolved by
- * hand, the rest is applied together, so that no resolution is lost and the conflicts come in one round.
+ * Commits are picked one by one. One that has a conflict is applied together with the following ones, up to the merge
+ * that resolved it. Without such a merge that is all the rest, so that the conflicts come in one round.
  */
 import { commitInfo, type CommitReader, isAncestor } from "../../../git/history/history.ts";
 import { serializeCommit } from "../../../git/objects/commit.ts";
-import { asBuffer } from "../../../git/objects/oid.ts";
-import { isFileMode } from "../../../git/objects/tree.ts";
 import type { Oid } from "../../../git/types.ts";
-import type { Version } from "../../../merge/entry.ts";
 import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { mergeTrees, type TreeMerge } from "../../../merge/merge-trees.ts";
+import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { type Overlay, overlay } from "../../../merge/overlay.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import type { MergeOptions } from "../../../merge/types.ts";
-import { changedPaths, mergeOptionsAt, parentsOf, summaryOf, treeBefore } from "./commits.ts";
+import { changedPaths, mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts";
 import { withRewrites } from "./landed.ts";
-import type { Amend } from "./originals.ts";
+import { beforeEdits, followedBy, ownChanges, unchanged } from "./own-changes.ts";
 import type { Classified, Provenance } from "./survey.ts";
 import { withPathsOf } from "./tree-edit.ts";
 import { correctedMerge, type Merged } from "./wrong-merge.ts";
@@ -55,12 +52,10 @@ export interface ReplayOptions {
 export const hasNothingNew = ({ kind, original }: Classified): boolean =>
   kind === "copy" || kind === "set-aside" || kind === "removed" && original === undefined;
 
-const unchanged = (tree: Oid): Merged => ({ clean: true, tree, conflicts: [], stages: [] });
-
 /** @throws `object-missing`, `unrelated-histories` */
 export function replay(
   reader: CommitReader,
-  { tip, head, rewrites, commits }: Provenance,
+  { tip, rewrites, commits }: Provenance,
   { onto = tip, withoutWaiting, isInClone, merge = mergeOptionsAt(reader, tip) }: ReplayOptions =
     {},
 ): Replay {
@@ -96,8 +91,9 @@ export function replay(
       start,
     );
 
-  /** Applies the commits from `first` on to `tree`, which has the earlier ones. */
-  function together(first: number, tree: Oid): Merged {
+  /** Applies the commits from `first` to `last` to `tree`, which has the earlier ones. */
+  function together(first: number, last: number, tree: Oid): Merged {
+    const [range, end] = [commits.slice(first, last + 1), commits[last]!.oid];
     const merged = [onto, ...commits.slice(0, first).map(({ oid }) => oid)];
     let result = unchanged(tree);
     function mergeUpTo(commit: Oid): void {
@@ -107,14 +103,14 @@ export function replay(
       merged.push(commit);
     }
     const foreign = commits.filter((one) => isLeftOut(one) || one.original !== undefined);
-    for (const commit of commits.slice(first).filter((one) => foreign.includes(one))) {
+    for (const commit of range.filter((one) => foreign.includes(one))) {
       parentsOf(objects, commit.oid).forEach(mergeUpTo);
       if (!isLeftOut(commit)) result = pick(commit, result);
       merged.push(commit.oid);
     }
-    mergeUpTo(head);
-    result = withPlainMerge(result, foreign);
-    for (const commit of commits.slice(first)) {
+    mergeUpTo(end);
+    result = withPlainMerge(result, end, foreign);
+    for (const commit of range) {
       const right = corrected(commit);
       if (right === null) continue;
       const from = treeOf(commit.oid);
@@ -125,9 +121,9 @@ export function replay(
   }
 
   /** Takes the conflicted files that no foreign commit changes from a plain merge, which keeps their resolutions. */
-  function withPlainMerge(result: Merged, foreign: readonly Classified[]): Merged {
+  function withPlainMerge(result: Merged, end: Oid, foreign: readonly Classified[]): Merged {
     if (result.clean) return result;
-    const plain = mergeCommits(objects, ...sides(onto, head), { ...merge, allowUnrelated: true });
+    const plain = mergeCommits(objects, ...sides(onto, end), { ...merge, allowUnrelated: true });
     const paths = new Set(result.stages.map(({ path }) => path));
     const exists = (tree: Oid, path: string) => treePaths(objects).at(tree, path).mode !== 0;
     for (const { oid } of [...foreign, ...commits.filter(({ kind }) => kind === "wrong-merge")]) {
@@ -152,21 +148,29 @@ export function replay(
     };
   }
 
-  const steps: Step[] = [];
-  let tree = treeOf(onto);
-  for (const [index, commit] of commits.entries()) {
-    if (isLeftOut(commit)) continue;
+  /** Applies as few commits from `first` on as give a clean result. */
+  function applyFrom(first: number, tree: Oid): { result: Merged; last: number } {
+    const commit = commits[first]!;
     const picked = resolutions.has(commit) ? null : pick(commit, unchanged(tree));
-    if (!picked?.clean) {
-      const result = together(index, tree);
-      const sources = commits.slice(index).filter((one) => !isLeftOut(one));
-      if (!result.clean || result.tree !== tree) steps.push({ tree: result.tree, sources });
-      return { ...result, steps, objects };
+    if (picked?.clean) return { result: picked, last: first };
+    for (let last = first;; last++) {
+      const [end, isFinal] = [commits[last]!, last === commits.length - 1];
+      if (!isFinal && !(resolutions.has(end) && isAncestor(objects, commit.oid, end.oid))) continue;
+      const result = together(first, last, tree);
+      if (result.clean || isFinal) return { result, last };
     }
-    if (picked.tree !== tree) steps.push({ tree: picked.tree, sources: [commit] });
-    tree = picked.tree;
   }
-  return { ...unchanged(tree), steps, objects };
+
+  const steps: Step[] = [];
+  let state = unchanged(treeOf(onto));
+  for (let index = 0; index < commits.length; index++) {
+    if (isLeftOut(commits[index]!)) continue;
+    const { result, last } = applyFrom(index, state.tree);
+    const sources = commits.slice(index, last + 1).filter((one) => !isLeftOut(one));
+    if (!result.clean || result.tree !== state.tree) steps.push({ tree: result.tree, sources });
+    [state, index] = [result, last];
+  }
+  return { ...state, steps, objects };
 }
 
 /** A commit that exists only to be merged or examined. */
@@ -180,98 +184,4 @@ export function scratchCommit(
   const author = `agentq <agentq@localhost> ${time} +0000`;
   const fields = { tree, parents, author, committer: author, message: `${subject}\n` };
   return objects.write("commit", serializeCommit(fields));
-}
-
-/** The later merge, with the conflicts of both. */
-function followedBy(earlier: Merged, later: Merged): Merged {
-  const again = new Set(later.stages.map(({ path }) => path));
-  const isOpen = ({ path }: { readonly path: string }): boolean => !again.has(path);
-  return {
-    clean: earlier.clean && later.clean,
-    tree: later.tree,
-    conflicts: [...earlier.conflicts.filter(isOpen), ...later.conflicts],
-    stages: [...earlier.stages.filter(isOpen), ...later.stages],
-  };
-}
-
-/** What a rebase of `original` onto the parent of `commit` gives. */
-export function rebased(
-  objects: Overlay,
-  original: Oid,
-  commit: Oid,
-  options: MergeOptions,
-): TreeMerge {
-  const [base, ours] = [treeBefore(objects, original), treeBefore(objects, commit)];
-  return mergeTrees(objects, base, ours, summaryOf(objects, original).tree, options);
-}
-
-/**
- * The tree that `commit` should have if it is an amended version of `original` that was rebased onto it. Git replays the
- * whole amended commit, which can undo later work. In the files of the original, only the amends are new. A file in which
- * they conflict keeps its resolution.
- */
-export function withOnlyAmends(
-  objects: Overlay,
-  original: Oid,
-  commit: Oid,
-  amends: readonly Amend[],
-  options: MergeOptions,
-): Oid {
-  const treeOf = (oid: Oid): Oid => summaryOf(objects, oid).tree;
-  const { tree, stages } = amends.reduce(
-    (result, amend) =>
-      followedBy(
-        result,
-        mergeTrees(objects, treeOf(amend.old), result.tree, treeOf(amend.new), options),
-      ),
-    unchanged(treeBefore(objects, commit)),
-  );
-  const paths = new Set(changedPaths(objects, original));
-  for (const { path } of stages) paths.delete(path);
-  return withPathsOf(objects, treeOf(commit), tree, paths);
-}
-
-/**
- * The tree of a merge before any edits outside its conflicts. Null if its resolution holds own work: it is in one of
- * `ownPaths`, or has lines that neither side had.
- */
-function beforeEdits(
-  objects: Overlay,
-  commit: Oid,
-  after: Oid,
-  ownPaths: ReadonlySet<string>,
-  options: MergeOptions,
-): Oid | null {
-  const [ours, theirs, third] = parentsOf(objects, commit);
-  if (third !== undefined) return null;
-  const { tree, stages } = mergeCommits(objects, ours!, theirs!, {
-    ...options,
-    allowUnrelated: true,
-  });
-  const linesOf = ({ mode, oid }: Version): string[] =>
-    isFileMode(mode) ? asBuffer(objects.read(oid).data).toString("latin1").split("\n") : [];
-  const paths = new Set(stages.map(({ path }) => path));
-  const known = new Set(stages.flatMap(linesOf));
-  const isOwn = (path: string): boolean =>
-    ownPaths.has(path) ||
-    linesOf(treePaths(objects).at(after, path)).some((line) => !known.has(line));
-  return [...paths].some(isOwn) ? null : withPathsOf(objects, tree, after, paths);
-}
-
-/** The changes that a commit adds, as pairs of trees. For one that has an original, these are only the differences. */
-function ownChanges(objects: Overlay, commit: Classified, options: MergeOptions): [Oid, Oid][] {
-  const { oid, original, amends = [], isCombined } = commit;
-  const treeOf = (commit: Oid): Oid => summaryOf(objects, commit).tree;
-  const [before, after] = [treeBefore(objects, oid), treeOf(oid)];
-  if (original === undefined) return [[before, after]];
-  if (commit.isOnOriginal) {
-    return [[before, withOnlyAmends(objects, original, oid, amends, options)]];
-  }
-  const { tree, stages } = rebased(objects, original, oid, options);
-  // Resolving the conflict of a landed commit is not new work, but an amend of the same file is.
-  if (stages.length > 0 && amends.length > 0 && !isCombined) {
-    return amends.map((amend) => [treeOf(amend.old), treeOf(amend.new)]);
-  }
-  const conflicted = new Set(stages.map(({ path }) => path));
-  return [[withPathsOf(objects, tree, isCombined ? before : after, conflicted), after]];
 }

@@ -29,7 +29,7 @@ import {
 } from "./landed.ts";
 import { type Amend, amendsSince, landedCommits, lineagesOf } from "./originals.ts";
 import type { CloneHistory } from "./reflog.ts";
-import { rebased, withOnlyAmends } from "./replay.ts";
+import { rebased, withOnlyAmends } from "./own-changes.ts";
 import { revertOf } from "./reverts.ts";
 import { correctedMerge } from "./wrong-merge.ts";
 
@@ -123,7 +123,9 @@ export async function survey(
 
   function isRevised(original: Oid): boolean {
     const commit = summaryOf(objects, original);
-    const isByAuthor = parseIdentity(commit.committer).email.toLowerCase() === emailOf(commit);
+    // A lander gives every commit that it squashes or rebases a new date.
+    const isByAuthor = known.landingOf(original) !== original ||
+      parseIdentity(commit.committer).email.toLowerCase() === emailOf(commit);
     return isByAuthor && isRewritten(commit) && asksFirst(objects, tip);
   }
 

@@ -10,19 +10,21 @@ import { hash } from "../../../platform/hash.ts";
 import { openEntryCache } from "../../chain/entry-cache.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { Removed } from "../../chain/removed.ts";
+import { recordedIn } from "../../integrate/provenance/headers.ts";
 import { type CloneHistory, cloneHistory, madeAnyOf } from "../../integrate/provenance/reflog.ts";
-import type { TicketFacts } from "../../integrate/provenance/survey.ts";
+import type { Provenance, TicketFacts } from "../../integrate/provenance/survey.ts";
+import type { WorkingObjects } from "../../storage/working-objects.ts";
 import type { WaitingTicket } from "../../integrate/types.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { trackedTip } from "../../storage/tracked-tip.ts";
 import { trackingRefOf } from "../../working-copy/tracking.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
-import { commandFor } from "../../call/commands.ts";
+import { commandFor, submitCommand } from "../../call/commands.ts";
 
 /**
  * Returns the request, with what a lander needs to know of the clone.
- * @throws `needs-sync`, `branch-rewound`
+ * @throws `needs-sync`, `branch-rewound`, `resolution-refused`
  */
 export async function assertOwnWork(
   context: Context,
@@ -36,48 +38,62 @@ export async function assertOwnWork(
     const base = baseOf(context, session, candidate);
     if (base !== undefined) request = { ...asked, base };
     const isBaseRemoved = base !== undefined && await isRemoved(context, session, base);
-    if (!isBaseRemoved && !await isInDoubt(context, session, candidate, base)) return request;
+    // An earlier urgent change may have landed as a copy, which leaves no trace in the clone.
+    const mayHoldCopy = asked.urgent === true;
+    if (!isBaseRemoved && !mayHoldCopy && !await isInDoubt(context, session, candidate, base)) {
+      return request;
+    }
     const ticket = isBaseRemoved ? { base } : {};
     const { objects, provenance } = await surveyOf(context, session, candidate, { ticket });
-    const { objectionTo } = await import("../../integrate/provenance/objection.ts");
-    const objection = await objects.withLazyFetch(
-      () => objectionTo(objects, provenance, false),
+    await assertNeedsNoSync(context, session, asked, { objects, provenance });
+    const { assertSoundResolutions } = await import("./resolutions.ts");
+    const flags = submitCommand(context, session.queue, asked).split(" ").slice(2);
+    await objects.withLazyFetch(
+      () => assertSoundResolutions(objects, provenance, asked, flags),
       context.signal,
     );
-    if (objection === null) {
-      const repeats = provenance.commits.some((commit) => commit.looksLikeCopy);
-      return repeats ? { ...request, repeats } : request;
-    }
-    if (objection.reason === REASONS.removed) {
-      // Until somebody accepts the new tip, the loss may be an accident, and the clone should keep its commits.
-      const { assertNotRewound } = await import("./rewound.ts");
-      await assertNotRewound(context, session);
-    }
-    const command = commandFor(context, session.queue, "sync");
-    const { choiceIn } = await import("../../working-copy/rebuild/choice.ts");
-    const spell = (words: string): string => commandFor(context, session.queue, words);
-    const submit = asked.urgent ? "submit --urgent" : "submit";
-    const choice = await objects.withLazyFetch(
-      () => choiceIn(context.repository(), objects, provenance, { spell, submit }),
-      context.signal,
-    );
-    const isHead = context.repository().head().oid === candidate;
-    if (choice !== null) {
-      throw new AgentqError("needs-sync", `nothing was queued: ${choice.message}`, {
-        hint: (isHead ? "" : `Check out ${candidate.slice(0, 12)} first. `) + choice.hint,
-        details: { reason: objection.reason, command, ...choice.details },
-      });
-    }
-    throw new AgentqError("needs-sync", `nothing was queued: ${objection.sentences.join("; ")}`, {
-      hint: `${isHead ? "Run" : `With ${candidate.slice(0, 12)} checked out, run`} ${command}, ` +
-        "which rebuilds your own commits on the branch. Then submit again.",
-      details: { reason: objection.reason, command },
-    });
+    const repeats = provenance.commits.some((commit) => commit.looksLikeCopy);
+    return repeats ? { ...request, repeats } : request;
   } catch (error) {
     // A shallow clone may lack the history. The lander has it.
     if (isAgentqError(error, "object-missing", "unrelated-histories")) return request;
     throw error;
   }
+}
+
+/** @throws `needs-sync`, `branch-rewound` */
+async function assertNeedsNoSync(
+  context: Context,
+  session: LandingSession,
+  request: SubmitRequest,
+  { objects, provenance }: { objects: WorkingObjects; provenance: Provenance },
+): Promise<void> {
+  const lazily = <T>(work: () => T): Promise<T> => objects.withLazyFetch(work, context.signal);
+  const { objectionTo } = await import("../../integrate/provenance/objection.ts");
+  const objection = await lazily(() => objectionTo(objects, provenance, false));
+  if (objection === null) return;
+  if (objection.reason === REASONS.removed) {
+    // Until somebody accepts the new tip, the loss may be an accident, and the clone should keep its commits.
+    const { assertNotRewound } = await import("./rewound.ts");
+    await assertNotRewound(context, session);
+  }
+  const { choiceIn } = await import("../../working-copy/rebuild/choice.ts");
+  const clone = context.repository();
+  const head = clone.head().oid!;
+  const spell = (words: string): string => commandFor(context, session.queue, words);
+  const submit = submitCommand(context, session.queue, { ...request, candidate: head });
+  const choice = await lazily(() => choiceIn(clone, objects, provenance, { spell, submit }));
+  const command = spell("sync");
+  const checkout = head === request.candidate
+    ? ""
+    : `Check out ${request.candidate.slice(0, 12)} first. `;
+  const advice = choice?.hint ??
+    `Run ${command}, which rebuilds your own commits on the branch. Then submit again.`;
+  const why = choice?.message ?? objection.sentences.join("; ");
+  throw new AgentqError("needs-sync", `nothing was queued: ${why}`, {
+    hint: checkout + advice,
+    details: { reason: objection.reason, command, ...choice?.details },
+  });
 }
 
 const trackingOf = (context: Context, { queue }: LandingSession): string | null =>
@@ -117,11 +133,12 @@ async function isInDoubt(
   const { tip, removedHead } = session.snapshot;
   const clone = historyOf(context, session);
   const hasTraces = clone.rewrites.length + clone.picked.size + clone.formerTips.length > 0;
-  if (!hasTraces && removedHead === undefined) return false;
   const known = objects.has(tip!) ? tip! : base;
-  if (known === undefined) return true;
+  if (known === undefined) return hasTraces || removedHead !== undefined;
   const own = commitsBetween(objects, known, candidate);
-  if (madeAnyOf(objects, clone, own)) return true;
+  const isRebuilt = own.map((oid) => recordedIn(objects, oid))
+    .some(({ sources, conflict }) => sources.length > 0 || conflict !== undefined);
+  if (isRebuilt || madeAnyOf(objects, clone, own)) return true;
   const former = new Set(clone.formerTips.flatMap((old) => commitsBetween(objects, known, old)));
   if (own.some((oid) => former.has(oid))) return true;
   if (removedHead === undefined) return false;

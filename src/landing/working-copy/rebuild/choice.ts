@@ -32,7 +32,7 @@ export interface ChoiceOptions {
   readonly spell: Speller;
   /** The commits that the user has set aside already. */
   readonly named?: readonly Oid[];
-  /** The words of the `submit` that is being stopped, if any. */
+  /** The `submit` that is being stopped, if any. */
   readonly submit?: string;
 }
 
@@ -73,8 +73,8 @@ export function choiceIn(
   );
   const paths = [...new Set(changes.flatMap((oid) => changedPaths(objects, oid)))].sort();
   const flags = [...new Set([...named, ...open])].map((oid) => `--set-aside ${oid.slice(0, 12)}`);
-  const setAside = [`sync ${flags.join(" ")}`, ...submit ? [submit] : []].map(spell).join(" && ");
-  const include = spell(`${submit ?? "submit"} --restore`);
+  const setAside = [spell(`sync ${flags.join(" ")}`), ...submit ? [submit] : []].join(" && ");
+  const include = `${submit ?? spell("submit")} --restore`;
   return {
     message: `${describeCommits(foreign, FOREIGN).join("; ")}. That work changes ${
       listPaths(paths)
