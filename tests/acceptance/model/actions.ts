@@ -1,74 +1,10 @@
 /** The things that agents and the owner do. An action that makes no sense at the moment does nothing. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
 import { git, write } from "../../helpers/git.ts";
-import { type Change, difference, inverse, LIST, pathOf, pathsOf, unlanded } from "./model.ts";
-import { type Agent, keepBothSides, Team } from "./team.ts";
-import { BUG, type Method, withWorld } from "./world.ts";
-
-const EDITS = ["add", "append", "delete", "rewrite", "replace"] as const;
-
-export interface Action {
-  readonly name: keyof typeof ACTIONS;
-  /** The index of the agent. Default: 0. */
-  readonly agent?: number;
-  /** Default: add a file. */
-  readonly edit?: (typeof EDITS)[number];
-  /** Chooses among files, tickets or variants, newest first. Default: 0. */
-  readonly pick?: number;
-}
-
-interface Turn extends Required<Omit<Action, "agent">> {
-  readonly team: Team;
-  readonly agent: Agent;
-  /** The action's number, from which its texts are made. */
-  readonly id: number;
-}
-
-const choose = <T>(items: readonly T[], pick: number): T | undefined =>
-  items.at(-1 - pick % items.length);
-const numberIn = (line: string): number => Number(/\d*$/.exec(line)[0]);
-
-/** Changes the work tree, and returns a commit message. */
-function work({ team: { model }, agent, edit, pick, id }: Turn): string {
-  const intended = model.intendedBy(agent);
-  const files = agent.clone.lines().filter((line) =>
-    pathOf(line) !== LIST && intended.includes(line) &&
-    !model.collides({ added: [], removed: [line] }, agent)
-  ).sort((a, b) => numberIn(a) - numberIn(b));
-  const [old, file] = [choose(files, pick), `src/f${id}:text${id}`];
-  let change: Change = { added: [file], removed: [] };
-  if (edit === "append") change = { added: [`${LIST}:entry${id}`], removed: [] };
-  else if (old && edit === "delete") change = { added: [], removed: [old] };
-  else if (old && edit === "replace") change = { added: [file], removed: [old] };
-  else if (old && edit === "rewrite") {
-    change = { added: [`${pathOf(old)}:text${id}`], removed: [old] };
-  }
-  agent.clone.edit(change);
-  agent.drafts.push(change);
-  agent.last = undefined;
-  return `Task ${id}`;
-}
-
-async function commit({ clone }: Agent, ...flags: string[]): Promise<void> {
-  git(clone.dir, "add", "-A");
-  await clone.must("git", "commit", "-q", ...flags);
-}
-
-async function submit(turn: Turn, ...flags: string[]): Promise<void> {
-  const { team, agent } = turn;
-  const waits = !team.model.isPaused || flags.includes("--no-wait");
-  const command = ["agentq", "submit", "-m", work(turn), ...flags, ...waits ? [] : ["--no-wait"]];
-  const landing = await team.pursue(agent, command);
-  if (landing) agent.last = { command, landing };
-}
-
-async function wait({ team, agent }: Turn): Promise<void> {
-  if (agent.ticket === undefined) return;
-  await team.resume();
-  await team.pursue(agent, ["agentq", "wait", String(agent.ticket)]);
-  agent.ticket = undefined;
-}
+import { type Change, difference, inverse, LIST, pathOf, pathsOf } from "./model.ts";
+import { keepBothSides, type Team } from "./team.ts";
+import { choose, commit, submit, type Turn, wait, work } from "./turn.ts";
+import { BUG } from "./world.ts";
 
 /** Whether the branch still has all of a change, and nobody is working on its files. */
 function canUndo({ model }: Team, change: Change): boolean {
@@ -81,7 +17,7 @@ function canUndo({ model }: Team, change: Change): boolean {
     change.removed.every(isFree) && !model.collides(change);
 }
 
-const ACTIONS = {
+export const ACTIONS = {
   submit: (turn: Turn) => submit(turn),
   queue: (turn: Turn) => submit(turn, "--no-wait"),
   wait,
@@ -207,51 +143,3 @@ const ACTIONS = {
     }
   },
 };
-
-const WEIGHTS: Record<Action["name"], number> = {
-  submit: 6,
-  queue: 4,
-  wait: 1,
-  commit: 3,
-  sync: 3,
-  amend: 2,
-  submitBug: 1,
-  repeat: 2,
-  urgent: 2,
-  pull: 3,
-  pullRebase: 4,
-  pause: 1,
-  revert: 2,
-  forcePush: 2,
-};
-
-export const stories: fc.Arbitrary<Action[]> = fc.array(
-  fc.record({
-    name: fc.constantFrom(
-      ...Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name)),
-    ),
-    agent: fc.nat(1),
-    edit: fc.constantFrom(...EDITS),
-    pick: fc.nat(3),
-  }, { noNullPrototype: true }),
-  { minLength: 10, maxLength: 18, size: "max" },
-);
-
-/** Plays a story. In the end, every agent submits one more task, which lands whatever its clone still holds. */
-export function play(binary: string, method: Method, story: readonly Action[]): Promise<void> {
-  return withWorld(binary, method, ["owner", "ada", "ben"], async (world, clones) => {
-    const team = new Team(world, clones);
-    const act = ({ name, agent = 0, edit = "add", pick = 0 }: Action, id: number) =>
-      ACTIONS[name]({ name, team, agent: team.agents[agent], edit, pick, id });
-    for (const [index, action] of story.entries()) await act(action, index + 1);
-    await team.resume();
-    for (const agent of team.agents.keys()) {
-      await act({ name: "submit", agent }, story.length + agent + 1);
-    }
-    assert.deepEqual(team.agents.flatMap(unlanded), []);
-  });
-}
-
-/** Squash is what `init` chooses, so it gets half of the seeds. */
-export const methodOf = (seed: number): Method =>
-  (["squash", "rebase", "squash", "merge"] as const)[seed % 4];

@@ -3,6 +3,7 @@
 /** Advice for somebody who wants something other than to land the work. */
 const ALTERNATIVES = [
   /To abandon .*/g,
+  /To give .*/g,
   /otherwise restore the branch .*/g,
   /For the whole output, .*/g,
   /(?<=^landing on \w+ is paused.*)To continue, .*/gm,
@@ -11,7 +12,7 @@ const ALTERNATIVES = [
 
 /** The words of a command end where the sentence goes on. */
 const COMMAND =
-  /\b(?:agentq (?:sync|commit|submit|wait|revert|resume|cancel|flush)|git (?:revert|cherry-pick))(?: (?:--?[a-z-]+|[0-9a-f]{7,40}|\d+)\b)*|\bsubmit again\b|\bundo the change by hand and submit that\b/g;
+  /\b(?:agentq (?:sync|commit|submit|wait|revert|resume|cancel|flush)|git (?:revert|cherry-pick))(?: (?:--branch \w+|--?[a-z-]+|[0-9a-f]{7,40}|\d+)\b)*|\bsubmit again\b|\bundo the change by hand and submit that\b/g;
 
 export const AGAIN = "submit again";
 export const BY_HAND = "undo the change by hand and submit that";
@@ -20,4 +21,13 @@ export const BY_HAND = "undo the change by hand and submit that";
 export function hintsIn(text: string): string[] {
   const advice = ALTERNATIVES.reduce((rest, pattern) => rest.replace(pattern, ""), text);
   return advice.match(COMMAND) ?? [];
+}
+
+/** The steps of the two answers, if `text` asks whether some work should land. */
+export function answersIn(text: string): { setAside: string[]; include: string[] } | null {
+  const setAside = /agentq sync --set-aside [0-9a-f]{12}[^.\n]*/.exec(text);
+  const include = /agentq submit[^.\n]* --(?:restore|include)\b.*/.exec(
+    text.slice(setAside?.index + setAside?.[0].length),
+  );
+  return setAside && include && { setAside: hintsIn(setAside[0]), include: hintsIn(include[0]) };
 }

@@ -1,6 +1,11 @@
-/** Agents that pursue a goal by following agentq's hints. After every command, the branch is compared with the model. */
+/**
+ * Agents that pursue a goal by following agentq's hints. Two laws are checked after every command:
+ *
+ * 1. The branch has what the agents meant to land, and nothing else.
+ * 2. No line that an agent wrote leaves its branch and working copy, unless it has landed or the agent dropped it.
+ */
 import assert from "node:assert/strict";
-import { AGAIN, BY_HAND, hintsIn } from "./hints.ts";
+import { AGAIN, answersIn, BY_HAND, hintsIn } from "./hints.ts";
 import {
   apply,
   assertLines,
@@ -36,6 +41,8 @@ export interface Goal {
   isUrgent?: boolean;
   /** What a `revert` is meant to change. */
   readonly undo?: Change;
+  /** The clone holds a cancelled task, which must not land. */
+  readonly hasGivenUp?: boolean;
 }
 
 /** Hints that need more commands than this go round in circles. */
@@ -51,12 +58,23 @@ export class Team {
   readonly landings: Landing[] = [];
   /** Where the branch was after each command that moved it. */
   readonly tips: string[];
+  /** How often agentq has stopped to ask. */
+  questions = 0;
 
   constructor(readonly world: World, clones: readonly Clone[]) {
     const everyone = clones.map((clone) => ({ clone, queued: [], drafts: [] }));
     [this.owner, ...this.agents] = everyone;
     this.model = new Model(world.linesAt(), everyone);
     this.tips = [world.tip()];
+    world.afterCommand = (clone) =>
+      this.assertNothingLost(everyone.find((one) => one.clone === clone));
+  }
+
+  private assertNothingLost(agent: Agent): void {
+    const present = [...agent.clone.lines(), ...this.world.linesAt()];
+    const lost = apply([], ...unlanded(agent))
+      .filter((line) => !present.includes(line) && !agent.clone.committedLines().includes(line));
+    assert.ok(lost.length === 0, `The clone has lost ${lost.join(", ")}.`);
   }
 
   async resume(): Promise<void> {
@@ -84,7 +102,7 @@ export class Team {
       }
       if (command[1] === "submit") submit = command;
       if (command[1] === "commit" && !this.resolve(clone)) continue;
-      if (command[1] === "sync" && clone.has(".git/MERGE_HEAD")) continue;
+      if (command.join(" ") === "agentq sync" && clone.has(".git/MERGE_HEAD")) continue;
 
       const output = await clone.run(command[0], ...command.slice(1));
       landing = this.record(agent, command, output, goal) ?? landing;
@@ -166,6 +184,13 @@ export class Team {
     );
 
     let hints = hintsIn(text);
+    const answers = status !== 0 && answersIn(text);
+    if (answers) {
+      this.questions++;
+      // An agent still wants its refused tasks. It accepts what others have done to landed work.
+      const isWanted = /--include/.test(answers.include[0]) && !goal.hasGivenUp;
+      hints = isWanted ? answers.include : answers.setAside;
+    }
     if (/If this is intended, run: agentq submit/.test(text)) {
       // The gate offers a choice. The agent knows whether it meant to remove those lines.
       const paths = [...text.matchAll(/^ +(src\/\w+)$/gm)].map(([, path]) => path);

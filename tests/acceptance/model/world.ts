@@ -45,7 +45,10 @@ export class Clone {
     const [file, PATH] = program === "agentq"
       ? [this.world.binary, toolPath()]
       : [program, process.env.PATH];
-    const options = { cwd: this.dir, env: { ...this.env, PATH } };
+    // People amend later than they commit, however fast this machine is.
+    const date = args.includes("--amend") &&
+      { GIT_COMMITTER_DATE: `${Math.floor(Date.now() / 1000) + 1} +0000` };
+    const options = { cwd: this.dir, env: { ...this.env, ...date, PATH } };
     const output = await new Promise<Output>((resolve) =>
       execFile(file, args, options, (error, stdout, stderr) => {
         resolve({ status: error ? Number(error.code ?? -1) : 0, text: stderr + stdout });
@@ -55,6 +58,7 @@ export class Clone {
     if (program === "agentq") {
       this.world.transcript.push(output.text.trimEnd().replace(/^/gm, "    "));
     }
+    this.world.afterCommand(this);
     return output;
   }
 
@@ -77,6 +81,11 @@ export class Clone {
     return fs.readdirSync(join(this.dir, "src")).sort().flatMap((name) =>
       linesOf(`src/${name}`, fs.readFileSync(join(this.dir, "src", name), "utf8"))
     );
+  }
+
+  /** The lines of the local branch. */
+  committedLines(): string[] {
+    return linesIn(this.dir, "refs/heads/main");
   }
 
   /** Gives a file those of `lines` that belong to it. Deletes it if there are none. */
@@ -115,9 +124,17 @@ export class Clone {
 const linesOf = (path: string, text: string): string[] =>
   text.split("\n").filter(Boolean).map((line) => `${path}:${line}`);
 
+export const linesIn = (dir: string, revision: string): string[] =>
+  git(dir, "grep", "-e", "", revision, "--", "src").split("\n").map((line) =>
+    line.slice(revision.length + 1)
+  );
+
 export class World {
   readonly transcript: string[] = [];
   readonly origin: string;
+  /** The server hangs up on every request. */
+  isOffline = false;
+  afterCommand = (_: Clone): void => {};
 
   constructor(readonly dir: string, readonly binary: string) {
     this.origin = join(dir, "origin.git");
@@ -131,10 +148,7 @@ export class World {
 
   /** The lines of a commit of the origin. */
   linesAt(commit = this.tip()): string[] {
-    if (!this.known.has(commit)) {
-      const found = git(this.origin, "grep", "-e", "", commit, "--", "src").split("\n");
-      this.known.set(commit, found.map((line) => line.slice(commit.length + 1)));
-    }
+    if (!this.known.has(commit)) this.known.set(commit, linesIn(this.origin, commit));
     return this.known.get(commit);
   }
 
@@ -164,25 +178,29 @@ async function template(binary: string, method: Method): Promise<string> {
   return founder.dir;
 }
 
-export async function withWorld(
+export async function withWorld<T>(
   binary: string,
   method: Method,
   names: readonly string[],
-  body: (world: World, clones: Clone[]) => Promise<void>,
-): Promise<void> {
+  body: (world: World, clones: Clone[]) => Promise<T>,
+): Promise<T> {
   const source = await template(binary, method);
   const world = new World(tempDir(), binary);
   const server = await serveGit(world.dir);
+  server.intercept = (_, response) => {
+    if (world.isOffline) response.destroy();
+    return world.isOffline;
+  };
   git(world.dir, "init", "-q", "--bare", "--template=", "-b", "main", world.origin);
   fs.appendFileSync(join(world.origin, "config"), "[receive]\nautogc = false\n");
-  git(source, "push", "-q", world.origin, "main");
+  git(source, "push", "-q", world.origin, "main", "main:release");
   const clones = names.map((name) => new Clone(name, world));
   for (const { dir } of clones) {
     git(world.dir, "clone", "-q", "--template=", "-c", "maintenance.auto=false", world.origin, dir);
     git(dir, "remote", "set-url", "origin", `${server.url}/origin.git`);
   }
   try {
-    await body(world, clones);
+    return await body(world, clones);
   } catch (error) {
     // fast-check reports the stack, which was fixed when the error was made.
     for (const key of ["message", "stack"]) error[key] += `\n\n${world.transcript.join("\n")}\n`;
