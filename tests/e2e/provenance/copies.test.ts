@@ -248,7 +248,7 @@ scenario("a rebuild with a conflict keeps a waiting ticket's commit apart", asyn
   change(ada, "Extend the list", { list: "one\nben\nada\n" });
   change(ada, "Replace notes", { notes: null, docs: "docs\n" });
   await runJson(ada, ["wait", "2"]);
-  await repairAfterRefusal(ada);
+  await repair(ada);
   // The deletion undoes a whole ticket, so the gate asks whether that is intended.
   const { report } = await runJson(ada, ["submit"], 1);
   await follow(ada, /agentq submit --accept \w+/.exec(report)[0]);
