@@ -27,8 +27,9 @@ const PLACEHOLDER = "agentq-rebuild";
 
 interface Unfinished {
   readonly head: Oid;
-  /** The parent, the message and the sources of the commit that will resolve the conflict. */
+  /** The parent, author, message and sources of the commit that will resolve the conflict. */
   readonly onto: Oid;
+  readonly author: string;
   readonly message: string;
   readonly sources: readonly Oid[];
 }
@@ -37,7 +38,7 @@ interface Unfinished {
 export async function leaveConflict(
   repository: Repository,
   { objects, tree, stages }: Replay,
-  { head, onto, message, sources }: Unfinished,
+  { head, onto, author, message, sources }: Unfinished,
 ): Promise<string[]> {
   const { withStage } = await import("../../integrate/provenance/tree-edit.ts");
   const { applyMerge } = await import("../apply-merge.ts");
@@ -47,12 +48,12 @@ export async function leaveConflict(
     withStage(objects, treeOf(head), stages, 2),
     withStage(objects, tree, stages, 3),
   ] as const;
-  const author = `agentq <agentq@localhost> ${reflogTime()}`;
+  const committer = `agentq <agentq@localhost> ${reflogTime()}`;
   const content = serializeCommit({
     tree: treeOf(onto),
     parents: [onto],
     author,
-    committer: author,
+    committer,
     headers: headersFor(treeOf(onto), { sources, conflict }),
     message: "Rebuild on the branch\n",
   });
@@ -94,9 +95,9 @@ export async function finishRebuild(
     const commit = parseCommit(objects.read(oid).data, oid);
     const isResolution = commit.parents.includes(placeholder);
     if (!isResolution && !commit.parents.some((parent) => moved.has(parent))) continue;
-    const parents = isResolution
-      ? objects.commitInfo(placeholder).parents
-      : commit.parents.map((parent) => moved.get(parent) ?? parent);
+    const { parents, author } = isResolution
+      ? parseCommit(objects.read(placeholder).data, placeholder)
+      : { ...commit, parents: commit.parents.map((parent) => moved.get(parent) ?? parent) };
     const headers = [
       ...commit.headers.filter(({ name }) => name === "encoding"),
       ...headersFor(
@@ -104,7 +105,10 @@ export async function finishRebuild(
         isResolution ? recordedIn(objects, placeholder) : { sources: [oid] },
       ),
     ];
-    const unsigned = objects.write("commit", serializeCommit({ ...commit, parents, headers }));
+    const unsigned = objects.write(
+      "commit",
+      serializeCommit({ ...commit, parents, author, headers }),
+    );
     moved.set(oid, await signIfConfigured(repository, unsigned, signal));
   }
   const finished = moved.get(head)!;

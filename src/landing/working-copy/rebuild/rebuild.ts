@@ -54,6 +54,7 @@ export async function rebuild(
     : await leaveConflict(repository, replayed, {
       head,
       onto: commit,
+      author: authorOf(repository, objects, steps.at(-1)!),
       message: messageOf(objects, steps.at(-1)!),
       sources: wholeSources(steps.at(-1)!),
     });
@@ -78,15 +79,11 @@ export async function commitSteps(
 ): Promise<Oid> {
   let last = onto;
   for (const step of steps) {
-    const described = describedBy(objects, step);
-    const [first, newest] = [described[0]!, described.at(-1)!];
+    const newest = describedBy(objects, step).at(-1)!;
     const content = serializeCommit({
       tree: step.tree,
       parents: [last],
-      // With its old date, the rest of an amended commit would look like another copy.
-      author: first.original !== undefined
-        ? identityLine(repository.config, "author")
-        : summaryOf(objects, first.oid).author,
+      author: authorOf(repository, objects, step),
       committer: summaryOf(objects, newest.oid).committer,
       headers: headersFor(step.tree, { sources: wholeSources(step) }),
       message: messageOf(objects, step),
@@ -110,6 +107,12 @@ function describedBy(objects: CommitReader, { sources }: Step): Classified[] {
     original !== undefined || parentsOf(objects, oid).length < 2
   );
   return changes.length > 0 ? changes : sources.slice(0, 1);
+}
+
+function authorOf({ config }: Repository, objects: CommitReader, step: Step): string {
+  const { oid, original } = describedBy(objects, step)[0]!;
+  // With its old date, the rest of an amended commit would look like another copy.
+  return original === undefined ? summaryOf(objects, oid).author : identityLine(config, "author");
 }
 
 function messageOf(objects: CommitReader, step: Step): string {
