@@ -1,6 +1,7 @@
 /** An urgent ticket whose submitter has other work waiting. */
 import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
+import { releasedBinary } from "../../helpers/released.ts";
 import { run, runJson } from "../harness/agent.ts";
 import { submitAway } from "../harness/keeping.ts";
 import { pushOutside } from "../harness/origin.ts";
@@ -76,7 +77,8 @@ scenario("the lander refuses an urgent ticket that contains a waiting one", asyn
   const { origin, ada, files } = await withPausedFeature();
   change(ada, "Repair", { fix: "x\n" });
   await submitAway(ada, origin, ["--urgent"]);
-  await runJson(ada, ["flush"]);
+  // This version delivers a saved submission as it is.
+  await runJson(ada, ["flush"], 0, { binary: releasedBinary("0.4.0") });
   const { reason, command } = await runJson(ada, ["wait", "1"], 1);
   assert.equal(reason, "contains a waiting ticket");
   await follow(ada, command);
