@@ -89,8 +89,10 @@ export interface CloneHistory {
   readonly rewrites: readonly Rewrite[];
   /** The commits that `git cherry-pick` made. */
   readonly picked: ReadonlySet<Oid>;
-  /** The commits that `git commit` or `agentq commit` made here. */
+  /** The commits that the user made here. */
   readonly committed: ReadonlySet<Oid>;
+  /** The examined entries go back to the making of the clone. */
+  readonly isComplete: boolean;
   /** Where the origin's branch was before each force-push that the clone has seen. */
   readonly formerTips: readonly Oid[];
 }
@@ -108,8 +110,11 @@ export function cloneHistory(repository: Repository, tracking: string | null): C
     rewrites: [...rewritesIn(repository, log)].filter((one) => exists(one.old) && exists(one.new)),
     picked: new Set(log.filter(({ message }) => CHERRY_PICK.test(message)).map((one) => one.new)),
     committed: new Set(
-      log.filter(({ message }) => /^commit\b/.test(message)).map((one) => one.new),
+      log.filter(({ message }) => /^(?:commit|cherry-pick|revert|am)\b/.test(message)).map((one) =>
+        one.new
+      ),
     ),
+    isComplete: log.at(-1)?.message.startsWith("clone:") === true,
     formerTips: moves.filter(isForced).map(({ old }) => old!),
   };
 }

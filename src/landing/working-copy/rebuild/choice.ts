@@ -6,7 +6,13 @@ import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { pathText } from "../../../merge/state.ts";
-import { changedPaths, emailOf, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import {
+  changedPaths,
+  emailOf,
+  parentsOf,
+  type Summary,
+  summaryOf,
+} from "../../integrate/provenance/commits.ts";
 import { describeCommits, FOREIGN } from "../../integrate/provenance/objection.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { survivorOf } from "../../integrate/provenance/reverts.ts";
@@ -47,11 +53,15 @@ export function choiceIn(
   { tip, commits }: Provenance,
   { spell, named = [], submit }: ChoiceOptions,
 ): Choice | null {
-  const { committed } = cloneHistory(repository, null);
+  const { committed, isComplete } = cloneHistory(repository, null);
+  /** Agents often share an email address, so that counts only if the reflog cannot tell. */
   function isOwn({ oid, versions = [] }: Classified): boolean {
-    const { claim = oid } = summaryOf(objects, oid);
-    return [oid, claim, ...versions].some((one) => committed.has(one)) ||
-      emailOf(summaryOf(objects, oid)) === userEmail(repository);
+    const commit = summaryOf(objects, oid);
+    const isSource = ({ author, subject }: Summary): boolean =>
+      author === commit.author && commit.message.includes(subject);
+    return [oid, commit.claim, ...versions].some((one) => one && committed.has(one)) ||
+      [...committed].some((one) => objects.has(one) && isSource(summaryOf(objects, one))) ||
+      !isComplete && emailOf(commit) === userEmail(repository);
   }
   function isOpen(commit: Classified): boolean {
     const { kind, isUnproven, isOriginalReverted } = commit;
