@@ -125,6 +125,8 @@ export const resultSchema = z.looseObject({
     from: z.optional(oid),
     /** The batch size for the next run, if it is below the configured one. */
     batch: z.optional(count),
+    /** Running figures about the checks, this result included. See train/recent.ts. */
+    recent: z.optional(z.looseObject({ runMs: number, failureRate: number })),
     ...lists,
   })),
 });
