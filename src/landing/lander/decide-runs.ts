@@ -1,8 +1,17 @@
 /** The part of `decide` that starts, stops and posts runs, and that says what a process waits for. */
 import { numberOf } from "../chain/chain.ts";
+import { requiresAtLeast } from "../checks/requires.ts";
 import type { Span } from "../train/cars.ts";
 import { type Choice, chooseRun } from "../train/choose.ts";
-import { covers, type Fact, hasFailed, HOST, isRunning, summaryOf } from "../train/facts.ts";
+import {
+  covers,
+  type Fact,
+  hasFailed,
+  hasPassed,
+  HOST,
+  isRunning,
+  summaryOf,
+} from "../train/facts.ts";
 import { obstaclesIn } from "../train/obstacles.ts";
 import { type Plan, planRuns } from "../train/plan.ts";
 import { stageOf } from "../train/states.ts";
@@ -35,7 +44,7 @@ function retryDelay({ now }: View, { mode, graceMs }: Work, { startedAt, at }: F
 
 export function planOf(
   { snapshot }: View,
-  { train, config, mode, runs, runsBeyond, machine }: Work,
+  { train, config, mode, runs, runsBeyond, machine, crowd }: Work,
 ): Plan {
   // A batch that could not be run is halved, until the ticket that causes it is alone.
   const halves = obstaclesIn(runs, machine.name)
@@ -47,6 +56,7 @@ export function planOf(
     parallel: Math.max(1, config.parallel - runsBeyond),
     batch: Math.min(config.batch, snapshot.done?.message.agentq?.batch || Infinity, ...halves),
     isHosted: mode === "hosted",
+    crowd,
   });
 }
 
@@ -56,14 +66,18 @@ export function cleanUp({ now, branch, control }: View, work: Work, { horizon }:
   const isClaimedElsewhere = (fact: Fact) =>
     unposted.includes(fact) && now - fact.startedAt < work.graceMs * 2 &&
     train.facts.some((one) => !one.local && isRunning(one) && one.subject.key === fact.subject.key);
+  // A crowd has machines to spare for the runs behind a failure, which count if that was flaky.
   // A run that began after the refs were read may belong to a newer train.
   const obsolete = work.facts.filter((fact) =>
     fact.local && isRunning(fact) && fact.startedAt <= now &&
     (train.facts.includes(fact)
       ? fact.machine === machine.name && !fact.subject.control &&
-        (fact.subject.last > horizon || isClaimedElsewhere(fact))
+        (fact.subject.last > horizon && !work.crowd || isClaimedElsewhere(fact))
       : control.cancelled.includes(fact.subject.last) ||
-        train.places.some(({ ticket }) => numberOf(ticket) === fact.subject.last))
+        train.places.some(({ ticket, state }) =>
+          numberOf(ticket) === fact.subject.last &&
+          !(fact.subject.alone && state !== "passed" && work.mode === "shared")
+        ))
   );
   const needed = [
     ...train.facts.filter((fact) =>
@@ -112,7 +126,7 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
   // Among neighbours, the job slot settles who runs it, which is cheaper than a race for the claim.
   const actions: Action[] = isUncontested || machine.hasNeighbours
     ? [start]
-    : [{ ...news(view, work), claim: span.subject }, start];
+    : [claimOf(view, work, span), start];
   // A run in this process may kill it, and only the lock counts such deaths.
   const isRisky = !machine.detached && !front.left &&
     span.cars[0]!.ticket === train.places[0]!.ticket;
@@ -144,6 +158,9 @@ function choose(view: View, work: Work, plan: Plan, { retry }: Front): Choice | 
       train.facts.some((fact) => !isRunning(fact) && work.attended.includes(fact.id)),
     isGraceOver: quietMs >= graceMs,
     retries: work.config.retries,
+    keepsCaches: requiresAtLeast(work.config, "0.5"),
+    parallel: work.config.parallel,
+    isScreening: Number.isFinite(work.crowd?.screenedUpTo),
     mayRetryOwn: (failure) => retryDelay(view, work, failure) <= 0,
     canRun: ({ cars, subject }) =>
       (!defers || subject.control) && cars.every(({ left }) => left === null) &&
@@ -157,9 +174,19 @@ function news({ now, ttl }: View, work: Work): Action & { do: "post" } {
     work.attended.includes(id) ||
     (verdict ? now - at >= work.graceMs * 2 : now - startedAt >= ttl / 4);
   const add = work.unposted.filter((fact) =>
-    isDue(fact) && (isRunning(fact) ? !work.isClaimImplied : work.train.facts.includes(fact))
+    isDue(fact) &&
+    (isRunning(fact) ? !work.isClaimImplied : fact.subject.alone || work.train.facts.includes(fact))
   );
   return { do: "post", add, remove: work.abandoned };
+}
+
+/** The claim of a retry comes with this machine's screening pass, which tells the others that it needs no help. */
+function claimOf(view: View, work: Work, { subject }: Span): Action {
+  const post = news(view, work);
+  const passes = work.facts.filter((fact) =>
+    subject.retry && fact.local && fact.subject.alone && hasPassed(fact)
+  );
+  return { ...post, add: [...new Set([...post.add, ...passes])], claim: subject };
 }
 
 /** A holder keeps the lock only while the queue waits for something that the holder has started. */
@@ -183,8 +210,10 @@ function wait(view: View, work: Work, { left }: Front, lacksSlot: boolean): Acti
     ...(work.isUrgent && lacksSlot && { atMostMs: URGENT_POLL_MS }),
     ...(quietMs < graceMs && !isMoving && { atMostMs: graceMs - quietMs }),
   };
+  // During a long run, renewing the lock costs more pushes than taking it again.
+  const isLong = machine.detached && !work.isClaimImplied && work.runMs > view.ttl / 2;
   const isNeeded = mode === "shared"
-    ? lock.state === "ours" &&
+    ? lock.state === "ours" && !isLong &&
       here.some((fact) => covers(fact, first) && work.attended.includes(fact.id))
     : here.length > 0 || !lacksSlot;
   if (isNeeded && !left) {
@@ -224,7 +253,9 @@ function noteRun(
 
 function describeWait(view: View, work: Work, here: readonly Fact[], lacksSlot: boolean): Turn {
   const { own, control, snapshot: { next }, lock } = view;
-  const run = here.find((fact) => own === undefined || work.mode !== "shared" || covers(fact, own));
+  const screening = work.facts.filter((fact) => fact.subject.alone && isRunning(fact));
+  const run = [...here, ...screening]
+    .find((fact) => own === undefined || work.mode !== "shared" || covers(fact, own));
   if (run) return { why: "running", subject: run.subject };
   if (work.isClaimImplied && lock.state === "taken") {
     return { why: "not-now", because: `${lock.holder} is landing` };

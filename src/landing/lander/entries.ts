@@ -9,6 +9,7 @@ import { NO_TIP, type Result } from "../chain/messages.ts";
 import { earlyRef } from "../chain/names.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import { lastLanded } from "../lease/branch-state.ts";
+import { recentAfter, recentAt } from "../train/recent.ts";
 import { type Evaluated, resultMessage } from "./result.ts";
 import type { Session } from "./session.ts";
 import type { View } from "./view.ts";
@@ -85,9 +86,11 @@ export async function entriesOf(
     const uncopied = [...snapshot.early ?? [], ...entries].map((
       entry,
     ) => [numberOf(entry), entry.oid]);
-    const links = isEarly
-      ? { overtook: snapshot.next, uncopied }
-      : await listsAfter(chains, "done", entries.at(-1) ?? snapshot.done, signal);
+    const before = entries.at(-1) ?? snapshot.done;
+    const links = isEarly ? { overtook: snapshot.next, uncopied } : {
+      recent: recentAfter(recentAt(before?.message), result),
+      ...await listsAfter(chains, "done", before, signal),
+    };
     const message = { ...result, agentq: { ...result.agentq, ...links } };
     const parents = [commits.at(-1)?.oid ?? old!, result.landed ?? []].flat();
     commits.push(await chainCommit(parents, message, clock.wall() / 1000));

@@ -10,14 +10,13 @@
  */
 import { type AgentqError, isAgentqError } from "../../errors.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { numberOf } from "../chain/chain.ts";
 import { describeMove } from "./base-moved.ts";
 import { decide } from "./decide.ts";
+import { leave } from "./leave.ts";
 import { observe } from "./observe.ts";
-import { observeRuns } from "./observe-work.ts";
 import { perform } from "./perform.ts";
-import { post } from "./perform-runs.ts";
 import * as polling from "./polling.ts";
 import { describeTurn } from "./progress.ts";
 import { ordersOf } from "./publish.ts";
@@ -34,8 +33,6 @@ export interface Caller {
 /** Sleeps, in milliseconds: the shortest while nothing is due on a network origin, and the longest of a holder. */
 const CALM_MS = 5000;
 const HOLDER_MS = 4500;
-/** How long an ending call may spend updating the lanes, in milliseconds. */
-const HAND_OVER_MS = 5000;
 
 /** @throws `branch-rewound`, `push-refused`, `corrupt-chain`, and errors of the machine or the transport */
 export async function runLander(
@@ -169,7 +166,8 @@ async function sleep(
   asked: Action & { do: "sleep" } | null,
   usual: number,
 ): Promise<void> {
-  const { queue, seat, tools, options: { clock, signal, poll, adaptivePoll } } = session;
+  const { queue, seat, tools, options: { clock, signal, poll, adaptivePoll, until, ttl } } =
+    session;
   const { turn, isCalm, yieldMs = 0, atMostMs = Infinity } = asked ?? {};
   const yields = turn?.why === "failed" ? poll * (2 + clock.random() * 2) : yieldMs;
   if (yields > 0) session.yieldUntil = clock.monotonic() + yields;
@@ -182,34 +180,19 @@ async function sleep(
     await seat.releaseAgain(snapshot);
   }
   const calm = queue.chains.isRemote() ? CALM_MS : poll;
-  const least = isCalm && adaptivePoll ? calm * (0.8 + clock.random() * 0.4) : 0;
-  const ms = Math.min(Math.max(usual, least), atMostMs, seat.held() ? HOLDER_MS : Infinity);
+  const jitter = adaptivePoll ? 0.8 + clock.random() * 0.4 : 1;
+  const least = isCalm && adaptivePoll ? calm * jitter : 0;
+  const isInCrowd = adaptivePoll && until !== undefined && session.seen?.mode === "shared";
+  const crowded = isInCrowd ? polling.crowdedPause(snapshot, ttl) * jitter : 0;
+  const ms = Math.min(
+    Math.max(usual, least, crowded),
+    atMostMs,
+    seat.held() ? HOLDER_MS : Infinity,
+  );
   if (!hasNews) {
     await whileValid(
       session,
       (signal) => polling.sleepOrWake(clock, ms, signal, tools?.local.untilEnd),
     );
-  }
-}
-
-/** Stops the runs that are tied to this process, and brings the lanes up to date so that nobody waits for it. */
-async function leave(session: Session, last: Snapshot): Promise<void> {
-  if (session.tools === null) return;
-  const { board, local, workspace } = session.tools;
-  await workspace.runner.leave(session.options.signal.reason);
-  const signal = AbortSignal.timeout(HAND_OVER_MS);
-  const { kept: runs, spent } = await observeRuns(session, last, signal);
-  await Promise.all(spent.map((run) => local.cancel(run, signal)));
-  if (session.claimed < last.next && runs.length === 0 || !session.seen?.isParallel) return;
-  try {
-    for (let tries = 0; tries < 4 && !board.isReadOnly(); tries++) {
-      const snapshot = await readSnapshot(session.queue, signal);
-      const { unposted, abandoned: remove } = await board.read(snapshot, runs, true, signal);
-      const add = unposted.filter(({ machine }) => machine === workspace.runner.machine);
-      if (add.length + remove.length === 0) return;
-      if (await post(session, snapshot, { do: "post", add, remove }, signal) !== "read") return;
-    }
-  } catch {
-    // The claims expire by themselves.
   }
 }

@@ -3,7 +3,7 @@ import type { TicketEntry } from "../chain/chain.ts";
 import { hasResult, overtakes } from "../chain/early.ts";
 import { isBehindGap } from "../chain/messages.ts";
 import { ticketsFrom } from "../chain/read-ahead.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
+import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
 import type { Control } from "../lease/control.ts";
 import { landingOrder } from "../train/order.ts";
@@ -13,6 +13,25 @@ import type { View } from "./view.ts";
 
 /** The longest train, whatever `parallel` and `batch` are, and how many of the newest tickets can be urgent. */
 const MAX_TICKETS = 128;
+
+/** The ranges that were read since the queue last moved. Every poll asks for them again. */
+const ranges = new WeakMap<Queue, { state: string; known: Map<string, readonly TicketEntry[]> }>();
+
+/** At most `count` waiting tickets, from number `first` on. */
+export async function waitingTickets(
+  { queue }: Session,
+  snapshot: Snapshot,
+  signal: AbortSignal,
+  { first = snapshot.next, count = MAX_TICKETS }: { first?: number; count?: number } = {},
+): Promise<readonly TicketEntry[]> {
+  const state = `${snapshot.queueHead} ${snapshot.next}`;
+  if (ranges.get(queue)?.state !== state) ranges.set(queue, { state, known: new Map() });
+  const key = `${first} ${Math.min(count, snapshot.unacked)}`;
+  const { known } = ranges.get(queue)!;
+  const tickets = known.get(key) ?? await ticketsFrom(queue, snapshot, first, count, signal);
+  known.set(key, tickets);
+  return tickets;
+}
 
 /**
  * The urgent tickets that may go first. One waits for its number if the origin keeps rejecting it, or if this
@@ -24,8 +43,8 @@ export async function urgentTickets(
   { cancelled, refusals }: Control,
   signal: AbortSignal,
 ): Promise<TicketEntry[]> {
-  const from = snapshot.next + Math.max(0, snapshot.unacked - MAX_TICKETS);
-  const newest = await ticketsFrom(session.queue, snapshot, from, MAX_TICKETS, signal)
+  const first = snapshot.next + Math.max(0, snapshot.unacked - MAX_TICKETS);
+  const newest = await waitingTickets(session, snapshot, signal, { first })
     .catch((error) => isBehindGap(error) ? [] : Promise.reject(error));
   const urgent = newest.filter(({ message: { ticket, agentq } }) =>
     agentq?.urgent && !hasResult(snapshot, ticket) && !cancelled.includes(ticket) &&
@@ -59,7 +78,7 @@ export async function nextTickets(
   const mayOvertake = config.stopsOldLanders && rejected.size === 0 &&
     !control.announced?.some(({ byHost }) => byHost);
   return landingOrder({
-    oldest: await ticketsFrom(session.queue, snapshot, next, length, signal),
+    oldest: await waitingTickets(session, snapshot, signal, { count: length }),
     urgent: mayOvertake ? await urgentTickets(session, snapshot, control, signal) : [],
     overtakes: overtakes(snapshot).length,
     urgentOnly: control.paused !== null && !end,

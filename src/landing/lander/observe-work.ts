@@ -5,7 +5,11 @@ import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { hasResult, newestResult } from "../chain/early.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
-import { covers, type Fact, isRunning } from "../train/facts.ts";
+import { requiresAtLeast } from "../checks/requires.ts";
+import { claimTtlFor, overdueAfter } from "../train/claims.ts";
+import { crowdOf } from "../train/crowd.ts";
+import { covers, type Fact, isRunning, takesSlot } from "../train/facts.ts";
+import { recentAt } from "../train/recent.ts";
 import { type SortedRuns, sortRuns } from "../train/spent-runs.ts";
 import type { Train } from "../train/train.ts";
 import { countMove, movedTooOften } from "./base-moved.ts";
@@ -52,7 +56,10 @@ export async function observeWork(
     tickets.some(({ message }) => message.agentq?.pr !== undefined);
   const isShared = config.parallel > 1 && !usesHost && !board.isReadOnly() &&
     view.rejected.size === 0;
+  const { runMs } = recentAt(snapshot.done?.message);
+  const hasNewLanders = requiresAtLeast(config, "0.5");
   session.seen = {
+    claimTtl: hasNewLanders ? claimTtlFor(runMs, ttl) : undefined,
     mode: isShared ? "shared" : usesHost ? "hosted" : "serial",
     isParallel: config.parallel > 1 && !usesHost,
     lanes: lanesOf(snapshot),
@@ -60,10 +67,11 @@ export async function observeWork(
   if (!isShared && (usesHost ? lock.state !== "ours" : lock.state === "taken")) return null;
 
   const known = await board.read(snapshot, runs, config.parallel > 1, signal);
-  // A claim is advisory. After one ttl, one more machine may take the run that the queue waits for.
+  // A claim is advisory. If the run that the queue waits for is slow, one more machine may take it.
   const isOverdue = (fact: Fact) =>
     !fact.local && isRunning(fact) && covers(fact, numberOf(first ?? null)) &&
-    lock.state !== "taken" && runner.jobs > 0 && board.age(fact.startedAt) > ttl &&
+    lock.state !== "taken" && runner.jobs > 0 &&
+    board.age(fact.startedAt) > overdueAfter(runMs, ttl) &&
     !known.facts.some((one) =>
       one !== fact && !one.local && isRunning(one) && covers(one, fact.subject.last)
     );
@@ -75,9 +83,14 @@ export async function observeWork(
     ? Math.max(own + config.batch, ...runs.map(({ subject }) => subject.last))
     : Infinity;
   const near = tickets.filter((ticket) => numberOf(ticket) <= reach);
+  const hasOwnMachine = own !== undefined && !local.hasNeighbours();
+  const crowd = hasNewLanders && isShared && !isUrgent && hasOwnMachine
+    ? crowdOf({ snapshot, config, own, tickets, facts, runs, age: board.age })
+    : null;
+  const toScreen = runner.hasFreeSlot() ? crowd?.toScreen : undefined;
   const built = trouble
     ? undefined
-    : await buildTrain(session, view, { config, tickets: near, facts, usesHost }, signal)
+    : await buildTrain(session, view, { config, tickets: near, facts, usesHost, toScreen }, signal)
       .catch((error) => {
         throwIfAborted(signal);
         if (!first || error instanceof HostError) {
@@ -111,11 +124,13 @@ export async function observeWork(
     : snapshot.tip;
   return {
     ...{ config, train, isUrgent, trouble, runs, spentRuns, staged, facts, quietMs, front },
+    runMs,
+    crowd,
     isMovedByHost: isHosted && Boolean(session.host?.branch.publisher),
     ...isShared
       ? { unposted: known.unposted, abandoned: known.abandoned }
       : { unposted: [], abandoned: [] },
-    runsBeyond: facts.filter((fact) => isRunning(fact) && fact.subject.last > reach).length,
+    runsBeyond: facts.filter((fact) => takesSlot(fact) && fact.subject.last > reach).length,
     mode: isHosted ? "hosted" : isShared ? "shared" : "serial",
     attended: facts.filter((fact) =>
       fact.local && (local.hasStarted(fact.id) ||
@@ -148,6 +163,7 @@ async function buildTrain(
     tickets: readonly TicketEntry[];
     facts: readonly Fact[];
     usesHost: boolean;
+    toScreen: number | undefined;
   },
   signal: AbortSignal,
 ): Promise<Pick<Work, "train" | "staged"> & { isHosted: boolean } | null> {

@@ -2,6 +2,8 @@
 import { isAgentqError } from "../../errors.ts";
 import { numberOf } from "../chain/chain.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
+import { isRunning } from "../train/facts.ts";
+import { crowdedPause } from "./polling.ts";
 import { describeRun } from "./progress.ts";
 import { openTools, rememberRejection, type Session } from "./session.ts";
 import type { Action, Next, View } from "./view.ts";
@@ -53,11 +55,15 @@ export async function post(
     session.claimed,
     ...[...add, ...claims].map(({ subject }) => subject.last),
   );
-  const posted = await board.post(snapshot, { add: [...add, ...claims], remove }, signal);
+  const ttl = session.seen?.claimTtl;
+  const facts = [...add, ...claims].map((fact) => isRunning(fact) ? { ...fact, ttl } : fact);
+  const posted = await board.post(snapshot, { add: facts, remove }, signal);
   session.losses = posted ? 0 : session.losses + 1;
   if (posted) return posted;
   const window = Math.max(5, clock.monotonic() - began) * 2 ** (session.losses - 1);
-  await clock.sleep(clock.random() * Math.min(4000, window), signal);
+  // In a crowd, the others that wanted this run would otherwise race for the next one too.
+  const crowded = subject ? crowdedPause(snapshot, session.options.ttl) : 0;
+  await clock.sleep(clock.random() * Math.max(crowded, Math.min(4000, window)), signal);
   return "read";
 }
 

@@ -5,6 +5,7 @@ import { isRedirect, retryAfterMs } from "../../git/transport/protocol/again.ts"
 import { makeRoom } from "../../platform/fs/durable.ts";
 import type { ElectionOptions } from "./lander-options.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { recentAt } from "../train/recent.ts";
 
 /** How long a waiter tolerates an unreachable origin. */
 const UNREACHABLE_MS = 60_000;
@@ -120,6 +121,14 @@ export function createPace(
   }
   return (snapshot, ticket = 0) =>
     (adaptivePoll && snapshot ? base(snapshot, ticket) : poll) * (0.8 + clock.random() * 0.4);
+}
+
+/**
+ * The least pause of a waiter in a parallel queue, so that many waiters with long checks do not flood the origin.
+ * It is two seconds for each waiting ticket, but short enough to renew a claim and to add little to a run.
+ */
+export function crowdedPause({ unacked, done }: Snapshot, ttl: number): number {
+  return Math.min(2000 * (unacked - 1), ttl / 4, recentAt(done?.message).runMs / 20);
 }
 
 /** Sleeps for `ms`, or until `wake` resolves. @throws the reason of `signal` */

@@ -32,9 +32,10 @@ export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | nu
   }
 }
 
-export function describeRun({ first, last, control, fresh }: RunSubject): string {
+export function describeRun({ first, last, control, fresh, retry, alone }: RunSubject): string {
+  if (alone) return `ticket ${last}: verifying it alone first, because the queue is crowded`;
   if (control) return `ticket ${last}: a required check failed; running it without the ticket`;
   return `${first === last ? `ticket ${last}` : `tickets ${first} to ${last}`}: verifying${
-    fresh ? " again, without caches" : ""
+    fresh ? " again, without caches" : retry ? " again" : ""
   }`;
 }

@@ -48,7 +48,13 @@ export interface Session {
   results: number;
   /** The mode of the last train, and the lane heads at that time. */
   seen:
-    | { readonly mode: Work["mode"]; readonly isParallel: boolean; readonly lanes: string }
+    | {
+      readonly mode: Work["mode"];
+      readonly isParallel: boolean;
+      readonly lanes: string;
+      /** The lifetime of this process's claims, unless older landers may share the queue. */
+      readonly claimTtl: number | undefined;
+    }
     | null;
   /** The first ticket of the last train. */
   front: FrontTicket | null;

@@ -10,6 +10,7 @@ import type { LockState } from "../lease/seat.ts";
 import type { LocalRun, RunSubject } from "../runs/types.ts";
 import type { Known } from "../train/board.ts";
 import type { Span } from "../train/cars.ts";
+import type { Crowd } from "../train/crowd.ts";
 import type { Fact, PostedFact } from "../train/facts.ts";
 import type { Place, Train } from "../train/train.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
@@ -77,6 +78,9 @@ export interface Work extends Known {
   /** How many runs are in progress for tickets that this process has not merged. */
   readonly runsBeyond: number;
   readonly isUrgent: boolean;
+  /** How long a run is expected to take, or 0 if that is unknown. */
+  readonly runMs: number;
+  readonly crowd: Crowd | null;
   /** Why the first ticket could not be merged, or has to be given up (`isFinal`). */
   readonly trouble: {
     readonly ticket: TicketEntry;

@@ -26,6 +26,10 @@ export interface RunSubject {
   readonly control: boolean;
   /** The run began without caches. Versions before 0.4 set neither this nor `base`. */
   readonly fresh?: boolean;
+  /** The run repeats a failed one, and keeps the caches. */
+  readonly retry?: boolean;
+  /** The ticket was merged onto the tip without those ahead of it. See train/screening.ts. */
+  readonly alone?: boolean;
   /** The commit that the first ticket was merged onto. */
   readonly base?: Oid | null;
 }

@@ -8,8 +8,8 @@ type HostedCheck = NonNullable<HostedSettings["check"]>;
 const RECOMMENDED = {
   method: "squash",
   updateClone: true,
-  parallel: 4,
-  batch: 8,
+  parallel: 8,
+  batch: 16,
   retries: 1,
   mergeByName: true,
   stopTimeout: 30,

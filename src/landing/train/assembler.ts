@@ -13,10 +13,11 @@ import { cancelledBefore } from "../lease/cancelled.ts";
 import { type Control, isAnnounced } from "../lease/control.ts";
 import type { HostedBranch } from "../workspace/hosted.ts";
 import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
-import { buildCar, type Car, withHostedCheck } from "./cars.ts";
+import { buildCar, type Car, type Span, withHostedCheck } from "./cars.ts";
 import { HOST } from "./facts.ts";
 import { type CheckHistory, historyOf, NO_HISTORY } from "./past-results.ts";
-import { assembleTrain, type LeftOut, type Train, type TrainSource } from "./train.ts";
+import { screeningSpan } from "./screening.ts";
+import { assembleTrain, isOpen, type LeftOut, type Train, type TrainSource } from "./train.ts";
 import type { Check } from "../checks/types.ts";
 
 export interface AssembleRequest extends Omit<TrainSource, "build" | "tipHistory" | "retries"> {
@@ -26,6 +27,8 @@ export interface AssembleRequest extends Omit<TrainSource, "build" | "tipHistory
   readonly host: HostedBranch | null;
   readonly isHosted: boolean;
   readonly rejected: ReadonlyMap<number, AgentqError>;
+  /** The ticket to merge onto the tip as well, for `Train.screening`. */
+  readonly toScreen?: number | undefined;
 }
 
 export interface Assembler {
@@ -110,6 +113,17 @@ export function createAssembler(
       return { ...NO_HISTORY, passes: (await host!.statusOf(tip!, signal)).state !== "failed" };
     }
 
+    /** The first car needs no run of its own, and a failure on a broken branch would say nothing. */
+    async function screeningIn(train: Train): Promise<Span | undefined> {
+      const place = train.places.filter(isOpen).slice(1)
+        .find(({ car, findings }) => car.number === request.toScreen && findings.length === 0);
+      const car = place && await merge(place.ticket, []);
+      if (!car || "verdict" in car || car.checks.length === 0) return undefined;
+      const newest = snapshot.done?.message;
+      const isBroken = newest?.agentq?.blame === "branch" && newest.tip === tip;
+      return isBroken ? undefined : screeningSpan(car);
+    }
+
     const candidates = tickets.filter((ticket) => !control.cancelled.includes(numberOf(ticket)))
       .map(({ message }) => message.candidate);
     // If this fails, the merges find out which ticket is the cause.
@@ -126,8 +140,10 @@ export function createAssembler(
           return null;
         }),
     });
+    // The train does not depend on this merge, so its error stops nothing.
+    const screening = await screeningIn(train).catch(() => void throwIfAborted(signal));
     for (const key of unused) cache.delete(key);
-    return train;
+    return { ...train, screening };
   }
 
   return { assemble, treeOf };

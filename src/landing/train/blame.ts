@@ -21,9 +21,11 @@ import {
   hasFailed,
   hasPassed,
   HOST,
+  isRetry,
   isRunning,
   isSingle,
   lacksProgram,
+  siteOf,
 } from "./facts.ts";
 import type { CheckHistory } from "./past-results.ts";
 
@@ -52,7 +54,11 @@ export interface Evidence {
   history(check: Check): CheckHistory;
 }
 
-const siteOf = ({ failure }: Failure): string => failure.site ?? failure.machine;
+/**
+ * How many machines must fail a ticket if none has shown that it is healthy. With retries, the second one may
+ * be the sick one that a flaky failure on the first was sent to.
+ */
+export const witnessesNeeded = (retries: number): number => retries > 0 ? 3 : 2;
 
 /** One finding for each machine on which the car failed. */
 export function blame(car: Car, evidence: Evidence): Finding[] {
@@ -64,17 +70,18 @@ export function blame(car: Car, evidence: Evidence): Finding[] {
   });
   const agreeing = (one: Finding, witnesses: readonly Finding[]) =>
     witnesses.includes(one) ? witnesses.filter(({ check }) => check.id === one.check.id) : [];
-  const countSites = (some: readonly Finding[]) => new Set(some.map(siteOf)).size;
+  const countSites = (some: readonly Finding[]) =>
+    new Set(some.map(({ failure }) => siteOf(failure))).size;
   // Two machines may well lack the same program.
   const suspicious = findings.filter(({ on, failure, basePasses }) =>
-    on === "suspect" && basePasses && (!lacksProgram(failure) || failure.verdict!.passedBefore)
+    (on === "suspect" || on === "ticket") && basePasses &&
+    (!lacksProgram(failure) || failure.verdict!.passedBefore)
   );
   const failingBase = findings.filter(({ on, failure }) =>
     (on === "machine" || on === "branch") && !lacksProgram(failure)
   );
   return findings.map((one) => {
-    // With retries, the second machine may be the sick one that a flaky failure on the first was sent to.
-    const needed = evidence.retries > 0 ? 3 : 2;
+    const needed = witnessesNeeded(evidence.retries);
     if (countSites(agreeing(one, suspicious)) >= needed) return { ...one, on: "ticket" };
     const others = agreeing(one, failingBase);
     const isContradicted = controlsOf(one.check, evidence).some(hasPassed);
@@ -123,17 +130,30 @@ function judge(car: Car, found: Omit<Finding, "on">, evidence: Evidence): Findin
 
 /** Whether the machine has shown, without a control run after its newest failure, that it can pass the check. */
 function isHealthy(car: Car, { failure, check }: Failure, { own, all }: Evidence): boolean {
-  const { bySubmitter, passedBefore } = failure.verdict!;
-  if (bySubmitter && passedBefore) return true;
-  const isRealPass = (fact: Fact) => hasPassed(fact) && !fact.verdict!.reused;
+  const { bySubmitter, passedBefore, usedCache } = failure.verdict!;
+  // The caches may have been damaged since that pass, and would then fail the retry too.
+  if (bySubmitter && passedBefore && !(failure.subject.retry && usedCache)) return true;
   const isHere = ({ machine }: Fact) => machine === failure.machine;
-  if (!failure.subject.fresh) return runsSince({ failure, check }, all).some(isRealPass);
+  if (!isRetry(failure)) return runsSince({ failure, check }, all).some(isRealPass);
   // A retry may come after the pass: that of a ticket behind, or one that followed the first failure.
   const first = failuresOf(car, own).find((one) => isHere(one.failure))!;
-  const behind = all.filter((fact) =>
-    isHere(fact) && fact.subject.first > car.number && fact.subject.checks.includes(check.id)
+  return hasPassedBehind(failure.machine, car, check.id, all) ||
+    runsSince({ failure: first.failure, check }, all).some(isRealPass);
+}
+
+const isRealPass = (fact: Fact): boolean => hasPassed(fact) && !fact.verdict!.reused;
+
+/** Whether the machine has passed the check on a ticket behind `car`. */
+export function hasPassedBehind(
+  machine: string,
+  car: Car,
+  check: string,
+  facts: readonly Fact[],
+): boolean {
+  return facts.some((fact) =>
+    fact.machine === machine && fact.subject.first > car.number &&
+    fact.subject.checks.includes(check) && isRealPass(fact)
   );
-  return [...behind, ...runsSince({ failure: first.failure, check }, all)].some(isRealPass);
 }
 
 /** The runs of the same check that the machine began after its failure, oldest first. */

@@ -6,12 +6,13 @@ import { isAgentqError } from "../../errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { LocalRun, Runner } from "../runs/types.ts";
-import { type Fact, hasPassed, isRunning, type PostedFact } from "./facts.ts";
+import { lifetimeOf } from "./claims.ts";
+import { type Fact, hasFailed, hasPassed, isRunning, type PostedFact } from "./facts.ts";
 import { laneOf, openLanes } from "./lanes.ts";
 
 export interface BoardOptions {
   readonly clock: Clock;
-  /** Milliseconds after which a claim that was not renewed no longer counts. */
+  /** The lease ttl in milliseconds. */
   readonly ttl: number;
   readonly warn: (text: string) => void;
 }
@@ -67,6 +68,8 @@ export function createBoard(
     return Math.max(clock.wall() - time, clock.monotonic() - firstSeen.get(time)!);
   }
 
+  const isLive = (fact: PostedFact) => !isRunning(fact) || age(fact.at) < lifetimeOf(fact, ttl);
+
   async function factOf(run: LocalRun, snapshot: Snapshot, signal: AbortSignal): Promise<Fact[]> {
     const { id, machine, subject, startedAt, outcome } = run;
     const fact = { id, machine, site: runner.site, subject, startedAt };
@@ -100,15 +103,15 @@ export function createBoard(
         machine === runner.machine || site && site === runner.site;
       const isCurrent = (fact: Fact, one: PostedFact) =>
         replaces(fact, one) &&
-        (!isRunning(one) || isRunning(fact) && clock.wall() - one.at < ttl / 2);
+        (!isRunning(one) ||
+          isRunning(fact) && clock.wall() - one.at < lifetimeOf(one, ttl) - ttl / 2);
       return {
         facts: [
           ...local,
-          ...others.filter((one) =>
-            hasPassed(one) || !isHere(one) && (!isRunning(one) || age(one.at) < ttl)
-          ),
+          ...others.filter((one) => hasPassed(one) || !isHere(one) && isLive(one)),
         ],
         unposted: local.filter((fact) =>
+          (!fact.subject.alone || isWorthPosting(fact, local)) &&
           fact.subject.last >= snapshot.next && !posted.some((one) => isCurrent(fact, one))
         ),
         abandoned: others.filter((one) => !hasPassed(one) && one.machine === runner.machine),
@@ -116,7 +119,7 @@ export function createBoard(
     },
     async post(snapshot, { add, remove }, signal) {
       const kept = (await lanes.read(snapshot, signal)).filter((one) =>
-        (!isRunning(one) || age(one.at) < ttl) &&
+        isLive(one) &&
         ![...add, ...remove].some((fact) => replaces(fact, one))
       );
       const lane = ({ subject }: PostedFact) => laneOf(subject.last);
@@ -134,6 +137,15 @@ export function createBoard(
       });
     },
   };
+}
+
+/** A screening run needs no claim. Its pass matters only after a failure here, which it clears or makes credible. */
+function isWorthPosting(screening: Fact, local: readonly Fact[]): boolean {
+  const failures = local.filter((fact) =>
+    hasFailed(fact) && (fact.subject.alone || fact.subject.retry)
+  );
+  if (hasPassed(screening)) return failures.length > 0;
+  return screening === failures.find(({ subject }) => subject.target === screening.subject.target);
 }
 
 /** Whether `fact` is a newer state of the posted run. A claim may precede its run, and then has no id. */

@@ -61,7 +61,7 @@ export async function buildCar(
       ? digest(ticket.oid, base && await treeOf(base), merge.tree)
       : digest(ticket.oid, base, merge.commit),
     left: admitted?.why ?? null,
-    endsTrain: digest(proposed) !== digest(config),
+    endsTrain: proposed !== config && digest(proposed) !== digest(config),
     proposed,
     skipped: await workspace.runner!.skippedOf?.(ticket, base, merge.tree, signal),
   };
@@ -69,7 +69,8 @@ export async function buildCar(
 
 /** The checks that one run on the last of `cars` needs to cover them all, without duplicates. */
 export function checksFor(cars: readonly Car[]): Check[] {
-  const distinct = new Map(cars.flatMap((car) => car.checks).map((check) => [check.id, check]));
+  const distinct = new Map<string, Check>();
+  for (const car of cars) for (const check of car.checks) distinct.set(check.id, check);
   const order = ["branch", "ticket", "proposed"];
   return [...distinct.values()].sort((a, b) => order.indexOf(a.by) - order.indexOf(b.by));
 }
@@ -83,7 +84,9 @@ export interface Span {
 
 export function spanOf(cars: readonly Car[], control?: Check): Span {
   const [first, last] = [cars[0]!, cars.at(-1)!];
-  const checks = control ? [control] : checksFor(cars).filter(({ id }) => id !== HOST);
+  const checks = control
+    ? [withoutCandidate(control, first)]
+    : checksFor(cars).filter(({ id }) => id !== HOST);
   const ids = checks.map(({ id }) => id);
   const subject: RunSubject = {
     key: digest(first.target, last.target, ids, control !== undefined),
@@ -97,6 +100,16 @@ export function spanOf(cars: readonly Car[], control?: Check): Span {
     base: first.base,
   };
   return { cars, checks, subject };
+}
+
+export const asRetry = (span: Span): Span => ({
+  ...span,
+  subject: { ...span.subject, retry: true },
+});
+
+/** A check may examine `$AGENTQ_CANDIDATE`, so a control run gives it the base instead. */
+function withoutCandidate(check: Check, { number, base }: Car): Check {
+  return { ...check, ticket: { number, candidate: base! } };
 }
 
 export function withHostedCheck(car: Car): Car {

@@ -1,9 +1,10 @@
 /** Picks the run that this process starts next, from those that the train needs. */
-import { type Finding, runsSince } from "./blame.ts";
-import { type Span, spanOf } from "./cars.ts";
-import { type Fact, hasFailed, HOST, isRunning } from "./facts.ts";
+import type { Check } from "../runs/types.ts";
+import { failuresOf, type Finding, hasPassedBehind, runsSince, witnessesNeeded } from "./blame.ts";
+import { asRetry, type Span, spanOf } from "./cars.ts";
+import { type Fact, hasFailed, HOST, isRetry, isRunning, siteOf } from "./facts.ts";
 import type { Plan } from "./plan.ts";
-import { isOpen, type Open, type Train } from "./train.ts";
+import { isOpen, type Open, type Train, waitingCars } from "./train.ts";
 
 export interface Chooser {
   readonly machine: string;
@@ -16,6 +17,11 @@ export interface Chooser {
   /** The process that is best placed for the next step has had its time to take it. */
   readonly isGraceOver: boolean;
   readonly retries: number;
+  /** Retries keep the caches, which makes them cheap enough to run on several machines at once. */
+  readonly keepsCaches: boolean;
+  readonly parallel: number;
+  /** The waiters check their tickets alone first. */
+  readonly isScreening: boolean;
   /** Whether other machines have had their time to retry a failure of this one. */
   mayRetryOwn(failure: Fact): boolean;
   /** Every known run. */
@@ -48,7 +54,16 @@ export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | 
   const ownSpan = possible.find(({ subject }) =>
     own !== undefined && subject.first <= own && own <= subject.last
   );
+  if (train.screening && isPossible(train.screening)) {
+    return { span: train.screening, fresh: false, isUncontested: true };
+  }
   for (const place of open.filter(isLocalSuspect)) {
+    if (place.failedAlone && !isWithinReach(place, train, plan)) continue;
+    if (!isUnfit && needsWitness(place, train, chooser)) {
+      const choice = retryOf(place, chooser);
+      if (canRun(choice.span)) return choice;
+    }
+    if (place.failedAlone) continue;
     const isFree = !isUnfit && ownSpan === undefined && place.car.number <= chooser.upTo;
     const choice = needsRetry(place, chooser.facts)
       ? retry(place, isFree, chooser)
@@ -56,12 +71,17 @@ export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | 
     if (choice === "keep the slot free") return null;
     if (choice !== null && canRun(choice.span)) return choice;
   }
+  // The waiters ahead may be busy with retries, and their runs hold up this one's.
+  if (chooser.isScreening && possible.length > 1 && ownSpan === possible.at(-1)) {
+    return { span: possible[0]!, fresh: foundHere("cache", possible[0]!), isUncontested: false };
+  }
   const span = own === undefined
     ? possible[0] ?? [plan.spare ?? []].flat().find(isPossible)
     : ownSpan ??
       possible.find(({ subject }) => subject.first <= chooser.upTo && (isLeading || isGraceOver));
   if (span === undefined) return null;
-  const isUncontested = span.subject.first === own && span.subject.last === own;
+  const isUncontested = span.subject.first === own && span.subject.last === own &&
+    !span.subject.retry;
   return { span, fresh: foundHere("cache", span), isUncontested };
 }
 
@@ -75,14 +95,49 @@ function needsRetry({ car, isRetryDue }: Open, facts: readonly Fact[]): boolean 
     );
 }
 
+/** Whether the cars ahead of a suspect are about to pass. Until then its base is likely to change. */
+function isWithinReach({ car }: Open, train: Train, { horizon }: Plan): boolean {
+  const ahead = waitingCars(train).findLast(({ number }) => number < car.number);
+  return ahead === undefined ||
+    car.number <= horizon && train.facts.some(({ subject }) => subject.last === ahead.number);
+}
+
+/** Whether this machine should run a suspect beside the others, so that no further round is needed if all fail. */
+function needsWitness(place: Open, train: Train, chooser: Chooser): boolean {
+  const { car, isRetryDue } = place;
+  const { machine, retries, facts } = chooser;
+  if (!isRetryDue || car.number > chooser.upTo) return false;
+  const busy = train.facts.filter((fact) => isRunning(fact) && fact.subject.last <= car.number);
+  const running = busy.filter(({ subject }) => subject.target === car.target && !subject.control);
+  const runs = [...failuresOf(car, train.facts).map(({ failure }) => failure), ...running];
+  const isHere = runs.some((run) => run.local || run.machine === machine);
+  if (isHere || busy.filter(isRetry).length >= chooser.parallel) return false;
+  if (!place.failedAlone && (running.length === 0 || !chooser.keepsCaches)) return false;
+  if (runs.length <= retries) return true;
+  const check = failedCheck(place);
+  return check?.by === "branch" && new Set(runs.map(siteOf)).size < witnessesNeeded(retries) &&
+    !runs.some((run) => isRetry(run) && hasPassedBehind(run.machine, car, check.id, facts));
+}
+
+const failedCheck = ({ car, findings, failedAlone }: Open): Check | undefined =>
+  findings[0]?.check ?? car.checks.find(({ id }) => id === failedAlone?.verdict?.failed?.check);
+
+/** Only a required check has a control run that would show damaged caches. Any other is retried without them. */
+function retryOf(place: Open, { keepsCaches }: Chooser): Choice {
+  const span = spanOf([place.car]);
+  const fresh = !keepsCaches || failedCheck(place)?.by !== "branch";
+  return { span: fresh ? span : asRetry(span), fresh, isUncontested: false };
+}
+
 /** A free machine takes the retry at once. One on which the ticket has failed first leaves it a moment to do so. */
 function retry(
-  { car, findings }: Open,
+  place: Open,
   isFree: boolean,
-  { machine, mayRetryOwn, isGraceOver }: Chooser,
+  chooser: Chooser,
 ): Choice | "keep the slot free" | null {
-  const choice = { span: spanOf([car]), fresh: true, isUncontested: false };
-  const here = findings.find(({ failure }) => failure.machine === machine);
+  const { machine, mayRetryOwn, isGraceOver } = chooser;
+  const choice = retryOf(place, chooser);
+  const here = place.findings.find(({ failure }) => failure.machine === machine);
   if (here?.on === "machine") return null;
   if (here) return mayRetryOwn(here.failure) ? choice : "keep the slot free";
   return isFree || isGraceOver ? choice : null;
@@ -90,10 +145,12 @@ function retry(
 
 /** The machine on which a suspect failed shows that it is healthy. If it does not, another one runs the ticket. */
 function examine(
-  { car, findings }: Open,
+  place: Open,
   following: readonly Span[],
-  { machine, facts, isGraceOver, retries }: Chooser,
+  chooser: Chooser,
 ): Choice | "keep the slot free" | null {
+  const { car, findings } = place;
+  const { machine, facts, isGraceOver, retries } = chooser;
   const here = findings.find(({ failure }) => failure.machine === machine);
   if (here?.on === "suspect") {
     const since = runsSince(here, facts);
@@ -109,8 +166,8 @@ function examine(
   const isExamined = suspicions.some((one) => runsSince(one, facts).some(isRunning)) ||
     facts.some((fact) => isRunning(fact) && fact.subject.target === car.target);
   if (here?.on === "machine" || isExamined) return null;
-  const fresh = here !== undefined || retries > 0;
-  if (isGraceOver) return { span: spanOf([car]), fresh, isUncontested: false };
+  if (isGraceOver && retries > 0) return retryOf(place, chooser);
+  if (isGraceOver) return { span: spanOf([car]), fresh: here !== undefined, isUncontested: false };
   // Another clone in this state directory has its own environment, so only its pass would count.
   return suspicions.some(({ failure }) => failure.local) ? "keep the slot free" : null;
 }

@@ -22,11 +22,15 @@ export const factSchema = z.object({
     checks: z.readonly(z.array(name)),
     control: z.boolean(),
     fresh: z.optional(z.boolean()),
+    retry: z.optional(z.boolean()),
+    alone: z.optional(z.boolean()),
     base: z.optional(z.nullable(oid)),
   }),
   /** Wall times of that machine. `at` is the end of the run, or the last renewal of its claim. */
   startedAt: z.number(),
   at: z.number(),
+  /** How many milliseconds after `at` a claim expires, if that is more than the lease ttl. */
+  ttl: z.optional(count),
   /** Null while the run is in progress: the fact is then a claim. */
   verdict: z.nullable(z.object({
     failed: z.nullable(z.object({
@@ -71,6 +75,11 @@ export const covers = ({ subject }: PostedFact, ticket: number): boolean =>
 export const isRunning = ({ verdict }: PostedFact): boolean => verdict === null;
 export const hasPassed = ({ verdict }: PostedFact): boolean => verdict?.failed === null;
 export const hasFailed = ({ verdict }: PostedFact): boolean => Boolean(verdict?.failed);
+export const isRetry = ({ subject }: PostedFact): boolean =>
+  Boolean(subject.retry || subject.fresh);
+/** Whether the run counts towards `parallel`. Retries that keep their caches have a limit of their own. */
+export const takesSlot = (fact: PostedFact): boolean => isRunning(fact) && !fact.subject.retry;
+export const siteOf = ({ site, machine }: PostedFact): string => site ?? machine;
 export const isSingle = ({ subject }: PostedFact): boolean => subject.first === subject.last;
 
 /** The shell could not find or execute a program, on a machine other than the submitter's. */

@@ -53,9 +53,19 @@ export interface Lanes {
   ): Promise<Snapshot | null>;
 }
 
+interface Lane {
+  readonly head: Oid;
+  readonly runs: readonly PostedFact[];
+}
+
+/** The last well-formed entry of each lane, so that the readers of one queue parse it once. */
+const parsed = new WeakMap<Queue, Lane[]>();
+
 /** @param warn receives a sentence about each entry that is ignored */
 export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
-  let known: { head: Oid; runs: readonly PostedFact[] }[] = [];
+  let known: Lane[] = [];
+  const shared = parsed.get(queue) ?? [];
+  parsed.set(queue, shared);
 
   /** Reads the commits that the origin has. One bad id must not prevent reading the others. */
   async function commits(
@@ -85,12 +95,15 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
   }
 
   async function load(lane: number, head: Oid, content: Uint8Array | undefined): Promise<void> {
+    if (shared[lane]?.head === head) {
+      known[lane] = shared[lane];
+      return;
+    }
     const listed = laneSchema.safeParse(await messageOf(head, content)).data?.runs;
     const runs = (listed ?? []).flatMap((run) => factSchema.safeParse(run).data ?? []);
-    if (runs.length !== listed?.length) {
-      warn(`ignoring a malformed or oversized verdict in ${queue.names.lanes[lane]} (${head})`);
-    }
     known[lane] = { head, runs: runs.filter(({ subject }) => laneOf(subject.last) === lane) };
+    if (runs.length === listed?.length) shared[lane] = known[lane];
+    else warn(`ignoring a malformed or oversized verdict in ${queue.names.lanes[lane]} (${head})`);
   }
 
   const writeAll: Lanes["writeAll"] = async (snapshot, lists, { clock, signal }) => {

@@ -1,11 +1,11 @@
 /**
- * With `retries`, a ticket is refused only after its checks have failed that many more times without caches.
+ * With `retries`, a ticket is refused only after its checks have failed that many more times.
  * A retry counts once its machine has shown that it is healthy. Otherwise one sick machine would confirm
  * every flaky failure of the others.
  */
 import { type Failure, failuresOf, type Finding, runsSince } from "./blame.ts";
 import type { Car } from "./cars.ts";
-import { type Fact, hasPassed, HOST } from "./facts.ts";
+import { type Fact, hasPassed, HOST, isRetry } from "./facts.ts";
 
 export interface Retried {
   /** The findings, with `retry` in place of a blame that lacks its retries. */
@@ -37,7 +37,7 @@ export function withRetries(
     );
   const hasEnough = (counted: Failure[], confirming: Failure[]) =>
     counted.length > retries &&
-    confirming.filter(({ failure }) => failure.subject.fresh).length >= retries;
+    confirming.filter(({ failure }) => isRetry(failure)).length >= retries;
   /** The machine has begun to show that it is healthy, and has not succeeded yet. */
   function isInDoubt(finding: Finding): boolean {
     const since = runsSince(finding, all);

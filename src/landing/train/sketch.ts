@@ -29,7 +29,8 @@ export async function sketchTrain(source: SketchSource): Promise<Train> {
   const isAlone = ({ message: { ticket, agentq } }: TicketEntry) =>
     agentq?.urgent &&
     facts.some(({ subject }) =>
-      subject.first === ticket && subject.last === ticket && subject.base === source.tip
+      !subject.alone && subject.first === ticket && subject.last === ticket &&
+      subject.base === source.tip
     );
   const groups = [
     ...source.tickets.filter(isAlone).map((ticket) => [ticket]),
@@ -48,6 +49,7 @@ export async function sketchTrain(source: SketchSource): Promise<Train> {
   return {
     places: trains.flatMap(({ places }) => places),
     facts: trains.flatMap(({ facts }) => facts),
+    runningAlone: facts.filter((fact) => fact.subject.alone && isRunning(fact)),
   };
 }
 
@@ -74,7 +76,8 @@ function sketchCar(ticket: TicketEntry, ahead: readonly Car[], source: SketchSou
   }
 
   const named = source.facts.filter((fact) =>
-    (fact.subject.first === number || fact.subject.last === number) && isCurrent(fact)
+    !fact.subject.alone && (fact.subject.first === number || fact.subject.last === number) &&
+    isCurrent(fact)
   );
   const targetOf = ({ subject }: Fact) => subject.last === number ? subject.target : subject.from;
   const target = named[0] ? targetOf(named[0]) : "";

@@ -57,6 +57,8 @@ export function stageOf(
   const own = running.filter(({ subject }) => subject.first <= ticket && ticket <= subject.last);
   if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn);
   if (place?.state === "suspect") return is("suspect", suspectWaitsFor(place, own));
+  const alone = train.runningAlone?.find(({ subject }) => subject.last === ticket);
+  if (alone) return is("running", `a first run, alone, on ${alone.machine}`);
   if (own[0]) return is("running", `its checks on ${own[0].machine}`);
   const unfit = place?.state === "waiting" && place.findings.find(({ on }) => on === "machine");
   if (unfit) return is("waiting", `a machine other than ${unfit.failure.machine}`);

@@ -9,15 +9,17 @@
  * ticket its state from the known runs; plan.ts says which runs are missing.
  */
 import type { AgentqError } from "../../errors.ts";
+import { groupBy } from "../../platform/group-by.ts";
 import type { ResultEntry, TicketEntry } from "../chain/chain.ts";
 import type { Check } from "../runs/types.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { blame, failuresOf, type Finding } from "./blame.ts";
-import { type Car, checksFor, hostedFact } from "./cars.ts";
+import { type Car, checksFor, hostedFact, type Span } from "./cars.ts";
 import { type Fact, hasPassed, HOST } from "./facts.ts";
 import { type CheckHistory, NO_HISTORY } from "./past-results.ts";
 import { type Retried, withRetries } from "./retries.ts";
+import { failureAlone } from "./screening.ts";
 
 /** A ticket that needs no merge or has none. */
 export type LeftOut =
@@ -35,6 +37,8 @@ export type Passed = { readonly state: "passed"; readonly car: Car; readonly by:
 export type Open = {
   readonly state: "waiting" | "suspect";
   readonly car: Car;
+  /** Set for a suspect that has no findings yet: the screening run that it failed. */
+  readonly failedAlone?: Fact;
 } & Retried;
 
 type Failed = { readonly state: "failed"; readonly car: Car; readonly finding: Finding };
@@ -45,6 +49,10 @@ export interface Train {
   readonly places: readonly Place[];
   /** The runs that cover cars of this train. All others are obsolete. */
   readonly facts: readonly Fact[];
+  /** Only in a sketch: the runs that are checking a ticket alone. */
+  readonly runningAlone?: readonly Fact[];
+  /** The run with which this waiter can check its ticket alone. */
+  readonly screening?: Span | undefined;
 }
 
 export interface TrainSource {
@@ -77,6 +85,8 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
   let places: Place[] = [];
   const cars: Car[] = [];
   const facts: Fact[] = [];
+  const byLast = groupBy(source.facts, ({ subject }) => subject.last);
+  let waiting: Car[] = [];
   for (const ticket of source.tickets) {
     const car = await source.build(ticket, cars);
     if (car === null) break;
@@ -84,9 +94,10 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
       places.push({ ticket, ...car });
       continue;
     }
-    const covered = [...waitingCars({ places }), car];
+    const covered = [...waiting, car];
+    const ending = byLast.get(car.number) ?? [];
     const own = [
-      ...source.facts.filter((fact) => endsWith(fact, car, places)),
+      ...ending.filter((fact) => endsWith(fact, car, places)),
       ...source.staged.filter((run) => run.commit === car.merge.commit && !run.isAbandoned)
         .map((run) => hostedFact(run, covered)),
     ];
@@ -105,11 +116,18 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
     }
     const isAlone = by === null && covered.length === 1;
     const findings = isAlone ? await findingsOf(car, own, places, source) : [];
+    const failedAlone = by === null && findings.length === 0 && ending.length > 0 &&
+      failureAlone(car, source.facts);
+    if (failedAlone) {
+      places.push({ ticket, state: "suspect", car, findings, isRetryDue: true, failedAlone });
+      continue;
+    }
     const evidence = { own, all: source.facts, retries: source.retries };
     const place = placeOf(car, withRetries(car, findings, evidence));
     places.push({ ticket, ...place });
     if (place.state !== "waiting") continue;
     cars.push(car);
+    waiting = by ? [] : covered;
     if (by) {
       places = places.map((one) => one.state === "waiting" ? { ...one, state: "passed", by } : one);
     }
@@ -169,6 +187,7 @@ function endsWith({ subject }: Fact, car: Car, ahead: readonly Place[]): boolean
 
 /** The runs that together passed every check of `cars`, or null if a check has no pass. */
 function passesOf(cars: readonly Car[], facts: readonly Fact[]): Fact[] | null {
+  if (facts.length === 0 && cars.some(({ checks }) => checks.length > 0)) return null;
   const passOf = ({ id }: Check) =>
     facts.find((fact) =>
       hasPassed(fact) && !fact.subject.control && fact.subject.first <= cars[0]!.number &&

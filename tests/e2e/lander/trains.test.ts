@@ -184,3 +184,27 @@ scenario(
     assert.equal((await run(agent, submit)).json.ticket, 1);
   },
 );
+
+scenario("a check of $AGENTQ_CANDIDATE refuses its ticket, and not the machine", async () => {
+  const verify = "! /usr/bin/git grep -q unfinished $AGENTQ_CANDIDATE -- 'change-*'";
+  const { origin, agents, files } = await fleet({ verify, parallel: 4, batch: 8 }, [
+    "unfinished",
+    "good",
+  ]);
+  assert.equal((await run(agents[1], ["wait", "1"])).status, 0);
+  const [{ agentq }] = results(origin);
+  assert.deepEqual([agentq.blame, agentq.unfit, files()], ["ticket", undefined, ["change-1"]]);
+});
+
+scenario("a failed test does not install the dependencies again", async () => {
+  const installs = join(tempDir(), "installs");
+  const verify = [{ run: "! grep -qs bad change-*" }];
+  const setup = { run: `mkdir -p node_modules/x; echo x >> ${installs}`, inputs: ["deps.txt"] };
+  const { agents: [agent], reasons } = await fleet({ requires: "0.5", retries: 1, setup, verify }, [
+    { ".gitignore": "node_modules\n", "deps.txt": "x\n" },
+  ]);
+  await run(agent, ["wait", "0"]);
+  agentCommit(agent, { "change-1": "bad" });
+  await run(agent, ["submit"]);
+  assert.deepEqual([reasons(), logLines(installs)], [["landed", "verify command failed"], ["x"]]);
+});

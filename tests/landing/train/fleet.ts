@@ -75,9 +75,9 @@ export function createFleet(seed, settings, files = ["base"]) {
     async submit(
       who,
       file,
-      { submitter = who, verifyCmd = null, parent = base, reservation, urgent } = {},
+      { submitter = who, verifyCmd = null, parent = base, reservation, urgent, opened } = {},
     ) {
-      const { queue, snapshot } = await open(who);
+      const { queue, snapshot } = opened ?? await open(who);
       const candidate = objects.commit([parent], [...objects.files(parent), file], `${file}\n`);
       const draft = { candidate, submitter, verifyCmd, verifyTimeout: 60, submission: file };
       const entry = await enqueue(queue, snapshot, {

@@ -43,7 +43,7 @@ export const ownCheck = (ticket) => ticket.message.verify_cmd;
 /**
  * @param options.fault "missing" (every check exits 127), "stray" (the required check fails), "cache" (it fails
  *   until the caches are dropped), "killed" (runs are interrupted) or null. A test may change it later.
- * @param options.fails receives the files of a commit, and makes the required check fail by returning true
+ * @param options.fails receives the files and the subject of a run, and makes the required check fail by returning true
  * @param options.onRun receives every finished run
  */
 export function createMachine(name, world, objects, settings, options = {}) {
@@ -64,13 +64,13 @@ export function createMachine(name, world, objects, settings, options = {}) {
     changed.resolve();
     changed = Promise.withResolvers();
   }
-  function exitOf(check, commit) {
-    const files = objects.files(commit);
+  function exitOf(check, subject) {
+    const files = objects.files(subject.commit);
     if (options.fault === "missing") return 127;
     if (check.id !== REQUIRED) return files.includes(`ownbad-${check.id}`) ? 1 : 0;
     if (
       ["stray", "cache"].includes(options.fault) || world.random() < (options.flaky ?? 0) ||
-      options.fails?.(files)
+      options.fails?.(files, subject)
     ) {
       return 1;
     }
@@ -82,7 +82,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
     for (let attempt = 0;; attempt++) {
       let failed = null;
       for (const check of checks) {
-        const exit = exitOf(check, subject.commit);
+        const exit = exitOf(check, subject);
         if (exit !== 0) {
           failed = { check: check.id, exit, timedOut: false };
           break;
@@ -95,9 +95,9 @@ export function createMachine(name, world, objects, settings, options = {}) {
         kind: "verdict",
         endedAt: world.clock(name).wall(),
         failed,
-        usedCache: options.fault === "cache",
+        usedCache: options.fault === "cache" || Boolean(options.hasCaches) && !fresh,
         flaky: attempt > 0 && !failed ? [REQUIRED] : [],
-        verify: { cmd: REQUIRED, exit: failed?.exit ?? 0, ms: RUN_MS },
+        verify: { cmd: REQUIRED, exit: failed?.exit ?? 0, ms: options.runMs ?? RUN_MS },
         report: failed?.exit === 127 ? "sh: 1: tool: not found" : `output on ${name}`,
       };
     }

@@ -16,12 +16,12 @@ import { ownCheck, REQUIRED } from "./machine.ts";
 import { createParticipant } from "../../../src/compat/landing/lander/election.ts";
 import { readSnapshot } from "../../../src/landing/chain/snapshot.ts";
 
-function planOf(seed) {
+function planOf(seed, isCrowded) {
   const random = generator(seed ^ 0x5bd1e995);
   const pick = (...values) => values[Math.floor(random() * values.length)];
   const method = pick("merge", "merge", "squash");
   const sign = method === "squash" && pick(false, true);
-  const stopsOldLanders = pick(false, true, true);
+  const stopsOldLanders = pick(false, true, true) || isCrowded;
   const hosted = stopsOldLanders && !sign && pick(null, null, { host: "gitea", checks: ["ci"] }) ||
     null;
   return {
@@ -33,13 +33,17 @@ function planOf(seed) {
       retries: pick(0, 1),
       method,
       sign,
+      requires: stopsOldLanders && seed % 2 === 0 ? "0.5" : null,
+      ...(isCrowded && { requires: "0.5", hosted: null, parallel: 8 }),
     },
-    tickets: Array.from({ length: pick(2, 4, 7) }, () => ({
+    tickets: Array.from({ length: isCrowded ? 14 : pick(2, 4, 7) }, () => ({
       kind: pick("good", "good", "good", "good", "bad", "ownbad", "clash"),
-      calls: pick("long", "short", "none"),
-      urgent: pick(false, false, true),
+      calls: pick("long", "short", isCrowded ? "long" : "none"),
+      urgent: isCrowded ? random() < 0.05 : pick(false, false, true),
       jobs: pick(1, 1, 1, 0, 2),
     })),
+    // The waiters of a crowd must outlast its slow pushes.
+    patience: isCrowded ? 20 : 1,
     landers: pick(0, 1, 2),
     oldLander: !stopsOldLanders && pick(false, true),
     fault: pick(null, null, "missing", "stray"),
@@ -54,8 +58,8 @@ function planOf(seed) {
   };
 }
 
-export async function simulate(seed) {
-  const plan = planOf(seed);
+export async function simulate(seed, { isCrowded = false } = {}) {
+  const plan = planOf(seed, isCrowded);
   const fleet = createFleet(seed, plan.settings);
   const seen = {
     cancelled: new Map(),
@@ -67,6 +71,7 @@ export async function simulate(seed) {
   try {
     await live(plan, fleet, seen);
     await checkInvariants(plan, fleet, seen);
+    return fleet;
   } catch (error) {
     throw new Error(`schedule ${seed} (${JSON.stringify(plan)}): ${error.message}`, {
       cause: error,
@@ -130,7 +135,7 @@ async function live(plan, fleet, seen) {
         urgent,
       });
       for (let call = 0; call < { none: 0, short: 8, long: 1 }[calls]; call++) {
-        const timeout = calls === "short" ? 2500 : 120_000;
+        const timeout = calls === "short" ? 2500 : 120_000 * plan.patience;
         const result = await fleet.wait(who, own, ticket, {
           timeout,
           process: { jobs },
@@ -251,7 +256,7 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
     assert.ok(objects.contains(tip, old), "the branch only moves forward");
     if (who === "outside") continue;
     const added = objects.files(tip).filter((file) => !objects.files(old).includes(file));
-    const passed = finished.filter(({ failed }) => failed === null);
+    const passed = finished.filter(({ failed, subject }) => failed === null && !subject.alone);
     assert.ok(
       passed.some(({ subject }) =>
         treeOf(subject.commit) === treeOf(tip) && subject.checks.includes(REQUIRED)
@@ -296,7 +301,7 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
     } else if (reason === REASONS.verify) {
       assert.ok(
         finished.some(({ subject, failed }) =>
-          failed && subject.last === ticket &&
+          failed && !subject.alone && subject.last === ticket &&
           objects.files(subject.commit).join() === [...objects.files(tip), file].sort().join()
         ),
         `ticket ${ticket} was the only unverified change in a failed run`,

@@ -110,21 +110,6 @@ describe("parallel runs", () => {
     }
   });
 
-  test("a slow claimant delays the holder by one ttl", async () => {
-    const fleet = await queued({ parallel: 2 }, good(2));
-    const slow = fleet.machine("slow", { runMs: 100 * TTL });
-    await fleet.run(fleet.wait("slow", slow, 1, { timeout: 1000, process: { jobs: 2 } }));
-    const renewing = fleet.clock.sleep(500).then(() =>
-      fleet.wait("slow", slow, 1, { process: { jobs: 2 } })
-    );
-    await fleet.run(
-      Promise.all([fleet.land("fast", fleet.machine("fast"), { jobs: 2 }), renewing]),
-    );
-    assert.deepEqual(await fleet.reasons(), ["landed", "landed"]);
-    assert.ok(fleet.clock.monotonic() < TTL + 4 * RUN_MS);
-    assert.deepEqual(slow.runs, []);
-  });
-
   test("a holder whose push is rejected leaves its verdict for the next one", async () => {
     const fleet = await queued({ parallel: 2 }, good(1));
     fleet.fake.interference.push = ([{ ref }]) => ref === BRANCH ? { refuse: "not you" } : "none";

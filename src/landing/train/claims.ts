@@ -1,0 +1,17 @@
+/** How long a claim counts. All times are in milliseconds, and `ttl` is that of the lease. */
+import type { PostedFact } from "./facts.ts";
+
+/** A machine that dies holds up its run for at most this many lease ttls. */
+const MAX_TTLS = 6;
+
+/** The lifetime of a claim that should outlast a run of `runMs` without a renewal. */
+export const claimTtlFor = (runMs: number, ttl: number): number =>
+  lifetimeOf({ ttl: Math.round(runMs * 1.25 + ttl / 2) }, ttl);
+
+/** How long after its last renewal a claim expires. */
+export const lifetimeOf = (claim: Pick<PostedFact, "ttl">, ttl: number): number =>
+  Math.min(MAX_TTLS * ttl, Math.max(ttl, claim.ttl ?? 0));
+
+/** How long a run may take before another machine repeats it. With nothing to compare it to, no run is slow. */
+export const overdueAfter = (runMs: number, ttl: number): number =>
+  runMs > 0 ? Math.max(ttl, 2 * runMs) : Infinity;
