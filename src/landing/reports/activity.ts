@@ -6,6 +6,7 @@ import type { ChainReader, ResultEntry } from "../chain/chain.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Control } from "../lease/control.ts";
 import type { StatusDocument } from "./schemas.ts";
+import { lifetimeOf } from "../train/claims.ts";
 import type { PostedFact } from "../train/facts.ts";
 
 export type RunInProgress = StatusDocument["runs"][number];
@@ -53,20 +54,20 @@ export async function runsInProgress(
   },
 ): Promise<RunInProgress[]> {
   if (snapshot.unacked === 0) return [];
-  const announced = control.running ? [{ ...control.running, control: false }] : [];
+  const ttl = ttlOfHolder(control);
+  const announced = control.running ? [{ ...control.running, control: false, ttl }] : [];
   if (snapshot.lanes) {
     const { openLanes } = await import("../train/lanes.ts");
     const lanes = openLanes(queue, options.onWarning ?? (() => {}));
     for (const posted of await lanes.read(snapshot, options.signal)) {
       const { verdict, subject, ...fact } = posted;
       options.onPosted?.(posted);
-      if (verdict === null) announced.push({ ...fact, ...subject });
+      if (verdict === null) announced.push({ ...fact, ...subject, ttl: lifetimeOf(posted, ttl) });
     }
   }
-  const ttl = ttlOfHolder(control);
   const runs: RunInProgress[] = [
     ...announced.filter((run) => !options.hasEnded?.(run)).map(
-      ({ first, last, control, machine, startedAt, at }) => {
+      ({ first, last, control, machine, startedAt, at, ttl }) => {
         return { first, last, control, machine, startedAt, expiresAt: at + ttl };
       },
     ),
