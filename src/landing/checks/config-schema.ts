@@ -163,7 +163,7 @@ export const branchConfigSchema = z.looseObject({
   batch: described(integer(1, 64), "How many tickets one passing run may cover. Default: 1."),
   retries: described(
     integer(0, 10),
-    "How many more runs, without caches, must fail before a ticket is refused. Default: 0.",
+    "How many more runs must fail before a ticket is refused. Default: 0.",
   ),
   gate: described(
     z.enum(["strict", "lenient", "off"], 'is not "strict", "lenient" or "off"'),
