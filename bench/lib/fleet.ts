@@ -20,7 +20,12 @@ export interface Fleet {
   /** Commits one file on top of the first commit. A bad commit fails the check. */
   commit(clone: string, index: number, isBad: boolean): void;
   /** Starts agentq in a clone. It is stopped after `timeoutMs`. */
-  run(clone: string, args: readonly string[], timeoutMs?: number): Promise<Finished>;
+  run(
+    clone: string,
+    args: readonly string[],
+    timeoutMs?: number,
+    binary?: string,
+  ): Promise<Finished>;
   /** How many times the check has started. */
   runs(): number;
   /** The indexes of the commits that are on the branch. */
@@ -31,12 +36,16 @@ export interface Fleet {
 /**
  * @param settings the keys of agentq.json, or "init" for those that `agentq init` writes
  * @param seconds how long the required check sleeps; 0 for a branch without checks
- * @param retries replaces the setting that `init` writes
+ * @param changes replace settings that `init` writes
  */
 export function createFleet(
   settings: object | "init",
   seconds: number,
-  { oneMachine = false, retries }: { oneMachine?: boolean; retries?: number } = {},
+  { oneMachine = false, ...changes }: {
+    oneMachine?: boolean;
+    retries?: number;
+    requires?: string;
+  } = {},
 ): Fleet {
   const root = mkdtempSync(join(tmpdir(), "agentq-fleet-"));
   const env = plainEnv(root);
@@ -53,7 +62,8 @@ export function createFleet(
   if (settings === "init") {
     execFileSync(agentq, ["init", "--verify-cmd", ...verify], { cwd: seed, env });
     const written = JSON.parse(readFileSync(config, "utf8"));
-    if (retries !== undefined) writeFileSync(config, JSON.stringify({ ...written, retries }));
+    const { retries = written.retries, requires = written.requires } = changes;
+    writeFileSync(config, JSON.stringify({ ...written, retries, requires }));
   } else writeFileSync(config, JSON.stringify({ verify, ...settings }));
   git(seed, "add", ".");
   git(seed, "commit", "-qm", "base");
@@ -73,9 +83,9 @@ export function createFleet(
       git(clone, "add", ".");
       git(clone, "commit", "-qm", `change ${index}`);
     },
-    run: (clone, args, timeout = 1_200_000) =>
+    run: (clone, args, timeout = 1_200_000, binary = agentq) =>
       new Promise((resolve) => {
-        const child = spawn(agentq, [...args], {
+        const child = spawn(binary, [...args], {
           cwd: clone,
           env: { ...env, AGENTQ_STATE: oneMachine ? join(root, "state") : `${clone}-state` },
           stdio: ["ignore", "ignore", "pipe"],

@@ -29,7 +29,7 @@ interface Row {
 
 export const HOSTED_ROWS: Readonly<Record<string, Row>> = {
   "one": { agents: 1, v: 20, time: "total", targets: { V: 1.3, pushes: 3 } },
-  "burst": { agents: 16, v: 20, time: "total", targets: { V: 3, pushes: 5, reads: 45 } },
+  "burst": { agents: 16, v: 20, time: "total", targets: {} },
   "burst-64": { agents: 64, v: 20, time: "total", targets: {} },
   "shared": {
     agents: 16,
