@@ -31,7 +31,13 @@ test("it writes the detected settings, and ignores files that a checkout would l
   const files = { "package.json": `\ufeff${node["package.json"]}\r\n`, "package-lock.json": "" };
   const { read, checks, warnings } = await init(files);
   const { setup, regenerate, method, parallel, batch } = JSON.parse(read("agentq.json"));
-  assert.deepEqual([checks, warnings, method, parallel, batch], [["npm test"], [], "squash", 4, 8]);
+  assert.deepEqual([checks, warnings, method, parallel, batch], [
+    ["npm test"],
+    [],
+    "squash",
+    8,
+    16,
+  ]);
   assert.match(setup.run, /^npm ci/);
   assert.match(regenerate[0].paths[0], /package-lock\.json/);
   const unlocked = await init({ ...files, ".gitignore": "*-lock.json" });
