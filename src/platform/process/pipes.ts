@@ -4,7 +4,8 @@
  *
  *   mkfifo, a few at a time ─▶ both ends opened ─▶ names removed ─▶ one end to the child, one read here
  *
- * Sockets are the fallback where mkfifo is missing or the file system has no FIFOs.
+ * Sockets are the fallback where mkfifo is missing or the file system has no FIFOs. macOS always gets sockets:
+ * its kqueue does not report the end of a FIFO, and its /dev/stderr duplicates any kind of descriptor (fd(4)).
  */
 import { closeSync, constants, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +33,8 @@ let batch = 2;
 const MAX_BATCH = 8;
 
 /** Set to false after the first failure to create pipes, so that it is not retried. */
-let possible = runtime !== undefined && process.platform !== "win32";
+let possible = runtime !== undefined && process.platform !== "win32" &&
+  process.platform !== "darwin";
 
 /** Returns an unused pipe, or null if only sockets are available. */
 export function openPipe(): Pipe | null {

@@ -42,6 +42,16 @@ test("a credential helper's output is used even if its child keeps the pipe open
   }
 });
 
+test("a silent helper has answered once it exits, even if its pipe never ends", async () => {
+  const gate = join(tempDir(), "gate");
+  const script = 'touch "$0"; while [ -e "$0" ]; do sleep 0.1; done &';
+  try {
+    assert.equal(await run("sh", ["-c", script, gate], "", context), "");
+  } finally {
+    rmSync(gate);
+  }
+});
+
 test("the waiting notice names the credential helper", { timeout: 60_000 }, async () => {
   const stop = new AbortController();
   whenWaiting((what) => stop.abort(what));

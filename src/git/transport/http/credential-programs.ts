@@ -143,7 +143,7 @@ export function run(
       if (status === null) return;
       if (isWhole?.(Buffer.concat(chunks).toString("utf8"))) return void stdout!.destroy();
       clearTimeout(quiet);
-      if (size > 0) quiet = setTimeout(() => stdout!.destroy(), QUIET_MS);
+      quiet = setTimeout(() => stdout!.destroy(), QUIET_MS);
     };
     child.on("exit", (code) => {
       status = code;
