@@ -200,8 +200,6 @@ describe("the flock field of a lock file", () => {
     "another inode": (owner) => ({ ...owner, flock: swapped(owner.flock, 2, "1") }),
     "an empty mark": (owner) => ({ ...owner, flock: "" }),
     "another boot": (owner) => ({ ...owner, bootId: "00000000-0000-0000-0000-000000000000" }),
-    "no boot": (owner) => ({ ...owner, bootId: null }),
-    "an empty boot": (owner) => ({ ...owner, bootId: "" }),
   };
   for (const [what, change] of Object.entries(changes)) {
     test(`does not prove the owner dead with ${what}`, async () => {
@@ -215,6 +213,24 @@ describe("the flock field of a lock file", () => {
     const { root, lock } = await left((owner) => owner);
     assert.equal(liveness(lock), "gone");
     assert.equal((await unlockStore(root)).removed.length, 1);
+  });
+
+  test("decides if the owner, the observer or both cannot read the boot id", async () => {
+    const hidden = storePlatform({
+      platform: {
+        identity: { ...me, bootId: null },
+        probe: { ...platform.probe, bootId: () => null },
+      },
+    });
+    for (const [owner, observer] of [[hidden, platform], [there, hidden], [hidden, hidden]]) {
+      const { lock } = await newStore();
+      const held = tryExclusive(owner, lock)!;
+      assert.equal(liveness(lock, observer), "alive");
+      fs.closeSync(held.fd);
+      assert.equal(liveness(lock, observer), "gone");
+      const overNetwork = { ...observer, files: { ...nodeFiles, flockable: () => null } };
+      assert.equal(liveness(lock, overNetwork), "unknown");
+    }
   });
 
   test("proves nothing for a copied or rewritten lock file", async () => {

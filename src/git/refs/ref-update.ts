@@ -24,14 +24,8 @@ import {
 import { basename, dirname } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { GitConfig } from "../config/config.ts";
-import {
-  breakStaleLock,
-  createLock,
-  describeOwner,
-  newLockText,
-  readLock,
-  releaseLock,
-} from "../transport/file/ref-lock.ts";
+import { describeOwner, readLock } from "../transport/file/ref-lock.ts";
+import { type SingleLock, takeSingleLock } from "../transport/file/single-lock.ts";
 import { fsyncDirectory } from "../objects/loose.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
@@ -121,14 +115,19 @@ export const pendingValue = (path: string): string =>
   `${dirname(path)}/.${basename(path)}.agentq.lock`;
 
 export function withLock(path: string, name: string, base: string, work: () => void): void {
-  const { text } = newLockText();
+  // Git would take a marker in `refs` for a broken ref.
+  const lives = basename(base) === "refs" ? dirname(base) : base;
+  let lock: SingleLock | null;
   const deadline = performance.now() + LOCK_TIMEOUT_MS;
-  for (let wait = 1; createLock(path, text, { base }) === "exists"; wait = Math.min(wait * 2, 50)) {
-    if (breakStaleLock(path)) continue;
+  for (
+    let wait = 1;
+    !(lock = takeSingleLock(path, lives, { base }));
+    wait = Math.min(wait * 2, 50)
+  ) {
     if (performance.now() >= deadline) {
       throw new AgentqError(
         "ref-locked",
-        `${name} is locked: ${describeOwner(readLock(path))} (${path}).`,
+        `${name} is locked: ${describeOwner(readLock(path), lives)} (${path}).`,
         {
           hint: "If no other process is using that repository, remove the lock file and try again.",
           details: { ref: name, lock: path },
@@ -151,7 +150,7 @@ export function withLock(path: string, name: string, base: string, work: () => v
       },
     );
   } finally {
-    releaseLock(path);
+    lock.release();
   }
 }
 

@@ -12,8 +12,8 @@ export function removeStaleRefLocks(commonDir: string, prefix: string): void {
     for (const name of readdirSync(directory).filter((name) => name.endsWith(".lock"))) {
       const lock = join(directory, name);
       const owner = readLock(lock);
-      if (typeof owner !== "object" || ownerLiveness(owner) !== "gone") continue;
-      withLock(lock, name, directory, () => removeFile(pendingValue(lock.replace(/\.lock$/, ""))));
+      if (typeof owner !== "object" || ownerLiveness(owner, commonDir) !== "gone") continue;
+      withLock(lock, name, commonDir, () => removeFile(pendingValue(lock.replace(/\.lock$/, ""))));
     }
   } catch {
     // The directory may not exist yet. After any other error, the next run tries again.

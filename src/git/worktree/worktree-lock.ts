@@ -6,20 +6,14 @@
  *
  *   free ─take─▶ held ─release─▶ free
  *                  └─ owner proven gone: taken at once
- *                  └─ owner's state unknown (another container or boot) and no heartbeat for SILENCE_MS
+ *                  └─ owner's state unknown (another machine or boot) and no heartbeat for SILENCE_MS
  *                     on the watcher's monotonic clock: taken by the watcher
  */
 import fs from "node:fs";
 import type { Clock } from "../../platform/clock.ts";
-import { isProcessAlive } from "../../platform/process/host.ts";
 import { ioError } from "../../platform/fs/durable.ts";
-import {
-  breakStaleLock,
-  createLock,
-  newLockText,
-  readLock,
-  releaseLock,
-} from "../transport/file/ref-lock.ts";
+import { ownerLiveness, readLock, releaseLock } from "../transport/file/ref-lock.ts";
+import { takeSingleLock } from "../transport/file/single-lock.ts";
 
 export const BEAT_MS = 5_000;
 export const SILENCE_MS = 60_000;
@@ -32,15 +26,13 @@ export interface WorktreeLock {
 export function takeWorktreeLock(directory: string, name: string): WorktreeLock | null {
   const path = `${directory}/${name}.lock`;
   const beat = `${directory}/${name}.beat`;
-  const { text, nonce } = newLockText();
-  while (createLock(path, text) === "exists") {
-    if (!breakStaleLock(path)) return null;
-  }
-  const touch = () => fs.writeFileSync(beat, nonce);
+  const lock = takeSingleLock(path, directory);
+  if (lock === null) return null;
+  const touch = () => fs.writeFileSync(beat, lock.nonce);
   try {
     touch();
   } catch (cause) {
-    releaseLock(path);
+    lock.release();
     throw ioError("write", beat, cause);
   }
   const timer = setInterval(() => {
@@ -54,8 +46,7 @@ export function takeWorktreeLock(directory: string, name: string): WorktreeLock 
   return {
     release() {
       clearInterval(timer);
-      const owner = readLock(path);
-      if (typeof owner === "object" && owner.nonce === nonce) releaseLock(path);
+      lock.release();
     },
   };
 }
@@ -63,7 +54,7 @@ export function takeWorktreeLock(directory: string, name: string): WorktreeLock 
 /** Whether a worktree is unlocked, or its lock's owner is proven dead. */
 export function isUnowned(directory: string, name: string): boolean {
   const owner = readLock(`${directory}/${name}.lock`);
-  return owner === "absent" || owner !== "foreign" && isProcessAlive(owner) === "gone";
+  return owner === "absent" || owner !== "foreign" && ownerLiveness(owner, directory) === "gone";
 }
 
 /** Watches the heartbeats of lock owners that cannot be proven dead, and breaks their locks after `silenceMs`. */
@@ -75,7 +66,7 @@ export function watchSilence(directory: string, clock: Clock, silenceMs = SILENC
       const path = `${directory}/${name}.lock`;
       const owner = readLock(path);
       if (owner === "absent") return true;
-      if (owner !== "foreign" && isProcessAlive(owner) !== "unknown") return false;
+      if (owner !== "foreign" && ownerLiveness(owner, directory) !== "unknown") return false;
       const stat = fs.statSync(`${directory}/${name}.beat`, {
         bigint: true,
         throwIfNoEntry: false,

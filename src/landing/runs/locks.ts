@@ -42,7 +42,9 @@ const watched = new Map<string, { beat: string; since: number }>();
  */
 export function isHeld(path: string, lives: string): boolean {
   const owner = readLock(path);
-  const liveness = typeof owner === "object" ? ownerLiveness(owner, lives) : "unknown";
+  const liveness = typeof owner === "object"
+    ? ownerLiveness(owner, lives, dirname(path))
+    : "unknown";
   if (owner === "absent" || liveness === "gone") {
     watched.delete(path);
     return false;

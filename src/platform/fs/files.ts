@@ -7,6 +7,7 @@
  * system errors with their `code`.
  */
 import fs, { constants } from "node:fs";
+import { flushDrive } from "../macos.ts";
 import { atOnce, later } from "./parallel.ts";
 import { canLockOpen, lockOpen } from "./flock.ts";
 import { hold, letGo } from "./held.ts";
@@ -145,7 +146,7 @@ export const nodeFiles: FileSystem = {
   rename: (_site, from, to) => fs.renameSync(from, to),
   unlink: (_site, path) => fs.unlinkSync(path),
   rmdir: (_site, path) => fs.rmdirSync(path),
-  sync: (_site, fd) => retried(() => fs.fsyncSync(fd)),
+  sync: (_site, fd) => syncFile(fd),
   syncDirectory: (_site, path) => syncDirectory(path),
 
   flockable(path) {
@@ -180,18 +181,29 @@ export const nodeFiles: FileSystem = {
   letGo,
 };
 
+/** Makes an open file or directory durable. */
+function syncFile(fd: Descriptor): void {
+  retried(() => fs.fsyncSync(fd));
+  flushDrive(fd);
+}
+
+async function syncFileLater(fd: Descriptor): Promise<void> {
+  await later<void>((done) => fs.fsync(fd, done));
+  flushDrive(fd);
+}
+
 function syncNow(request: SyncRequest): void {
-  if ("fd" in request) retried(() => fs.fsyncSync(request.fd));
+  if ("fd" in request) syncFile(request.fd);
   else syncDirectory(request.directory);
 }
 
 /** Runs the sync on another thread. */
 async function syncLater(request: SyncTarget): Promise<void> {
-  if ("fd" in request) return await later<void>((done) => fs.fsync(request.fd, done));
+  if ("fd" in request) return await syncFileLater(request.fd);
   if (process.platform === "win32") return;
   const fd = openDirectory(request.directory);
   try {
-    await later<void>((done) => fs.fsync(fd, done));
+    await syncFileLater(fd);
   } finally {
     fs.closeSync(fd);
   }
@@ -202,7 +214,7 @@ function syncDirectory(path: string): void {
   if (process.platform === "win32") return;
   const fd = openDirectory(path);
   try {
-    retried(() => fs.fsyncSync(fd));
+    syncFile(fd);
   } finally {
     fs.closeSync(fd);
   }

@@ -1,11 +1,16 @@
 /** SIGHUP handling: closing the terminal ends a run as SIGTERM does, and releases what the run holds. */
 import { readFileSync } from "node:fs";
+import { IS_MACOS } from "../libc.ts";
+import { isSignalIgnored } from "../macos.ts";
+
+const SIGHUP = 1;
 
 /**
  * Whether SIGHUP would terminate this process, as opposed to being ignored under nohup. Returns false if that is
  * unknown, so that the signal keeps its inherited handling.
  */
 export function isHangupDeadly(): boolean {
+  if (IS_MACOS) return isSignalIgnored(SIGHUP) === false;
   try {
     const ignored = /^SigIgn:\s*([0-9a-f]+)$/m.exec(readFileSync("/proc/self/status", "latin1"));
     // Signal 1 is the lowest bit.

@@ -206,8 +206,13 @@ function readOrNull(path: string): string | null {
 function run(program: string, ...args: string[]): string | null {
   try {
     const env = { LC_ALL: "C", TZ: "UTC" };
-    return nodeChildProcess().execFileSync(program, args, { env, encoding: "utf8", timeout: 5000 })
-      .trim() || null;
+    return nodeChildProcess().execFileSync(program, args, {
+      env,
+      encoding: "utf8",
+      timeout: 5000,
+      // In a sandbox the program complains, which is of no use to our caller.
+      stdio: ["ignore", "pipe", "ignore"],
+    }).trim() || null;
   } catch {
     return null;
   }

@@ -10,11 +10,8 @@ import { dirname, join } from "node:path";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { sameFile } from "../../platform/fs/files.ts";
 import { createHash } from "../../platform/hash.ts";
-import {
-  isProcessAlive,
-  type Liveness,
-  type ProcessIdentity,
-} from "../../platform/process/host.ts";
+import type { Liveness, ProcessIdentity } from "../../platform/process/host.ts";
+import { bootOfLock, livenessOfHolder } from "../../platform/process/proof.ts";
 import { lstatOrNull } from "../admit.ts";
 import type { StorePlatform } from "../types.ts";
 
@@ -58,9 +55,9 @@ const ANNOUNCEMENT = /^(\..+)\.([0-9a-f]{32})\.([0-9]{1,10})\.([A-Za-z0-9_-]*)\.
 
 const HALF = 16;
 
-/** The token for a flocked announcement. Its second half is a hash of the file system type and the boot ID. */
-export function lockedToken(token: string, fileSystem: number, bootId: string): string {
-  const key = `${fileSystem} ${bootId}`;
+/** The token for a flocked announcement. Its second half is a hash of the file system type and the boot ID, if any. */
+export function lockedToken(token: string, fileSystem: number, bootId: string | null): string {
+  const key = `${fileSystem} ${bootOfLock(bootId)}`;
   if (lastTag?.key !== key) {
     const tag = createHash("sha256").update(`flock ${key}`).digest("hex").slice(0, HALF);
     lastTag = { key, tag };
@@ -84,9 +81,11 @@ export function announcerLiveness(
   announcement: Announcement,
   whileGone: () => void = () => {},
 ): Liveness {
-  const byPid = isProcessAlive(announcement.identity, platform.probe);
-  if (byPid === "gone") whileGone();
-  return byPid === "unknown" ? byLock(platform, announcement, whileGone) : byPid;
+  let tested = "unknown" as Liveness;
+  const testLock = () => tested = byLock(platform, announcement, whileGone);
+  const liveness = livenessOfHolder(announcement.identity, testLock, platform.probe);
+  if (liveness === "gone" && tested !== "gone") whileGone();
+  return liveness;
 }
 
 function byLock(
@@ -94,9 +93,10 @@ function byLock(
   { path, token }: Announcement,
   whileGone: () => void,
 ): Liveness {
-  const bootId = probe.bootId();
-  const type = bootId ? files.flockable(path) : null;
-  if (type === null || token !== lockedToken(token, type, bootId!)) return "unknown";
+  const type = files.flockable(path);
+  const wasLocked = type !== null &&
+    [probe.bootId(), null].some((bootId) => token === lockedToken(token, type, bootId));
+  if (!wasLocked) return "unknown";
   let fd: number;
   try {
     fd = files.openRead(path);

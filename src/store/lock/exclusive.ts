@@ -44,7 +44,7 @@ export function tryExclusive(platform: StorePlatform, path: string): ExclusiveFi
   const directory = dirname(path);
   if (files.hasModes) assertUsableUmask(directory);
   const token = platform.token();
-  const type = identity.bootId ? files.flockable(directory) : null;
+  const type = files.flockable(directory);
   let announced: ExclusiveFile["announcement"] = null;
   let fd: number | undefined;
   try {
@@ -97,7 +97,7 @@ function announce(
 ): { readonly path: string; readonly fd: number } {
   const { files, identity } = platform;
   if (type !== null) {
-    const locked = announcementPath(path, lockedToken(token, type, identity.bootId!), identity);
+    const locked = announcementPath(path, lockedToken(token, type, identity.bootId), identity);
     const fd = files.create("lock.announce", locked, FILE_MODE);
     try {
       // Another process may have flocked or removed the file before this one could flock it.

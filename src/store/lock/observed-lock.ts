@@ -1,18 +1,14 @@
 /**
  * Inspects another process's lock file: who holds it, and whether that process is proved dead.
  *
- * An observer that can see the owner's pid asks the kernel whether it is running. One in another container tests the
- * flock instead (`FileSystem.flock`). The owner takes the flock before recording it in the file, and the kernel
- * releases it only when the owner's last thread has exited.
+ * The observer tests the owner's flock on the file (platform/process/proof.ts). The owner takes the flock before
+ * recording it in the file, and the kernel releases it only when the owner's last thread has exited.
  */
 import * as z from "zod/mini";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { type Descriptor, type FileStat, sameFile } from "../../platform/fs/files.ts";
-import {
-  isProcessAlive,
-  type Liveness,
-  type ProcessIdentity,
-} from "../../platform/process/host.ts";
+import type { Liveness, ProcessIdentity } from "../../platform/process/host.ts";
+import { livenessOfHolder } from "../../platform/process/proof.ts";
 import { lstatOrNull, wrongKind } from "../admit.ts";
 import { announcements, announcerLiveness } from "./announcements.ts";
 import type { StorePlatform } from "../types.ts";
@@ -83,9 +79,9 @@ export function observeLock(platform: StorePlatform, path: string): ObservedLock
 
 /** Whether the lock's holder is proved gone. An unreadable lock is judged by its announcements. */
 export function holderLiveness(platform: StorePlatform, lock: ObservedLock): Liveness {
-  if (lock.owner !== null) {
-    const byPid = isProcessAlive(lock.owner, platform.probe);
-    const liveness = byPid === "unknown" ? byFlock(platform, lock, lock.owner) : byPid;
+  const { owner } = lock;
+  if (owner !== null) {
+    const liveness = livenessOfHolder(owner, () => byFlock(platform, lock, owner), platform.probe);
     // The owner may have released the lock and exited since it was read. That lock is not stale.
     return liveness === "gone" && !isStillThere(platform, lock) ? "unknown" : liveness;
   }
@@ -103,10 +99,7 @@ export function holderLiveness(platform: StorePlatform, lock: ObservedLock): Liv
 
 /** Determines the owner's liveness by testing its flock on the observed file, if it recorded one. */
 function byFlock(platform: StorePlatform, lock: ObservedLock, owner: LockOwner): Liveness {
-  const { files, probe } = platform;
-  if (owner.flock === undefined || !owner.bootId || owner.bootId !== probe.bootId()) {
-    return "unknown";
-  }
+  const { files } = platform;
   const type = files.flockable(lock.path);
   if (type === null || owner.flock !== flockMark(type, lock.stat)) return "unknown";
   let fd: number | undefined;

@@ -147,8 +147,7 @@ test("a lock is kept unless its owner is proven dead, and the hint says where th
       [{ life: `${id}:${dev}:1` }, here],
       [{ life: `0123456789abcdef:${dev}:${ino}` }, here],
       [{ life: dead.mark, bootId: "elsewhere" }, elsewhere],
-      [{ life: dead.mark, bootId: null }, elsewhere],
-      [{ life: dead.mark, bootId: "" }, elsewhere],
+      [{ life: undefined, bootId: null }, elsewhere],
       [{ life: "../../etc:1:1" }, /no process is using that repository/], // No lock of ours.
     ] as const
   ) {

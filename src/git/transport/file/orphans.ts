@@ -22,20 +22,22 @@ export function buryDead(commonDir: string, packDirectory: string, life: Life | 
       releaseOrphans(packDirectory, commonDir);
       discardOrphans(dirname(packDirectory), commonDir);
     }
-    for (const ended of dead) {
-      const held = ended.notes.filter(isLockPath).map((path) => `${commonDir}/${path}`)
-        .filter((lock) => {
-          const tryAgain = () => breakStaleLock(lock, { lives: commonDir, life });
-          for (let tries = 0; tries < TRIES && isOf(ended, lock) && tryAgain();) tries++;
-          return isOf(ended, lock);
-        });
-      if (held.length === 0) ended.forget();
-    }
+    for (const ended of dead) removeLocksOf(ended, commonDir, life);
   } catch {
     // The next write will report a disk error.
   } finally {
     for (const ended of dead) ended.leave();
   }
+}
+
+/** Breaks the locks that a dead process noted. Removes its marker once none of them names it. */
+export function removeLocksOf(ended: EndedLife, lives: string, life: Life | null): void {
+  const held = ended.notes.filter(isLockPath).map((path) => `${lives}/${path}`).filter((lock) => {
+    const tryAgain = () => breakStaleLock(lock, { lives, life });
+    for (let tries = 0; tries < TRIES && isOf(ended, lock) && tryAgain();) tries++;
+    return isOf(ended, lock);
+  });
+  if (held.length === 0) ended.forget();
 }
 
 /**

@@ -9,8 +9,7 @@
  *
  *   free ──create──▶ held ──unlink──▶ free          held by a dead process ──break──▶ free
  *
- * Processes that can see the owner's pid use it to prove the owner dead. Other containers on the same kernel
- * use the liveness marker that the lock names (platform/process/liveness.ts).
+ * The liveness marker that the lock names proves its owner dead (platform/process/proof.ts).
  *
  * Two processes must not both unlink a dead owner's lock, because the second could remove the first's new lock.
  * So a breaker first takes a lock named after the dead owner's nonce, and checks that the same lock is still
@@ -39,6 +38,7 @@ import {
   processIdentity,
 } from "../../../platform/process/host.ts";
 import { askLife, type Life, LIFE_MARK } from "../../../platform/process/liveness.ts";
+import { livenessOfHolder } from "../../../platform/process/proof.ts";
 import { makeSharedDirectory } from "./shared-directory.ts";
 
 const ownerSchema = () =>
@@ -185,16 +185,15 @@ export function releaseLock(path: string): void {
   }
 }
 
-/**
- * Whether a lock's owner is running. `gone` is proved by its pid or by its marker in `lives`. A marker is valid
- * only within one boot of one kernel, because no other can see that it is held.
- */
-export function ownerLiveness(owner: LockOwner, lives?: string): Liveness {
-  const byPid = isProcessAlive(owner);
-  if (byPid !== "unknown" || lives === undefined || owner.life === undefined) return byPid;
-  // An empty or unknown boot id matches nothing.
-  if (!owner.bootId || owner.bootId !== processIdentity().bootId) return "unknown";
-  return askLife(lives, owner.life);
+/** Whether a lock's owner is running. `lives` are the directories in which its marker may be. */
+export function ownerLiveness(owner: LockOwner, ...lives: (string | undefined)[]): Liveness {
+  return livenessOfHolder(owner, () => {
+    for (const directory of lives) {
+      const liveness = directory && owner.life ? askLife(directory, owner.life) : "unknown";
+      if (liveness !== "unknown") return liveness;
+    }
+    return "unknown";
+  });
 }
 
 /**
@@ -204,7 +203,9 @@ export function ownerLiveness(owner: LockOwner, lives?: string): Liveness {
 export function breakStaleLock(path: string, scope?: LivenessScope): boolean {
   const owner = readLock(path);
   if (owner === "absent") return true;
-  if (owner === "foreign" || ownerLiveness(owner, scope?.lives) !== "gone") return false;
+  if (owner === "foreign" || ownerLiveness(owner, scope?.lives, dirname(path)) !== "gone") {
+    return false;
+  }
   const breaker = `${dirname(path)}/.agentq-break-${owner.nonce}.lock`;
   const life = scope?.life ?? null;
   if (scope) life?.note([relative(scope.lives, breaker)]);

@@ -1,0 +1,75 @@
+/** One lock (ref-lock.ts) with a liveness marker of its own, so that its owner can be proved dead without a pid. */
+import { relative } from "node:path";
+import {
+  type EndedLife,
+  endedLives,
+  type Life,
+  showLife,
+} from "../../../platform/process/liveness.ts";
+import { removeLocksOf } from "./orphans.ts";
+import {
+  breakStaleLock,
+  createLock,
+  type LockBase,
+  newLockText,
+  readLock,
+  releaseLock,
+} from "./ref-lock.ts";
+
+export interface SingleLock {
+  readonly nonce: string;
+  /** Leaves the lock alone if it has changed hands. @throws `io-error` */
+  release(): void;
+}
+
+/** The first note of a marker that only locks name. A push's marker is also named by its packs. */
+const LOCKS_ONLY = "locks only";
+
+/**
+ * Takes the lock, or returns null if its owner cannot be proved dead.
+ * @param lives the directory of markers, which contains the lock at some depth
+ * @throws `io-error`
+ */
+export function takeSingleLock(
+  path: string,
+  lives: string,
+  within: LockBase | null = null,
+): SingleLock | null {
+  const life = showLife(lives, (mode) => mode);
+  life?.note([LOCKS_ONLY, relative(lives, path)]);
+  const { text, nonce } = newLockText(life);
+  let isTaken = false;
+  try {
+    while (createLock(path, text, within) === "exists") {
+      if (!breakStaleLock(path, { lives, life })) return null;
+    }
+    isTaken = true;
+  } finally {
+    if (!isTaken) life?.end();
+  }
+  removeDeadMarkers(lives, life);
+  return {
+    nonce,
+    release() {
+      try {
+        const owner = readLock(path);
+        if (typeof owner === "object" && owner.nonce === nonce) releaseLock(path);
+        life?.end();
+      } finally {
+        life?.abandon();
+      }
+    },
+  };
+}
+
+function removeDeadMarkers(lives: string, life: Life | null): void {
+  let dead: EndedLife[] = [];
+  try {
+    dead = endedLives(lives);
+    for (const ended of dead) if (ended.notes[0] === LOCKS_ONLY) removeLocksOf(ended, lives, life);
+  } catch {
+    // The next owner of a lock tries again.
+  } finally {
+    for (const ended of dead) ended.leave();
+  }
+}
