@@ -21,6 +21,7 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { flushDrive } from "../../platform/macos.ts";
 import { AgentqError } from "../../errors.ts";
 import { nodeZlib } from "../../platform/builtins.ts";
 import { deflate, inflateWholeQuickly } from "../../platform/compress.ts";
@@ -193,6 +194,7 @@ export function fsyncDirectory(path: string): void {
   const fd = openSync(path, "r");
   try {
     fsyncSync(fd);
+    flushDrive(fd);
   } finally {
     closeSync(fd);
   }

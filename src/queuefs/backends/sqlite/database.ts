@@ -107,6 +107,7 @@ function configure(db: DatabaseSync, label: string, busyTimeoutMs: number, creat
   }
   retryWhileBusy(() => db.exec("PRAGMA journal_mode = WAL"));
   db.exec("PRAGMA synchronous = FULL");
+  db.exec("PRAGMA fullfsync = ON");
   if (retryWhileBusy(() => isCurrent(db))) return;
   const missing = missingTables(db, create);
   if (missing.length > 0) {
