@@ -356,7 +356,8 @@ describe("prepareWorktree()", () => {
       const dir = tempDir();
       await assert.rejects(
         prepare(repo, dir, "HEAD", { ignoreCase: true }),
-        (error: Error) => isAgentqError(error, "unsafe-path") && /Dir|README/.test(error.message),
+        (error: Error) =>
+          isAgentqError(error, "path-not-representable") && /README and readme/.test(error.message),
       );
       await prepare(repo, dir);
     },

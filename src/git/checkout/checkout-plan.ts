@@ -6,6 +6,7 @@ import { unsafePath } from "../paths/path-safety.ts";
 import type { SparseMatcher } from "../paths/sparse.ts";
 import { isGitlinkMode } from "../objects/tree.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
+import type { WorkTree } from "../worktree/work-tree.ts";
 
 export interface CheckoutPlan {
   readonly entries: (IndexEntry | null)[];
@@ -72,6 +73,17 @@ export async function planCheckout(
   }
   for (; j < old.length; j++) drop(plan, old[j]!);
   return plan;
+}
+
+/** Plans to write the kept files that are gone. The cleanup removes a file that the disk lists under another spelling. */
+export function replanMissing(files: WorkTree, plan: CheckoutPlan): void {
+  plan.entries.forEach((entry, at) => {
+    if (entry === null || entry.skipWorktree || isGitlinkMode(entry.mode)) return;
+    if (files.glance(entry.path) !== null) return;
+    plan.entries[at] = null;
+    plan.writes.push(at);
+    plan.kept--;
+  });
 }
 
 function drop(plan: CheckoutPlan, entry: IndexEntry): void {

@@ -11,7 +11,6 @@
  * added. Files are not synced one by one. After a power cut the whole work tree is read again (`distrust`),
  * which is cheaper than twenty thousand fsyncs in every checkout.
  */
-import fs from "node:fs";
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { AttributeLookup } from "../paths/attributes.ts";
@@ -25,19 +24,19 @@ import {
   strictSettings,
 } from "./checkout-ground.ts";
 import { noteAdded, readAdded } from "./checkout-journal.ts";
-import { type CheckoutPlan, newEntry, planCheckout } from "./checkout-plan.ts";
+import { type CheckoutPlan, newEntry, planCheckout, replanMissing } from "./checkout-plan.ts";
 import { ENOUGH_TO_SHARE, startHelper } from "./checkout-share.ts";
 import { isPlain, makeRoom, writeLeaf, writePlain } from "./checkout-write.ts";
 import { type IndexFile, lockIndex, readIndex } from "../index/index-file.ts";
 import type { IndexEntry } from "../index/index-format.ts";
 import { refuseMissing } from "../objects/missing-blobs.ts";
 import { pacer } from "../repository/pacer.ts";
-import { findCollision, unsafeName, unsafePathError } from "../paths/path-safety.ts";
-import { quotePath } from "../paths/path-quote.ts";
+import { unsafeName, unsafePathError } from "../paths/path-safety.ts";
 import type { Repository } from "../repository/repository.ts";
 import { sparseMatcher } from "../paths/sparse.ts";
 import { expandTree, type TreeLeaf } from "../index/tree-leaves.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { foldingOf, refuseCollisions } from "../worktree/spelling.ts";
 import { openWorkTree, parentOf, type WorkTree } from "../worktree/work-tree.ts";
 import {
   leafFiles,
@@ -102,10 +101,7 @@ export async function checkoutTree(
       ? { ...readOrEmpty(indexPath, objects), timestamp: null }
       : readOrEmpty(indexPath, objects);
     const settings = strictSettings(root, workTreeSettings(repository.config));
-    // core.ignoreCase describes the clone's original disk, so probe this file system if `.git` exists to probe with.
-    const ignoreCase = options.ignoreCase ??
-      (fs.existsSync(join(root, ".GIT")) ||
-        settings.ignoreCase && !fs.existsSync(join(root, ".git")));
+    const folding = foldingOf(root, repository.config, options.ignoreCase);
     const { leaves, cacheTree } = expandTree(objects, tree, {
       known: old,
       check(path, name, mode) {
@@ -113,7 +109,7 @@ export async function checkoutTree(
         if (reason !== null) throw unsafePathError(path, reason);
       },
     });
-    if (ignoreCase) refuseCollisions(leaves);
+    if (folding) refuseCollisions(folding, leaves);
 
     const attributes = repositoryAttributes(repository, leafFiles(objects, leaves));
     const files = openWorkTree(root);
@@ -139,7 +135,7 @@ export async function checkoutTree(
     refuseMissing(repository, plan.writes.map((at) => leaves[at]!), objects);
 
     let removed = 0;
-    const clean = cleanPlan(repository, files, leaves, plan, ignoreCase);
+    const clean = cleanPlan(repository, files, leaves, plan, folding?.ignoresCase ?? false);
     const strays = readAdded(repository.gitDir).filter((path) => !clean.wanted.has(path));
     const gone = [...plan.removals, ...strays];
     // Without an index, a build cache cannot be distinguished from another commit's file.
@@ -167,6 +163,7 @@ export async function checkoutTree(
       const waiting = pause();
       if (waiting) await waiting;
     }
+    if (folding) replanMissing(files, plan);
     if (hasCaches) await secondAfter(replaced, options.signal);
     const indexed = new Set(
       old.entries.filter((entry) => !entry.skipWorktree).map(({ path }) => path),
@@ -244,12 +241,6 @@ function readOrEmpty(path: string, objects: ObjectReader): IndexFile {
     if (!isAgentqError(error, "index-corrupt", "index-unsupported", "object-missing")) throw error;
     return { entries: [], cacheTree: null, timestamp: null };
   }
-}
-
-function refuseCollisions(leaves: readonly TreeLeaf[]): void {
-  const pair = findCollision(leaves.map((leaf) => leaf.path), process.platform === "darwin");
-  if (pair === null) return;
-  throw unsafePathError(pair[1], `the same name as ${quotePath(pair[0])} on this file system`);
 }
 
 function cleanPlan(

@@ -190,7 +190,9 @@ export function undoChanges(
       .state === "same";
   }
   const open: IndexEntry[] = [];
-  for (const change of changes) {
+  // New files go first. After a rename that changes only case, one of them answers to the old name too.
+  const added = changes.filter((change) => change.before === null);
+  for (const change of [...added, ...changes.filter((change) => change.before !== null)]) {
     const { path } = change;
     files.remove(unfinishedPath(parentOf(path), before.nonce));
     const file = change.before !== null && !isGitlinkMode(change.before.mode);

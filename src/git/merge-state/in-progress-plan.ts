@@ -4,6 +4,7 @@ import type { IndexEntry } from "../index/index-format.ts";
 import type { SparseMatcher } from "../paths/sparse.ts";
 import { isGitlinkMode } from "../objects/tree.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
+import { spellingsOn } from "../worktree/spelling.ts";
 import type { WorkTree } from "../worktree/work-tree.ts";
 
 /** An unmerged index entry; merge/types.ts has the same shape. */
@@ -88,8 +89,14 @@ export function findLosses(
   changes: readonly FileChange[],
 ): { path: string; untracked: boolean }[] {
   const { files } = context;
-  const going = new Set<string>();
-  for (const { path, before } of changes) if (before !== null) going.add(path);
+  const onDisk = spellingsOn(files);
+  /** Tests for the files of these changes under any spelling. It lists directories only once it is needed. */
+  function among(some: readonly FileChange[]): (path: string) => boolean {
+    let paths: Set<string> | undefined;
+    return (path) => (paths ??= new Set(some.map(({ path }) => onDisk(path)))).has(onDisk(path));
+  }
+  const going = among(changes.filter(({ before }) => before !== null));
+  const removed = among(changes.filter(({ before, after }) => before !== null && after === null));
   const losses: { path: string; untracked: boolean }[] = [];
   for (const { path, before, after } of changes) {
     if (before !== null) {
@@ -105,7 +112,9 @@ export function findLosses(
       }
     } else if (after !== null) {
       const obstacle = files.obstacle(path);
-      if (obstacle === null || (obstacle.path !== path && going.has(obstacle.path))) continue;
+      if (obstacle === null || (obstacle.path !== path && going(obstacle.path))) continue;
+      // After a rename that changes only case, the file in the way is the one that is removed first.
+      if (!obstacle.stat.isDirectory() && removed(obstacle.path)) continue;
       const kept = obstacle.stat.isDirectory() && obstacle.path === path
         ? untrackedBelow(files, path, going, isGitlinkMode(after.mode))
         : obstacle.path;
@@ -119,13 +128,13 @@ export function findLosses(
 function untrackedBelow(
   files: WorkTree,
   directory: string,
-  going: ReadonlySet<string>,
+  going: (path: string) => boolean,
   gitlink: boolean,
 ): string | null {
   if (gitlink) return null;
   for (const { name, isDirectory } of files.list(directory)) {
     const path = `${directory}/${name}`;
-    if (going.has(path)) continue;
+    if (going(path)) continue;
     const found = isDirectory ? untrackedBelow(files, path, going, false) : path;
     if (found !== null) return found;
   }

@@ -44,6 +44,7 @@ import { fileComparison, filterDoubt, uncommittedChanges } from "../worktree/sta
 import { storeTree } from "../objects/tree-store.ts";
 import { type ExpandedTree, expandTree } from "../index/tree-leaves.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { foldingOf, refuseCollisions } from "../worktree/spelling.ts";
 import { openWorkTree } from "../worktree/work-tree.ts";
 
 /** The part of a merge's result that is needed here; paths are byte strings. */
@@ -172,6 +173,17 @@ async function leave(
     const merged = expandMerged(source, merge.tree, index);
     const plan = planMerge(index.entries, merged.leaves, merge.stages, sparseMatcher(repository));
     const context = fileComparison(repository, workTree, index);
+    const folding = foldingOf(workTree, config);
+    if (folding) {
+      const movedPaths = plan.changes.flatMap(({ path, before, after }) =>
+        before && after ? [] : path
+      );
+      const moved = new Set(movedPaths);
+      // Removing one of two paths that share a file would make the other look deleted.
+      for (const leaves of [index.entries, merged.leaves]) {
+        refuseCollisions(folding, leaves, (path) => moved.has(path));
+      }
+    }
     const assertUntouched = watchPaths(context.files, plan.changes);
     const losses = findLosses(context, plan.changes);
     if (losses.length > 0) {

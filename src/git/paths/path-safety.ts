@@ -102,11 +102,12 @@ export function findCollision(
   return null;
 }
 
-function foldName(path: string, normalize: boolean): string {
-  if (/^[\x00-\x7f]*$/.test(path)) return path.toLowerCase();
+/** The key that spellings of one path share on a disk that ignores Unicode form, case or both. */
+export function foldName(path: string, ignoresForm = true, ignoresCase = true): string {
+  if (/^[\x00-\x7f]*$/.test(path)) return ignoresCase ? path.toLowerCase() : path;
   const bytes = Buffer.from(path, "latin1");
   if (!isUtf8(bytes)) return path;
-  const text = bytes.toString("utf8");
-  return (normalize ? text.normalize("NFD").replace(HFS_IGNORED, "") : text).toUpperCase()
-    .toLowerCase();
+  let text = bytes.toString("utf8");
+  if (ignoresForm) text = text.normalize("NFD").replace(HFS_IGNORED, "");
+  return ignoresCase ? text.toUpperCase().toLowerCase() : text;
 }

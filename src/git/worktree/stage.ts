@@ -19,10 +19,12 @@ import { unsafePath, unsafePathError } from "../paths/path-safety.ts";
 import { pathFromBytes } from "../paths/quote.ts";
 import type { Repository } from "../repository/repository.ts";
 import type { ObjectDatabase, Oid } from "../types.ts";
+import { withCaseRenames } from "./case-renames.ts";
 import type { FileComparison } from "./file-compare.ts";
 import { chunkedFile, LARGE_FILE_BYTES } from "./large-file.ts";
 import { fileComparison } from "./status.ts";
-import { compareReadable, unreadableIn } from "./unreadable.ts";
+import { hiddenIn } from "./twins.ts";
+import { compareReadable } from "./unreadable.ts";
 import { nestedHead, untrackedPaths } from "./untracked.ts";
 
 export interface StageOptions {
@@ -57,7 +59,7 @@ export function stageWorkTree(
   const sparse = repository.config.getBoolean("core.sparseCheckout") ?? false;
   const entries: IndexEntry[] = [];
   const warnings: string[] = [];
-  const isUnreadable = unreadableIn(files);
+  const isUnreadable = hiddenIn(context, repository.config, () => index.entries);
   const unreadable: string[] = [];
 
   function storeBlob(path: string, stat: BigIntStats, mode: number, old: IndexEntry | null): Oid {
@@ -157,7 +159,8 @@ export function stageWorkTree(
   if (unreadable.length > 0) {
     warnings.push(`treated as unchanged, because it cannot be read here: ${listPaths(unreadable)}`);
   }
-  return { entries, warnings };
+  const renamed = withCaseRenames(files, repository.config, entries, selects);
+  return { entries: renamed.entries, warnings: [...warnings, ...renamed.warnings] };
 }
 
 /**

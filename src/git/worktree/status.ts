@@ -21,7 +21,8 @@ import type { Repository } from "../repository/repository.ts";
 import { expandIndex, isDirectoryEntry } from "../index/sparse-index.ts";
 import { expandTree } from "../index/tree-leaves.ts";
 import { EMPTY_TREE, type Oid } from "../types.ts";
-import { compareReadable, unreadableIn } from "./unreadable.ts";
+import { hiddenIn } from "./twins.ts";
+import { compareReadable } from "./unreadable.ts";
 import { openWorkTree } from "./work-tree.ts";
 import {
   eitherFiles,
@@ -164,7 +165,8 @@ function* unstagedChanges(
     ({ path }) => sparse && files.lstat(path.slice(0, -1)) !== null,
   );
   const context = fileComparison(repository, workTree, index);
-  const isUnreadable = unreadableIn(files);
+  const allEntries = () => readSparseIndex(join(repository.gitDir, "index")).entries;
+  const isUnreadable = hiddenIn(context, repository.config, allEntries);
   const uncertain: Change[] = [];
   for (const entry of index.entries) {
     if (isDirectoryEntry(entry) || entry.stage > 0 || entry.intentToAdd || entry.assumeValid) {

@@ -5,6 +5,7 @@ import { isGitlinkMode } from "../objects/tree.ts";
 import { pathFromBytes } from "../paths/quote.ts";
 import { enterRepository } from "../repository/discovery.ts";
 import { type Head, openRepository, type Repository } from "../repository/repository.ts";
+import { childOf, foldingOf, nameOf, precomposed, spellingsOn } from "./spelling.ts";
 import { isDenied } from "./unreadable.ts";
 import { type Listed, parentOf, type WorkTree } from "./work-tree.ts";
 import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
@@ -22,15 +23,15 @@ export function untrackedPaths(
   allExist = false,
   onDenied?: (directory: string) => void,
 ): string[] {
-  const ignoreCase = repository.config.getBoolean("core.ignoreCase") ?? false;
-  const fold = (path: string): string =>
-    ignoreCase ? path.replace(/[A-Z]/g, (letter) => letter.toLowerCase()) : path;
-  /** The directories that hold tracked files: their spelling in the index, and their own entries. */
+  const { config } = repository;
+  const folding = foldingOf(files.root, config);
+  const onDisk = folding === null ? (path: string) => path : spellingsOn(files);
+  /** The directories that hold tracked files, by their spelling on disk: that in the index, and their own entries. */
   const directories = new Map<string, { path: string; leaves: TreeLeaf[] }>();
   const directoryAt = (path: string) => {
-    let directory = directories.get(fold(path));
+    let directory = directories.get(onDisk(path));
     if (directory === undefined) {
-      directories.set(fold(path), directory = { path, leaves: [] });
+      directories.set(onDisk(path), directory = { path, leaves: [] });
       if (path !== "") directoryAt(parentOf(path));
     }
     return directory;
@@ -48,8 +49,7 @@ export function untrackedPaths(
   const found: string[] = [];
   const pending = [""];
   for (let directory = pending.pop(); directory !== undefined; directory = pending.pop()) {
-    const prefix = directory === "" ? "" : `${directory}/`;
-    let leaves = directories.get(fold(directory))?.leaves ?? [];
+    let leaves = directories.get(onDisk(directory))?.leaves ?? [];
     let listed: readonly Listed[];
     try {
       listed = files.list(directory);
@@ -58,7 +58,7 @@ export function untrackedPaths(
       onDenied?.(directory);
       continue;
     }
-    if (allExist && !ignoreCase) {
+    if (allExist && folding === null) {
       const subdirectories = listed.filter(({ isDirectory }) => isDirectory);
       const gitlinks = leaves.filter(({ mode }) => isGitlinkMode(mode));
       if (listed.length - subdirectories.length === leaves.length - gitlinks.length) {
@@ -66,17 +66,21 @@ export function untrackedPaths(
       }
     }
     const tracked = new Map(
-      leaves.map(({ path, mode }) => [fold(path.slice(prefix.length)), mode]),
+      leaves.map(({ path, mode }) => [nameOf(onDisk(path)), mode]),
     );
     for (const { name, isDirectory } of listed) {
-      const mode = tracked.get(fold(name));
+      const mode = tracked.get(name);
       if (mode !== undefined && (!isDirectory || isGitlinkMode(mode))) continue;
-      const path = prefix + name;
-      if (fold(name) === ".git" || ignores.ignores(path, isDirectory)) continue;
+      if ((folding?.ignoresCase ? name.toLowerCase() : name) === ".git") continue;
+      const listedPath = childOf(directory, name);
+      const known = isDirectory ? directories.get(onDisk(listedPath)) : undefined;
+      const path = known?.path ??
+        childOf(directory, nameOf(precomposed(files, config, listedPath, onDisk)));
+      if (ignores.ignores(path, isDirectory)) continue;
       if (!isDirectory) {
         const stat = files.glance(path);
         if (stat?.isFile() || stat?.isSymbolicLink()) found.push(path);
-      } else if (directories.has(fold(path))) pending.push(directories.get(fold(path))!.path);
+      } else if (known) pending.push(path);
       else if (nestedHead(files, path) !== null) found.push(path);
       else pending.push(path);
     }

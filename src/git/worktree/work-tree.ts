@@ -96,12 +96,11 @@ export function openWorkTree(root: string): WorkTree {
     return real;
   };
 
-  /** Drops the cached results for a path and everything below it. */
+  /** Drops all cached results if a path has one, because it may be cached under other spellings too. */
   const forget = (path: string) => {
     if (!directories.has(path)) return;
-    for (const key of directories.keys()) {
-      if (key === path || key.startsWith(path + "/")) directories.delete(key);
-    }
+    directories.clear();
+    directories.set("", true);
   };
 
   const makeDirectory = (path: string) => {

@@ -18,6 +18,8 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { type Clock, systemClock } from "../../platform/clock.ts";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { processIdentity } from "../../platform/process/host.ts";
+import { kernelFileSystem } from "../../platform/fs/this-kernel.ts";
+import { IS_LINUX } from "../../platform/libc.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { modeOfNew } from "../../platform/fs/umask.ts";
 import { type CheckoutOptions, type CheckoutResult, checkoutTree } from "../checkout/checkout.ts";
@@ -125,7 +127,7 @@ export async function prepareWorktree(
       if (errno !== "EACCES" && errno !== "ENAMETOOLONG") throw error;
       emptyWorktree(path);
       return checkoutTree(linked, tree, { ...options, distrust: true });
-    });
+    }).catch((error) => Promise.reject(diskLimit(path, error) ?? error));
     pruneBelow(repository, path);
     writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
     detachHead(gitDir, commit);
@@ -136,6 +138,14 @@ export async function prepareWorktree(
     release();
     throw error;
   }
+}
+
+/** The error for a name that this disk rejects and another may hold. No disk holds more than Linux's own do. */
+function diskLimit(path: string, error: unknown): AgentqError | null {
+  if (!isAgentqError(error, "io-error") || IS_LINUX && kernelFileSystem(path) !== null) return null;
+  if (!["ENAMETOOLONG", "EILSEQ", "EINVAL"].includes(String(error.details?.errno))) return null;
+  const message = `This machine's disk rejects a name: ${error.message}.`;
+  return new AgentqError("path-not-representable", message, { cause: error });
 }
 
 /** Creates a directory and returns its real path. Never recreates a deleted repository that contained it. */
