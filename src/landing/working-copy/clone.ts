@@ -194,6 +194,7 @@ function probeFileSystem(directory: string): string {
     ...works(() => keepsMode(0o755) && keepsMode(0o644)) ? [] : ["filemode = false"],
     ...works(() => fs.symlinkSync("probe", link)) ? [] : ["symlinks = false"],
     ...fs.existsSync(join(directory, "PROBE")) ? ["ignorecase = true"] : [],
+    ...process.platform === "darwin" ? ["precomposeunicode = true"] : [],
   ];
   for (const path of [link, file]) fs.rmSync(path, { force: true });
   return settings.map((line) => `\t${line}\n`).join("");

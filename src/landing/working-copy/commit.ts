@@ -18,6 +18,8 @@ import { isRefName } from "../../git/refs/ref-name.ts";
 import { updateRef } from "../../git/refs/ref-update.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { EMPTY_TREE, type Oid } from "../../git/types.ts";
+import { precomposed } from "../../git/worktree/spelling.ts";
+import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { collectChanges } from "./changes.ts";
 import { commitHooks, type Draft, type HookOptions } from "./hooks.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
@@ -73,7 +75,8 @@ export async function commit(
       hint: "Conclude the merge with agentq commit, or abandon it with agentq sync --abort.",
     });
   }
-  const named = paths.map((path) => pathInClone(workTree, path));
+  const files = openWorkTree(workTree);
+  const named = paths.map((path) => precomposed(files, config, pathInClone(workTree, path)));
   const selects = named.length === 0 ? undefined : selector(named);
   const hooks = options.noVerify ? null : commitHooks(repository, workTree, options);
   const lock = lockIndex(join(gitDir, "index"), repository);
