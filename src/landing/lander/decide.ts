@@ -12,7 +12,7 @@
  *
  * A step that needs the lock takes it first, and is then decided again.
  */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { acceptedTip } from "../lease/branch-state.ts";
 import { spanOf } from "../train/cars.ts";
@@ -132,6 +132,8 @@ function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Fr
   );
   if (obstacle?.cause.kind === "left") return { left: obstacle.cause.why };
   if (obstacle) {
+    const { error } = obstacle.cause;
+    if (isAgentqError(error, "path-not-representable")) return { left: error.message };
     return onError(view, ticket, obstacle.cause.error, [{ do: "stop", runs: obstacle.runs }]) ?? {};
   }
   if (car.left) return { left: car.left };
