@@ -37,6 +37,14 @@ const demoDocument = z.object({
   good: z.boolean(),
 });
 
+const selfTestDocument = z.object({
+  schema: z.literal("agentq.self-test/1"),
+  system: z.string(),
+  directory: z.string(),
+  tests: z.array(z.object({ name: z.string(), ok: z.boolean(), message: z.string() })),
+  ok: z.boolean(),
+});
+
 /** Document name (`agentq.status/1`) → zod schema. */
 export const DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
   "agentq.error/1": errorDocument,
@@ -48,6 +56,7 @@ export const DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
   "agentq.merge/1": mergeDocument,
   "agentq.doctor/1": doctorDocument,
   "agentq.demo/1": demoDocument,
+  "agentq.self-test/1": selfTestDocument,
   "agentq.version/1": versionDocument,
   ...QUEUE_DOCUMENTS,
   ...STORE_DOCUMENTS,

@@ -2,21 +2,14 @@
  * `agentq demo`: creates a temporary origin and three clones, whose agents submit at the same time from separate
  * processes. Two changes land. The third breaks the checks and is refused.
  */
-import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AgentqError } from "../../src/errors.ts";
-import { serializeCommit } from "../../src/git/objects/commit.ts";
-import { MODE, serializeTree } from "../../src/git/objects/tree.ts";
-import { updateRef } from "../../src/git/refs/ref-update.ts";
-import { initRepository } from "../../src/git/repository/init.ts";
-import { openRepository } from "../../src/git/repository/repository.ts";
 import { writingTo } from "../../src/platform/fs/durable.ts";
-import { selfCommand } from "../../src/platform/process/self.ts";
 import { shell } from "../../src/platform/process/shell.ts";
 import type { Context } from "../context.ts";
 import type { Flags } from "../args/spec.ts";
+import { agentq, type Finished, makeOrigin, throwIfFailed } from "./scratch-agents.ts";
 
 const START = {
   "greet.sh": "greet() {\n  echo hello\n}\n\npart() {\n  echo bye\n}\n",
@@ -41,86 +34,6 @@ const AGENTS = [
   },
 ];
 
-interface Finished {
-  readonly agent: string;
-  readonly code: number;
-  readonly document: Record<string, unknown>;
-}
-
-/** Makes a bare origin whose branch `main` holds the starting files. */
-function makeOrigin(dir: string): void {
-  const config = "[receive]\n\tdenyNonFastForwards = true\n\tdenyDeletes = true\n";
-  const repository = openRepository(initRepository(dir, { bare: true, branch: "main", config }));
-  const { objects } = repository;
-  const author = `founder <founder@demo.invalid> ${Math.floor(Date.now() / 1000)} +0000`;
-  const first = objects.batch(() => {
-    const entries = Object.entries(START).map(([path, content]) => (
-      { mode: MODE.file, path, oid: objects.write("blob", new TextEncoder().encode(content)) }
-    ));
-    const tree = objects.write("tree", serializeTree(entries));
-    const message = "the program so far\n";
-    return objects.write(
-      "commit",
-      serializeCommit({ tree, parents: [], author, committer: author, message }),
-    );
-  });
-  updateRef(repository, { ref: "refs/heads/main", new: first, old: null });
-  repository.close();
-}
-
-/** The user's own settings for agentq and git are left out, so that the demo is the same everywhere. */
-function environmentOf(dir: string, agent: string): NodeJS.ProcessEnv {
-  const others = Object.entries(process.env).filter(([name]) => !/^(AGENTQ|GIT)_/.test(name));
-  return {
-    ...Object.fromEntries(others),
-    AGENTQ_STATE: join(dir, `${agent}.state`),
-    GIT_CONFIG_NOSYSTEM: "1",
-    GIT_CONFIG_GLOBAL: join(dir, "no-config"),
-    GIT_AUTHOR_NAME: agent,
-    GIT_AUTHOR_EMAIL: `${agent}@demo.invalid`,
-  };
-}
-
-/** Runs this program in `cwd` as one agent would; resolves with its one JSON document. */
-function agentq(
-  dir: string,
-  cwd: string,
-  agent: string,
-  signal: AbortSignal,
-  args: readonly string[],
-): Promise<Finished> {
-  const [program, ...leading] = selfCommand();
-  return new Promise((resolve, reject) => {
-    const child = spawn(program!, [...leading, ...args, "--json", "--quiet"], {
-      cwd,
-      env: environmentOf(dir, agent),
-      stdio: ["ignore", "pipe", "inherit"],
-      signal,
-    });
-    let out = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => out += text);
-    child.on("error", reject);
-    child.on("close", (code, killed) => {
-      try {
-        resolve({ agent, code: code ?? 2, document: JSON.parse(out) });
-      } catch (cause) {
-        const ended = killed ? `was killed by ${killed}` : `ended with exit code ${code}`;
-        const message = `${agent}'s agentq ${ended} and printed no document.`;
-        reject(new AgentqError("internal", message, { cause }));
-      }
-    });
-  });
-}
-
-/** Rethrows the error that a child process reported. */
-function throwIfFailed({ agent, document }: Finished): void {
-  const error = document.error as Pick<AgentqError, "code" | "message" | "hint"> | undefined;
-  if (!error) return;
-  throw new AgentqError(error.code, `${agent}'s agentq failed: ${error.message}`, {
-    hint: error.hint,
-  });
-}
-
 function sentence(finished: Finished, work: string): string {
   const { document, agent } = finished;
   const ticket = `ticket ${document.ticket}`;
@@ -139,7 +52,7 @@ export async function run(
   const origin = join(dir, "origin.git");
   try {
     context.progress.line(`an origin and three clones in ${dir}`);
-    makeOrigin(origin);
+    makeOrigin(origin, START);
     const step = async (agent: string, args: readonly string[], cwd = join(dir, agent)) => {
       const finished = await agentq(dir, cwd, agent, context.signal, args);
       throwIfFailed(finished);

@@ -46,6 +46,17 @@ const OTHER_COMMANDS: readonly CommandSpec[] = [
     load: () => import("../commands/demo.ts"),
   },
   {
+    path: ["self-test"],
+    summary: "Test locks and recovery from kills on this device",
+    arguments: [{
+      name: "directory",
+      description: "a directory on the disk to test (default: the temporary directory)",
+      required: false,
+    }],
+    examples: ["agentq self-test"],
+    load: () => import("../commands/self-test/run.ts"),
+  },
+  {
     path: ["licenses"],
     summary: "Print the licences of agentq and of everything that it contains",
     flags: [],

@@ -1,0 +1,90 @@
+/** An origin and agents in a temporary directory, for `demo` and `self-test`. Each call of an agent is a real process. */
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { AgentqError } from "../../src/errors.ts";
+import { serializeCommit } from "../../src/git/objects/commit.ts";
+import { MODE, serializeTree } from "../../src/git/objects/tree.ts";
+import { updateRef } from "../../src/git/refs/ref-update.ts";
+import { initRepository } from "../../src/git/repository/init.ts";
+import { openRepository } from "../../src/git/repository/repository.ts";
+import { selfCommand } from "../../src/platform/process/self.ts";
+
+export interface Finished {
+  readonly agent: string;
+  readonly code: number;
+  readonly document: Record<string, unknown>;
+}
+
+/** Makes a bare origin whose branch `main` holds these files. */
+export function makeOrigin(dir: string, files: Readonly<Record<string, string>>): void {
+  const config = "[receive]\n\tdenyNonFastForwards = true\n\tdenyDeletes = true\n";
+  const repository = openRepository(initRepository(dir, { bare: true, branch: "main", config }));
+  const { objects } = repository;
+  const author = `founder <founder@demo.invalid> ${Math.floor(Date.now() / 1000)} +0000`;
+  const first = objects.batch(() => {
+    const entries = Object.entries(files).map(([path, content]) => (
+      { mode: MODE.file, path, oid: objects.write("blob", new TextEncoder().encode(content)) }
+    ));
+    const tree = objects.write("tree", serializeTree(entries));
+    const message = "the program so far\n";
+    return objects.write(
+      "commit",
+      serializeCommit({ tree, parents: [], author, committer: author, message }),
+    );
+  });
+  updateRef(repository, { ref: "refs/heads/main", new: first, old: null });
+  repository.close();
+}
+
+/** The user's own settings for agentq and git are left out, so that a run is the same everywhere. */
+export function environmentOf(dir: string, agent: string): NodeJS.ProcessEnv {
+  const others = Object.entries(process.env).filter(([name]) => !/^(AGENTQ|GIT)_/.test(name));
+  return {
+    ...Object.fromEntries(others),
+    AGENTQ_STATE: join(dir, `${agent}.state`),
+    GIT_CONFIG_NOSYSTEM: "1",
+    GIT_CONFIG_GLOBAL: join(dir, "no-config"),
+    GIT_AUTHOR_NAME: agent,
+    GIT_AUTHOR_EMAIL: `${agent}@demo.invalid`,
+  };
+}
+
+/** Runs this program in `cwd` as one agent would; resolves with its one JSON document. */
+export function agentq(
+  dir: string,
+  cwd: string,
+  agent: string,
+  signal: AbortSignal,
+  args: readonly string[],
+): Promise<Finished> {
+  const [program, ...leading] = selfCommand();
+  return new Promise((resolve, reject) => {
+    const child = spawn(program!, [...leading, ...args, "--json", "--quiet"], {
+      cwd,
+      env: environmentOf(dir, agent),
+      stdio: ["ignore", "pipe", "inherit"],
+      signal,
+    });
+    let out = "";
+    child.stdout.setEncoding("utf8").on("data", (text: string) => out += text);
+    child.on("error", reject);
+    child.on("close", (code, killed) => {
+      try {
+        resolve({ agent, code: code ?? 2, document: JSON.parse(out) });
+      } catch (cause) {
+        const ended = killed ? `was killed by ${killed}` : `ended with exit code ${code}`;
+        const message = `${agent}'s agentq ${ended} and printed no document.`;
+        reject(new AgentqError("internal", message, { cause }));
+      }
+    });
+  });
+}
+
+/** Rethrows the error that a child process reported. */
+export function throwIfFailed({ agent, document }: Finished): void {
+  const error = document.error as Pick<AgentqError, "code" | "message" | "hint"> | undefined;
+  if (!error) return;
+  throw new AgentqError(error.code, `${agent}'s agentq failed: ${error.message}`, {
+    hint: error.hint,
+  });
+}
