@@ -6,10 +6,10 @@ on:
     tags: ["v*"]
 
 permissions:
-  contents: write
+  contents: read
 
 jobs:
-  release:
+  build:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -27,9 +27,37 @@ jobs:
         run: npm ci && npm test
       - name: Build
         run: ./compile.sh --all
+      - uses: actions/upload-artifact@v4
+        with:
+          name: unsigned
+          path: |
+            CHANGELOG.md
+            dist/agentq-*
+            dist/LICENSES.txt
+
+  release:
+    needs: build
+    runs-on: macos-latest
+    timeout-minutes: 20
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: unsigned
+      # Adding the program to Bun's executable can leave its signature invalid.
+      - name: Sign the macOS binaries
+        working-directory: dist
+        run: |
+          chmod +x agentq-darwin-*
+          codesign --force --sign - agentq-darwin-*
+          codesign --verify --strict agentq-darwin-*
+          ./agentq-darwin-arm64 --version
+          shasum -a 256 agentq-* LICENSES.txt > SHA256SUMS
       - name: Draft the release
         env:
           GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
         run: |
           awk '/^## / { found++ } found == 1' CHANGELOG.md > "$RUNNER_TEMP/notes.md"
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file "$RUNNER_TEMP/notes.md" \

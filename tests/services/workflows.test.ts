@@ -14,10 +14,12 @@ function lint(input: string): [status: number | null, output: string] {
 
 const project = { has: () => false, read: () => "", list: () => [] };
 
-test("the release workflow passes actionlint", () => {
-  const path = new URL("../../.github/workflows/release.yml", import.meta.url);
-  assert.deepEqual(lint(readFileSync(path, "utf8")), [0, ""]);
-});
+for (const name of ["release", "macos"]) {
+  test(`the ${name} workflow passes actionlint`, () => {
+    const path = new URL(`../../.github/workflows/${name}.yml`, import.meta.url);
+    assert.deepEqual(lint(readFileSync(path, "utf8")), [0, ""]);
+  });
+}
 
 test("the workflows of init --workflow pass actionlint", () => {
   for (const host of ["github", "gitea"] as const) {
