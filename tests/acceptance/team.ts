@@ -1,7 +1,7 @@
 /** Three agents on a project whose unedited output of `agentq init` has landed. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { symlinkSync } from "node:fs";
+import { mkdtempSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
@@ -24,6 +24,8 @@ export interface Setting {
   /** How many agents there are, up to six. Default: 3. */
   readonly size?: number;
   readonly initFlags?: readonly string[];
+  /** The directory for the clones and their homes. Default: a temporary one. */
+  readonly disk?: string;
 }
 
 export interface Member extends Place, Caller {
@@ -91,7 +93,9 @@ export async function withTeam(setting: Setting, body: (team: Team) => Promise<v
   const agents: Member[] = [];
 
   async function cloneWith(program: string, env: Place["env"]): Promise<Place> {
-    const dir = tempDir();
+    const newDirectory = () => setting.disk ? mkdtempSync(`${setting.disk}/`) : tempDir();
+    const dir = newDirectory();
+    if (setting.disk) env = { ...env, HOME: newDirectory() };
     await exec("/", env, program, "clone", url(), dir);
     return { dir, clone: dir, env };
   }
