@@ -21,10 +21,12 @@ export const OPTIONS = z.object({
   urgent: flag,
   allowProtected: flag,
   restore: flag,
+  include: z._default(requestOptions.shape.include, []),
 });
 /** The options that are newer than 0.2 are optional for callers of {@link run}. */
 type Options =
-  & Omit<z.output<typeof OPTIONS>, "urgent" | "allowProtected" | "restore">
+  & Omit<z.output<typeof OPTIONS>, "urgent" | "allowProtected" | "restore" | "include">
+  & Pick<z.output<typeof requestOptions>, "include">
   & TicketFlags;
 
 export async function run(
