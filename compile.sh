@@ -4,6 +4,7 @@
 #   ./compile.sh                    for this machine, as dist/agentq
 #   ./compile.sh --target NAME      for another one, as dist/agentq-NAME (repeatable)
 #   ./compile.sh --all              for every target
+#   BUN=/path/to/bun ./compile.sh   for this machine, with that build of Bun as the runtime
 #
 # Needs Node's npm, nothing else: Bun comes from the npm registry, for other targets too.
 set -eu
@@ -32,7 +33,7 @@ done
 if [ ! -x node_modules/.bin/bun ] || [ package-lock.json -nt node_modules/.package-lock.json ]; then
   npm ci --no-audit --no-fund >&2
 fi
-bun=$PWD/node_modules/.bin/bun
+bun=${BUN:-$PWD/node_modules/.bin/bun}
 mkdir -p dist
 notices=$("$bun" scripts/licenses.ts)
 
