@@ -58,7 +58,7 @@ const OTHER_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["licenses"],
-    summary: "Print the licences of agentq and of everything that it contains",
+    summary: "Print the licences of agentq and of its libraries and runtime",
     flags: [],
     examples: ["agentq licenses"],
     load: () => import("../commands/licenses.ts"),
