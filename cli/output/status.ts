@@ -195,7 +195,8 @@ export function describeTickets(
       (ticket.title || ticket.subject)?.replace(/\s+/g, " ") ?? "-",
     ];
   });
-  const unlisted = status.unacked - rows.length;
+  const listed = status.tickets.filter(({ stage }) => stage !== "landed" && stage !== "refused");
+  const unlisted = status.unacked - listed.length;
   return [
     ...table(
       [

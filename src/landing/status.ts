@@ -10,6 +10,7 @@ import { weaveWarning } from "./lease/weave.ts";
 import { ticketsFrom } from "./chain/read-ahead.ts";
 import {
   branchFailure,
+  countWaiting,
   lockStatus,
   recentResults,
   roundsFor,
@@ -113,7 +114,8 @@ export async function statusOf(
     fact.verdict === null && !hasEnded({ ...fact, ...fact.subject })
   );
   const lock = lockStatus(snapshot, control, claims);
-  const processing = snapshot.unacked > 0 && lock?.holder != null ? 1 : 0;
+  const waiting = countWaiting(snapshot);
+  const processing = waiting > 0 && lock?.holder != null ? 1 : 0;
   const duration = typicalDuration(recent);
   const covered = (runs.at(-1)?.last ?? snapshot.next - 1) - snapshot.next + 1;
   // A tip that agentq landed has a valid agentq.json, so the file is needed only to estimate waits of several runs.
@@ -126,7 +128,9 @@ export async function statusOf(
   const config = needsConfig ? await options.config?.(snapshot, control) : null;
   const waitOf = (ticket: number) => {
     if (duration === null || control.cancelled.includes(ticket)) return null;
-    const skipped = control.cancelled.filter((n) => n >= snapshot.next + covered && n < ticket);
+    if (earlyResult(snapshot, ticket)) return null;
+    const gone = new Set([...control.cancelled, ...(snapshot.early ?? []).map(numberOf)]);
+    const skipped = [...gone].filter((n) => n >= snapshot.next + covered && n < ticket);
     const ahead = ticket - snapshot.next - skipped.length;
     return duration * roundsFor(ahead, covered, config?.batch ?? 1);
   };
@@ -166,10 +170,10 @@ export async function statusOf(
       done: snapshot.doneHead,
       lock: snapshot.lockHead,
     },
-    pending: snapshot.unacked - processing,
+    pending: waiting - processing,
     processing,
-    unacked: snapshot.unacked,
-    complete: snapshot.unacked === 0,
+    unacked: waiting,
+    complete: waiting === 0,
     next: snapshot.next,
     lock,
     paused: control.paused &&

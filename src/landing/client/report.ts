@@ -4,6 +4,7 @@ import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
+import { hasResult } from "../chain/early.ts";
 import { readControl } from "../lease/control.ts";
 import { runsInProgress } from "../reports/activity.ts";
 import { finishedTickets } from "../reports/history.ts";
@@ -42,7 +43,8 @@ export async function run(
   const { signal } = context;
   const { queue, snapshot } = await openSession(context, { cached: true });
   const now = Date.now();
-  const waiting = await oldestTickets(queue, snapshot, MAX_WAITING, signal);
+  const waiting = (await oldestTickets(queue, snapshot, MAX_WAITING, signal))
+    .filter(({ message }) => !hasResult(snapshot, message.ticket));
   const control = await readControl(queue, snapshot.lock, signal);
   const runs = await runsInProgress(queue, snapshot, control, {
     onWarning: context.progress.warn,

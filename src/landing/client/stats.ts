@@ -41,7 +41,9 @@ async function currentState(
   const { statusReader } = await import("./status.ts");
   const { document } = await statusReader(context, session, MAX_WAITING)(session.snapshot);
   const { tickets, branchFailure, finishedRuns, unfit } = document;
-  const stages = STAGES.map((stage) => ({
+  const stages = STAGES.filter((stage) => stage !== "landed" && stage !== "refused").map((
+    stage,
+  ) => ({
     stage,
     count: tickets.filter((ticket) => ticket.stage === stage).length,
   }));

@@ -98,6 +98,10 @@ export async function recentResults(
   return results;
 }
 
+/** How many tickets have no result. An urgent ticket has its result before its number comes. */
+export const countWaiting = ({ unacked, next, early = [] }: Snapshot): number =>
+  unacked - early.filter(({ message }) => message.ticket >= next).length;
+
 /** The newest refusal for a failed check, if it blames the branch as it is now. */
 export function branchFailure(
   recent: readonly ResultEntry[],

@@ -1,5 +1,6 @@
 /** Computes the figures of `stats` and `report` from finished tickets. */
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { countWaiting } from "./activity.ts";
 import { between, type Finished } from "./history.ts";
 import type { StatsDocument } from "./schemas.ts";
 
@@ -22,10 +23,12 @@ export function createTally(): Tally {
   const unfit = new Map<string, number>();
   let [tickets, landed, runs, ticketsWithRuns] = [0, 0, 0, 0];
   let [from, to] = [Infinity, -Infinity];
+  let [first, last] = [Infinity, -Infinity];
   return {
     add({ result: { message }, submittedAt, startedAt, endedAt }) {
       const { agentq } = message;
       tickets++;
+      [first, last] = [Math.min(first, message.ticket), Math.max(last, message.ticket)];
       if (message.landed) landed++;
       else increment(refusals, message.reason);
       for (const command of new Set(agentq?.flaky)) increment(flaky, command);
@@ -42,15 +45,15 @@ export function createTally(): Tally {
         if (time !== null) [from, to] = [Math.min(from, time), Math.max(to, time)];
       }
     },
-    document: ({ origin, names }, { next, unacked }) => ({
+    document: ({ origin, names }, snapshot) => ({
       schema: "agentq.stats/1",
       url: origin.url,
       branch: names.branchName,
       namespace: names.namespace,
-      waiting: unacked,
+      waiting: countWaiting(snapshot),
       tickets,
-      first: tickets > 0 ? next - tickets : null,
-      last: tickets > 0 ? next - 1 : null,
+      first: tickets > 0 ? first : null,
+      last: tickets > 0 ? last : null,
       from: from <= to ? from : null,
       to: from <= to ? to : null,
       landed,
