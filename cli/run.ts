@@ -42,7 +42,7 @@ function ownArguments(argv: readonly string[]): readonly string[] {
 }
 
 async function help(argv: readonly string[]): Promise<number> {
-  const { commandHelp, generalHelp } = await import("./args/help.ts");
+  const { commandHelp, generalHelp, shortHelp } = await import("./args/help.ts");
   const words = argv.filter((word) => word !== "--help" && word !== "-h" && word !== "help");
   if (words.every((word) => word.startsWith("-"))) {
     writeOut(generalHelp(COMMANDS, VERSION));
@@ -54,7 +54,8 @@ async function help(argv: readonly string[]): Promise<number> {
     writeOut(generalHelp(group, VERSION));
     return 0;
   }
-  writeOut(commandHelp(locate(words, COMMANDS).spec));
+  const describe = argv.includes("-h") && !argv.includes("--help") ? shortHelp : commandHelp;
+  writeOut(describe(locate(words, COMMANDS).spec));
   return 0;
 }
 

@@ -77,6 +77,25 @@ export function commandHelp(spec: CommandSpec, { common = true } = {}): string {
   return `${parts.filter(Boolean).join("\n\n")}\n`;
 }
 
+/** What `-h` prints. */
+export function shortHelp(spec: CommandSpec): string {
+  const { path, summary, flags = [], everydayFlags, examples } = spec;
+  if (everydayFlags === undefined) return commandHelp(spec);
+  const all = [...flags, ...GLOBAL_FLAGS];
+  return `${summary}.
+
+Usage: ${usageLine(spec)}
+
+Everyday flags:
+${columns(all.filter(({ name }) => everydayFlags.includes(name)).map(flagRow))}
+
+Example:
+  ${examples[0]}
+
+Run agentq ${path.join(" ")} --help for the exit codes and all flags.
+`;
+}
+
 /** The commands for each task. A command that is not named here is listed under "Other tools". */
 const TASKS: Readonly<Record<string, readonly string[]>> = {
   "Get started": ["demo", "init", "mcp", "doctor"],

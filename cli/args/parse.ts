@@ -48,6 +48,9 @@ export function locate(argv: readonly string[], commands: readonly CommandSpec[]
   throw unknownCommand(words, commands);
 }
 
+/** Commands of git whose job has another name here. */
+const GIT_HABITS = new Map([["push", "submit"], ["pull", "sync"]]);
+
 function unknownCommand(words: readonly string[], commands: readonly CommandSpec[]): AgentqError {
   const names = commands.map((one) => one.path.join(" "));
   if (words.length === 0) {
@@ -62,7 +65,7 @@ function unknownCommand(words: readonly string[], commands: readonly CommandSpec
       hint: `One of: ${below.join(", ")}.`,
     });
   }
-  const near = closest(said, names);
+  const near = GIT_HABITS.get(said) ?? closest(said, names);
   return new AgentqError("usage", `there is no command ${JSON.stringify(said.slice(0, 100))}`, {
     hint: near ? `Did you mean ${near}?` : "Run agentq --help for the list of commands.",
   });

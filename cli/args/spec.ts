@@ -54,6 +54,8 @@ export interface CommandSpec {
   readonly flags?: readonly FlagSpec[];
   /** Headings for a long list of flags in `--help`, each with the names of its flags. */
   readonly flagGroups?: Readonly<Record<string, readonly string[]>>;
+  /** The flags that `-h` shows. Without them, `-h` prints the same as `--help`. */
+  readonly everydayFlags?: readonly string[];
   /** Worked examples: at least one. */
   readonly examples: readonly string[];
   readonly load: () => Promise<CommandModule>;

@@ -1,15 +1,18 @@
 /** `agentq log` */
+import { isatty } from "node:tty";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { describeLine, describeResults } from "../output/log.ts";
 
 export const { run }: CommandModule = command(
   async ({ context, client, flags, options, print }) => {
+    const long = flags.long === true || (!context.json && isatty(1));
     // The table's columns are aligned, so it is printed when all results have arrived.
-    const isTable = flags.long && !context.json && !flags.follow;
+    const isTable = long && !context.json && !flags.follow;
     let all = 0;
     const results = await client.log({
       ...options,
+      long,
       onResult: (result, { total = 0 }) => {
         all = total;
         return isTable || print(result, () => describeLine(result));
@@ -20,7 +23,8 @@ export const { run }: CommandModule = command(
       throw error;
     });
     if (results === null) return STOPPED;
-    if (isTable) print(null, () => describeResults(results, Date.now()).join("\n"));
+    const without = flags.long ? [] : ["WAIT", "DURATION"];
+    if (isTable) print(null, () => describeResults(results, Date.now(), without).join("\n"));
     if (all > results.length) {
       context.progress.line(
         `Showing ${results.length} of ${all} results. Pass -n ${all} to see all.`,

@@ -6,6 +6,7 @@ import * as z from "zod";
 import type { Client, ClientOptions } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import type { Flags } from "../args/spec.ts";
+import { excerpt, MAX_LINES } from "../output/short.ts";
 
 type Options = Pick<ClientOptions, "repo" | "branch" | "signal" | "onProgress"> & {
   onResult(): boolean;
@@ -79,12 +80,20 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
     }),
   });
 
-  /** Adds `position` (1 is the front of the queue) and `nextStep` to the result of a waiting ticket. */
-  async function withNextStep(
+  /** Adds `position` (1 is the front of the queue) and `nextStep` to the result of a waiting ticket, and shortens a passing log. */
+  async function forAgent(
     result: ResultDocument,
     { repo, branch, signal }: Options,
   ): Promise<object> {
     const { outcome, ticket } = result;
+    if (outcome === "landed") {
+      const lines = excerpt(
+        result.report,
+        MAX_LINES.success,
+        `call show with ticket ${ticket} for more`,
+      );
+      return { ...result, report: lines.join("\n") };
+    }
     if (outcome !== "queued" || ticket === null) return result;
     const status = await client.status({ limit: 0, repo, branch, signal }).catch(() => null);
     return {
@@ -113,7 +122,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       }),
       annotations: {},
       run: async (input, waitTimeout, options) =>
-        withNextStep(
+        forAgent(
           await client.submit({ ...lander, ...check, ...input, waitTimeout, ...options }),
           options,
         ),
@@ -125,7 +134,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       inputSchema: z.strictObject({ ticket }),
       annotations: { idempotentHint: true },
       run: async ({ ticket }, waitTimeout, options) =>
-        withNextStep(await client.wait(ticket, { ...lander, waitTimeout, ...options }), options),
+        forAgent(await client.wait(ticket, { ...lander, waitTimeout, ...options }), options),
     }),
     tool({
       name: "status",
@@ -224,7 +233,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       }),
       annotations: {},
       run: async ({ ticket, ...input }, waitTimeout, options) =>
-        withNextStep(
+        forAgent(
           await client.revert(ticket, { ...lander, ...check, ...input, waitTimeout, ...options }),
           options,
         ),

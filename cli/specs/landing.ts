@@ -23,6 +23,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       "--wait-timeout does not interrupt a push. A push times out after 120 s without a response.",
     flags: SUBMIT_FLAGS,
     flagGroups: SUBMIT_FLAG_GROUPS,
+    everydayFlags: ["message", "candidate", "wait-timeout", "no-wait", "urgent", "json"],
     examples: [
       'agentq submit -m "Fix the parser"',
       'agentq submit --verify-cmd "npm ci && npm test"',
@@ -71,6 +72,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       ),
     ],
     flagGroups: SUBMIT_FLAG_GROUPS,
+    everydayFlags: ["message", "wait-timeout", "urgent", "json"],
     examples: ["agentq revert 7", "agentq revert 7 --urgent"],
     load: load("revert"),
   },

@@ -53,7 +53,8 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
     path: ["log"],
     brief: true,
     summary: "List results, newest first",
-    details: "With --json, each result is one document on its own line.",
+    details:
+      "On a terminal, it prints a table with titles. With --json, each result is one document on its own line.",
     flags: [
       {
         name: "number",
