@@ -28,6 +28,7 @@ import {
 } from "../setup/instructions.ts";
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
 import type { InitDocument } from "../setup/schemas.ts";
+import { settingsText } from "../setup/settings-text.ts";
 import {
   LABEL_INSTRUCTIONS,
   landerWorkflow,
@@ -70,7 +71,7 @@ export async function run(
     ? await settingsForWorkflow(project, plan.settings, rules.branch)
     : plan.settings;
   const settings = initialSettings(detected, check, verifyCmd !== undefined);
-  const config = `${JSON.stringify(settings, null, 2)}\n`;
+  const config = settingsText(settings);
   const origin = await ensureOrigin(context, warnings);
   const instructions = check && rules.needsApproval
     ? approvalInstructions(check.host)
@@ -103,9 +104,13 @@ export async function run(
   const isPlanned = !required.hosted &&
     required.checks.join("\n") === plan.settings.verify.map(({ run }) => run).join("\n");
   if (isPlanned) warnings.push(...plan.warnings);
-  if (verifyCmd !== undefined && !required.checks.includes(verifyCmd)) {
+  const [given] = plan.settings.verify;
+  if (
+    verifyCmd !== undefined &&
+    !required.checks.some((run) => run === verifyCmd || run === given!.run)
+  ) {
     warnings.push(
-      `${CONFIG_FILE} was not changed. Add ${JSON.stringify({ run: verifyCmd })} to its "verify".`,
+      `${CONFIG_FILE} was not changed. Add ${JSON.stringify(given)} to its "verify".`,
     );
   }
   const document: InitDocument = {

@@ -5,6 +5,7 @@ import { isAgentqError } from "../../errors.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { parseBranchConfig } from "../checks/branch-config.ts";
 import type { InitialSettings } from "./initial-settings.ts";
+import { settingsText } from "./settings-text.ts";
 
 /** Returns the new text, or null if the file has checks already or would not be valid. */
 export function withChecks(
@@ -21,11 +22,13 @@ export function withChecks(
       cache: own.cache ? undefined : cache,
       verify,
     };
+    const isUnedited = text === settingsText(own);
     for (const [key, value] of Object.entries(added)) {
       if (value === undefined) continue;
       const formattingOptions = { insertSpaces: true, tabSize: 2 };
       text = applyEdits(text, modify(text, [key], value, { formattingOptions }));
     }
+    if (isUnedited) text = settingsText(parse(text));
     // With an object in `verify`, settings that were ignored so far can be errors.
     return parseBranchConfig(Buffer.from(text)).checks.length > 0 ? text : null;
   } catch (error) {

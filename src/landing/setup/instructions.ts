@@ -1,4 +1,4 @@
-/** The texts with which `init` teaches an agent to use the queue. */
+/** The texts with which `init` teaches an agent to use the queue. They pass Prettier's defaults, which would pad tables. */
 import type { HostKind } from "../hosts/host.ts";
 
 /** Marks the section in AGENTS.md, so that `init` adds it only once. */
@@ -8,6 +8,7 @@ export const SECTION_MARKER = "<!-- agentq -->";
 export const CLAUDE_IMPORT = "@AGENTS.md\n";
 
 export const AGENTS_SECTION: string = `${SECTION_MARKER}
+
 ## Landing changes
 
 Do not push to the shared branch. Land your work through the agentq queue, which merges and tests it first:
@@ -52,38 +53,33 @@ checks in \`agentq.json\` on the result, and lands it only if they pass.
 ${steps}
 3. Read the warnings, and act on the exit code. Add \`--json\` to get the result as a document.
 
-| Exit code | Meaning | Next step |
-|---|---|---|
-| 0 | Landed | Run \`agentq sync\` before your next task. |
-| 3 | Still queued | Run \`agentq wait N --wait-timeout 60\` with the ticket's number. It has the same exit codes, and commits nothing. |
-| 1 | Refused | Fix the refusal as described below, then submit again. |
-| 2, 64 | The command failed | Follow the printed hint. \`agentq doctor\` examines the setup. |
+- Exit 0: landed. Run \`agentq sync\` before your next task.
+- Exit 3: still queued. Run \`agentq wait N --wait-timeout 60\` with the ticket's number. It has the same exit codes, and commits nothing.
+- Exit 1: refused. Fix the refusal as described below, then submit again.
+- Exit 2 or 64: the command failed. Follow the printed hint. \`agentq doctor\` examines the setup.
 
 Your work has not landed until the exit code is 0. \`agentq status\` shows what the queue is waiting for.
 
 ## Fix a refusal
 
-| Reason | What to do |
-|---|---|
-| \`merge refused\`, with conflicts | Edit the marked files so that the changes of both sides remain. If they have no markers yet, first run \`agentq sync\`, which starts the merge and exits 1. \`agentq sync --abort\` abandons the merge. |
-| A conflict in a binary or deleted file | It never gets markers. Once the merge has started, put the right version in place and run \`agentq commit -m "…"\`. |
-| The report lists protected paths | Undo your changes to them. Add \`--allow-protected\` only if your task is to change them. |
-| \`secret-found\`: the commits would publish a credential or a dependency folder | Run \`agentq scrub\`, which takes it out of your commits and keeps your files, and follow its last line. Use \`--accept ID\` only for a made-up value. |
-| \`earlier-work\`, \`contains a cancelled ticket\` | Your commits include a task that was cancelled or refused. Run the printed \`--set-aside\` command if you gave that task up, or the \`--include\` command if it should land too. |
-| The report lists dropped lines | Your merge lost somebody's work. Restore those lines. Use the report's \`--accept ID\` only if your task is to remove them. |
-| \`verify command failed\`, \`verify timed out\` | Run \`agentq sync\` and fix the code. After \`agentq commit -m "…"\`, \`agentq try\` runs the checks without queueing. If the report says that the branch fails too, repair that first. |
-| \`nothing to land\` | The branch has your commit already. You are done. |
+- **\`merge refused\`, with conflicts.** Edit the marked files so that the changes of both sides remain. If they have no markers yet, first run \`agentq sync\`, which starts the merge and exits 1. \`agentq sync --abort\` abandons the merge.
+- **A conflict in a binary or deleted file.** It never gets markers. Once the merge has started, put the right version in place and run \`agentq commit -m "…"\`.
+- **The report lists protected paths.** Undo your changes to them. Add \`--allow-protected\` only if your task is to change them.
+- **\`secret-found\`: the commits would publish a credential or a dependency folder.** Run \`agentq scrub\`, which takes it out of your commits and keeps your files, and follow its last line. Use \`--accept ID\` only for a made-up value.
+- **\`earlier-work\`, \`contains a cancelled ticket\`.** Your commits include a task that was cancelled or refused. Run the printed \`--set-aside\` command if you gave that task up, or the \`--include\` command if it should land too.
+- **The report lists dropped lines.** Your merge lost somebody's work. Restore those lines. Use the report's \`--accept ID\` only if your task is to remove them.
+- **\`verify command failed\`, \`verify timed out\`.** Run \`agentq sync\` and fix the code. After \`agentq commit -m "…"\`, \`agentq try\` runs the checks without queueing. If the report says that the branch fails too, repair that first.
+- **\`nothing to land\`.** The branch has your commit already. You are done.
 
 ## Other tasks
 
-| Task | Command |
-|---|---|
-| See your commits that have not landed | \`agentq diff --outgoing\` |
-| Abandon your work and start again from the branch | \`agentq sync --discard\` saves the work under a ref that it prints. It does not cancel a waiting ticket. |
-| Withdraw a waiting ticket | \`agentq cancel N\` |
-| Undo a landed ticket | \`agentq revert N --wait-timeout 60\` queues a new ticket, with the exit codes above. |
-| Repair a broken branch ahead of other tickets | Add \`--urgent\` to \`submit\` or \`revert\`. If the branch does not allow it, follow the hint. |
-| Land a pull request, if \`agentq.json\` has a hosted check | \`agentq submit --pr N --wait-timeout 60\` |
+- **See your commits that have not landed.** \`agentq diff --outgoing\`
+- **Abandon your work and start again from the branch.** \`agentq sync --discard\` saves the work under a ref that it prints. It does not cancel a waiting ticket.
+- **Withdraw a waiting ticket.** \`agentq cancel N\`
+- **Undo a landed ticket.** \`agentq revert N --wait-timeout 60\` queues a new ticket, with the exit codes above.
+- **Undo a commit that bypassed the queue.** \`agentq status\` lists such commits. Read one with \`agentq show COMMIT --patch\`, and undo it with \`agentq revert COMMIT --wait-timeout 60\`.
+- **Repair a broken branch ahead of other tickets.** Add \`--urgent\` to \`submit\` or \`revert\`. If the branch does not allow it, follow the hint.
+- **Land a pull request, if \`agentq.json\` has a hosted check.** \`agentq submit --pr N --wait-timeout 60\`
 
 If a warning says that checks were killed, pass a \`--wait-timeout\` longer than they take. If agentq's MCP tools are
 available, you can use them instead of the commands. Pass the absolute path of your worktree as \`repo\`.
@@ -117,6 +113,7 @@ git push origin HEAD:refs/heads/TOPIC
 ${OPEN_PULL_REQUEST[host]}
 \`\`\``;
   const section = `${SECTION_MARKER}
+
 ## Landing changes
 
 Do not push to the shared branch, and do not merge pull requests yourself. Only approved pull requests land, through

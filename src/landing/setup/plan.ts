@@ -2,13 +2,15 @@
  * Turns a project's packages and its CI into settings. Each package gets one check, because its commands may depend
  * on each other. Installing becomes `setup`, unless it must be part of every run.
  */
+import { groupBy } from "../../platform/group-by.ts";
 import type { Regenerate, Setup } from "../checks/branch-config.ts";
 import { adoptCi, type CiUse, type Command } from "./ci/adopt.ts";
 import type { Ci } from "./ci/steps.ts";
 import type { LeftOut } from "./ci/types.ts";
 import { commandLine, inFolder, type Install, NO_TESTS } from "./ecosystems/ecosystem.ts";
 import { findPackages, type FoundPackage } from "./ecosystems/find-packages.ts";
-import { joinPath, type Project } from "./project.ts";
+import { leftOutTargets } from "./ecosystems/others.ts";
+import { joinPath, pathWithin, type Project } from "./project.ts";
 import { contentInstalls } from "./repository-content.ts";
 
 /** Settings for `agentq.json`, in the order in which to write them. */
@@ -37,7 +39,7 @@ const MAX_PACKAGES = 40;
 
 /** @param verifyCmd replaces the detected checks, but not their installs */
 export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
-  const packages = findPackages(project);
+  const packages = findPackages(project, ci.jobs);
   const { checked, leftOut } = chooseChecks(packages, ci);
   const isChecked = (found: FoundPackage) => checked.some((one) => one.found === found);
   // Any command may need the tools of the top folder, even if that has no tests.
@@ -48,9 +50,10 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
   const isInSetup = ({ install }: FoundPackage) =>
     verifyCmd !== undefined || install?.inputs !== null;
 
-  const commands = verifyCmd === undefined
+  const given = verifyCmd === undefined ? null : inEnvironment(installed, verifyCmd);
+  const commands = given === null
     ? checked.map((one) => checkCommand(one, !isInSetup(one.found)))
-    : [verifyCmd];
+    : [given.command];
   const installs = commands.length === 0
     ? []
     : [...contentInstalls(project), ...installed.filter(isInSetup).flatMap(installFromTop)];
@@ -72,6 +75,8 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       ? ["**"]
       : unique(installs.flatMap(({ inputs }) => inputs ?? [])),
   };
+  const targets = leftOutTargets(project, commands)
+    .filter((target) => !leftOut.some(({ step }) => step === target.step));
   return {
     settings: {
       ...(commands.length > 0 && { requires: "0.3" }),
@@ -81,8 +86,8 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       ...(regenerate.length > 0 && { regenerate }),
     },
     standalone: checked.map((one) => checkCommand(one, true)),
-    leftOut: verifyCmd === undefined ? leftOut : [],
-    warnings: verifyCmd === undefined ? [] : activationWarnings(installed, verifyCmd),
+    leftOut: given === null ? [...targets, ...leftOut] : [],
+    warnings: given?.warnings ?? [],
   };
 }
 
@@ -162,13 +167,35 @@ function installFromTop({ folder, install }: FoundPackage): Install[] {
 const patternFromTop = (folder: string, pattern: string): string =>
   folder === "" ? pattern : `/${folder.replace(/[\\*?[{]/g, "\\$&")}/${pattern.replace(/^\//, "")}`;
 
-function activationWarnings(installed: readonly FoundPackage[], verifyCmd: string): string[] {
-  if (/\.venv|\b(uv|poetry) run\b/.test(verifyCmd)) return [];
-  return installed.filter(({ ecosystem }) => ecosystem === "Python").map(({ folder }) => {
-    const environment = joinPath(folder, ".venv");
-    return `The setup installs the Python dependencies in ${environment}. ` +
-      `If your command needs them, begin it with: . ${environment}/bin/activate &&`;
-  });
+/** Makes the user's command run with what the setup installed, and not with what the lander's shell has active. */
+function inEnvironment(
+  installed: readonly FoundPackage[],
+  verifyCmd: string,
+): { command: string; warnings: string[] } {
+  const steps: string[] = [];
+  const warnings: string[] = [];
+  const words = verifyCmd.split(/[\s"'=;&|()]+/).map((word) => word.replace(/^\.\//, ""));
+  for (const [ecosystem, packages] of groupBy(installed, (found) => found.ecosystem)) {
+    const named = packages.filter(({ folder }) =>
+      folder !== "" && words.some((word) => pathWithin(folder, word) !== null)
+    );
+    const top = packages.filter(({ folder }) => folder === "");
+    const meant = [named, top, packages].find((list) => list.length > 0)!;
+    const activations = meant.flatMap((found) =>
+      found.activationFor?.(verifyCmd, found.folder) ?? []
+    );
+    if (activations.length <= 1) steps.push(...activations);
+    else {
+      warnings.push(
+        `The setup makes several ${ecosystem} environments. Begin each part of your command with the one that it needs: ${
+          activations.join(" or ")
+        }`,
+      );
+    }
+  }
+  // After `&&`, a command that starts in the background would take the activation with it.
+  const separator = /(?<![&>])&(?!&)/.test(verifyCmd) ? "; " : " && ";
+  return { command: [...steps, verifyCmd].join(separator), warnings };
 }
 
 const unique = <T>(values: readonly T[]): T[] => [...new Set(values)];

@@ -113,14 +113,14 @@ test("--verify-cmd fills an empty verify, and keeps the rest of the file", async
   assert.match(text, /\/\/ mine\r\n[^]*"x"[^]*"run": "npm install/);
   const again = await client.init({ verifyCmd: "other" });
   assert.deepEqual([again.files[0].action, again.checks], ["kept", ["npm run lint"]]);
-  assert.match(again.warnings[0], /was not changed. Add {"run":"other"}/);
+  assert.match(again.warnings[0], /was not changed. Add {"run":".* && other"}/);
 });
 
 test("it lists what it left out, and does not look into ignored folders or nested repositories", async () => {
   const { checks, leftOut } = await init({
     ...node,
     ".github/workflows/ci.yml":
-      "\ufeffon: push\r\njobs:\r\n  a:\r\n    steps:\r\n      - run: ./deploy.sh\r\n",
+      "\ufeffon: push\r\njobs:\r\n  a:\r\n    steps:\r\n      - run: ./test.sh\r\n",
     ".gitignore": "out/\n",
     "out/pom.xml": "",
     "nested/pom.xml": "",
@@ -129,7 +129,7 @@ test("it lists what it left out, and does not look into ignored folders or neste
   assert.deepEqual(checks, ["npm test"]);
   assert.deepEqual(leftOut, [{
     source: ".github/workflows/ci.yml",
-    step: "./deploy.sh",
+    step: "./test.sh",
     reason: "init cannot tell what it needs",
   }]);
 });
@@ -139,7 +139,7 @@ test("it appends to AGENTS.md once, in that file's encoding and line endings", a
     const old = "\ufeff# Café\r\nBe kind.";
     const first = await init({ "AGENTS.md": Buffer.from(old, encoding) });
     const text = first.read("AGENTS.md").toString(encoding);
-    assert.ok(text.startsWith(`${old}\r\n\r\n<!-- agentq -->\r\n## Landing changes\r\n`));
+    assert.ok(text.startsWith(`${old}\r\n\r\n<!-- agentq -->\r\n\r\n## Landing changes\r\n`));
     assert.doesNotMatch(text, /[^\r]\n/);
     const second = await init({ "AGENTS.md": first.read("AGENTS.md") });
     assert.deepEqual(second.read("AGENTS.md"), first.read("AGENTS.md"));

@@ -30,7 +30,7 @@ const scripts = {
   build: "vite build",
   format: "prettier --write .",
   "lint:all": "pnpm run lint && pnpm format",
-  "build:dev": "tsc --watch",
+  verify: "vite build",
   "test:e2e": "x",
   release: "x",
 };
@@ -62,22 +62,22 @@ test("a step that could refuse good work is left out, with the reason", async ()
       ["it rewrites files", ["pnpm format"]],
       ["it rewrites files", ["pnpm lint:all"]],
       ["it rewrites files", ["pnpm lint --fix"]],
-      ["it watches files and never ends", ["pnpm build:dev"]],
+      ["it watches files and never ends", ["pnpm typecheck --watch"]],
       ["it needs services", ["pnpm test:e2e"]],
-      ["it needs services", ["pnpm build"], { services: { db: {} } }],
-      ["it needs services", ["docker compose up -d", "pnpm build"]],
+      ["it needs services", ["pnpm verify"], { services: { db: {} } }],
+      ["it needs services", ["docker compose up -d", "pnpm verify"]],
       ["it needs secrets", [{ run: "pnpm lint", ...secret }]],
-      ["it needs secrets", ["pnpm build"], secret],
+      ["it needs secrets", ["pnpm verify"], secret],
       ["CI allows it to fail", [{ run: "pnpm lint", "continue-on-error": true }]],
-      ["CI runs it only under a condition", ["pnpm build"], {
+      ["CI runs it only under a condition", ["pnpm verify"], {
         if: "github.ref == 'refs/heads/main'",
       }],
-      ["it runs on another operating system", ["pnpm build"], { "runs-on": "macos-14" }],
-      ["it follows a step that was left out", ["cp .env.example .env", "pnpm build"]],
+      ["it runs on another operating system", ["pnpm verify"], { "runs-on": "macos-14" }],
+      ["it follows a step that was left out", ["cp .env.example .env", "pnpm verify"]],
       ["it uses variables or shell syntax", ["pnpm lint || true"]],
-      ["it uses variables or shell syntax", ["pnpm build --mode ${{ matrix.mode }}"]],
-      ["it uses variables or shell syntax", ["if test -e a; then\n pnpm build\nfi"]],
-      ["init cannot tell what it needs", ["pnpm release"]],
+      ["it uses variables or shell syntax", ["pnpm verify --mode ${{ matrix.mode }}"]],
+      ["it uses variables or shell syntax", ["if test -e a; then\n pnpm verify\nfi"]],
+      ["init cannot tell what it needs", ["./run-tests.sh"]],
       ["init cannot tell what it needs", ["npx eslint ."]],
       ["only the CI can run it", [{ uses: "some/linter@v1" }]],
     ]
@@ -187,11 +187,14 @@ test("it reads GitLab's file, with templates and anchors", async () => {
 .node: &node { before_script: [pnpm install] }
 .database: { services: [postgres] }
 lint: { <<: *node, script: [[pnpm lint]] }
-build: { extends: [.database, build], script: pnpm build }
+build: { extends: [.database, build], script: pnpm verify }
 types: { script: pnpm typecheck, when: manual }`;
   assert.deepEqual(await plan({ ...PNPM, ".gitlab-ci.yml": file }), {
     checks: ["pnpm run lint && pnpm test"],
-    leftOut: ["pnpm build: it needs services", "pnpm typecheck: CI runs it only under a condition"],
+    leftOut: [
+      "pnpm verify: it needs services",
+      "pnpm typecheck: CI runs it only under a condition",
+    ],
   });
 });
 
@@ -213,4 +216,84 @@ test("a file that cannot be read is named, and the tests are still found", async
 test("every operand of concurrently is a step, also a script without arguments", () => {
   const steps = splitScript('concurrently -n a,b "npm run lint" ./check.sh', "");
   assert.deepEqual(steps.map(({ text }) => text), ["npm run lint", "./check.sh"]);
+});
+
+test("only test and lint commands are listed as left out", async () => {
+  const steps = [
+    { uses: "actions/labeler@v5" },
+    "sudo apt-get install shellcheck",
+    "docker pull db:latest",
+    "pnpm build",
+    "pnpm release",
+    "shellcheck a.sh",
+    "tox",
+  ];
+  const { leftOut } = await plan({
+    ...PNPM,
+    ...workflow({ a: job(steps), b: { uses: "a/b/all.yml@v1" } }),
+  });
+  assert.deepEqual(leftOut.map((line) => line.split(":")[0]), [
+    "shellcheck a.sh",
+    "tox",
+    "a/b/all.yml",
+  ]);
+});
+
+test("a Makefile's test and lint targets are run or listed", async () => {
+  const Makefile = "all:\ntest: all typecheck\n\t./app\nlint typecheck:\n\tx\n";
+  const listed = async (files) => (await plan(files)).leftOut.map((line) => line.split(":")[0]);
+  assert.deepEqual(await listed({ Makefile }), ["make lint"]);
+  assert.deepEqual(await listed({ Makefile, "Cargo.toml": "[package]" }), [
+    "make test",
+    "make lint",
+    "make typecheck",
+  ]);
+});
+
+test("the package manager is the one with which the CI installs", async () => {
+  const files = { "package.json": PNPM["package.json"], "yarn.lock": "", "package-lock.json": "" };
+  for (
+    const [steps, check] of [
+      [["npm ci --ignore-scripts"], "npm test"],
+      [["npm i -g pnpm", "pnpm install"], "pnpm test"],
+      [["npm install --global yarn", "yarn --frozen-lockfile"], "yarn test"],
+      [["cd docs && npm ci"], "yarn test"],
+    ]
+  ) assert.deepEqual((await plan({ ...files, ...workflow({ a: job(steps) }) })).checks, [check]);
+  const python = {
+    "test_a.py": "",
+    "uv.lock": "",
+    "poetry.lock": "",
+    ...workflow({ a: job(["poetry install"]) }),
+  };
+  assert.deepEqual((await plan(python)).checks, [". .venv/bin/activate && python -m pytest"]);
+});
+
+test("many jobs may share an anchor, but aliases may not multiply", async () => {
+  const lines = (length, line) => Array.from({ length }, (_, i) => line(i)).join("\n");
+  const read = (text) => plan({ ...PNPM, ".gitlab-ci.yml": `.a0: &a0 { image: node }\n${text}` });
+  const shared = await read(lines(300, (i) => `job${i}: { <<: *a0, script: pnpm lint }`));
+  assert.deepEqual(shared.checks, ["pnpm run lint && pnpm test"]);
+  const nested = await read(lines(40, (i) => `.a${i + 1}: &a${i + 1} [*a${i}, *a${i}]`));
+  assert.deepEqual(nested.leftOut, [
+    "all steps: an alias in the file is undefined or expands too often",
+  ]);
+});
+
+test("a given command runs in the environment of the setup", () => {
+  const given = (files, command) => planChecks(projectOf(files), { jobs: [], unread: [] }, command);
+  const python = (folder) => ({ [`${folder}test_a.py`]: "", [`${folder}requirements.txt`]: "" });
+  const two = { ...python("a/"), ...python("b/") };
+  for (
+    const [files, command, prefix] of [
+      [python(""), "make test", ". .venv/bin/activate && "],
+      [python(""), "serve & pytest", ". .venv/bin/activate; "],
+      [python(""), ". .venv/bin/activate && pytest", ""],
+      [python("api/"), "make test", ". api/.venv/bin/activate && "],
+      [two, "pytest b/tests", ". b/.venv/bin/activate && "],
+      [PNPM, "pnpm lint && pnpm test", ""],
+      [PNPM, "tsc", 'export PATH="$PWD"/node_modules/.bin:"$PATH" && '],
+    ]
+  ) assert.deepEqual(given(files, command).settings.verify, [{ run: prefix + command }]);
+  assert.match(given(two, "make test").warnings[0], /several Python environments/);
 });

@@ -221,7 +221,9 @@ test("a given command replaces the checks, but not the installs, caches and lock
     "Cargo.toml": "",
     "Cargo.lock": "",
   }, "make ci");
-  assert.deepEqual([setup.run, verify, cache], ["npm ci", ["make ci"], [
+  assert.deepEqual([setup.run, verify, cache], ["npm ci", [
+    'export PATH="$PWD"/node_modules/.bin:"$PATH" && make ci',
+  ], [
     "node_modules",
     "/target",
   ]]);

@@ -36,6 +36,19 @@ const STARTS_SERVICES =
 const CI_SETTING =
   /COLOR|VERSION|RUNNER|TOOLCHAIN|CACHE|TOKEN|WRAPPER|TELEMETRY|HOME|PATH|^(CI|HUSKY|CARGO_\w+|GIT_\w+|UV_\w+|PIP_\w+|NODE_ENV)$/i;
 
+/** Words by which a step that no ecosystem knows appears to run tests or a linter. */
+const CHECK_WORD =
+  /(tests?|lint(er)?|checks?)(\b|_)|\b(r?spec|verify|ci|e2e|cover(age)?|[tn]ox|jest|mocha|cypress|phpunit|pre-commit|fmt|format|prettier|biome|tsc|ruff|black|flake8|mypy|pyright|clippy|vet|rubocop)\b/i;
+const PREPARES =
+  /\b(install|setup|upload|download)\b|^(sudo|curl|wget|mkdir|cp|mv|rm|echo|cat|tar)\b/;
+/** Steps that stand for other files, which may hold any number of tests. */
+const INCLUDES = /^include$|\.ya?ml$/;
+
+const looksLikeCheck = (text: string): boolean =>
+  text.split("\n").some((line) =>
+    CHECK_WORD.test(line.replace(/latest/g, "")) && !PREPARES.test(line.trim())
+  );
+
 const REASONS = {
   action: "only the CI can run it",
   unknown: "init cannot tell what it needs",
@@ -53,6 +66,8 @@ interface Rejection {
   readonly reason: string;
   /** Whether later steps may depend on it. */
   readonly prepares: boolean;
+  /** Only tests and linters are worth listing. */
+  readonly isCheck: boolean;
 }
 
 /** @param packages in the order of `findPackages` */
@@ -66,13 +81,16 @@ export function adoptCi(packages: readonly FoundPackage[], jobs: readonly CiJob[
     const job: JobState = { needs, isPrepared: true };
     const record = (step: string, rejection: Rejection | null) => {
       if (rejection === null) return verdicts.set(step, null);
-      if (!verdicts.has(step)) verdicts.set(step, { source, step, reason: rejection.reason });
+      if (rejection.isCheck && !verdicts.has(step)) {
+        verdicts.set(step, { source, step, reason: rejection.reason });
+      }
       if (rejection.prepares) job.isPrepared = false;
       if (rejection.prepares && STARTS_SERVICES.test(step)) job.needs ??= NEEDS.services;
     };
     for (const step of steps) {
       if ("action" in step) {
-        record(step.action, { reason: REASONS.action, prepares: step.prepares });
+        const isCheck = INCLUDES.test(step.action) || looksLikeCheck(step.action);
+        record(step.action, { reason: REASONS.action, prepares: step.prepares, isCheck });
         continue;
       }
       for (const command of splitScript(step.script, step.folder)) {
@@ -96,12 +114,18 @@ function adopt(
   if (found === null) {
     const reason = step.optional ?? step.needs ??
       (command.isLiteral ? REASONS.unknown : REASONS.notLiteral);
-    return { reason, prepares: !isVerdictOnly(command) };
+    // The text of a compound command is only its first line.
+    const isCheck = looksLikeCheck(command.words.length > 0 ? command.text : step.script);
+    return { reason, prepares: !isVerdictOnly(command), isCheck };
   }
   const { owner, recognized } = found;
   if (recognized.purpose === "install") return null;
   const { purpose, run } = recognized;
-  const reject = (reason: string) => ({ reason, prepares: purpose === "build" });
+  const reject = (reason: string) => ({
+    reason,
+    prepares: purpose === "build",
+    isCheck: purpose !== "build" || looksLikeCheck(command.text),
+  });
   if (typeof run !== "string") return reject(run.reason);
   if (step.optional !== null) return reject(step.optional);
 

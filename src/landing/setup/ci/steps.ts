@@ -20,6 +20,13 @@ const OTHER_SYSTEMS = [
   ".buildkite/pipeline.yml",
 ];
 const MAX_FILE_LENGTH = 512 * 1024;
+/** Every job may use one anchor. The limit on aliases stops only those that multiply each other. */
+const YAML_OPTIONS = {
+  merge: true,
+  logLevel: "error",
+  uniqueKeys: false,
+  maxAliasCount: 10_000,
+} as const;
 
 export async function readCi(project: Project): Promise<Ci> {
   const paths = WORKFLOW_FOLDERS
@@ -33,12 +40,14 @@ export async function readCi(project: Project): Promise<Ci> {
     const text = project.read(source);
     try {
       if (text.length > MAX_FILE_LENGTH) throw new RangeError("too large");
-      documents.set(source, parse(text, { merge: true, logLevel: "error", uniqueKeys: false }));
-    } catch {
+      documents.set(source, parse(text, YAML_OPTIONS));
+    } catch (error) {
       unread.push({
         source,
         step: "all steps",
-        reason: "the file is not valid YAML of at most 512 KiB",
+        reason: error instanceof ReferenceError
+          ? "an alias in the file is undefined or expands too often"
+          : "the file is not valid YAML of at most 512 KiB",
       });
     }
   }

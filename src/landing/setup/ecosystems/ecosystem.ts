@@ -2,13 +2,18 @@
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import type { Project } from "../project.ts";
 
-/** Returns null if the folder has no package of this kind. */
-export type Ecosystem = (files: Project) => Package | null;
+/**
+ * Returns null if the folder has no package of this kind.
+ * @param ciCommands what the CI runs in the folder
+ */
+export type Ecosystem = (files: Project, ciCommands: readonly string[]) => Package | null;
 
 export interface Package {
   readonly install?: Install | undefined;
   /** A command that the others need to run first, in the same shell. */
   readonly activate?: string | undefined;
+  /** What makes a command of the user's find the installed programs. Null if the command sees to that itself. */
+  activationFor?(command: string, folder: string): string | null;
   /** The command that runs the tests. */
   readonly test: string | Unusable;
   /** The check to use if the tests need something that a lander does not have. */

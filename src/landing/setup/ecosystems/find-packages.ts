@@ -1,4 +1,6 @@
 /** The table of ecosystems, and the search for their packages in a project's folders. */
+import { splitScript } from "../ci/shell.ts";
+import type { CiJob } from "../ci/types.ts";
 import { listPaths, pathWithin, type Project, subfolder } from "../project.ts";
 import { cargo, cmake, dotnet, go, gradle, maven } from "./compiled.ts";
 import { type Ecosystem, NO_TESTS, type Package } from "./ecosystem.ts";
@@ -39,11 +41,17 @@ const AUXILIARY =
   /(^|\/)(docs?|tests?|testing|specs?|e2e|bench(es|marks?)?|fuzz|android|ios|dist|build)(\/|$)/i;
 
 /** The packages of a project. Each comes before those below it. */
-export function findPackages(project: Project): FoundPackage[] {
+export function findPackages(project: Project, jobs: readonly CiJob[] = []): FoundPackage[] {
+  const commands = jobs.flatMap(({ steps }) => steps).flatMap((step) =>
+    "script" in step && step.optional === null ? splitScript(step.script, step.folder) : []
+  );
   const folders = listPaths(project, FOLDER_DEPTH)
     .filter((path) => !AUXILIARY.test(path) && project.list(path).length > 0);
   const found: FoundPackage[] = [];
   for (const folder of ["", ...folders]) {
+    const ciCommands = commands.filter((one) => one.folder === folder).map(({ words }) =>
+      words.join(" ")
+    );
     for (const { name, detect, isFallback } of ECOSYSTEMS) {
       const isCovered = found.some((outer) => {
         const below = pathWithin(outer.folder, folder);
@@ -51,7 +59,7 @@ export function findPackages(project: Project): FoundPackage[] {
         if (isFallback && outer.test !== NO_TESTS) return true;
         return outer.ecosystem === name && (outer.includes?.(below) ?? true);
       });
-      const detected = isCovered ? null : detect(subfolder(project, folder));
+      const detected = isCovered ? null : detect(subfolder(project, folder), ciCommands);
       if (detected) found.push({ ...detected, ecosystem: name, folder });
     }
   }

@@ -41,13 +41,10 @@ interface Workspace {
 const MANIFEST_DEPTH = 4;
 const TEST_FILE_DEPTH = 7;
 
-export function javascript(files: Project): Package | null {
+export function javascript(files: Project, ciCommands: readonly string[]): Package | null {
   const manifest = parseManifest(files.read("package.json"));
   if (manifest === undefined) return null;
-  const names = Object.keys(MANAGERS) as Manager[];
-  const manager = names.find((name) => manifest.packageManager.startsWith(`${name}@`)) ??
-    names.find((name) => MANAGERS[name].locks.some(files.has)) ??
-    (files.has("pnpm-workspace.yaml") ? "pnpm" : "npm");
+  const manager = managerOf(files, manifest, ciCommands);
   const manifests = new Map([["", manifest]]);
   for (const path of listPaths(files, MANIFEST_DEPTH)) {
     const below = path.endsWith("/package.json") && parseManifest(files.read(path));
@@ -59,6 +56,10 @@ export function javascript(files: Project): Package | null {
   const relockNpm = "npm install --package-lock-only --ignore-scripts";
   return {
     install: installOf(workspace),
+    activationFor: (command, folder) =>
+      command.split(/[&|;\n]+/).every((part) => /^\s*(cd|npm|npx|pnpm|yarn|bunx?)\s/.test(part))
+        ? null
+        : `export PATH="$PWD"/${commandLine([posix.join(folder, "node_modules/.bin")])}:"$PATH"`,
     test: testOf(workspace),
     cache: [
       "node_modules",
@@ -78,6 +79,22 @@ export function javascript(files: Project): Package | null {
     includes: (folder) => members.includes(folder),
     recognize: (words, folder) => recognize(workspace, words, folder),
   };
+}
+
+/** An install of the project's dependencies, and not of a named tool. */
+const INSTALL_COMMAND = /^(yarn|\w+ (ci|i|install))( --(?!version|global)\S+)*$/;
+
+/** A lock file may be left over from another manager, so the CI's choice comes before it. */
+function managerOf(files: Project, manifest: Manifest, ciCommands: readonly string[]): Manager {
+  const names = Object.keys(MANAGERS) as Manager[];
+  const installers = ciCommands.filter((line) => INSTALL_COMMAND.test(line)).map((line) =>
+    line.split(" ")[0]
+  );
+  const inCi = names.filter((name) => installers.includes(name));
+  const possible = inCi.length > 0 ? inCi : names;
+  return names.find((name) => manifest.packageManager.startsWith(`${name}@`)) ??
+    possible.find((name) => MANAGERS[name].locks.some(files.has)) ??
+    (files.has("pnpm-workspace.yaml") ? "pnpm" : possible.at(-1)!);
 }
 
 const isModernYarn = ({ read }: Project): boolean => /^__metadata:/m.test(read("yarn.lock"));

@@ -1,4 +1,5 @@
 /** Deno, Ruby and make. */
+import type { LeftOut } from "../ci/types.ts";
 import { listPaths, type Project } from "../project.ts";
 import {
   commandLine,
@@ -84,14 +85,38 @@ export function ruby(files: Project): Package | null {
   };
 }
 
-export function make({ has, read }: Project): Package | null {
-  const makefile = ["GNUmakefile", "makefile", "Makefile"].find(has);
-  const rules = (makefile ? read(makefile) : "").split(/\n(?=[^\t\n#])/);
-  const ruleOf = (target: string) =>
-    rules.find((rule) => /^([\w ./-]+)::?(?![:=])/.exec(rule)?.[1]?.split(" ").includes(target));
-  const target = ["test", "check"].find(ruleOf);
+const MAKEFILES = ["GNUmakefile", "makefile", "Makefile"];
+
+/** The text of the first rule for each target. */
+function makeRules({ has, read }: Project): Map<string, string> {
+  const makefile = MAKEFILES.find(has);
+  const rules = new Map<string, string>();
+  for (const rule of (makefile ? read(makefile) : "").split(/\n(?=[^\t\n#])/)) {
+    for (const target of /^([\w ./-]+)::?(?![:=])/.exec(rule)?.[1]?.split(" ") ?? []) {
+      if (!rules.has(target)) rules.set(target, rule);
+    }
+  }
+  return rules;
+}
+
+/** The Makefile's test and lint targets that none of `checks` runs, by name or as a direct prerequisite. */
+export function leftOutTargets(files: Project, checks: readonly string[]): LeftOut[] {
+  const rules = makeRules(files);
+  const targets = ["test", "tests", "check", "lint", "typecheck"].filter((name) => rules.has(name));
+  const covered = targets.filter((name) => checks.includes(`make ${name}`))
+    .flatMap((name) => rules.get(name)!.split("\n")[0]!.split(/[:\s]+/));
+  return targets.filter((name) => !covered.includes(name)).map((name) => ({
+    source: MAKEFILES.find(files.has)!,
+    step: `make ${name}`,
+    reason: "init cannot tell whether the checks cover it",
+  }));
+}
+
+export function make(files: Project): Package | null {
+  const rules = makeRules(files);
+  const target = ["test", "check"].find((name) => rules.has(name));
   if (target === undefined) return null;
-  const test = scriptHazard(target, "test", ruleOf(target)!) ?? `make ${target}`;
+  const test = scriptHazard(target, "test", rules.get(target)!) ?? `make ${target}`;
   return {
     test,
     recognize: (words, folder) =>

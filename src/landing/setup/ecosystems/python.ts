@@ -1,7 +1,7 @@
 /** Python projects that use pip, uv or Poetry, and test with pytest or Django. Each installs into `.venv`. */
 import { parse as parseToml } from "smol-toml";
 import * as z from "zod/mini";
-import { listPaths, type Project } from "../project.ts";
+import { joinPath, listPaths, type Project } from "../project.ts";
 import {
   commandLine,
   flagsWithValues,
@@ -51,7 +51,7 @@ interface Environment {
   readonly declared: string;
 }
 
-export function python(files: Project): Package | null {
+export function python(files: Project, ciCommands: readonly string[]): Package | null {
   const { has, read, list } = files;
   const isMarked = [...MANIFESTS, "pytest.ini", "conftest.py"].some(has) ||
     ["", "tests", "test"].flatMap(list).some(isTestFile);
@@ -65,7 +65,12 @@ export function python(files: Project): Package | null {
   const isDjango = has("manage.py") && /django/i.test(read("manage.py"));
   const usesPytest = !isDjango || /pytest[-_]django/.test(settings);
   const hasTests = !usesPytest || paths.some(isTestFile) || /^python_files\b/m.test(settings);
-  const environment = environmentOf(files, usesPytest ? "pytest" : "django", isWorkspace);
+  const environment = environmentOf(
+    files,
+    usesPytest ? "pytest" : "django",
+    isWorkspace,
+    ciCommands,
+  );
   const { runner = "" } = environment;
   const pytestRunner = runner && !mentions(environment.declared, "pytest")
     ? `${runner}--with pytest `
@@ -83,6 +88,12 @@ export function python(files: Project): Package | null {
       inputs: builds ? null : ["pyproject.toml", "setup.py", "setup.cfg", ...environment.inputs],
     },
     activate: runner ? undefined : ACTIVATE,
+    activationFor(command, folder) {
+      const script = joinPath(folder.replace(/^-/, "./-"), ".venv/bin/activate");
+      return /\bbin\/activate\b|^uv run [^&|;\n]*$/.test(command)
+        ? null
+        : commandLine([".", script]);
+    },
     test,
     compile: isDjango && obstacle !== NEEDS_VARIABLES
       ? `${runner}python manage.py check`
@@ -107,7 +118,12 @@ const mentions = (text: string, name: string): boolean =>
 const testKey = (lists: object = {}): string | undefined =>
   ["test", "tests", "testing", "dev"].find((name) => name in lists);
 
-function environmentOf(files: Project, framework: string, isWorkspace: boolean): Environment {
+function environmentOf(
+  files: Project,
+  framework: string,
+  isWorkspace: boolean,
+  ciCommands: readonly string[],
+): Environment {
   const { has, read } = files;
   const { project, tool, "dependency-groups": groups, "build-system": backend } = readPyproject(
     files,
@@ -115,7 +131,9 @@ function environmentOf(files: Project, framework: string, isWorkspace: boolean):
   const extras = project?.["optional-dependencies"];
   const [extra, group] = [testKey(extras), testKey(groups)];
   const chosen = [project?.dependencies, extra && extras?.[extra], group && groups[group]];
-  if (has("uv.lock")) {
+  const ciInstallsWithPoetry = has("poetry.lock") &&
+    ciCommands.some((line) => /^poetry (install|sync)\b/.test(line));
+  if (has("uv.lock") && !ciInstallsWithPoetry) {
     const flags = commandLine([
       "--locked",
       ...isWorkspace ? ["--all-packages"] : [],

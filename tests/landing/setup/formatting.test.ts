@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { format } from "prettier";
+import { detectSettings } from "../../../src/landing/setup/detect.ts";
+import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import {
+  AGENTS_SECTION,
+  approvalInstructions,
+  SKILL,
+} from "../../../src/landing/setup/instructions.ts";
+import { settingsText } from "../../../src/landing/setup/settings-text.ts";
+import { LABEL_INSTRUCTIONS, landerWorkflow } from "../../../src/landing/setup/workflow.ts";
+import { projectOf } from "./project.ts";
+
+const assertFormatted = async (filepath, text) =>
+  assert.equal(text, await format(text, { filepath }));
+const project = projectOf({
+  "package.json": '{"scripts":{"test":"x"}}',
+  "package-lock.json": "",
+  "test_a.py": "",
+});
+
+test("Prettier leaves the instructions as they are", async () => {
+  for (
+    const { section, skill } of [
+      { section: AGENTS_SECTION, skill: SKILL },
+      approvalInstructions("github"),
+    ]
+  ) {
+    await assertFormatted("AGENTS.md", section + LABEL_INSTRUCTIONS);
+    await assertFormatted("SKILL.md", skill);
+  }
+});
+
+test("Prettier leaves the settings as they are, whatever the length of a list", async () => {
+  const settings = initialSettings(detectSettings(project), { host: "gitea", checks: [] }, false);
+  for (let length = 45; length < 70; length++) {
+    const varied = { ...settings, cache: ['"], ', "x".repeat(length)] };
+    await assertFormatted("agentq.json", settingsText(varied));
+    assert.deepEqual(JSON.parse(settingsText(varied)), varied);
+  }
+});
+
+test("Prettier leaves the workflow as it is", async () => {
+  for (const host of ["github", "gitea"]) {
+    for (const needsApproval of [false, true]) {
+      const { path, content } = landerWorkflow(project, {
+        host,
+        queueArguments: [],
+        needsApproval,
+      });
+      await assertFormatted(path, content);
+    }
+  }
+});
