@@ -23,6 +23,7 @@ import {
   localCheckSchema,
   SETTINGS_SINCE_0_3,
 } from "./config-schema.ts";
+import { requiresAtLeast } from "./requires.ts";
 
 export { branchConfigSchema };
 
@@ -72,6 +73,8 @@ export interface BranchConfig {
   readonly setup: Setup | null;
   /** Null for the default: `node_modules` and folders that hold a `CACHEDIR.TAG`. */
   readonly cache: readonly string[] | null;
+  /** Ignored files that checks get from the lander's clone. */
+  readonly localFiles?: readonly string[];
   readonly regenerate: readonly Regenerate[];
   readonly protect: readonly string[];
   readonly secrets: SecretSettings;
@@ -192,6 +195,9 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     if (intended) throw invalid(`has no setting ${quoted(key)}; did you mean "${intended}"?`);
   }
   const { data } = parsed;
+  if (data.localFiles && !requiresAtLeast({ requires: data.requires ?? null }, "0.5")) {
+    warnings.push('Older landers ignore "localFiles". Set "requires" to "0.5".');
+  }
   const defaults = DEFAULT_CONFIG;
   const verifyTimeout = data.verifyTimeout ?? defaults.verifyTimeout;
   const entries = [data.verify ?? []].flat().map((entry) =>
@@ -212,6 +218,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     hosted,
     setup: data.setup ? { run: data.setup.run, inputs: data.setup.inputs ?? ["**"] } : null,
     cache: data.cache ?? defaults.cache,
+    ...(data.localFiles && { localFiles: [...new Set(data.localFiles)] }),
     regenerate: data.regenerate ?? defaults.regenerate,
     protect: data.protect ?? defaults.protect,
     secrets: { ...defaults.secrets, ...data.secrets },

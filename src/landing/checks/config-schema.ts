@@ -47,6 +47,13 @@ const pattern = line.check(
   ),
 );
 
+const filePath = line.check(
+  z.refine(
+    (text) => text.split("/").every((part) => !/^(\.{0,2}|\.git)$|[*?]/i.test(part)),
+    'is not the path of one file from the top of the project, such as "api/.env"',
+  ),
+);
+
 const patterns = z.array(pattern, "is not a list of path patterns").check(
   z.maxLength(1000, "has more than 1000 patterns"),
 );
@@ -186,5 +193,9 @@ export const branchConfigSchema = z.looseObject({
   fullHistory: described(
     z.boolean("is not true or false"),
     'Checks need all commits and tags, so a lander with a shallow clone downloads them. Default: false with "requires": "0.5", else true.',
+  ),
+  localFiles: described(
+    z.array(filePath, "is not a list of paths").check(z.maxLength(100, "has more than 100 paths")),
+    "Ignored files, such as .env, that checks get from the lander's clone.",
   ),
 });

@@ -10,6 +10,7 @@ import { systemClock } from "../../platform/clock.ts";
 import { type CommandResult, GRACE_MS, runCommand } from "../../platform/process/process.ts";
 import { cacheRule } from "../checks/cache.ts";
 import { namesTicket } from "../checks/check-list.ts";
+import { copyLocalFiles, type LocalFile, removeLocalFiles } from "../checks/local-files.ts";
 import { diskNotes, emptyIfFull, isFull, ranOutOfSpace } from "../checks/reclaim.ts";
 import { assertSandboxWorks, unstartableSandbox } from "../checks/sandbox.ts";
 import { detachCheckRepository, resetCheckout } from "../checks/check-repository.ts";
@@ -38,6 +39,7 @@ export interface Job {
   readonly env: Readonly<Record<string, string | null>>;
   /** Removed from the log and the report. A job must therefore never be stored. */
   readonly secrets: readonly string[];
+  readonly localFiles?: readonly LocalFile[];
   /** How the checkout differs from a user's. The report of a failure repeats this. */
   readonly caveats: readonly string[];
   /** The checkout holds caches of an earlier run. */
@@ -168,6 +170,7 @@ export async function execute(
   }
 
   async function runSetup(check: Check): Promise<Failure | null> {
+    copyLocalFiles(job.path, job.localFiles);
     const pending = beginSetup(job, check);
     if (pending === null) {
       usedCache ||= check.setup !== undefined && current === undefined;
@@ -200,6 +203,7 @@ export async function execute(
       if (setupFailure !== null) return setupFailure;
       const keeps = isolate(index);
       if (keeps !== null) await reset(keeps);
+      copyLocalFiles(job.path, job.localFiles);
       const failure = await runStep(check);
       if (failure !== null) return failure;
       options.onPass?.(check);
@@ -319,6 +323,7 @@ export async function execute(
     throw error;
   } finally {
     signal.removeEventListener("abort", noteStop);
+    removeLocalFiles(job.path, job.localFiles);
     emptyIfFull(job.path, warn);
     detachCheckRepository(job.path, job.gitDir);
     leaveCheckout(job);

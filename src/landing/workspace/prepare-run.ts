@@ -28,6 +28,7 @@ import {
 } from "../checks/checkouts.ts";
 import { environmentWarnings } from "../checks/environment-warnings.ts";
 import { homeCacheWarnings } from "../checks/home-caches.ts";
+import { localFilesOfRun } from "../checks/local-files.ts";
 import { secretSettingsAt } from "../checks/secret-settings.ts";
 import { joinSharedPool, poolOf, setupEnvironment } from "../checks/shared-pool.ts";
 import { secretsIn } from "../secrets/known-secrets.ts";
@@ -135,6 +136,11 @@ export function createPreparer(
       if (where.isShared) removeCheckout(join(home, name));
       if (state !== null) sweepState(state, directory);
       const caveats = [...caveatsOf(checkout), ...where.isExposed ? [exposedWarning(where)] : []];
+      const local = await objects.withLazyFetch(
+        () => localFilesOfRun(place ? place.clone : repository, objects, request),
+        signal,
+      );
+      caveats.push(...local.warnings);
       caveats.forEach(warnOnce);
       if (caveat) caveats.push(caveat);
       environmentWarnings(place ? place.clone : repository).forEach(warnOnce);
@@ -168,7 +174,8 @@ export function createPreparer(
           cacheState === "inherited" && !fresh,
         repository: stamp,
         env: Object.fromEntries(env),
-        secrets: [...secrets, ...sentSecrets()],
+        secrets: [...secrets, ...local.secrets, ...sentSecrets()],
+        localFiles: local.files,
       };
       const locks = lockPlaces.map((one) => join(one, `${name}.lock`));
       return { job, locks, release };

@@ -1,0 +1,23 @@
+/** The paths of a work tree that a clean checkout lacks because git ignores them. */
+import { dirname, join } from "node:path";
+import { readSparseIndex } from "../../git/index/index-file.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import { repositoryIgnores, workTreeFiles } from "../../git/worktree/work-tree-settings.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
+
+export type IsIgnored = (path: string, isDirectory?: boolean) => boolean;
+
+/** Tells whether a path would be left out of a commit. */
+export function ignoredPaths(repository: Repository, top: string): IsIgnored {
+  const rules = repositoryIgnores(repository, workTreeFiles(top, ".gitignore"));
+  const matches = (path: string, isDirectory: boolean): boolean =>
+    path !== "." && (matches(dirname(path), true) || rules.ignores(path, isDirectory));
+  const tracked = new Set<string>();
+  for (const entry of readSparseIndex(join(repository.gitDir, "index")).entries) {
+    for (let path = entry.path; path !== "." && !tracked.has(path); path = dirname(path)) {
+      tracked.add(path);
+    }
+  }
+  return (path, isDirectory = false) =>
+    !tracked.has(byteString(path)) && matches(byteString(path), isDirectory);
+}
