@@ -3,40 +3,103 @@ import type { InitDocument } from "../../src/landing/client/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
+import { excerpt } from "../output/short.ts";
+
+const EXIT = { passed: 0, failed: 1, unchecked: 3 } as const;
+const MAX_REPORT_LINES = 30;
 
 export const init: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.init(options);
-  const { files, checks, hosted, origin, leftOut = [] } = document;
-  const hasWritten = files.some(({ action }) => action !== "kept" && action !== "skipped");
-  print(document, () =>
-    [
-      ...files.map(({ action, path }) => `${action.padEnd(8)}  ${path}`),
-      ...checks.map((check) => `Required check: ${escapeLine(check)}`),
-      ...hosted
-        ? [
-          `Required on ${hosted.host}: ${
-            escapeLine(hosted.checks.join(", ")) || "all CI that reports"
-          }`,
-        ]
-        : [],
-      ...leftOutLines(leftOut),
-      ...origin
-        ? [
-          `This repository had no remote, so origin is now ${escapeLine(origin.path)}`,
-          `Work lands on its branch ${origin.branch}. agentq sync brings it into a worktree.`,
-        ]
-        : [],
-      hasWritten && hosted?.needsApproval
-        ? "Review these files, then land them as AGENTS.md says: open a pull request, have it approved, " +
-          "and run agentq submit --pr NUMBER"
-        : hasWritten
-        ? 'Review these files, then land them: agentq submit -m "Set up agentq"'
-        : origin
-        ? "The files were set up already."
-        : "Nothing was changed.",
-    ].join("\n"));
-  return 0;
-});
+  const { upgrade, trial } = document;
+  print(
+    document,
+    () =>
+      (upgrade
+        ? upgradeLines(document, upgrade)
+        : [...setupLines(document), ...trialLines(document), ...nextSteps(document)]).join("\n"),
+  );
+  return trial ? EXIT[trial.outcome] : 0;
+}, "no check output");
+
+const fileLine = ({ action, path }: InitDocument["files"][number]): string =>
+  `${action.padEnd(8)}  ${escapeLine(path)}`;
+
+function setupLines(
+  { files, hook, trial, checks, hosted, origin, leftOut = [] }: InitDocument,
+): string[] {
+  return [
+    ...files.filter(({ action }) => !trial || action !== "kept").map(fileLine),
+    ...hook ? [fileLine(hook)] : [],
+    ...checks.map((check) => `Required check: ${escapeLine(check)}`),
+    ...hosted
+      ? [
+        `Required on ${hosted.host}: ${
+          escapeLine(hosted.checks.join(", ")) || "all CI that reports"
+        }`,
+      ]
+      : [],
+    ...leftOutLines(leftOut),
+    ...origin
+      ? [
+        `This repository had no remote, so origin is now ${escapeLine(origin.path)}`,
+        `Work lands on its branch ${origin.branch}. agentq sync brings it into a worktree.`,
+      ]
+      : [],
+  ];
+}
+
+function trialLines({ trial, hosted }: InitDocument): string[] {
+  if (trial === undefined) return [];
+  const { outcome, report, advice } = trial;
+  if (outcome === "unchecked") return [`The checks were not tried. ${escapeLine(report)}`];
+  if (outcome === "passed") {
+    return [
+      `The checks pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`,
+    ];
+  }
+  return [
+    "The checks fail in a clean checkout:",
+    ...excerpt(report.trimEnd(), MAX_REPORT_LINES, "--progress prints more").map((line) =>
+      `  ${line}`
+    ),
+    ...advice.map(escapeLine),
+  ];
+}
+
+function nextSteps({ files, checks, hosted, origin, hook, trial }: InitDocument): string[] {
+  const land = hosted?.needsApproval
+    ? "land them as AGENTS.md says: open a pull request, have it approved, and run agentq submit --pr NUMBER"
+    : 'land them: agentq submit -m "Set up agentq"';
+  if (trial?.outcome === "failed") return ["Then run agentq init --try again."];
+  if (trial?.outcome === "passed") return [`If the files are not on the branch yet, ${land}`];
+  if (files.some(({ action }) => action !== "kept" && action !== "skipped")) {
+    return checks.length > 0 && !trial
+      ? ["Review these files, and test the checks: agentq init --try", `Then ${land}`]
+      : [`Review these files, then ${land}`];
+  }
+  return [origin || hook ? "The files were set up already." : "Nothing was changed."];
+}
+
+function upgradeLines(
+  { files }: InitDocument,
+  { applied, patch, notes }: NonNullable<InitDocument["upgrade"]>,
+): string[] {
+  const remarks = notes.map((note) => note.replaceAll("\n", "\n  "));
+  if (patch === "") return [...remarks, "There is nothing to upgrade."];
+  if (!applied) {
+    return [
+      patch.replaceAll("\r\n", "\n"),
+      ...remarks,
+      "Nothing was changed yet. To write these changes, run agentq init --upgrade --apply",
+    ];
+  }
+  return [
+    ...files.map(fileLine),
+    ...remarks,
+    "Older versions stop at these settings, so first upgrade agentq on every machine that submits or lands.",
+    'Then land the files: agentq submit -m "Upgrade agentq"',
+  ];
+}
 
 const MAX_LEFT_OUT = 15;
 const MAX_STEP_LENGTH = 70;

@@ -13,12 +13,13 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
     summary: "Set up a project: write agentq.json and instructions for agents",
     details:
       "Finds the project's packages, also in subfolders, and makes their tests required checks in agentq.json,\n" +
-      "with the type, lint and build commands that its CI runs. It lists the CI steps that it left out.\n" +
+      "with the type, lint and build commands that its CI runs. It lists the tests and linters that it left out.\n" +
       "The file also gets the method squash. Adds instructions to AGENTS.md and CLAUDE.md,\n" +
       "and a skill in .agents/skills/agentq, and in .claude/skills/agentq if the project uses Claude Code.\n" +
       "If the host protects the branch, the checks that it requires replace the detected ones.\n" +
       "In a repository without a remote, it creates a bare origin inside .git and adds it as the remote.\n" +
-      "It never overwrites a file and commits nothing, so you can run it again.",
+      "It keeps your edits and commits nothing, so you can run it again.\n" +
+      "Exit codes with --try: 0 passed, 1 failed, 2 error, 3 no check could run here.",
     flags: [{
       name: "verify-cmd",
       kind: "text",
@@ -29,8 +30,34 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
       kind: "boolean",
       argvOnly: true,
       description: 'also write an Actions workflow that lands pull requests labelled "land"',
+    }, {
+      name: "try",
+      kind: "boolean",
+      argvOnly: true,
+      description: "also run the checks in a clean checkout, and explain a failure",
+    }, {
+      name: "hook",
+      kind: "boolean",
+      argvOnly: true,
+      description: "also install a pre-push hook that stops direct pushes to the branch",
+    }, {
+      name: "upgrade",
+      kind: "boolean",
+      argvOnly: true,
+      description: "only preview this version's changes to the settings and instructions",
+    }, {
+      name: "apply",
+      kind: "boolean",
+      argvOnly: true,
+      description: "with --upgrade, write the changes",
     }],
-    examples: ["agentq init", 'agentq init --verify-cmd "./ci.sh"', "agentq init --workflow"],
+    examples: [
+      "agentq init",
+      "agentq init --try",
+      'agentq init --verify-cmd "./ci.sh"',
+      "agentq init --workflow",
+      "agentq init --upgrade",
+    ],
     load: async () => (await import("../commands/init.ts")).init,
   },
   {

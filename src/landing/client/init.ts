@@ -1,32 +1,31 @@
-/** `init`: writes `agentq.json` and instructions for agents. It never removes what a file has. */
+/** `init`: writes `agentq.json` and instructions for agents. It never removes what the user wrote. */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
+import { join } from "node:path";
 import * as z from "zod/mini";
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import { ioError, writingTo } from "../../platform/fs/durable.ts";
-import { decodeSavedText } from "../../platform/text.ts";
 import { NAMESPACE } from "../chain/snapshot.ts";
 import { CONFIG_FILE, configProblem, parseBranchConfig } from "../checks/branch-config.ts";
+import { ignoredPaths } from "../checks/ignored-paths.ts";
 import { connectHost } from "../hosts/connect.ts";
 import type { HostKind } from "../hosts/host.ts";
 import { type HostedSettings, hostedSettings } from "../hosts/suggest.ts";
 import { type InitialSettings, initialSettings } from "../setup/initial-settings.ts";
 import { readCi } from "../setup/ci/steps.ts";
 import { DETACHED_COPY_ADVICE, isDetachedCopy } from "../setup/detached-copy.ts";
-import { withChecks } from "../setup/fill-checks.ts";
 import { planChecks } from "../setup/plan.ts";
 import type { Project } from "../setup/project.ts";
-import { ignoredPaths, projectIn, readFile, readText } from "../setup/work-tree-project.ts";
+import { projectIn, readFile, readText } from "../setup/work-tree-project.ts";
 import {
   AGENTS_SECTION,
   approvalInstructions,
   CLAUDE_IMPORT,
   type Instructions,
-  SECTION_MARKER,
   SKILL,
 } from "../setup/instructions.ts";
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
+import { installPushHook } from "../setup/push-hook.ts";
+import { addToFile, fillChecks } from "../setup/saved-file.ts";
 import type { InitDocument } from "../setup/schemas.ts";
 import { settingsText } from "../setup/settings-text.ts";
 import {
@@ -36,30 +35,97 @@ import {
   settingsForWorkflow,
   type Workflow,
 } from "../setup/workflow.ts";
+import { commandFor } from "../call/commands.ts";
+import { type Context, createContext, repositoryOpener } from "../call/context.ts";
+import { openSession, printableRemote, stateOrNull } from "../call/session.ts";
 import { type Call, text } from "../call/options.ts";
 
 export const OPTIONS = z.object({
   verifyCmd: z.optional(text.check(z.minLength(1))),
   /** Also writes a workflow that runs `land --label`. */
   workflow: z.optional(z.boolean()),
+  /** Also installs a pre-push hook that stops direct pushes to the branch. */
+  hook: z.optional(z.boolean()),
+  /** Then runs the checks in a clean checkout. */
+  try: z.optional(z.boolean()),
+  /** Only previews this version's changes to the existing files. With `apply`, writes them. */
+  upgrade: z.optional(z.boolean()),
+  apply: z.optional(z.boolean()),
 });
-
-type Action = InitDocument["files"][number]["action"];
 
 const AGENTS_FILE = "AGENTS.md";
 
 export async function run(
   context: Call<InitDocument>,
-  { verifyCmd, workflow: wantsWorkflow }: z.output<typeof OPTIONS>,
+  options: z.output<typeof OPTIONS>,
 ): Promise<InitDocument> {
-  const repository = context.repository();
-  const top = repository.workTree;
+  const top = context.repository().workTree;
   if (top === null) {
     throw new AgentqError("usage", "this repository has no work tree to set up", {
       hint: "Run agentq init in a clone. agentq clone URL makes one.",
     });
   }
-  const isIgnored = ignoredPaths(repository, top);
+  if (options.upgrade ? options.workflow || options.hook || options.try : options.apply) {
+    throw new AgentqError(
+      "usage",
+      options.upgrade
+        ? "--upgrade cannot be combined with --workflow, --hook or --try"
+        : "--apply needs --upgrade",
+      {
+        hint: "Run agentq init --upgrade for a preview, and then agentq init --upgrade --apply.",
+      },
+    );
+  }
+  const document = options.upgrade
+    ? (await import("./init/upgrade.ts")).upgrade(top, options.apply === true)
+    : await writeFiles(context, top, options);
+  const { files, warnings } = document;
+  const current = document.origin ? reopened(context, top) : context;
+  if (options.hook) {
+    const { queue } = await openSession(current);
+    const remote = printableRemote(context);
+    const submit = commandFor(context, queue, "submit");
+    document.hook = installPushHook(context.repository(), top, {
+      remote,
+      branch: queue.names.branchName,
+      submit,
+    }, warnings);
+  }
+  if (options.try) {
+    const { trySetup } = await import("./init/trial.ts");
+    const isIgnored = ignoredPaths(context.repository(), top);
+    document.trial = await trySetup(current, {
+      top,
+      isIgnored,
+      written: files.map(({ path }) => path),
+    }, warnings);
+  }
+  for (const warning of warnings) context.progress.warn(warning);
+  await context.report(document);
+  return document;
+}
+
+/** An open clone keeps the configuration that it has read, which lacks a new remote. */
+function reopened(context: Call<InitDocument>, top: string): Context {
+  const clone = repositoryOpener(top);
+  const { branch, namespace, signal, progress } = context;
+  const settings = {
+    branch: branch ?? undefined,
+    namespace,
+    state: stateOrNull(context) ?? undefined,
+  };
+  const fresh = createContext(settings, clone, signal, progress);
+  context.defer(fresh.close);
+  context.defer(clone.close);
+  return fresh;
+}
+
+async function writeFiles(
+  context: Call<InitDocument>,
+  top: string,
+  { verifyCmd, workflow: wantsWorkflow }: z.output<typeof OPTIONS>,
+): Promise<InitDocument> {
+  const isIgnored = ignoredPaths(context.repository(), top);
   const rules = await hostedSettings(context);
   const { warnings } = rules;
   const project = projectIn(top, isIgnored);
@@ -83,7 +149,7 @@ export async function run(
     ...workflow ? [[workflow.path, workflow.content] as const] : [],
   ];
   const files = contents.map(([path, content]) => {
-    let action = write(top, path, content);
+    let action = addToFile(top, path, content);
     if (path === CONFIG_FILE && action === "kept" && verifyCmd !== undefined) {
       action = fillChecks(top, settings);
     }
@@ -100,6 +166,14 @@ export async function run(
   if (workflow && files.at(-1)!.action === "created") {
     warnings.push(workflow.advice, ...required.checks.length > 0 ? [LOCAL_CHECKS_ADVICE] : []);
   }
+  if (
+    required.checks.length > 0 && files[0]!.action !== "kept" &&
+    fs.existsSync(join(top, ".worktreeinclude"))
+  ) {
+    warnings.push(
+      `Checks do not get the ignored files that .worktreeinclude lists. Name those that they need in ${CONFIG_FILE}, as in "localFiles": [".env"].`,
+    );
+  }
   // The plan says nothing about checks that the user wrote or that the host runs.
   const isPlanned = !required.hosted &&
     required.checks.join("\n") === plan.settings.verify.map(({ run }) => run).join("\n");
@@ -113,7 +187,7 @@ export async function run(
       `${CONFIG_FILE} was not changed. Add ${JSON.stringify(given)} to its "verify".`,
     );
   }
-  const document: InitDocument = {
+  return {
     schema: "agentq.init/1",
     directory: top,
     ...required,
@@ -122,9 +196,6 @@ export async function run(
     ...(isPlanned && plan.leftOut.length > 0 && { leftOut: [...plan.leftOut] }),
     warnings,
   };
-  for (const warning of warnings) context.progress.warn(warning);
-  await context.report(document);
-  return document;
 }
 
 /** @throws `host-unsupported`, `usage` */
@@ -228,51 +299,4 @@ function requiredChecks(
     warnings.push(configProblem(error));
     return { checks: [] };
   }
-}
-
-function write(top: string, path: string, content: string): Action {
-  const full = join(top, path);
-  try {
-    if (!isInside(top, full)) return "skipped";
-    if (fs.existsSync(full)) {
-      return content.startsWith(SECTION_MARKER) ? appendSection(full, content) : "kept";
-    }
-    fs.mkdirSync(dirname(full), { recursive: true });
-    fs.writeFileSync(full, content, { flag: "wx" });
-    return "created";
-  } catch (error) {
-    throw ioError("write", full, error);
-  }
-}
-
-function fillChecks(top: string, settings: InitialSettings): Action {
-  const full = join(top, CONFIG_FILE);
-  const bytes = readFile(full);
-  const filled = bytes && withChecks(bytes, settings);
-  if (filled === null) return "kept";
-  writingTo(full, () => fs.writeFileSync(full, filled));
-  return "updated";
-}
-
-/** A committed symbolic link must not direct a write out of the work tree. */
-function isInside(top: string, path: string): boolean {
-  if (!fs.lstatSync(path, { throwIfNoEntry: false })) return isInside(top, dirname(path));
-  if (!fs.existsSync(path)) return false;
-  const [first] = relative(fs.realpathSync(top), fs.realpathSync(path)).split(sep);
-  return first !== ".." && first !== ".git";
-}
-
-/** Appends in the file's own encoding and with its line endings. */
-function appendSection(path: string, section: string): Action {
-  const bytes = readFile(path);
-  if (bytes === null) return "skipped";
-  const old = decodeSavedText(bytes) ?? bytes.toString("latin1");
-  if (old.includes(SECTION_MARKER)) return "kept";
-  const separator = old === "" ? "" : old.endsWith("\n") ? "\n" : "\n\n";
-  const added = (separator + section).replaceAll("\n", old.includes("\r\n") ? "\r\n" : "\n");
-  const isLittle = bytes[0] === 0xff && bytes[1] === 0xfe || bytes[0] !== 0 && bytes[1] === 0;
-  const isBig = bytes[0] === 0xfe && bytes[1] === 0xff || bytes[0] === 0;
-  const encoded = Buffer.from(added, isLittle || isBig ? "utf16le" : "utf8");
-  fs.appendFileSync(path, isBig ? encoded.swap16() : encoded);
-  return "appended";
 }

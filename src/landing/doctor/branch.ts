@@ -21,6 +21,8 @@ import {
   parseBranchConfig,
 } from "../checks/branch-config.ts";
 import { branchRewound } from "../lander/rewound.ts";
+import { findLocalFiles } from "../checks/local-files.ts";
+import { missingPrograms } from "../setup/programs.ts";
 import { repeatedKeys } from "../checks/repeated-keys.ts";
 import { patternWarnings } from "../checks/unmatched-patterns.ts";
 import { missingSandbox } from "../checks/sandbox.ts";
@@ -186,7 +188,30 @@ async function pinsChecks(
   const ineffective = [...pins.warnings, ...lostRules(pins, tip, options.clone)].map((text) =>
     check("settings", "warn", text, `Correct ${CONFIG_FILE} and submit it.`)
   );
-  return [said, ...ineffective, ...sandboxCheck(pins), ...signingCheck(pins, options.clone)];
+  const needs = needsChecks(length > 0 ? pins : localConfig(options.clone) ?? pins, options.clone);
+  return [
+    said,
+    ...ineffective,
+    ...needs,
+    ...sandboxCheck(pins),
+    ...signingCheck(pins, options.clone),
+  ];
+}
+
+/** Warns about programs and files that the checks need. Other machines may have them, so it is no failure. */
+function needsChecks(config: BranchConfig, clone: Repository | null): Check[] {
+  const programs = missingPrograms(config).map((program) =>
+    check(
+      "programs",
+      "warn",
+      `${CONFIG_FILE} runs ${program}, which is not installed here`,
+      "Install it. To test the checks on this machine, run agentq init --try.",
+    )
+  );
+  const files = findLocalFiles(clone, config.localFiles ?? []).warnings.map((text) =>
+    check("local-files", "warn", text, "Create the file in this clone, and list it in .gitignore.")
+  );
+  return [...programs, ...files];
 }
 
 /** Warns about repeated keys, and about patterns that match no file. It uses only what the clone has. */

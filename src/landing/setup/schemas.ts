@@ -19,12 +19,25 @@ export const initDocument = z.object({
   origin: z.optional(z.object({ path: z.string(), branch: z.string() })),
   files: z.array(z.object({
     path: z.string(),
-    /** `updated`: `--verify-cmd` filled an empty `verify`. `kept`: the file has the content already, or is the user's own. `skipped`: see `warnings`. */
+    /** `updated`: `--verify-cmd` filled an empty `verify`, or an upgrade was applied. `kept`: the file has the content already, or is the user's own. `skipped`: see `warnings`. */
     action: z.enum(["created", "appended", "updated", "kept", "skipped"]),
   })),
-  /** The tests and CI steps that did not become checks. `source` is a folder or a CI file. */
+  /** The test and lint commands that did not become checks. `source` is a folder, a Makefile or a CI file. */
   leftOut: z.optional(
     z.array(z.object({ source: z.string(), step: z.string(), reason: z.string() })),
+  ),
+  /** With `--hook`. `skipped`: see `warnings`. */
+  hook: z.optional(z.object({ path: z.string(), action: z.enum(["created", "kept", "skipped"]) })),
+  /** With `--try`. `unchecked`: no check gave a verdict, and `report` says why. */
+  trial: z.optional(z.object({
+    outcome: z.enum(["passed", "failed", "unchecked"]),
+    report: z.string(),
+    /** The likely causes of a failure, with their remedies. */
+    advice: z.array(z.string()),
+  })),
+  /** With `--upgrade`: the changes as a unified diff, and what was left to the user. */
+  upgrade: z.optional(
+    z.object({ applied: z.boolean(), patch: z.string(), notes: z.array(z.string()) }),
   ),
   warnings: z.array(z.string()),
 });

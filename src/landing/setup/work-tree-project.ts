@@ -1,18 +1,13 @@
 /** Presents a work tree as the files that a clean checkout of it would have. */
 import type { Buffer } from "node:buffer";
 import fs from "node:fs";
-import { dirname, join } from "node:path";
-import { readSparseIndex } from "../../git/index/index-file.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { repositoryIgnores, workTreeFiles } from "../../git/worktree/work-tree-settings.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
+import { join } from "node:path";
 import { decodeSavedText } from "../../platform/text.ts";
+import type { IsIgnored } from "../checks/ignored-paths.ts";
 import { joinPath, type Project } from "./project.ts";
 
 /** Larger files are neither read nor changed. */
 const MAX_FILE_BYTES = 16 * 1024 * 1024;
-
-export type IsIgnored = (path: string, isDirectory?: boolean) => boolean;
 
 /** Null for anything but a regular file of an acceptable size. */
 export function readFile(path: string): Buffer | null {
@@ -24,21 +19,6 @@ export function readText(path: string): string {
   const bytes = readFile(path);
   const text = bytes && (decodeSavedText(bytes) ?? bytes.toString("latin1"));
   return text?.replaceAll("\r\n", "\n") ?? "";
-}
-
-/** Tells whether a path would be left out of a commit. */
-export function ignoredPaths(repository: Repository, top: string): IsIgnored {
-  const rules = repositoryIgnores(repository, workTreeFiles(top, ".gitignore"));
-  const matches = (path: string, isDirectory: boolean): boolean =>
-    path !== "." && (matches(dirname(path), true) || rules.ignores(path, isDirectory));
-  const tracked = new Set<string>();
-  for (const entry of readSparseIndex(join(repository.gitDir, "index")).entries) {
-    for (let path = entry.path; path !== "." && !tracked.has(path); path = dirname(path)) {
-      tracked.add(path);
-    }
-  }
-  return (path, isDirectory = false) =>
-    !tracked.has(byteString(path)) && matches(byteString(path), isDirectory);
 }
 
 /** Submodules, other nested repositories and linked folders appear empty. */

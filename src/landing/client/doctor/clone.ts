@@ -19,6 +19,7 @@ import type { Oid } from "../../../git/types.ts";
 import { filterDoubt } from "../../../git/worktree/status.ts";
 import { workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
 import { environmentWarnings } from "../../checks/environment-warnings.ts";
+import { isPushHook } from "../../setup/push-hook.ts";
 import { isInstalled } from "../../checks/sandbox.ts";
 import { checkedOutChanges } from "../../submission/prepare/candidate.ts";
 import type { Context, FoundClone } from "../../call/context.ts";
@@ -257,7 +258,7 @@ const OF_LFS = [
 function prePushCheck({ config, workTree, gitDir, commonDir }: Repository): Check[] {
   const hooks = hooksDirectory(workTree ?? gitDir, commonDir, config.getPath("core.hooksPath"));
   const hook = join(hooks, "pre-push");
-  if (!isInstalled(hook) || onlyUploadsLfs(hook)) return [];
+  if (!isInstalled(hook) || checksNothing(hook)) return [];
   return [check(
     "pre-push",
     "warn",
@@ -266,11 +267,11 @@ function prePushCheck({ config, workTree, gitDir, commonDir }: Repository): Chec
   )];
 }
 
-function onlyUploadsLfs(hook: string): boolean {
+function checksNothing(hook: string): boolean {
   try {
-    return readFileSync(hook, "utf8").split("\n").every((line) =>
-      OF_LFS.some((known) => known.test(line.trim()))
-    );
+    const text = readFileSync(hook, "utf8");
+    return isPushHook(text) ||
+      text.split("\n").every((line) => OF_LFS.some((known) => known.test(line.trim())));
   } catch {
     return false;
   }

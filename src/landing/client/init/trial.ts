@@ -1,0 +1,132 @@
+/** `init --try`: runs every check of the work tree's `agentq.json` as a lander would, without caches and without a merge. */
+import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { readIndex } from "../../../git/index/index-file.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
+import { writeTree } from "../../../git/index/write-tree.ts";
+import { serializeCommit } from "../../../git/objects/commit.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import { pipesPrepared, preparePipes } from "../../../platform/process/pipes.ts";
+import type { Context } from "../../call/context.ts";
+import { landerOptionsOf } from "../../call/lander-setup.ts";
+import { landerOptions } from "../../call/options.ts";
+import { openSession, recentRepository } from "../../call/session.ts";
+import { numberOf, type TicketEntry } from "../../chain/chain.ts";
+import { NO_TIP } from "../../chain/messages.ts";
+import {
+  type BranchConfig,
+  CONFIG_FILE,
+  configProblem,
+  readBranchConfig,
+} from "../../checks/branch-config.ts";
+import { listChecks } from "../../checks/check-list.ts";
+import type { LocalRunner } from "../../runs/runner.ts";
+import { explainFailure, type FailedTrial } from "../../setup/explain-failure.ts";
+import type { InitDocument } from "../../setup/schemas.ts";
+import { copyUnpushed } from "../../setup/unpushed.ts";
+import { collectChanges } from "../../working-copy/changes.ts";
+import { openWorkingCopy } from "../../working-copy/state.ts";
+
+/** @throws `pins-invalid`, and the errors of the origin */
+export async function trySetup(
+  context: Context,
+  files: Pick<FailedTrial, "top" | "isIgnored" | "written">,
+  warnings: string[],
+): Promise<NonNullable<InitDocument["trial"]>> {
+  const { signal, progress } = context;
+  const clone = context.repository();
+  const { commit, tree } = commitAside(clone, warnings);
+  const config = configIn(clone, tree);
+  if (config.verify.length === 0) {
+    const report = config.hosted
+      ? "Only the host can run the checks."
+      : "There is no check to run.";
+    return { outcome: "unchecked", report, advice: [] };
+  }
+  const session = await openSession(context, { cached: true });
+  const { tip, queue } = session.snapshot;
+  let { origin } = session;
+  const repository = await recentRepository(context, origin, await origin.shallow?.(signal));
+  if (repository !== clone) {
+    origin = await copyUnpushed(origin, repository, { clone, candidate: commit, tip }, signal);
+  }
+  const options = { ...landerOptions.parse({}), noDetach: true };
+  const workspace = await landerOptionsOf(context, options, { ...session, origin }).workshop();
+  const ticket = unqueuedTicket(commit, numberOf(queue) + 1);
+  const checks = listChecks(ticket, config);
+  const { stopTimeout } = config;
+  progress.line("running the checks in a clean checkout");
+  preparePipes();
+  const end = await (workspace.runner as LocalRunner).tryOut(
+    { commit, tree, base: tip, tickets: [ticket], checks, retries: 0, stopTimeout, fresh: true },
+    signal,
+    () => progress.line("waiting for another run on this machine to end"),
+  ).finally(pipesPrepared);
+  if (end.kind !== "verdict") return { outcome: "unchecked", report: end.why, advice: [] };
+  const { failed, report, verify } = end;
+  if (failed === null) return { outcome: "passed", report, advice: [] };
+  // The summary and the notes are agentq's own.
+  const output = stripVTControlCharacters(report).replace(
+    /^(agentq:|(a required check|the setup) in agentq\.json) .*/gm,
+    "",
+  );
+  const advice = explainFailure({
+    ...files,
+    config,
+    command: verify!.cmd,
+    timedOut: failed.timedOut,
+    output,
+  });
+  return { outcome: "failed", report, advice };
+}
+
+/** Stores what `submit -m` would commit. No ref names the commit, and the index stays as it is. */
+function commitAside(clone: Repository, warnings: string[]): { commit: Oid; tree: Oid } {
+  const { objects, gitDir } = clone;
+  const index = readIndex(join(gitDir, "index"), objects);
+  const base = expandTree(objects, headTree(clone), { known: index });
+  const head = clone.head().oid;
+  const author = `agentq <agentq@localhost> ${Math.floor(Date.now() / 1000)} +0000`;
+  return objects.batch(() => {
+    const changes = collectChanges(clone, openWorkingCopy(clone), {
+      index,
+      committed: base.leaves,
+      cautious: true,
+    });
+    warnings.push(...changes.warnings);
+    const tree = writeTree(objects, changes.entries, base).oid!;
+    const parents = head === null ? [] : [head];
+    const content = serializeCommit({
+      tree,
+      parents,
+      author,
+      committer: author,
+      message: "Set up agentq\n",
+    });
+    return { commit: objects.write("commit", content), tree };
+  });
+}
+
+function configIn({ objects }: Repository, tree: Oid): BranchConfig {
+  try {
+    return readBranchConfig(objects, tree);
+  } catch (error) {
+    if (!isAgentqError(error, "pins-invalid")) throw error;
+    throw new AgentqError("pins-invalid", configProblem(error), {
+      hint: `Correct ${CONFIG_FILE}, and run agentq init --try again.`,
+    });
+  }
+}
+
+function unqueuedTicket(candidate: Oid, ticket: number): TicketEntry {
+  const noCommand = { verify_cmd: null, verify_timeout: null, check: null, checkers: null };
+  return {
+    oid: NO_TIP,
+    parents: [],
+    seconds: Math.floor(Date.now() / 1000),
+    message: { kind: "ticket", ticket, candidate, submitter: "init", ...noCommand },
+  };
+}

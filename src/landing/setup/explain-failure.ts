@@ -1,0 +1,71 @@
+/** Suggests why the checks failed in `init --try`, from what differs between the clone and a clean checkout. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { type BranchConfig, CONFIG_FILE } from "../checks/branch-config.ts";
+import { pathMatcher } from "../checks/path-patterns.ts";
+import type { IsIgnored } from "../checks/ignored-paths.ts";
+import { missingPrograms } from "./programs.ts";
+
+export interface FailedTrial {
+  readonly config: BranchConfig;
+  readonly top: string;
+  readonly isIgnored: IsIgnored;
+  /** The files that `init` looks after. */
+  readonly written: readonly string[];
+  readonly command: string;
+  readonly timedOut: boolean;
+  /** What the command printed. */
+  readonly output: string;
+}
+
+/** How shells, env and make report a missing program. */
+const NOT_FOUND =
+  /([\w.+-]+): (?:command |inaccessible or )?not found$|^(?:make\S*|\S*env): ['‘]?([\w.+-]+)['’]?: No such file/gm;
+const MAX_NAMED = 5;
+
+/** Sentences that each name a cause and its remedy. The last one always applies. */
+export function explainFailure(trial: FailedTrial): string[] {
+  const { config, written, command, timedOut, output } = trial;
+  if (timedOut) {
+    return [
+      `The command did not end in time. If it watches files or waits for input, change it in ${CONFIG_FILE}. Otherwise raise its time limit there.`,
+    ];
+  }
+  const reported = [...output.matchAll(NOT_FOUND)].map(([, shell, other]) => shell ?? other!);
+  const programs = [...new Set([...reported, ...missingPrograms(config)])];
+  const words = new Set(output.match(/[\w.@/-]*\w/g));
+  const ignored = ignoredFiles(trial, [...words]);
+  const own = written.filter((path) => words.has(path) || words.has(`./${path}`));
+  const list = (names: string[]) => names.slice(0, MAX_NAMED).join(", ");
+  return [
+    programs.length > 0 &&
+    `Not installed: ${
+      list(programs)
+    }. Install that on every machine that submits, or with "setup" in ${CONFIG_FILE}.`,
+    ignored.length > 0 &&
+    `Your clone has ignored files that a clean checkout lacks. If the checks need them, make them in "setup", or add to ${CONFIG_FILE}: "localFiles": ${
+      JSON.stringify(ignored.slice(0, MAX_NAMED))
+    }`,
+    own.length > 0 &&
+    `The output names ${
+      list(own)
+    }, which init wrote. If the project's formatter objects, run it on these files.`,
+    command === config.setup?.run
+      ? `The install failed, so no check ran. Fix the error above, or correct "setup" in ${CONFIG_FILE}.`
+      : `If the command also fails in your clone, fix that or correct "verify" in ${CONFIG_FILE}. If it passes there, add the step that it relies on, such as a build.`,
+  ].filter((sentence) => sentence !== false);
+}
+
+/** The clone's ignored files that the output names, and its environment files, which programs read silently. */
+function ignoredFiles({ top, config, isIgnored }: FailedTrial, words: readonly string[]): string[] {
+  const isCache = pathMatcher(config.cache ?? ["node_modules"]);
+  // An absolute path leads into the checkout, so any of its ends may be a path of the project.
+  const ends = words.flatMap((word) => {
+    const parts = word.split("/").filter((part) => !/^\.{0,2}$/.test(part));
+    return parts.map((_, i) => parts.slice(i).join("/"));
+  });
+  return [...new Set([...ends, ".env", ".env.local", ".env.test"])].filter((path) =>
+    fs.existsSync(join(top, path)) && fs.statSync(join(top, path)).isFile() && isIgnored(path) &&
+    !isCache(path) && !config.localFiles?.includes(path)
+  );
+}

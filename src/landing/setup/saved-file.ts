@@ -1,0 +1,75 @@
+/** Writes the files of `init`, inside the work tree and in the encoding that they have. */
+import { Buffer } from "node:buffer";
+import fs from "node:fs";
+import { dirname, join, relative, sep } from "node:path";
+import { ioError, writingTo } from "../../platform/fs/durable.ts";
+import { decodeSavedText } from "../../platform/text.ts";
+import { CONFIG_FILE } from "../checks/branch-config.ts";
+import { withChecks } from "./fill-checks.ts";
+import type { InitialSettings } from "./initial-settings.ts";
+import { SECTION_MARKER } from "./instructions.ts";
+import type { InitDocument } from "./schemas.ts";
+import { readFile } from "./work-tree-project.ts";
+
+type Action = InitDocument["files"][number]["action"];
+
+/** Creates the file. One that exists only gets the section, if that is the content. @throws `io-error` */
+export function addToFile(top: string, path: string, content: string): Action {
+  const full = join(top, path);
+  try {
+    if (!isInside(top, full)) return "skipped";
+    if (fs.existsSync(full)) {
+      return content.startsWith(SECTION_MARKER) ? appendSection(full, content) : "kept";
+    }
+    fs.mkdirSync(dirname(full), { recursive: true });
+    fs.writeFileSync(full, content, { flag: "wx" });
+    return "created";
+  } catch (error) {
+    throw ioError("write", full, error);
+  }
+}
+
+export function fillChecks(top: string, settings: InitialSettings): Action {
+  const full = join(top, CONFIG_FILE);
+  const bytes = readFile(full);
+  const filled = bytes && withChecks(bytes, settings);
+  if (filled === null) return "kept";
+  writingTo(full, () => fs.writeFileSync(full, filled));
+  return "updated";
+}
+
+/** Appends in the file's own encoding and with its line endings. */
+function appendSection(path: string, section: string): Action {
+  const bytes = readFile(path);
+  if (bytes === null) return "skipped";
+  const old = decodeSavedText(bytes) ?? bytes.toString("latin1");
+  if (old.includes(SECTION_MARKER)) return "kept";
+  const separator = old === "" ? "" : old.endsWith("\n") ? "\n" : "\n\n";
+  const added = (separator + section).replaceAll("\n", old.includes("\r\n") ? "\r\n" : "\n");
+  fs.appendFileSync(path, encodeLike(bytes, added));
+  return "appended";
+}
+
+/** A committed symbolic link must not direct a write out of the work tree. */
+export function isInside(top: string, path: string): boolean {
+  if (!fs.lstatSync(path, { throwIfNoEntry: false })) return isInside(top, dirname(path));
+  if (!fs.existsSync(path)) return false;
+  const [first] = relative(fs.realpathSync(top), fs.realpathSync(path)).split(sep);
+  return first !== ".." && first !== ".git";
+}
+
+/** Encodes text as UTF-8 or UTF-16, whichever the file with these bytes uses. */
+function encodeLike(bytes: Buffer, text: string): Buffer {
+  const isLittle = bytes[0] === 0xff && bytes[1] === 0xfe || bytes[0] !== 0 && bytes[1] === 0;
+  const isBig = bytes[0] === 0xfe && bytes[1] === 0xff || bytes[0] === 0;
+  const encoded = Buffer.from(text, isLittle || isBig ? "utf16le" : "utf8");
+  return isBig ? encoded.swap16() : encoded;
+}
+
+/** A file's text, and how to save a new one with the same encoding and BOM. Null if that would alter other bytes. */
+export function savedText(bytes: Buffer): { text: string; encode(text: string): Buffer } | null {
+  const text = decodeSavedText(bytes);
+  if (typeof text !== "string") return null;
+  const mark = ["", "\ufeff"].find((mark) => encodeLike(bytes, mark + text).equals(bytes));
+  return mark === undefined ? null : { text, encode: (text) => encodeLike(bytes, mark + text) };
+}

@@ -1,0 +1,77 @@
+/** Brings an `agentq.json` up to this version. It edits the text in place, so comments and layout stay. */
+import { Buffer } from "node:buffer";
+import { applyEdits, type Edit, type Node, parseTree } from "jsonc-parser";
+import { CONFIG_FILE, parseBranchConfig } from "../../checks/branch-config.ts";
+import { requiresAtLeast } from "../../checks/requires.ts";
+import { initialSettings } from "../initial-settings.ts";
+
+export interface Upgraded {
+  readonly text: string;
+  /** What was left as the user has it. */
+  readonly notes: readonly string[];
+}
+
+/** These change the branch's history, or need checks that can run side by side. Only the user can add them. */
+const CHOICES = ["method", "parallel", "batch"];
+/** A file that requires 0.4 lacks one of these because its owner did not want it. */
+const WRITTEN_BY_0_4 = ["updateClone", "retries", "mergeByName", "stopTimeout", "secrets"];
+/** What `init` wrote from 0.2 to 0.4. If either differs, the user has tuned them. */
+const EARLIER_SIZES = { parallel: 4, batch: 8 };
+
+/** @throws `pins-invalid` if the file is not valid, before or afterwards */
+export function upgradeSettings(text: string): Upgraded {
+  const config = parseBranchConfig(Buffer.from(text));
+  if (requiresAtLeast(config, "0.5")) return { text, notes: [] };
+  const root = parseTree(text, [], { allowTrailingComma: true })!;
+  const own = new Map<string, Node>(
+    root.children!.map(({ children }) => [children![0]!.value, children![1]!]),
+  );
+  const hasEarlierSizes = Object.entries(EARLIER_SIZES).every(([key, value]) =>
+    own.get(key)?.value === value
+  );
+  const { verify: _, ...recommended } = initialSettings({ verify: [] }, null, false);
+  const edits: Edit[] = [];
+  const replace = ({ offset, length }: Node, value: unknown) =>
+    edits.push({ offset, length, content: oneLine(value) });
+  const added: string[] = [];
+  const omitted: string[] = [];
+  for (const [key, value] of Object.entries(recommended)) {
+    const node = own.get(key);
+    if (node === undefined) {
+      const isChoice = CHOICES.includes(key) ||
+        requiresAtLeast(config, "0.4") && WRITTEN_BY_0_4.includes(key);
+      (isChoice ? omitted : added).push(`"${key}": ${oneLine(value)}`);
+    } else if (key === "requires" || hasEarlierSizes && key in EARLIER_SIZES) replace(node, value);
+  }
+  if (!config.stopsOldLanders && own.has("verify")) {
+    // Landers before 0.3 ignore `requires`, but stop at a check that is an object.
+    const verify = own.get("verify")!;
+    for (const check of verify.children ?? [verify]) replace(check, { run: check.value });
+  }
+  if (added.length > 0) edits.push(insertion(text, root, added));
+  const upgraded = applyEdits(text, edits);
+  parseBranchConfig(Buffer.from(upgraded));
+  const note = `A new ${CONFIG_FILE} would also have ${
+    omitted.join(", ")
+  }. Add what you want of that.`;
+  return { text: upgraded, notes: omitted.length > 0 ? [note] : [] };
+}
+
+const oneLine = (value: unknown): string => JSON.stringify(value, null, 1).replace(/\n */g, " ");
+
+/** Properties go to the top, where they separate no comment from its setting. */
+function insertion(
+  text: string,
+  { offset, children = [] }: Node,
+  properties: readonly string[],
+): Edit {
+  const newline = text.includes("\r\n") ? "\r\n" : "\n";
+  const indent = /^[ \t]+(?=")/m.exec(text)?.[0] ?? "  ";
+  const [opening] = /^\{([ \t]*\/\/.*)?/.exec(text.slice(offset))!;
+  const lines = properties.map((property) => newline + indent + property).join(",");
+  return {
+    offset: offset + opening.length,
+    length: 0,
+    content: lines + (children.length > 0 ? "," : newline),
+  };
+}

@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { join } from "node:path";
+import { initDocument } from "../../../src/landing/setup/schemas.ts";
+import { git, tempDir, write } from "../../helpers/git.ts";
+import { run, runJson } from "../harness/agent.ts";
+import { scenario } from "../harness/scenario.ts";
+import { addSettings, C_PROJECT, served } from "./project.ts";
+
+const trial = async (agent, code) =>
+  initDocument.parse(await runJson(agent, ["init", "--try"], code)).trial;
+
+scenario(
+  "init leads through --try to the first landing, and the trial changes nothing",
+  async () => {
+    const { agent, origin } = await served(C_PROJECT);
+    assert.match((await run(agent, ["init"])).stdout, /test the checks: agentq init --try\n/);
+    const state = () => [
+      git(agent.dir, "status", "-s", "--ignored"),
+      git(agent.dir, "show-ref"),
+      git(origin.dir, "show-ref"),
+    ];
+    const before = state();
+    const { status, stdout } = await run(agent, ["init", "--try"]);
+    assert.deepEqual([status, stdout], [
+      0,
+      `Required check: make test
+The checks pass in a clean checkout.
+If the files are not on the branch yet, land them: agentq submit -m "Set up agentq"
+`,
+    ]);
+    assert.deepEqual(state(), before);
+    await runJson(agent, ["submit", "-m", "Set up agentq"]);
+    assert.equal((await trial(agent, 0)).outcome, "passed");
+  },
+);
+
+scenario("it works in a shallow clone, and in the call that creates the origin", async () => {
+  const { agent, newAgent } = await served(C_PROJECT);
+  assert.equal((await trial(newAgent("--depth", "1"), 0)).outcome, "passed");
+  git(agent.dir, "remote", "remove", "origin");
+  const { hook, trial: tried } = await runJson(agent, ["init", "--try", "--hook"]);
+  assert.deepEqual([hook.action, tried.outcome], ["created", "passed"]);
+});
+
+scenario("it names the cause of a failure", async () => {
+  const { agent } = await served({ Makefile: "a:\n\tnotool x\n" });
+  assert.equal((await trial(agent, 3)).outcome, "unchecked");
+  for (
+    const [check, setup, cause] of [
+      [{ run: "make a", paths: ["/elsewhere"] }, undefined, /^Not installed: notool\./],
+      [{ run: "sleep 60", timeout: 0.1 }, undefined, /^The command did not end/],
+      [{ run: "echo '[warn] AGENTS.md'; false" }, undefined, /^The output names AGENTS.md,/],
+      [{ run: "false" }, undefined, /^If the command also fails in your clone/],
+      [{ run: "true" }, { run: "false" }, /^The install failed/],
+      [{ run: "true" }, { run: "nopm install" }, /^Not installed: nopm\./],
+    ]
+  ) {
+    addSettings(agent, { verify: [check], setup });
+    assert.match((await trial(agent, 1)).advice[0], cause);
+  }
+  const { checks } = await runJson(agent, ["doctor", "--read-only"]);
+  assert.equal(
+    checks.find(({ name }) => name === "programs").message,
+    "agentq.json runs nopm, which is not installed here",
+  );
+  write(agent.dir, "agentq.json", "{");
+  assert.equal((await runJson(agent, ["init", "--try"], 2)).error.code, "pins-invalid");
+});
+
+scenario(
+  "checks get the ignored files that localFiles names, and their secrets stay hidden",
+  async () => {
+    const Makefile =
+      "include .env\ntest:\n\t@echo using $(API_TOKEN) && cc -o app main.c && ./app\n";
+    const { agent, newAgent } = await served({
+      ...C_PROJECT,
+      Makefile,
+      ".worktreeinclude": ".env\n",
+    });
+    write(agent.dir, ".env", "API_TOKEN=q7Zr41madeUp\n");
+    assert.match(
+      (await runJson(agent, ["init"])).warnings.join(),
+      /\.worktreeinclude.*"localFiles"/,
+    );
+    const [advice] = (await trial(agent, 1)).advice;
+    addSettings(agent, JSON.parse(`{${/"localFiles".*/.exec(advice)}}`));
+    const { report } = await runJson(agent, ["submit", "-m", "Set up agentq"]);
+    assert.match(report, /^using (?!q7Zr)/m);
+    assert.deepEqual(
+      fs.readdirSync(agent.state, { recursive: true }).filter((path) => path.endsWith("/.env")),
+      [],
+    );
+
+    const worktree = { ...agent, dir: join(tempDir(), "task") };
+    git(agent.dir, "worktree", "add", "-q", worktree.dir);
+    write(worktree.dir, "main.c", "int main(void) { return 1; }\n");
+    assert.match(
+      (await runJson(worktree, ["submit", "-m", "Break it"], 1)).report,
+      /^using (?!q7Zr)/m,
+    );
+    assert.match((await trial(newAgent(), 1)).report, /checks run without \.env/);
+  },
+);
