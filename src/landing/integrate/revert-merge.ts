@@ -11,7 +11,8 @@ import type { MergeOptions } from "../../merge/types.ts";
 
 const DRIVER = "agentq-revert";
 const MAX_TEXT_BYTES = 64 * 2 ** 20;
-const REVERT_LINE = /^Revert ticket \d+, which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/m;
+const REVERT_LINE =
+  /^Revert (?:ticket \d+|commit [0-9a-f]{12}), which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/m;
 
 /** No clone has the revert checked out, so its conflicts cannot be resolved in place. */
 export const REVERT_ADVICE =

@@ -12,7 +12,7 @@ import type { Context } from "../../call/context.ts";
 import { guardRequest } from "../../submission/admit/guard.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { commandFor } from "../../call/commands.ts";
-import { movedToTip } from "../../submission/prepare/revert-commit.ts";
+import { movedToTip, nameOf, type Reverted } from "../../submission/prepare/revert-commit.ts";
 import { configOfBranch } from "./checks.ts";
 
 /** The host, if the branch takes only approved pull requests. Where that cannot be read, the lander will find out. */
@@ -33,7 +33,7 @@ export async function hostThatNeedsApproval(
 }
 
 export interface Proposal {
-  readonly ticket: number;
+  readonly ticket: Reverted["ticket"];
   /** What `revert` would queue on another branch. */
   readonly request: SubmitRequest;
   /** The commit that restores agentq.json, if that must land first. */
@@ -67,7 +67,7 @@ export async function proposeRevert(
     settings !== null &&
     `and then ${commandFor(context, queue, `revert ${ticket}`)}, which reverts the rest.`,
   ].filter(Boolean).join(" ");
-  const what = settings ? `the checks that ticket ${ticket} added` : `ticket ${ticket}`;
+  const what = settings ? `the checks that ${nameOf(ticket)} added` : nameOf(ticket);
   const url = oneLine(pull.url);
   return new AgentqError(
     "approval-needed",

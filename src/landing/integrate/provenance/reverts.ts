@@ -6,7 +6,8 @@ import { overlay } from "../../../merge/overlay.ts";
 import { forRevert } from "../revert-merge.ts";
 import { fingerprint, mergeOptionsAt, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 
-const BY_AGENTQ = /^Revert ticket \d+, which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/gm;
+const BY_AGENTQ =
+  /^Revert (?:ticket \d+|commit [0-9a-f]{12}), which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/gm;
 const BY_GIT = /^This reverts commit ([0-9a-f]{40})\b/gm;
 
 export interface Revert {

@@ -29,8 +29,12 @@ import type { Context } from "../../call/context.ts";
 import { earlierResult } from "../conclude/results.ts";
 import { type LandingSession, reaches } from "../../call/session.ts";
 
+export const nameOf = (ticket: Reverted["ticket"]): string =>
+  `${typeof ticket === "number" ? "ticket" : "commit"} ${ticket}`;
+
 export interface Reverted {
-  readonly ticket: number;
+  /** The ticket's number, or the first 12 digits of a commit that is not a whole ticket. */
+  readonly ticket: number | string;
   /** The branch's tip before and after the ticket landed. */
   readonly before: Oid;
   readonly landed: Oid;
@@ -59,9 +63,10 @@ export async function revertCommit(
   const { origin, snapshot: { tip } } = session;
   const repository = context.repository();
   const { objects, refs, config } = repository;
+  const what = nameOf(ticket);
   // After a rewind, a child of the landed commit would bring the removed history back.
   if (tip === null || !await reaches(context, origin, tip, landed)) {
-    throw new AgentqError("nothing-to-revert", `ticket ${ticket} is no longer on the branch`);
+    throw new AgentqError("nothing-to-revert", `${what} is no longer on the branch`);
   }
   const fetch = (oids: readonly Oid[]) => origin.fetch(oids, objects, { signal });
   const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
@@ -84,10 +89,10 @@ export async function revertCommit(
   if (isUndone) {
     throw new AgentqError(
       "nothing-to-revert",
-      `the changes of ticket ${ticket} are already undone`,
+      `the changes of ${what} are already undone`,
     );
   }
-  const name = subject ? `"${subject.replace(/[\0\s]+/g, " ")}"` : `ticket ${ticket}`;
+  const name = subject ? `"${subject.replace(/[\0\s]+/g, " ")}"` : what;
 
   async function write(ref: string, tree: Oid, message: string): Promise<Oid> {
     const content = serializeCommit({
@@ -98,7 +103,7 @@ export async function revertCommit(
       message,
     });
     const commit = await signIfConfigured(repository, objects.write("commit", content), signal);
-    const reason = `revert: ticket ${ticket}`;
+    const reason = `revert: ${what}`;
     updateRef(repository, { ref, old: refs.get(ref), new: commit, message: reason });
     return commit;
   }
@@ -113,7 +118,7 @@ export async function revertCommit(
     return await write(
       ref,
       objects.write("tree", withSettingsOf(objects, read(landed).tree, read(before).tree)),
-      `Revert the settings of ${name}\n\nThe rest of ticket ${ticket} is reverted next.\n` +
+      `Revert the settings of ${name}\n\nThe rest of ${what} is reverted next.\n` +
         cameBack(earlier),
     );
   }
@@ -125,7 +130,7 @@ export async function revertCommit(
     return { commit: old, isRepeat: true, settings };
   }
   const range = `${before.slice(0, 12)}..${landed.slice(0, 12)}`;
-  const body = `Revert ticket ${ticket}, which landed as ${range}.\n${cameBack(earlier)}`;
+  const body = `Revert ${what}, which landed as ${range}.\n${cameBack(earlier)}`;
   const commit = await write(ref, read(before).tree, `${title}\n\n${body}`);
   return { commit, isRepeat: false, settings };
 }
