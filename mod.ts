@@ -32,6 +32,7 @@ export type {
   FlushDocument,
   ReportDocument,
   ResultDocument,
+  ShowCommitDocument,
   ShowDocument,
   StatsDocument,
   StatusDocument,

@@ -24,7 +24,7 @@ function printCommits(commits: NonNullable<DiffDocument["commits"]>): void {
 }
 
 /** A pipe or a file gets the exact bytes, so that the patch can be applied. */
-function printPatch(patch: Uint8Array): void {
+export function printPatch(patch: Uint8Array): void {
   writeOut(process.stdout.isTTY ? escapeTerminal(new TextDecoder().decode(patch)) : patch);
 }
 

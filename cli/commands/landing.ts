@@ -4,7 +4,7 @@ import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
-import { command, ticketNumber } from "../client-command.ts";
+import { command, ticketNumber, ticketOrCommit } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
 
@@ -35,7 +35,7 @@ export const wait: CommandModule = waiting((client, options, ticket) =>
 );
 
 export const revert: CommandModule = waiting((client, options, ticket) =>
-  client.revert(ticketNumber(ticket), options)
+  client.revert(ticketOrCommit(ticket), options)
 );
 
 export const land: CommandModule = command(async ({ client, options, print, describe }) => {

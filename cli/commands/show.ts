@@ -1,13 +1,27 @@
-/** `agentq show TICKET` */
+/** `agentq show TICKET`, `agentq show COMMIT` */
 import type { CommandModule } from "../args/spec.ts";
-import { command, ticketNumber } from "../client-command.ts";
-import { describeLog, describeTicket } from "../output/log.ts";
+import { command, ticketOrCommit } from "../client-command.ts";
+import { describeCommit, describeLog, describeTicket } from "../output/log.ts";
+import { printPatch } from "./diff.ts";
 
-export const { run }: CommandModule = command(async ({ client, args, flags, options, print }) => {
-  await client.show(ticketNumber(args[0]), {
-    ...options,
-    onResult: (document, { queueFlags }) =>
-      print(document, () => (flags.log ? describeLog : describeTicket)(document, queueFlags)),
-  });
-  return 0;
-});
+export const { run }: CommandModule = command(
+  async ({ context, client, args, flags, options, print }) => {
+    let patch: Uint8Array | undefined;
+    await client.show(ticketOrCommit(args[0]), {
+      ...options,
+      onPatch: (bytes) => patch = bytes,
+      onResult: (document, { queueFlags }) =>
+        print(
+          document,
+          () =>
+            document.schema === "agentq.show-commit/1"
+              ? describeCommit(document)
+              : (flags.log ? describeLog : describeTicket)(document, queueFlags),
+        ),
+    });
+    if (patch && !context.json) {
+      printPatch(patch);
+    }
+    return 0;
+  },
+);

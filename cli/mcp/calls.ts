@@ -43,7 +43,7 @@ export function createCaller(limit: number, chooseWorktree: WorktreeChooser): Ca
     const remarks: Remarks = { repo: worktree.path, warnings: [...worktree.warnings], notices: [] };
     const offset = Number(input.offset ?? 0);
     const bound: typeof fit = (document) =>
-      tool.paged ? fitPage(document, tool.paged, offset) : fit(document);
+      tool.paged ? fitPage(document, input.patch ? "patch" : tool.paged, offset) : fit(document);
     const result = tool.run(own, limit * WAIT_SHARE, {
       repo: repo === undefined ? undefined : worktree.path!,
       branch: branch as string | undefined,

@@ -1,6 +1,10 @@
 /** The text output of `log` and `show`. */
 import { shownPath } from "../../src/git/paths/path-quote.ts";
-import type { ResultDocument, ShowDocument } from "../../src/landing/client/schemas.ts";
+import type {
+  ResultDocument,
+  ShowCommitDocument,
+  ShowDocument,
+} from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { HOST } from "../../src/landing/train/facts.ts";
 import { escapeLine } from "./escape.ts";
@@ -73,6 +77,18 @@ export function describeTicket(shown: ShowDocument, queueFlags = ""): string {
   );
   return head.join("\n") +
     (shown.result ? `\n${describeResult(shown.result, { queueFlags })}` : "");
+}
+
+export function describeCommit(
+  { commit, parents, author, ticket, message }: ShowCommitDocument,
+): string {
+  return [
+    `commit: ${commit}`,
+    ...parents.map((parent) => `parent: ${parent}`),
+    `author: ${escapeLine(author)}`,
+    ...ticket === null ? [] : [`ticket: ${ticket}`],
+    `message: ${message.trimEnd().replace(/\r?\n/g, "\n  ")}`,
+  ].join("\n");
 }
 
 /** The output of `show --log`. */

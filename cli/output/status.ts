@@ -67,6 +67,9 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
     add(
       `the branch fails its own checks${command === null ? "" : `: ${command.slice(0, 200)}`}`,
       `Submit a commit that repairs it, with a message that starts with "Revert" if it undoes another. ` +
+        (status.bypassed
+          ? `Read a commit below with agentq show COMMIT --patch${at}, and undo it with agentq revert COMMIT${at}. `
+          : "") +
         `To see the failure, run agentq show ${ticket}${at}`,
     );
   }
@@ -141,7 +144,24 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
     const ago = formatDuration(now - endedAt);
     lines.push(`finished: ${subject} ${passed ? "passed" : "failed"} on ${machine} ${ago} ago`);
   }
-  return [...lines, ...(status.hosted ?? []).flatMap(describeJobs)].map(escapeLine);
+  return [...lines, ...(status.hosted ?? []).flatMap(describeJobs), ...describeBypassed(status)]
+    .map(escapeLine);
+}
+
+const MAX_BYPASSED = 5;
+
+function describeBypassed({ bypassed }: StatusDocument): string[] {
+  if (bypassed === undefined) return [];
+  const { count, commits } = bypassed;
+  return [
+    `${
+      count === 1 ? "1 commit has" : `${count} commits have`
+    } bypassed the queue since the last landing:`,
+    ...commits.slice(0, MAX_BYPASSED).map(({ commit, author, subject }) =>
+      `  ${short(commit)} ${subject} (${author})`
+    ),
+    ...count > MAX_BYPASSED ? [`  and ${count - MAX_BYPASSED} more; --json lists up to 100`] : [],
+  ];
 }
 
 const MAX_JOBS = 20;

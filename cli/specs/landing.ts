@@ -43,11 +43,14 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["revert"],
-    summary: "Queue a commit that undoes a landed ticket, and wait for its result",
+    summary: "Undo a landed ticket or a commit through the queue, and wait for the result",
     details:
       "The commit undoes exactly what the ticket changed on the branch, and passes the usual checks. Your\n" +
       "working copy is left alone. If you repeat the command, it finds the same ticket. Exit codes are as for submit.",
-    arguments: [TICKET],
+    arguments: [{
+      ...TICKET,
+      description: "the ticket's number, or the id of a commit on the branch",
+    }],
     flags: [
       {
         name: "message",
@@ -73,7 +76,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
     ],
     flagGroups: SUBMIT_FLAG_GROUPS,
     everydayFlags: ["message", "wait-timeout", "urgent", "json"],
-    examples: ["agentq revert 7", "agentq revert 7 --urgent"],
+    examples: ["agentq revert 7", "agentq revert 1f3c9a7be042 --urgent"],
     load: load("revert"),
   },
   {

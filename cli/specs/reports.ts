@@ -92,14 +92,22 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["show"],
     brief: true,
-    summary: "Show one ticket and its result",
-    arguments: [{ name: "ticket", description: "the ticket's number", required: true }],
+    summary: "Show one ticket and its result, or one commit",
+    arguments: [{
+      name: "ticket",
+      description: "the ticket's number, or a commit id",
+      required: true,
+    }],
     flags: [{
       name: "log",
       kind: "boolean",
       description: "print the whole output of its checks, on the machine that ran them",
+    }, {
+      name: "patch",
+      kind: "boolean",
+      description: "also print the change as a unified diff",
     }],
-    examples: ["agentq show 7 --json", "agentq show 7 --log"],
+    examples: ["agentq show 7 --json", "agentq show 7 --log", "agentq show 1f3c9a7be042 --patch"],
     load: () => import("../commands/show.ts"),
   },
   {

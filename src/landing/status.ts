@@ -18,7 +18,8 @@ import {
   runsInProgress,
   typicalDuration,
 } from "./reports/activity.ts";
-import type { StatusDocument } from "./schemas.ts";
+import { type Gap, gapAtTip } from "./reports/gaps.ts";
+import type { Bypassed, StatusDocument } from "./schemas.ts";
 import { ticketOf } from "./submit/resume.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./chain/snapshot.ts";
 import { isBeingSent, isDue, type SubmissionRecord } from "./outbox/submissions.ts";
@@ -35,6 +36,8 @@ export interface StatusOptions {
   readonly submissions: readonly SubmissionRecord[];
   /** Tests whether `commit` contains `ancestor`. Called only if the branch is not at the last landed commit. */
   readonly contains: (commit: Oid, ancestor: Oid) => Promise<boolean>;
+  /** Reads the commits that have reached the branch since the last landing. */
+  readonly bypassed?: ((gap: Gap) => Promise<Bypassed | undefined>) | undefined;
   /** The runs in progress in this state directory. */
   readonly localRuns?: readonly RunInProgress[];
   /** The runs in this state directory that are in progress or have a verdict. */
@@ -158,6 +161,12 @@ export async function statusOf(
       runs.length === 0 && train.facts.length === 0;
     return isUnlisted ? { stage: "running" as const, waitsFor: holder } : { stage, waitsFor };
   };
+  const gap = gapAtTip(
+    snapshot,
+    control,
+    await lastLanded(queue.chains, newestResult(snapshot), signal),
+  );
+  const bypassed = gap && !rewound && await options.bypassed?.(gap);
   return {
     schema: "agentq.status/1",
     remote: options.remote,
@@ -186,6 +195,7 @@ export async function statusOf(
     rewound,
     ...(unfinishedPublication(snapshot, control) !== null &&
       { unpublished: numberOf(newestResult(snapshot)) }),
+    ...(bypassed && { bypassed }),
     branchFailure: branchFailure(recent, snapshot),
     configError: config?.error ?? null,
     weaveWarning: await weaveWarning(queue, snapshot, signal),

@@ -25,13 +25,18 @@ import {
   type OnResult,
   validate,
 } from "../call/options.ts";
+import type { ResultDocument, ShowCommitDocument, ShowDocument } from "../schemas.ts";
 
 export type { CallOptions, ClientOptions, ProgressEvent, ResultDetails } from "../call/options.ts";
 
 interface Method<Schema extends z.ZodMiniObject, Document, Result> {
   readonly OPTIONS: Schema;
   run(call: Call<Document>, options: z.output<Schema>, ticket: number): Promise<Result>;
+  /** Takes the place of `run` if the caller names a commit. */
+  runOnCommit?(call: Call<unknown>, options: z.output<Schema>, id: string): Promise<unknown>;
 }
+
+const commitId = z.string().check(z.regex(/^[0-9a-f]{7,40}$/i));
 
 type Options<M> = M extends Method<infer Schema, infer Document, unknown> ?
     & ([keyof Schema["shape"]] extends [never] ? unknown
@@ -41,6 +46,10 @@ type Options<M> = M extends Method<infer Schema, infer Document, unknown> ?
 type Result<M> = M extends { run(...args: never[]): infer R } ? R : never;
 type QueueMethod<M> = (options?: Options<M>) => Result<M>;
 type TicketMethod<M> = (ticket: number, options?: Options<M>) => Result<M>;
+type CommitMethod<M, Document> = (
+  ticketOrCommit: number | string,
+  options?: Omit<Options<M>, "onResult"> & CallOptions<Document>,
+) => Promise<Document>;
 type WorkingCopy = typeof import("./working-copy.ts");
 
 /** Methods reject with an {@link AgentqError}. A refused ticket is a result, not an error. */
@@ -66,8 +75,8 @@ export interface Client {
   readonly init: QueueMethod<typeof import("./init.ts")>;
   /** Waits for a ticket's result, landing tickets meanwhile. */
   readonly wait: TicketMethod<typeof import("./wait.ts")>;
-  /** Queues a commit that undoes a landed ticket, and returns the new ticket's result. */
-  readonly revert: TicketMethod<typeof import("./revert.ts")>;
+  /** Queues a commit that undoes a landed ticket or the commit with this id, and returns the new ticket's result. */
+  readonly revert: CommitMethod<typeof import("./revert.ts"), ResultDocument>;
   /** Lands the queued tickets and returns their results, oldest first. */
   readonly land: QueueMethod<typeof import("./land.ts")>;
   /** Delivers the submissions in the outbox, or drops one. */
@@ -76,8 +85,10 @@ export interface Client {
   readonly status: QueueMethod<typeof import("./status.ts")>;
   /** Returns results, newest first. With `follow`, passes each new one to `onResult` until `signal` aborts. */
   readonly log: QueueMethod<typeof import("./log.ts")>;
-  /** Returns a ticket and its result. */
-  readonly show: TicketMethod<typeof import("./show.ts")>;
+  /** Returns a ticket and its result, or the commit with this id. */
+  readonly show:
+    & TicketMethod<typeof import("./show.ts")>
+    & CommitMethod<typeof import("./show.ts"), ShowDocument | ShowCommitDocument>;
   /** Returns throughput, waits, refusal reasons and flaky checks of the newest tickets. */
   readonly stats: QueueMethod<typeof import("./stats.ts")>;
   /** Writes an HTML page with those figures and a timeline to the file `out`. */
@@ -144,7 +155,8 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
       onResult: callback(),
     });
     const options = validate(schema, given, "options") as z.output<S> & CallOptions<D>;
-    const number = validate(integer(0), ticket, "ticket");
+    const target = (method.runOnCommit && commitId.safeParse(ticket).data) ??
+      validate(integer(0), ticket, "ticket");
     const own = Object.entries(options).filter(([, value]) => value !== undefined);
     const settings: ClientOptions = { ...defaults, ...Object.fromEntries(own) };
     const signals = [defaults.signal, options.signal].filter((signal) => signal !== undefined);
@@ -161,11 +173,9 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
         signal.addEventListener("abort", stop);
       }
       abort.signal.throwIfAborted();
-      return await method.run(
-        Object.assign(context, { given: options, report, aside }),
-        options,
-        number,
-      );
+      const call = Object.assign(context, { given: options, report, aside });
+      if (typeof target === "number") return await method.run(call, options, target);
+      return await method.runOnCommit!(call, options, target) as R;
     } catch (error) {
       throw toAgentqError(error);
     } finally {
@@ -206,7 +216,8 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
     flush: (options) => call(() => import("./flush.ts"), 0, options),
     status: (options) => call(() => import("./status.ts"), 0, options),
     log: (options) => call(() => import("./log.ts"), 0, options),
-    show: (ticket, options) => call(() => import("./show.ts"), ticket, options),
+    show: (ticket: number | string, options?: object) =>
+      call(() => import("./show.ts"), ticket, options),
     stats: (options) => call(() => import("./stats.ts"), 0, options),
     report: (options) => call(() => import("./report.ts"), 0, options),
     cancel: (ticket, options) => call(() => import("./cancel.ts"), ticket, options),

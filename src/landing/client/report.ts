@@ -4,9 +4,12 @@ import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
-import { hasResult } from "../chain/early.ts";
+import { hasResult, newestResult } from "../chain/early.ts";
+import type { Result } from "../chain/messages.ts";
+import { lastLanded } from "../lease/branch-state.ts";
 import { readControl } from "../lease/control.ts";
 import { runsInProgress } from "../reports/activity.ts";
+import { gapAtTip, gapsBetween } from "../reports/gaps.ts";
 import { finishedTickets } from "../reports/history.ts";
 import { renderPage } from "../reports/page.ts";
 import { createTally } from "../reports/stats.ts";
@@ -15,6 +18,7 @@ import type { ReportDocument } from "../schemas.ts";
 import { oldestTickets } from "../status.ts";
 import { type Call, integer, text } from "../call/options.ts";
 import { openSession } from "../call/session.ts";
+import { bypassedIn } from "./commits/bypassed.ts";
 
 /** The page takes about 1 KB for a ticket. */
 const MAX_TICKETS = 20_000;
@@ -41,7 +45,8 @@ export async function run(
   }
   const path = absolutePath(out);
   const { signal } = context;
-  const { queue, snapshot } = await openSession(context, { cached: true });
+  const session = await openSession(context, { cached: true });
+  const { queue, snapshot } = session;
   const now = Date.now();
   const waiting = (await oldestTickets(queue, snapshot, MAX_WAITING, signal))
     .filter(({ message }) => !hasResult(snapshot, message.ticket));
@@ -52,14 +57,28 @@ export async function run(
   });
   const rows: Row[] = waiting.reverse().map((ticket) => rowOfWaiting(ticket, runs, now));
   const tally = createTally();
+  const results: Result[] = [];
   for await (const ticket of finishedTickets(queue.chains, snapshot, last, signal)) {
     tally.add(ticket);
+    results.push({ ...ticket.result.message, report: "" });
     rows.push(rowOfFinished(ticket));
   }
   const stats = tally.document(queue, snapshot);
-  const page = renderPage(stats, rows, now);
+  const newest = gapAtTip(
+    snapshot,
+    control,
+    await lastLanded(queue.chains, newestResult(snapshot), signal),
+  );
+  const gaps = [newest ?? [], gapsBetween(results)].flat();
+  const bypassed = await bypassedIn(context, session, gaps, context.progress.warn);
+  const page = renderPage(stats, rows, now, bypassed);
   writingTo(path, () => writeFileSync(path, page));
-  const document: ReportDocument = { schema: "agentq.report/1", path, stats };
+  const document: ReportDocument = {
+    schema: "agentq.report/1",
+    path,
+    stats,
+    ...(bypassed && { bypassed }),
+  };
   await context.report(document);
   return document;
 }

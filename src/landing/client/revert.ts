@@ -1,4 +1,4 @@
-/** `revert`: queues a commit that undoes a landed ticket, then goes on like `submit`. Where approvals are required, it opens a pull request. */
+/** `revert`: queues a commit that undoes a landed ticket or one commit, then goes on like `submit`. Where approvals are required, it opens a pull request. */
 import * as z from "zod/mini";
 import { REVERT_ADVICE } from "../integrate/revert-merge.ts";
 import { AgentqError } from "../../errors.ts";
@@ -10,11 +10,13 @@ import { unknownTicket } from "../chain/snapshot.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { prepareRequest } from "../submission/prepare/candidate.ts";
 import type { Call } from "../call/options.ts";
-import { type LandingSession, openSession, warnInto } from "../call/session.ts";
+import { type LandingSession, openSession, reaches, warnInto } from "../call/session.ts";
 import { OPTIONS as SUBMIT_OPTIONS } from "./submit.ts";
 import { assertBranchIsClear, ownBranches, whichBranch } from "../call/branch.ts";
-import { revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
+import { nameOf, revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
+import { commandFor } from "../call/commands.ts";
+import { findCommit, ticketOrCommit } from "./commits/find.ts";
 
 export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
   candidate: true,
@@ -28,24 +30,19 @@ export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
 export async function run(
   context: Call<ResultDocument>,
   { message, ...given }: z.output<typeof OPTIONS>,
-  ticket: number,
+  target: number | string,
 ): Promise<ResultDocument> {
   context.repository();
   context.rateLimitWaitMs = given.noWait ? 0 : given.waitTimeout * 1000;
   let session = await openSession(context);
   const { queue } = session;
-  const { branchName } = queue.names;
   await assertBranchIsClear(context, queue);
-  // People also revert the tickets of others, so this clone's own ticket does not settle which one is meant.
-  const other = (await ownBranches(context, ticket)).find((one) => one && one !== branchName);
-  if (other) {
-    throw whichBranch(`this clone's ticket ${ticket} is for the branch ${other}`, [
-      other,
-      branchName,
-    ]);
-  }
-
-  const reverted = await landingOf(session, ticket, context.signal);
+  const meant = ticketOrCommit(session, target);
+  if (typeof meant === "number") await assertTicketIsClear(context, queue.names.branchName, meant);
+  const reverted = typeof meant === "number"
+    ? await landingOf(session, meant, context.signal)
+    : await changeOf(context, session, meant);
+  const { ticket } = reverted;
   const { commit, isRepeat, settings } = await revertCommit(context, session, reverted, message);
   const options = SUBMIT_OPTIONS.parse({ ...given, candidate: commit });
   const warnings: string[] = [];
@@ -56,12 +53,14 @@ export async function run(
     if (host) throw await proposeRevert(context, session, host, { ticket, request, settings });
   }
   const conflictAdvice =
-    `later changes conflict with the revert of ticket ${ticket}, and no merge was started here. ` +
+    `later changes conflict with the revert of ${nameOf(ticket)}, and no merge was started here. ` +
     REVERT_ADVICE;
   if (settings !== null) {
     const first = await queueSettings(context, options, session, settings, conflictAdvice);
     warnInto(context, warnings)(
-      `ticket ${ticket} added a check, so it is reverted in two steps. Ticket ${first} restores agentq.json first. ` +
+      `${
+        nameOf(ticket)
+      } added a check, so it is reverted in two steps. Ticket ${first} restores agentq.json first. ` +
         `If only that step lands, agentq revert ${first}${
           queue.options ?? ""
         } brings the check back.`,
@@ -70,6 +69,62 @@ export async function run(
   }
   const prepared = { request, isRepeat, session, conflictAdvice };
   return await runSubmit(createPipeline(context, options, warnings), prepared);
+}
+
+export { run as runOnCommit };
+
+async function assertTicketIsClear(
+  context: Call<ResultDocument>,
+  branchName: string,
+  ticket: number,
+): Promise<void> {
+  // People also revert the tickets of others, so this clone's own ticket does not settle which one is meant.
+  const other = (await ownBranches(context, ticket)).find((one) => one && one !== branchName);
+  if (other) {
+    throw whichBranch(`this clone's ticket ${ticket} is for the branch ${other}`, [
+      other,
+      branchName,
+    ]);
+  }
+}
+
+/** @throws `nothing-to-revert`, `usage`, and as `findCommit` */
+async function changeOf(
+  context: Call<ResultDocument>,
+  session: LandingSession,
+  id: string,
+): Promise<Reverted> {
+  const { origin, queue, snapshot: { tip } } = session;
+  const { commit, parents, message, result } = await findCommit(context, session, id);
+  const short = commit.slice(0, 12);
+  if (result?.landed === commit && parents.includes(result.tip)) {
+    return await landingOf(session, result.ticket, context.signal);
+  }
+  if (tip === null || !await reaches(context, origin, tip, commit)) {
+    throw new AgentqError("nothing-to-revert", `commit ${short} is not on the branch`, {
+      hint: result?.landed
+        ? `It was submitted as ticket ${result.ticket}. To undo that, run ${
+          commandFor(context, queue, `revert ${result.ticket}`)
+        }`
+        : undefined,
+    });
+  }
+  if (parents.length === 0) {
+    throw new AgentqError("nothing-to-revert", `commit ${short} is the first of its history`);
+  }
+  // After `git pull`, the branch is the second parent. Going back to the first would undo everybody else's work.
+  if (parents.length > 1) {
+    throw new AgentqError(
+      "usage",
+      `commit ${short} is a merge, and nothing records which side was the branch`,
+      {
+        hint: `Revert the commits that it brought, newest first. To list the recent ones, run ${
+          commandFor(context, queue, "status")
+        }`,
+      },
+    );
+  }
+  return { ticket: short, before: parents[0]!, landed: commit, subject: message.split("\n")[0] };
 }
 
 /** Queues the commit that restores agentq.json, and returns its ticket. The caller is not told its result. */

@@ -1,23 +1,85 @@
-/** `show`: one ticket, its result and, on request, the log of its checks. */
+/** `show`: one ticket with its result, or one commit. On request, also the change and the log of the checks. */
 import * as z from "zod/mini";
+import { AgentqError } from "../../errors.ts";
+import type { Oid } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
 import { findResult } from "../chain/early.ts";
+import { NO_TIP } from "../chain/messages.ts";
 import { unknownTicket } from "../chain/snapshot.ts";
 import { documentOfTicket } from "../documents.ts";
 import { readControl } from "../lease/control.ts";
-import type { ShowDocument } from "../schemas.ts";
-import { type Call, flag } from "../call/options.ts";
-import { stateOrNull } from "../call/session.ts";
+import type { ShowCommitDocument, ShowDocument } from "../schemas.ts";
+import type { Context } from "../call/context.ts";
+import { type Call, callback, flag } from "../call/options.ts";
+import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
 import { openSessionOfTicket } from "../call/branch.ts";
 
-export const OPTIONS = z.object({ log: flag });
+export const OPTIONS = z.object({
+  log: flag,
+  patch: z.optional(z.boolean()),
+  /** With `patch`, receives its exact bytes, because files need not be UTF-8. */
+  onPatch: callback<(patch: Uint8Array) => void>(),
+});
+type Options = z.output<typeof OPTIONS>;
 
 export async function run(
   context: Call<ShowDocument>,
-  options: z.output<typeof OPTIONS>,
+  options: Options,
   number: number,
 ): Promise<ShowDocument> {
   const session = await openSessionOfTicket(context, number, { cached: true });
+  return await showTicket(context, session, options, number);
+}
+
+/** @throws `usage`, and as `findCommit` */
+export async function runOnCommit(
+  context: Call<ShowDocument | ShowCommitDocument>,
+  options: Options,
+  id: string,
+): Promise<ShowDocument | ShowCommitDocument> {
+  const { findCommit, ticketOrCommit } = await import("./commits/find.ts");
+  const session = await openSession(context, { cached: true });
+  const meant = ticketOrCommit(session, id);
+  if (typeof meant === "number") return await run(context, options, meant);
+  const { result, parents, ...found } = await findCommit(context, session, id);
+  if (options.log) {
+    if (result) return await showTicket(context, session, options, result.ticket);
+    throw new AgentqError("usage", `commit ${id} has no recent ticket, so it has no log`, {
+      hint: "Leave out --log.",
+    });
+  }
+  const document: ShowCommitDocument = {
+    schema: "agentq.show-commit/1",
+    ...found,
+    parents: [...parents],
+    ticket: result?.ticket ?? null,
+  };
+  if (options.patch) {
+    document.patch = await readPatch(context, session, options, parents[0], found.commit);
+  }
+  await context.report(document);
+  return document;
+}
+
+async function readPatch(
+  context: Context,
+  session: LandingSession,
+  { onPatch }: Options,
+  base: Oid | null | undefined,
+  commit: Oid,
+): Promise<string> {
+  const { patchSince } = await import("./commits/patch.ts");
+  const patch = await patchSince(context, session, base && base !== NO_TIP ? base : null, commit);
+  onPatch?.(patch);
+  return patch.toString();
+}
+
+async function showTicket(
+  context: Call<ShowDocument>,
+  session: LandingSession,
+  options: Options,
+  number: number,
+): Promise<ShowDocument> {
   const { queue, snapshot } = session;
   if (number > numberOf(snapshot.queue)) throw unknownTicket(number, snapshot);
   const [ticket, result, control] = await Promise.all([
@@ -38,6 +100,10 @@ export async function run(
       landed: document.result.landed,
     });
     if (undone) document.result.undone = undone;
+  }
+  if (options.patch) {
+    const { tip, landed } = result?.message ?? { tip: snapshot.tip, landed: null };
+    document.patch = await readPatch(context, session, options, tip, landed ?? document.candidate);
   }
   if (options.log) {
     const { readRunLog } = await import("../runs/logs.ts");

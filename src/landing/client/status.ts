@@ -17,7 +17,7 @@ import {
   recordedRuns,
   recordsInput,
 } from "../reports/surroundings.ts";
-import type { StatusDocument } from "../schemas.ts";
+import type { Bypassed, StatusDocument } from "../schemas.ts";
 import { stateWithoutTicket, statusOf, type TipConfig } from "../status.ts";
 import type { Context } from "../call/context.ts";
 import type { jobsReader } from "./hosted/jobs.ts";
@@ -111,6 +111,7 @@ export function statusReader(
   const place = placeOfQueue(context, queue);
   let readJobs: ReturnType<typeof jobsReader> | undefined;
   let ancestry: { question: string; answer: boolean } | undefined;
+  let direct: { question: string; answer: Bypassed | undefined } | undefined;
   let config: { tip: Oid; mayFetch: boolean; value: TipConfig | null } | undefined;
   return async (snapshot: Snapshot) => {
     // An answer can be cached only if `inputsOf` lists everything that it depends on.
@@ -146,6 +147,15 @@ export function statusReader(
           ancestry = { question, answer: await reaches(context, origin, commit, ancestor) };
         }
         return ancestry.answer;
+      },
+      async bypassed(gap) {
+        const question = `${gap.upTo} ${gap.after}`;
+        if (direct?.question !== question || direct.answer === undefined) {
+          const { bypassedIn } = await import("./commits/bypassed.ts");
+          const atTip = { ...session, snapshot: { ...snapshot, tip: gap.upTo } };
+          direct = { question, answer: await bypassedIn(context, atTip, [gap], warn) };
+        }
+        return direct.answer;
       },
       async config({ tip, unacked, lock }, control) {
         if (tip === null) return null;

@@ -4,7 +4,7 @@
  */
 import { formatDuration } from "../../platform/format.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
-import type { StatsDocument } from "./schemas.ts";
+import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
 
 const STYLE = new Markup(`
@@ -65,7 +65,12 @@ summary { cursor: pointer; }
 const COLUMNS = 36;
 
 /** @param rows newest first */
-export function renderPage(stats: StatsDocument, rows: readonly Row[], now: number): string {
+export function renderPage(
+  stats: StatsDocument,
+  rows: readonly Row[],
+  now: number,
+  bypassed?: Bypassed,
+): string {
   const { url, branch, tickets, landed, waiting, waitMs, refusals, flaky } = stats;
   const figures: [string, string | number | null][] = [
     ["Landed", `${landed} of ${tickets}`],
@@ -99,11 +104,21 @@ export function renderPage(stats: StatsDocument, rows: readonly Row[], now: numb
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
 </div>
+${bypassed !== undefined && bypassedSection(bypassed)}
 <div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>in the queue<i class="running"></i>running<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
 ${rows.length === 0 && markup`<p>Nothing has been submitted to this queue yet.</p>`}
 ${unlisted > 0 && markup`<p class="dim">${unlisted} newer waiting tickets are not shown.</p>`}
 ${timeline(rows)}</html>
 `.source;
+}
+
+function bypassedSection({ count, commits }: Bypassed): Markup {
+  const rows = commits.map(({ commit, author, subject }) =>
+    markup`<p><code>${commit.slice(0, 12)}</code> ${subject} <span class="dim">${author}</span></p>`
+  );
+  const more = count > rows.length &&
+    markup`<p class="dim">${count - rows.length} older ones are not shown.</p>`;
+  return markup`<section id="bypassed" class="section"><h2>Commits that bypassed the queue: ${count}</h2>${rows}${more}</section>`;
 }
 
 const NONE = markup`<p class="dim">None</p>`;

@@ -5,6 +5,13 @@ import { STAGES } from "../train/states.ts";
 
 const ticketState = z.enum(["pending", "processing", "cancelled"]);
 
+/** Commits that reached the branch without a ticket: how many, and the newest 100. */
+const bypassed = z.object({
+  count,
+  commits: z.array(z.object({ commit: oid, author: z.string(), subject: z.string() })),
+});
+export type Bypassed = z.infer<typeof bypassed>;
+
 export const statusDocument = z.object({
   schema: z.literal("agentq.status/1"),
   remote: z.string(),
@@ -37,6 +44,8 @@ export const statusDocument = z.object({
   rewound: z.boolean(),
   /** A ticket that is recorded as landed although the branch has not moved yet. */
   unpublished: z.optional(count),
+  /** Set if commits have bypassed the queue since its last landing. */
+  bypassed: z.optional(bypassed),
   /** Set if the tip fails a required check: the ticket whose refusal showed it, and the check. */
   branchFailure: z.nullable(z.object({ ticket: count, command: z.nullable(z.string()) })),
   /** Why `agentq.json` at the tip is invalid. Null if it is valid, absent or was not read. */
@@ -162,8 +171,23 @@ export const showDocument = z.object({
   })),
   /** With `--log`: the whole output of the checks, or null if this machine does not have it. */
   log: z.optional(z.nullable(z.string())),
+  /** With `--patch`: what the ticket changed on the branch or, if it has not landed, what its candidate changes. */
+  patch: z.optional(z.string()),
 });
 export type ShowDocument = z.infer<typeof showDocument>;
+
+export const showCommitDocument = z.object({
+  schema: z.literal("agentq.show-commit/1"),
+  commit: oid,
+  parents: z.array(oid),
+  author: z.string(),
+  message: z.string(),
+  /** The ticket that submitted the commit or landed as it, if that is among the last 1,000 results. */
+  ticket: z.nullable(count),
+  /** With `--patch`: the difference from the first parent. */
+  patch: z.optional(z.string()),
+});
+export type ShowCommitDocument = z.infer<typeof showCommitDocument>;
 
 const quantiles = z.nullable(z.object({ median: z.number(), p95: z.number() }));
 
@@ -211,12 +235,15 @@ export const reportDocument = z.object({
   /** The file that was written. */
   path: z.string(),
   stats: statsDocument,
+  /** Set if commits have bypassed the queue since the first landing that the report covers. */
+  bypassed: z.optional(bypassed),
 });
 export type ReportDocument = z.infer<typeof reportDocument>;
 
 export const REPORT_DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
   "agentq.status/1": statusDocument,
   "agentq.show/1": showDocument,
+  "agentq.show-commit/1": showCommitDocument,
   "agentq.stats/1": statsDocument,
   "agentq.report/1": reportDocument,
 };

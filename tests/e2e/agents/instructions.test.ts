@@ -19,11 +19,14 @@ const read = (agent, path) => fs.readFileSync(join(agent.dir, path), "utf8");
 scenario("every command in the instructions does what they say", async () => {
   const followed = new Set();
   let ticket;
+  let commit = "";
   /** Runs a command of the instructions. N is the newest ticket. */
   async function follow(agent, command, status = 0, ...added) {
     followed.add(command);
     const words = command.match(/"[^"]*"|\S+/g).slice(1)
-      .map((word) => word === "N" ? String(ticket) : word.replaceAll('"', ""));
+      .map((word) =>
+        word === "N" ? String(ticket) : word === "COMMIT" ? commit : word.replaceAll('"', "")
+      );
     const document = await runJson(agent, [...words, ...added], status);
     ticket = document.ticket ?? ticket;
     return document;
@@ -91,6 +94,16 @@ scenario("every command in the instructions does what they say", async () => {
   await follow(ada, "agentq revert N --wait-timeout 60", 0, "--urgent");
   await follow(ada, "agentq sync");
   assert.ok(!fs.existsSync(join(ada.dir, "feature")));
+
+  // A direct push.
+  write(ada.dir, "text", "pushed\n");
+  await follow(ada, COMMIT);
+  git(ada.dir, "push", "origin", "HEAD:main");
+  [{ commit }] = (await follow(ada, "agentq status")).bypassed.commits;
+  assert.match((await follow(ada, "agentq show COMMIT --patch")).patch, /^\+pushed/m);
+  await follow(ada, "agentq revert COMMIT --wait-timeout 60");
+  await follow(ada, "agentq sync");
+  assert.equal(read(ada, "text"), "cy\n");
 
   // A protected path.
   write(ada.dir, "test.sh", "test ! -f broken\n");

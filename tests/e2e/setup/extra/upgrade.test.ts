@@ -2,20 +2,20 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../../src/landing/setup/initial-settings.ts";
 import {
   AGENTS_SECTION,
   approvalInstructions,
   SKILL,
-} from "../../../src/landing/setup/instructions.ts";
-import { upgradeInstructions } from "../../../src/landing/setup/upgrade/instructions.ts";
-import { upgradeSettings } from "../../../src/landing/setup/upgrade/settings.ts";
-import { LABEL_INSTRUCTIONS } from "../../../src/landing/setup/workflow.ts";
-import { git, write } from "../../helpers/git.ts";
-import { releasedBinary, releasedFiles } from "../../helpers/released.ts";
-import { run, runJson } from "../harness/agent.ts";
-import { scenario } from "../harness/scenario.ts";
-import { C_PROJECT, read, served } from "./project.ts";
+} from "../../../../src/landing/setup/instructions.ts";
+import { upgradeInstructions } from "../../../../src/landing/setup/upgrade/instructions.ts";
+import { upgradeSettings } from "../../../../src/landing/setup/upgrade/settings.ts";
+import { LABEL_INSTRUCTIONS } from "../../../../src/landing/setup/workflow.ts";
+import { git, write } from "../../../helpers/git.ts";
+import { releasedBinary, releasedFiles } from "../../../helpers/released.ts";
+import { run, runJson } from "../../harness/agent.ts";
+import { scenario } from "../../harness/scenario.ts";
+import { C_PROJECT, read, served } from "../project.ts";
 
 const SKILL_FILE = ".agents/skills/agentq/SKILL.md";
 const APPLY = ["init", "--upgrade", "--apply"];
@@ -55,7 +55,12 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
       fs.readFileSync(join(agent.dir, "AGENTS.md"), "utf16le"),
       edited(AGENTS_SECTION).toString("utf16le"),
     );
-    assert.match(read(agent, SKILL_FILE), /^- Exit 0[^]*Ask Ben[^]*bypassed the queue/m);
+    assert.match(read(agent, SKILL_FILE), /^- Exit 0[^]*Ask Ben/m);
+    // In 0.2, the edited table and the section after it are one passage.
+    assert.match(
+      version === "0.2.0" ? notes.join() : read(agent, SKILL_FILE),
+      /## Other tasks[^]*bypassed the queue/,
+    );
     assert.match(
       notes.join(),
       /keeps your version of a passage that now reads:\n- \*\*`merge refused`/,
