@@ -38,7 +38,7 @@ function setupLines(
         }`,
       ]
       : [],
-    ...leftOutLines(leftOut),
+    ...trial && files[0]?.action === "kept" ? [] : leftOutLines(leftOut),
     ...origin
       ? [
         `This repository had no remote, so origin is now ${escapeLine(origin.path)}`,

@@ -297,3 +297,9 @@ test("a given command runs in the environment of the setup", () => {
   ) assert.deepEqual(given(files, command).settings.verify, [{ run: prefix + command }]);
   assert.match(given(two, "make test").warnings[0], /several Python environments/);
 });
+
+test("a task that the matrix names may be a linter, so it is listed", async () => {
+  const step = "pnpm run ${{ matrix.task }}";
+  const { leftOut } = await plan({ ...PNPM, ...workflow({ a: job([step]) }) });
+  assert.deepEqual(leftOut, [`${step}: it uses variables or shell syntax`]);
+});

@@ -41,10 +41,13 @@ const CHECK_WORD =
   /(tests?|lint(er)?|checks?)(\b|_)|\b(r?spec|verify|ci|e2e|cover(age)?|[tn]ox|jest|mocha|cypress|phpunit|pre-commit|fmt|format|prettier|biome|tsc|ruff|black|flake8|mypy|pyright|clippy|vet|rubocop)\b/i;
 const PREPARES =
   /\b(install|setup|upload|download)\b|^(sudo|curl|wget|mkdir|cp|mv|rm|echo|cat|tar)\b/;
+/** A command or a task whose name says nothing, because each job fills it in. */
+const NAMED_BY_MATRIX = /^(\S+ (run |task )?)?"?\$\{\{ *matrix\./;
 /** Steps that stand for other files, which may hold any number of tests. */
 const INCLUDES = /^include$|\.ya?ml$/;
 
 const looksLikeCheck = (text: string): boolean =>
+  NAMED_BY_MATRIX.test(text) ||
   text.split("\n").some((line) =>
     CHECK_WORD.test(line.replace(/latest/g, "")) && !PREPARES.test(line.trim())
   );
