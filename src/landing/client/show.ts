@@ -16,11 +16,11 @@ import { openSessionOfTicket } from "../call/branch.ts";
 
 export const OPTIONS = z.object({
   log: flag,
-  patch: z.optional(z.boolean()),
+  patch: flag,
   /** With `patch`, receives its exact bytes, because files need not be UTF-8. */
   onPatch: callback<(patch: Uint8Array) => void>(),
 });
-type Options = z.output<typeof OPTIONS>;
+type Options = Partial<z.output<typeof OPTIONS>>;
 
 export async function run(
   context: Call<ShowDocument>,

@@ -1,6 +1,6 @@
 /** Brings an `agentq.json` up to this version. It edits the text in place, so comments and layout stay. */
 import { Buffer } from "node:buffer";
-import { applyEdits, type Edit, type Node, parseTree } from "jsonc-parser";
+import { applyEdits, type Edit, findNodeAtLocation, type Node, parseTree } from "jsonc-parser";
 import { CONFIG_FILE, parseBranchConfig } from "../../checks/branch-config.ts";
 import { requiresAtLeast } from "../../checks/requires.ts";
 import { initialSettings } from "../initial-settings.ts";
@@ -14,9 +14,12 @@ export interface Upgraded {
 /** These change the branch's history, or need checks that can run side by side. Only the user can add them. */
 const CHOICES = ["method", "parallel", "batch"];
 /** A file that requires 0.4 lacks one of these because its owner did not want it. */
-const WRITTEN_BY_0_4 = ["updateClone", "retries", "mergeByName", "stopTimeout", "secrets"];
+const WRITTEN_BY_0_4 = ["updateClone", "retries", "mergeByName", "stopTimeout"];
 /** What `init` wrote from 0.2 to 0.4. If either differs, the user has tuned them. */
 const EARLIER_SIZES = { parallel: 4, batch: 8 };
+
+const HISTORY_NOTE =
+  'A lander with a shallow clone now fetches only recent commits. If a check reads old commits or tags, add "fullHistory": true.';
 
 /** @throws `pins-invalid` if the file is not valid, before or afterwards */
 export function upgradeSettings(text: string): Upgraded {
@@ -43,6 +46,10 @@ export function upgradeSettings(text: string): Upgraded {
       (isChoice ? omitted : added).push(`"${key}": ${oneLine(value)}`);
     } else if (key === "requires" || hasEarlierSizes && key in EARLIER_SIZES) replace(node, value);
   }
+  const secrets = own.get("secrets");
+  if (secrets && findNodeAtLocation(secrets, ["guard"]) === undefined) {
+    edits.push(insertion(text, secrets, [`"guard": ${oneLine(recommended.secrets.guard)}`]));
+  }
   if (!config.stopsOldLanders && own.has("verify")) {
     // Landers before 0.3 ignore `requires`, but stop at a check that is an object.
     const verify = own.get("verify")!;
@@ -54,7 +61,10 @@ export function upgradeSettings(text: string): Upgraded {
   const note = `A new ${CONFIG_FILE} would also have ${
     omitted.join(", ")
   }. Add what you want of that.`;
-  return { text: upgraded, notes: omitted.length > 0 ? [note] : [] };
+  return {
+    text: upgraded,
+    notes: [...omitted.length > 0 ? [note] : [], ...own.has("fullHistory") ? [] : [HISTORY_NOTE]],
+  };
 }
 
 const oneLine = (value: unknown): string => JSON.stringify(value, null, 1).replace(/\n */g, " ");
@@ -62,16 +72,13 @@ const oneLine = (value: unknown): string => JSON.stringify(value, null, 1).repla
 /** Properties go to the top, where they separate no comment from its setting. */
 function insertion(
   text: string,
-  { offset, children = [] }: Node,
+  { offset, length, children = [] }: Node,
   properties: readonly string[],
 ): Edit {
-  const newline = text.includes("\r\n") ? "\r\n" : "\n";
-  const indent = /^[ \t]+(?=")/m.exec(text)?.[0] ?? "  ";
-  const [opening] = /^\{([ \t]*\/\/.*)?/.exec(text.slice(offset))!;
-  const lines = properties.map((property) => newline + indent + property).join(",");
-  return {
-    offset: offset + opening.length,
-    length: 0,
-    content: lines + (children.length > 0 ? "," : newline),
-  };
+  const object = text.slice(offset, offset + length);
+  const separator = /\r?\n[ \t]*(?=")/.exec(object)?.[0] ?? /\r?\n/.exec(object)?.[0] ?? " ";
+  const [opening] = /^\{([ \t]*\/\/.*)?/.exec(object)!;
+  const content = properties.map((property) => separator + property).join(",") +
+    (children.length > 0 ? "," : " ");
+  return { offset: offset + opening.length, length: 0, content };
 }

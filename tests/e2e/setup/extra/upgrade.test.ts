@@ -88,13 +88,23 @@ scenario("the instructions for approvals and labels stay of their kind", async (
 
 scenario("comments, chosen values and removed settings stay", () => {
   const own =
-    '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0,\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
+    '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0, "secrets": { "guard": "warn" },\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
   const withVersion = (version) => `{ // Ours.\r\n\t"requires": "${version}", // Why.\r\n${own}`;
   assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.5"));
   const { text } = upgradeSettings(`{ // Ours.\r\n${own}`);
   assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.5",\r\n') && text.endsWith(own), text);
   assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.5");
   assert.deepEqual(JSON.parse(upgradeSettings('{"verify":"a"}').text).verify, { run: "a" });
+});
+
+scenario("a guard that is not set comes to refuse", () => {
+  for (const secrets of [undefined, {}, { allow: ["a"] }]) {
+    const { text } = upgradeSettings(JSON.stringify({ requires: "0.4", secrets }, null, 2));
+    assert.deepEqual(JSON.parse(text), {
+      requires: "0.5",
+      secrets: { ...secrets, guard: "refuse" },
+    });
+  }
 });
 
 scenario("bad input changes nothing", async () => {
