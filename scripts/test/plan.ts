@@ -13,116 +13,13 @@ export const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   "generated docs": ["bun", "scripts/docs.ts", "--check"],
 };
 
-// An entry of the lists below is the start of a path below tests/.
+/**
+ * `npm run test:extra` runs tests/long/, every folder named `extra`, and every `NAME.extra.test.ts`. They hold slow
+ * fault matrices, unusual set-ups and rare damage, which keeps `npm test` under 15 minutes on two cores.
+ */
+const EXTRA = /^tests\/long\/|\/extra\/|\.extra\.test\.ts$/;
 
-/** `npm run test:extra` runs these, which keeps `npm test` under 15 minutes on two cores. */
-export const EXTRA: readonly string[] = [
-  "long/",
-  // Further combinations of the acceptance story, and installations of the package.
-  "acceptance/extra/",
-  "e2e/package/install.",
-  // Stories on the fakes of GitHub and GitLab, and their agreement with GitHub's API description.
-  "e2e/hosted/",
-  "hosts/openapi.",
-  // Slow fault matrices.
-  "e2e/lander/killed.",
-  "e2e/lander/lostanswer.",
-  "e2e/lander/halfstates.",
-  "e2e/origins/hostile-server.",
-  "e2e/working-copy/killed.",
-  "e2e/secrets/extra/",
-  // Other slow files.
-  "e2e/merge/refusals.",
-  "e2e/merge/hostile-trees.",
-  "e2e/origins/ssh.",
-  "e2e/outbox/told.",
-  "e2e/provenance/copies.",
-  "e2e/package/init-projects.",
-  "e2e/reports/stats.",
-  "git/transport-stream/stream.",
-  // How much is transferred or kept open.
-  "e2e/checks/large-checkout.",
-  "e2e/cli/fetched-in-clone.",
-  "e2e/lander/fetched-once.",
-  "e2e/lander/large-file.",
-  "e2e/lander/shallow-costs.",
-  "e2e/lander/steady.",
-  "e2e/origins/old-protocol-costs.",
-  "e2e/origins/wire-costs.",
-  // Unusual servers and clones.
-  "e2e/checks/sparse-index.",
-  "e2e/checks/sparse-lander.",
-  "e2e/cli/clones.",
-  "e2e/cli/fork.",
-  "e2e/cli/lfs-changed-origin.",
-  "e2e/cli/lfs-extension.",
-  "e2e/cli/lfs-logins.",
-  "e2e/doctor/doctor-abilities.",
-  "e2e/doctor/doctor-clone.",
-  "e2e/doctor/doctor-foresees.",
-  "e2e/doctor/doctor-lacks.",
-  "e2e/doctor/doctor-noexec.",
-  "e2e/doctor/doctor-refs.",
-  "e2e/lander/clock.",
-  "e2e/lander/partial-filter.",
-  "e2e/lander/partial.",
-  "e2e/lander/shallow-checkout-settings.",
-  "e2e/lander/shallow-meanwhile.",
-  "e2e/lander/shallow-origin.",
-  "e2e/merge/shallow-conflict.",
-  "e2e/origins/gitfile-origin.",
-  "e2e/origins/hook-environment.",
-  "e2e/origins/hooks.",
-  "e2e/origins/http-fronts.",
-  "e2e/origins/http-routes.",
-  "e2e/origins/origin-settings.",
-  "e2e/origins/protocol-matrix.",
-  "e2e/origins/rejected-filters.",
-  "e2e/origins/ssh-logins.",
-  "e2e/origins/transport-advice.",
-  "e2e/outbox/flush-",
-  "e2e/outbox/home-paths.",
-  "e2e/outbox/moved-",
-  "git/transport-file/enter.",
-  "git/transport-file/fsck.",
-  "git/transport-file/receive-settings.",
-  "git/transport-http/tls-",
-  "git/transport-stream/ssh-",
-  "git/worktree-sparse-index.",
-  "queuefs/redis-cluster.",
-  "queuefs/redis-permissions.",
-  // Recovery from rare damage.
-  "e2e/checks/check-debris.",
-  "e2e/checks/check-submodules.",
-  "e2e/checks/checkouts-apart.",
-  "e2e/lander/absent-candidate.",
-  "e2e/lander/clone-obstacles.",
-  "e2e/lander/containers.",
-  "e2e/lander/deleted-chains.",
-  "e2e/lander/full-disk.",
-  "e2e/lander/killed-leftovers.",
-  "e2e/lander/lost-branch.",
-  "e2e/lander/own-damage.",
-  "e2e/lander/pruned-pack.",
-  "e2e/lander/unfetchable.",
-  "e2e/lander/unread.",
-  "e2e/lander/vanishing.",
-  "e2e/origins/origin-unsynced.",
-  "e2e/origins/ref-lock-unremoved.",
-  "e2e/origins/unreadable-refs.",
-  "e2e/outbox/kept-",
-  "e2e/queues/failed-removal.",
-  "e2e/queues/half-made-state.",
-  "e2e/queues/queue-vanishing.",
-  "e2e/queues/store-remedies.",
-  "e2e/queues/v1-ending-uncertain.",
-  "e2e/queues/v1-killed.",
-  "git/transport-file/displaced.",
-  "git/transport-file/other-container.",
-  "queuefs/redis-faults.",
-  "queuefs/shortage.",
-  "store/other-container.",
-];
+// An entry of the lists below is the start of a path below tests/.
 
 /** Every file runs under Bun. These also run under Deno, because the runtimes differ in them. */
 export const UNDER_DENO: readonly string[] = [
@@ -204,7 +101,7 @@ function selectFiles({ paths, long, fast, extra = false }: Selection): string[] 
   // tests/scratch/ needs a repository on a host: `npm run test:scratch`.
   const leftOut = ["services/", "ecosystems/", "scratch/", ...fast ? ["e2e/", "acceptance/"] : []];
   const suite = all.filter((file) => placeIn(leftOut, file) < 0)
-    .filter((file) => long || (file.includes("/extra/") || placeIn(EXTRA, file) >= 0) === extra);
+    .filter((file) => long || EXTRA.test(file) === extra);
   if (paths.length === 0) return suite;
   return paths.map((path) => relative(".", path)).flatMap((path) => {
     const found = (path === "tests" ? suite : all)

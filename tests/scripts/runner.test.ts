@@ -3,7 +3,7 @@ import { relative, resolve } from "node:path";
 import { test } from "node:test";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
-import { EXTRA, ON_DISK, plan, UNDER_DENO } from "../../scripts/test/plan.ts";
+import { ON_DISK, plan, UNDER_DENO } from "../../scripts/test/plan.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const files = (selection) =>
@@ -50,7 +50,7 @@ test("a file that crashes or has no tests counts as one failure", async () => {
 
 test("the lists of the plan name tests that exist", () => {
   const all = files({ long: true });
-  for (const start of [...UNDER_DENO, ...ON_DISK, ...EXTRA]) {
+  for (const start of [...UNDER_DENO, ...ON_DISK]) {
     assert.ok(all.some((file) => file.startsWith(`tests/${start}`)), start);
   }
 });
