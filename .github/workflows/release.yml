@@ -1,4 +1,4 @@
-# Pushing a tag such as v0.4.0 tests that commit, and drafts a release with the binaries, checksums and notices.
+# Pushing a tag such as v0.5.0 tests that commit, and drafts a release with the binaries, checksums and notices.
 name: Release
 
 on:
@@ -23,8 +23,11 @@ jobs:
           node-version: 22
       - name: Check that the tag names this version
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - name: Install the dependencies, and the programs that the tests use
+        run: npm ci && sudo node_modules/.bin/bun scripts/install-programs.ts
+      # The tests run as an ordinary user, and name the groups that need root.
       - name: Test
-        run: npm ci && npm test
+        run: npm test
       - name: Build
         run: ./compile.sh --all
       - uses: actions/upload-artifact@v4
