@@ -19,7 +19,7 @@ interface Node {
   };
 }
 
-/** The undocumented Cluster methods that are used here. `tests/queuefs/redis-cluster.test.ts` covers them. */
+/** The undocumented Cluster methods that are used here. `tests/queuefs/redis-cluster.extra.test.ts` covers them. */
 interface ClusterInside extends Client {
   emit(event: string, error: Error): unknown;
   getInfoFromNode(node: Node | undefined, done: Answered<never>): void;
