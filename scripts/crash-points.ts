@@ -1,8 +1,8 @@
-/** Writes docs/crash-points.md. */
+/** Writes docs/internals/crash-points.md. */
 import { writeFileSync } from "node:fs";
 import { crashTable } from "../tests/crash/table.ts";
 
 writeFileSync(
-  new URL("../docs/crash-points.md", import.meta.url),
+  new URL("../docs/internals/crash-points.md", import.meta.url),
   (await crashTable()).text,
 );

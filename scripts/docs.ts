@@ -1,5 +1,5 @@
 /**
- * Generates docs/cli.md, docs/errors.md and docs/schemas/ from the code. With `--check` it changes
+ * Generates docs/reference/cli.md, docs/reference/errors.md and docs/schemas/ from the code. With `--check` it changes
  * nothing and exits 1 if a page is out of date.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -94,7 +94,7 @@ ${rows.join("\n")}
 
 /** Page path below docs/ → content. */
 export function pages(): Map<string, string> {
-  const made = new Map([["cli.md", cliPage()], ["errors.md", errorsPage()]]);
+  const made = new Map([["reference/cli.md", cliPage()], ["reference/errors.md", errorsPage()]]);
   for (const [name, schema] of Object.entries(jsonSchemas())) {
     made.set(`schemas/${name.replace("/", "-")}.json`, `${JSON.stringify(schema, null, 2)}\n`);
   }

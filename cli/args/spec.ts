@@ -1,6 +1,6 @@
 /**
  * The types that describe a command: its name, arguments, flags and code. The parser, `--help`, completions and
- * docs/cli.md are all built from these specs. Only `parse.ts` knows which parser library is used.
+ * docs/reference/cli.md are all built from these specs. Only `parse.ts` knows which parser library is used.
  */
 import type { Context } from "../context.ts";
 

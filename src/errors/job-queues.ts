@@ -6,7 +6,9 @@ export const JOB_QUEUE_ERRORS = {
     hint: "Create it with `agentq queue create NAME`, or list the queues with `agentq queue ls`.",
   },
   "queue-exists": { hint: "Use the existing queue, or choose another name." },
-  "queue-name-invalid": { hint: "Use a name like jobs or team/jobs; see docs/queues.md." },
+  "queue-name-invalid": {
+    hint: "Use a name like jobs or team/jobs; see docs/reference/queues.md.",
+  },
   "message-id-invalid": { hint: "Use letters, digits, dots, dashes and underscores." },
   "payload-invalid": { hint: "Pass text without lone surrogates, or bytes." },
   "message-not-found": { hint: "List the dead letters with `agentq queue failed ls NAME`." },
@@ -14,8 +16,8 @@ export const JOB_QUEUE_ERRORS = {
     hint: "The message was already settled or recovered, so it was not changed. Dequeue again.",
     exit: 1,
   },
-  "queue-path-invalid": { hint: "Read or write QUEUE/OPERATION; see docs/queues.md." },
-  "backend-unsupported": { hint: "See docs/queues.md for what each backend can do." },
+  "queue-path-invalid": { hint: "Read or write QUEUE/OPERATION; see docs/reference/queues.md." },
+  "backend-unsupported": { hint: "See docs/reference/queues.md for what each backend can do." },
   "backend-missing": {
     hint: "Create a queue there with `agentq queue create NAME`, or correct --backend.",
   },

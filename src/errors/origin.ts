@@ -10,7 +10,7 @@ export const ORIGIN_ERRORS = {
     hint: "Check the remote's URL, and that you have read access to the repository.",
   },
   "atomic-unsupported": {
-    hint: "The queue needs a server that supports atomic pushes. See docs/origins.md.",
+    hint: "The queue needs a server that supports atomic pushes. See docs/reference/origins.md.",
   },
   "auth-required": {
     hint: "Set AGENTQ_TOKEN, or add a credential to git's credential helper, ~/.netrc or the URL.",
@@ -49,7 +49,8 @@ export const ORIGIN_ERRORS = {
   "host-unsupported": { hint: "Use a remote on GitHub, GitLab or Gitea." },
   "host-error": { hint: "Run agentq doctor to check the host's API and the token." },
   "host-settings": {
-    hint: "Change that setting on the host, then run agentq land. See docs/protected-branches.md.",
+    hint:
+      "Change that setting on the host, then run agentq land. See docs/guides/protected-branches.md.",
   },
   "approval-needed": {
     hint: "When the pull request is approved, run agentq submit --pr NUMBER.",

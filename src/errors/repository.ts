@@ -8,7 +8,8 @@ export const REPOSITORY_ERRORS = {
       "If you trust it, name it (--repo DIR, or AGENTQ_REPO), or add it to safe.directory in ~/.gitconfig.",
   },
   "repository-unsupported": {
-    hint: "agentq supports SHA-1 repositories only. See docs/working-copy.md for the details.",
+    hint:
+      "agentq supports SHA-1 repositories only. See docs/reference/working-copy.md for the details.",
   },
   "repository-corrupt": { hint: "Run git fsck in that repository." },
   "object-too-large": { hint: "Keep that file in Git LFS or outside the repository." },

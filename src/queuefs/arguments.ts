@@ -149,7 +149,7 @@ export function checkArgument<T>(name: keyof typeof SCHEMAS, value: T): T {
   throw new AgentqError("usage", `${[name, ...path].join(".")} ${message}`, {
     hint: value instanceof Promise
       ? "The argument is a promise. Await it first."
-      : 'See "Use queues from a program" in docs/queues.md.',
+      : 'See "Use queues from a program" in docs/reference/queues.md.',
   });
 }
 

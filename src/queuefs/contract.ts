@@ -1,6 +1,6 @@
 /**
  * Job queues. Every backend in `backends/` implements the interface in this file, and workers, named
- * queues, control files and the command line use only this interface. See docs/queues.md.
+ * queues, control files and the command line use only this interface. See docs/reference/queues.md.
  *
  * ```
  *                       ┌────────────── requeue (to the back), recover (to its old place) ──┐

@@ -177,7 +177,7 @@ function assertFile(
   if (stat.links !== 1) {
     throw new AgentqError("identity-changed", `${path} has ${stat.links} hard links`, {
       hint: "A tool such as cp -al made a hard link to this file. Remove that copy, or see " +
-        "Backups in docs/store.md.",
+        "Backups in docs/internals/store.md.",
       details: { path, links: stat.links },
     });
   }

@@ -4,7 +4,7 @@
  * One file, state.json, lists every message, and each payload is an immutable file beside it. A change
  * takes the lock (`lock/`), validates the store (`admission.ts`), edits the state in memory
  * (`operations/`) and commits by renaming a new state.json into place (`state/`). `v1/` adapts the older
- * fs-safe format. See docs/store.md.
+ * fs-safe format. See docs/internals/store.md.
  */
 export { parseReceipt } from "./claims.ts";
 export { decodePayload } from "./encoding.ts";

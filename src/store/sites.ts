@@ -2,7 +2,7 @@
  * The name of every place where the store writes or syncs.
  *
  * The file system interface accepts only these names, so a new system call needs an entry here.
- * `docs/crash-points.md` is generated from the sites that the operations reach.
+ * `docs/internals/crash-points.md` is generated from the sites that the operations reach.
  */
 export const STORE_SITES = {
   "lock.announce": "mutation",

@@ -16,10 +16,10 @@ function sources(): [name: string, text: string][] {
     .map((name) => [name, readFileSync(join(STORE, name), "utf8")]);
 }
 
-describe("docs/crash-points.md", () => {
+describe("docs/internals/crash-points.md", () => {
   test("is up to date (regenerate with: bun scripts/crash-points.ts)", async () => {
     const { text } = await crashTable();
-    assert.equal(readFileSync(join(ROOT, "docs/crash-points.md"), "utf8"), text);
+    assert.equal(readFileSync(join(ROOT, "docs/internals/crash-points.md"), "utf8"), text);
   });
 
   test("has every registered mutation and sync, and nothing unregistered", async () => {

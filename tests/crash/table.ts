@@ -1,4 +1,4 @@
-/** Generates `docs/crash-points.md` by running each operation on the simulated disk. */
+/** Generates `docs/internals/crash-points.md` by running each operation on the simulated disk. */
 import { STORE_SITES, type StoreSite } from "../../src/store/sites.ts";
 import { allowedStates, type Base, complete, freshDisk, populatedBase } from "./crash.ts";
 import {

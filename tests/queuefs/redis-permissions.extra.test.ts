@@ -100,7 +100,7 @@ describe("a Redis user with a restricted ACL", () => {
           const what = `${name} without ${command}: ${error}`;
           assert.ok(isAgentqError(error, "backend-denied"), what);
           assert.match(error.message, new RegExp(`\\b${command}\\b`, "i"), what);
-          assert.match(error.hint, /docs\/queues.md/, what);
+          assert.match(error.hint, /docs\/reference\/queues.md/, what);
           assert.equal(await digest(), before, what);
           needed.add(command);
         } finally {
@@ -108,15 +108,15 @@ describe("a Redis user with a restricted ACL", () => {
         }
       }
     }
-    // Some operation must need each command, so that docs/queues.md lists no extra ones.
+    // Some operation must need each command, so that docs/reference/queues.md lists no extra ones.
     assert.deepEqual(COMMANDS.filter((command) => !needed.has(command)), []);
   });
 
   test(
-    "the ACL in docs/queues.md is sufficient and minimal",
+    "the ACL in docs/reference/queues.md is sufficient and minimal",
     LONG,
     async () => {
-      const docs = readFileSync(new URL("../../docs/queues.md", import.meta.url), "utf8");
+      const docs = readFileSync(new URL("../../docs/reference/queues.md", import.meta.url), "utf8");
       const [, rules] = /ACL SETUSER NAME on >PASSWORD (~[^`]+)```/.exec(docs)!;
       const listed = rules!.trim().split(/\s+/);
       const attempt = async (words: string[]) => {

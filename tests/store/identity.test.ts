@@ -425,8 +425,8 @@ describe("invalid store files", () => {
     await assert.rejects(store.enqueue("jobs", "b", 2), refused);
     await assert.rejects(store.claim("jobs"), refused);
     assert.equal(readFileSync(join(namespace, "state.json"), "utf8"), before);
-    // Run the command from docs/store.md, which leaves the other copy unchanged.
-    const docs = readFileSync(new URL("../../docs/store.md", import.meta.url), "utf8");
+    // Run the command from docs/internals/store.md, which leaves the other copy unchanged.
+    const docs = readFileSync(new URL("../../docs/internals/store.md", import.meta.url), "utf8");
     const command = /^find DIR[^]*?\n(?=```)/m.exec(docs)![0].replace("DIR", root);
     assert.equal(spawnSync("sh", ["-c", command]).status, 0, command);
     assert.equal((await store.check()).sound, true);

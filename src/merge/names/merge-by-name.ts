@@ -1,6 +1,6 @@
 /**
  * Resolves a line conflict in which the two sides add or change different named things: imports, independent keys,
- * plain functions and tests. docs/conflicts.md lists what stays a conflict.
+ * plain functions and tests. docs/reference/conflicts.md lists what stays a conflict.
  */
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/objects/oid.ts";

@@ -104,7 +104,8 @@ export function v1Backend(
   const cannot = (what: string, instead = "") => () =>
     Promise.reject(
       new AgentqError("backend-unsupported", `v1:${root}: v1 queues can't ${what}`, {
-        hint: `${instead}A v2 store (store:DIR) supports this operation. See docs/queues.md.`,
+        hint:
+          `${instead}A v2 store (store:DIR) supports this operation. See docs/reference/queues.md.`,
       }),
     );
   const show = (queue: V1Queue, name: string, failedId: string): DeadLetter => {

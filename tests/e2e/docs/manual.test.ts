@@ -19,7 +19,7 @@ const PAGES = [
   "README.md",
   "CHANGELOG.md",
   "CONTRIBUTING.md",
-  ...readdirSync(join(ROOT, "docs")).filter((name) => name.endsWith(".md"))
+  ...readdirSync(join(ROOT, "docs"), { recursive: true }).filter((name) => name.endsWith(".md"))
     .map((name) => `docs/${name}`),
 ];
 
@@ -42,7 +42,7 @@ scenario("the README's tour prints what it shows", async () => {
 
 scenario("the getting-started page works in an empty directory", async () => {
   const dir = tempDir();
-  await replay(stepsOf(read("docs/getting-started.md")), dir);
+  await replay(stepsOf(read("docs/guides/getting-started.md")), dir);
   const origin = join(dir, "origin.git");
   assert.equal(git(origin, "show", "main:greeting.txt"), "Hello, Ada and Ben");
   assert.equal(git(origin, "log", "--oneline", "-SBye", "main"), "", "the amended commit landed");
@@ -70,7 +70,7 @@ test("the README's set-up commands are the ones that CI runs", () => {
 });
 
 test("every setting of agentq.json has a valid example", () => {
-  const examples = read("docs/configuration.md").match(/(?<=^\| `)"[\w$]+": [^`]+/gm)
+  const examples = read("docs/reference/configuration.md").match(/(?<=^\| `)"[\w$]+": [^`]+/gm)
     .map((example) => JSON.parse(`{${example}}`));
   assert.deepEqual(
     examples.flatMap(Object.keys).sort(),
@@ -81,7 +81,7 @@ test("every setting of agentq.json has a valid example", () => {
 });
 
 test("the page about init shows the settings that it writes", () => {
-  const [, shown] = /^```json\n([^]*?)\n```$/m.exec(read("docs/init.md"));
+  const [, shown] = /^```json\n([^]*?)\n```$/m.exec(read("docs/reference/init.md"));
   assert.deepEqual(
     { ...JSON.parse(shown), verify: [] },
     initialSettings({ verify: [] }, null, false),

@@ -54,7 +54,7 @@ scenario("the monitoring page shows the status of a stalled and of a moving queu
     write(agent.dir, agent.name, "1\n");
     await runJson(agent, ["submit", "-m", subject, "--no-wait"]);
   }
-  const [stalled, moving, ...rest] = wholeSteps("monitoring.md");
+  const [stalled, moving, ...rest] = wholeSteps("reference/monitoring.md");
   assert.deepEqual(rest, []);
   await replayAs(ada, [stalled], standIns);
 
@@ -72,7 +72,7 @@ scenario("the monitoring page shows the status of a stalled and of a moving queu
 
 scenario("the troubleshooting page shows the output of doctor", async () => {
   const { ada, standIns } = await projectWith("true");
-  await replayAs(ada, wholeSteps("troubleshooting.md"), [
+  await replayAs(ada, wholeSteps("guides/troubleshooting.md"), [
     ...standIns,
     [/(?<=runtime: agentq )[\d.]+ \(bun [\d.]+, linux \w+\)/g, "0.5.0 (bun 1.4.5, linux x64)"],
     [/(?<=run with )\S+\/sh$/gm, "/usr/bin/sh"],
@@ -99,7 +99,7 @@ scenario("the page about protected branches shows a hosted landing and a refusal
   try {
     seed(repository, null);
     await repository.protect({ checks: ["test"] });
-    await replayAs(agentOf(repository), wholeSteps("protected-branches.md"));
+    await replayAs(agentOf(repository), wholeSteps("guides/protected-branches.md"));
     assert.equal(git(dir, "show", "main:README"), "hello");
     assert.deepEqual((await repository.pulls()).map(({ state }) => state), ["merged", "closed"]);
   } finally {

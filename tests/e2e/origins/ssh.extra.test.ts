@@ -50,7 +50,7 @@ const ways: Record<string, () => Promise<Way>> = {
     const sshd = await startSshd({ acceptProtocol: false, restricted: true });
     stops.push(sshd.stop);
     origin.url = `${sshd.user}@127.0.0.1:${origin.dir}`;
-    // Connections share one login, as docs/origins.md advises. The case above logs in each time.
+    // Connections share one login, as docs/reference/origins.md advises. The case above logs in each time.
     const path = `${tempDir("aq-")}/c`;
     const shared = `-o ControlMaster=auto -o ControlPath=${path} -o ControlPersist=30`;
     stops.unshift(async () => {

@@ -26,7 +26,7 @@ test("submit and revert list each of their flags once, under a heading", () => {
 });
 
 test("the manual has every command, and the global flags once", () => {
-  const page = pages().get("cli.md");
+  const page = pages().get("reference/cli.md");
   for (const { path } of COMMANDS) assert.ok(page.includes(`### agentq ${path.join(" ")}\n`));
   assert.equal(page.match(/^ {2}--namespace /gm).length, 1);
 });

@@ -104,7 +104,7 @@ scenario("from the tarball: the command, and the library under Bun, Deno and Nod
   fs.symlinkSync(join(root, "node_modules"), join(source, "node_modules"));
   const [{ filename, files }] = JSON.parse(await npm(source, "pack", "--json"));
   const wanted =
-    /^(bin|cli|src|dist\/lib)\/|^docs\/[^/]+\.md$|^(mod\.ts|package\.json|LICENSE|README\.md)$/;
+    /^(bin|cli|src|dist\/lib)\/|^docs\/.+\.md$|^(mod\.ts|package\.json|LICENSE|README\.md)$/;
   assert.deepEqual(files.filter(({ path }) => !wanted.test(path)), []);
   const { project, agentq, env } = await install(join(source, filename), "--ignore-scripts");
 

@@ -195,6 +195,6 @@ function decode(text: string | undefined): string {
 
 function bad(problem: string): AgentqError {
   return new AgentqError("usage", `the Redis URL can't be used: ${problem}`, {
-    hint: "See docs/queues.md for the options of redis:// URLs.",
+    hint: "See docs/reference/queues.md for the options of redis:// URLs.",
   });
 }

@@ -28,7 +28,7 @@ const CODES: readonly [RegExp, ErrorCode][] = [
 const HINTS: readonly [RegExp, string][] = [
   [
     /^NOPERM|The user executing the script can't|ACL failure in script/,
-    "Grant the user the commands and keys listed in docs/queues.md (ACL SETUSER), or " +
+    "Grant the user the commands and keys listed in docs/reference/queues.md (ACL SETUSER), or " +
     "connect as another user.",
   ],
   [BUSY.words, BUSY.hint],

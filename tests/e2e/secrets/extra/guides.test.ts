@@ -32,7 +32,7 @@ async function newProject() {
 scenario("the page about secrets scrubs a commit and lands the rest", async () => {
   const { origin, dir, files } = await newProject();
   commit(dir, "Work", { ".env": SECRET, work: "w\n" });
-  await replay(page("secrets.md"), dir);
+  await replay(page("reference/secrets.md"), dir);
   assert.ok(files().includes("work"));
   assert.ok(!holds(origin, SECRET));
 });
@@ -42,7 +42,7 @@ scenario("the guide for a leak removes it from the origin", async () => {
   write(dir, "leak", SECRET);
   await replay([anyOutput("agentq submit -m Leak")], dir);
   assert.ok(files().includes("leak"));
-  await replay(page("leaks.md"), dir);
+  await replay(page("guides/leaks.md"), dir);
   collectGarbage(origin);
   assert.ok(!holds(origin, SECRET));
 });
@@ -50,7 +50,7 @@ scenario("the guide for a leak removes it from the origin", async () => {
 scenario("the guide for removing agentq leaves only the project", async () => {
   const { origin, dir, files } = await newProject();
   write(dir, "work", "w\n");
-  await replay([anyOutput("agentq submit -m Work --no-wait"), ...page("uninstall.md")], dir);
+  await replay([anyOutput("agentq submit -m Work --no-wait"), ...page("guides/uninstall.md")], dir);
   assert.deepEqual(files(), ["AGENTS.md", "CLAUDE.md", "first", "work"]);
   assert.equal(git(origin, "for-each-ref", "--format=%(refname)"), "refs/heads/main");
   assert.doesNotMatch(git(dir, "for-each-ref") + readdirSync(join(dir, ".git")), /agentq/i);
