@@ -1,6 +1,10 @@
 /**
  * Recognises a partial ref update. An origin that stops in the middle of an atomic push can leave the
  * branch moved but not `done`, or `done` moved but not the branch.
+ *
+ * The second case, which agentq should complete, looks like a deliberate force-push, which it must not
+ * undo. To tell them apart, the lander releases the lock in a separate, later push. That entry confirms
+ * that the landing had arrived whole.
  */
 import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";

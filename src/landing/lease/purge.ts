@@ -10,6 +10,7 @@
  *              empty commit   candidate                landed, and still on the branch
  *
  * Any mix of old and new refs is a valid queue, in case an origin crashes in the middle of the push.
+ * The next purge then replaces the rest.
  */
 import type { Oid, RefUpdate } from "../../git/types.ts";
 import type { Entry, NumberedChain } from "../chain/chain.ts";

@@ -1,6 +1,6 @@
 /**
  * Whether the caches in a checkout can be trusted. A run marks them as `interrupted` before it begins, so the
- * mark stays if the run is killed.
+ * mark stays if the run is killed. It also stays if the run times out, or is stopped during `setup`.
  */
 import fs from "node:fs";
 import { join } from "node:path";

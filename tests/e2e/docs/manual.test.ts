@@ -120,6 +120,12 @@ test("every page can be reached from the README", () => {
   assert.deepEqual(PAGES.filter((page) => !reached.has(page)), []);
 });
 
+test("the index lists every page of the manual", () => {
+  const listed = linksOf("docs/README.md").map(({ file }) => file);
+  const missing = PAGES.filter((page) => page.startsWith("docs/") && !listed.includes(page));
+  assert.deepEqual(missing, ["docs/README.md"]);
+});
+
 test("the files that the architecture page names exist", () => {
   const names = read("docs/architecture.md").match(/(?<=`)(?!@)[\w/-]+(\.ts|\/)(?=`)/g);
   const exists = (name) => ["", "src/landing"].some((base) => existsSync(join(ROOT, base, name)));

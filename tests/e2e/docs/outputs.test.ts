@@ -44,7 +44,7 @@ async function projectWith(check) {
   return { origin, ada, standIns: [[origin.dir, "/srv/app.git"]] };
 }
 
-scenario("the monitoring page shows the status of a stalled and of a moving queue", async () => {
+scenario("the operating guide shows the status of a stalled and of a moving queue", async () => {
   const hold = join(tempDir(), "hold");
   const { origin, ada, standIns } = await projectWith(
     `while [ -e ${hold} ]; do touch ${hold}.reached; sleep 0.1; done`,
@@ -54,7 +54,7 @@ scenario("the monitoring page shows the status of a stalled and of a moving queu
     write(agent.dir, agent.name, "1\n");
     await runJson(agent, ["submit", "-m", subject, "--no-wait"]);
   }
-  const [stalled, moving, ...rest] = wholeSteps("reference/monitoring.md");
+  const [stalled, moving, ...rest] = wholeSteps("guides/operating.md");
   assert.deepEqual(rest, []);
   await replayAs(ada, [stalled], standIns);
 
