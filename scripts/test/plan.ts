@@ -2,9 +2,13 @@
 import { readdirSync, statSync } from "node:fs";
 import { join, relative } from "node:path";
 
+/** load.ts runs on the tests' simulation, and tests have no types. */
+const TYPED_BENCHMARKS = readdirSync(join(import.meta.dirname!, "../../bench"))
+  .filter((name) => name.endsWith(".ts") && name !== "load.ts").map((name) => `bench/${name}`);
+
 /** Format and lint cover all code. Types are checked in the source only. */
 export const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
-  "types": ["deno", "check", "--quiet", "mod.ts", "cli/", "src/", "scripts/", "bench/"],
+  "types": ["deno", "check", "--quiet", "mod.ts", "cli/", "src/", "scripts/", ...TYPED_BENCHMARKS],
   "built-ins of Node 20": ["tsc", "-p", "scripts/node20"],
   "format": ["deno", "fmt", "--check", "--quiet"],
   "lint": ["deno", "lint", "--quiet"],

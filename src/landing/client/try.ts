@@ -14,8 +14,8 @@ import {
   openSession,
   outboxOrNull,
   placeOfQueue,
-  stateOrNull,
   recentRepository,
+  stateOrNull,
 } from "../call/session.ts";
 import { assertBranchIsClear } from "../call/branch.ts";
 import { admit } from "../submission/admit/mod.ts";
