@@ -120,7 +120,7 @@ function upstreamOf(context: Context): string | null {
 
 /**
  * Work that is based on another branch with a queue, such as `next`, would bring all of that branch to the default one.
- * A feature branch has no queue.
+ * A feature branch has no queue, but neither has a release branch before its first ticket.
  * @throws `usage`
  */
 export async function assertBranchIsClear(
@@ -132,7 +132,14 @@ export async function assertBranchIsClear(
   const ref = `${names.namespace}/${upstream}/queue`;
   const head = `refs/heads/${upstream}`;
   const { refs } = await origin.refs([ref, head, names.branch], context.signal);
-  if (!refs.has(ref)) return;
+  if (!refs.has(ref)) {
+    const { holdsOthersWork } = await import("./foreign-branch.ts");
+    if (!refs.has(head) || !holdsOthersWork(context, upstream, names.branchName)) return;
+    throw whichBranch(
+      `HEAD tracks ${upstream}, whose commits from other clones would go to ${names.branchName} too`,
+      [upstream, names.branchName],
+    );
+  }
   if (!refs.has(head)) {
     const { signal } = context;
     const old = await openQueue(origin, { namespace: names.namespace, branch: upstream, signal });

@@ -26,6 +26,8 @@ const taskSchema = z.object({
   ticket: z.nullable(count),
   /** The reason in its result. Null if this clone has not seen one. */
   reason: z.nullable(z.string()),
+  /** The files that its refusal names. */
+  files: z.optional(z.array(z.string())),
   /** The ids of its own commits, and marks by which their rebased copies are recognized. */
   keys: z.array(z.string()),
   includes: z.array(oid),
@@ -110,9 +112,14 @@ export function recordTask(state: string, record: SubmissionRecord, claim: TaskC
 }
 
 /** Notes how a submission ended. */
-export function finishTask(state: string, record: SubmissionRecord, reason: string): void {
+export function finishTask(
+  state: string,
+  record: SubmissionRecord,
+  reason: string,
+  files?: string[],
+): void {
   const place = { ...record, isDefault: record.isDefault || record.branch === null };
   for (const task of readTasks(state, place, record.candidate)) {
-    if (task.ticket === record.ticket) writeTask({ ...task, reason });
+    if (task.ticket === record.ticket) writeTask({ ...task, reason, files });
   }
 }

@@ -115,3 +115,29 @@ test("a branch that does not require 0.5 only warns", () =>
     await ada(`sed -i 's/"0.5"/"0.4"/' agentq.json; save Settings; git push; ${CANCELLED}`);
     assert.match(await ada("save Grammar docs; agentq submit"), /also landed \w+ of ticket 0/);
   }));
+
+test("a shared changelog does not make the next task the resolution of a conflict", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ben("save Theirs shared; git push");
+    await ada("save Abandoned shared changelog; agentq submit", 1);
+    await ada("agentq sync --abort; save Next changelog");
+    assert.equal((await ada.json("submit")).error.code, "earlier-work");
+  }));
+
+test("submit asks about a commit that keeps only the subject and a path after a reset", () =>
+  withWorld(async ({ ada, titles }) => {
+    await ada(`echo 10 > timeout; save Timeout; agentq submit --no-wait
+      git reset --soft HEAD~; echo 30 > timeout; save Timeout`);
+    await ada((await ada.json("submit")).error.details.setAside);
+    assert.deepEqual([titles(), await ada("git show origin/main:timeout")], [["Timeout"], "30\n"]);
+  }));
+
+test("a release branch without a queue does not land on main, but an own feature branch does", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ben("save Pin pin; git push origin HEAD:release");
+    await ada("git fetch; git checkout release; save Hotfix fix");
+    assert.match(await ada("agentq submit", 64), /--branch release or --branch main/);
+    await ada(`agentq submit --branch release
+      git checkout -b topic main; save Feature feature; git push -u origin topic; agentq submit`);
+    assert.deepEqual(files(), ["feature"]);
+  }));

@@ -5,10 +5,11 @@
  *   the earlier task…                                       `submit`…
  *   has landed, or still waits                              leaves it to its own ticket
  *   is the one that is submitted again, or is included      continues it
- *   was refused, and the new work changes one of its files  continues it
+ *   was refused, and the new work changes a refused file    continues it
  *   was refused for a conflict, and has been merged since   continues it
  *   was cancelled, or refused in any other case             stops
  *
+ * The refused files are those that the refusal names, or else all of the task's.
  * The clone's own notes decide, so the origin is asked only for a result that this clone has not read.
  */
 import { AgentqError } from "../../../errors.ts";
@@ -28,6 +29,7 @@ import { isOnBranch, readTasks, type Task, type TaskClaim, writeTask } from "../
 import { isMergeRefusal } from "../conclude/refusals.ts";
 import { hasNewStops, orElse, upstreamOf } from "./clone-view.ts";
 import type { Admission, Superseded } from "./types.ts";
+import { pathText } from "../../../merge/state.ts";
 
 /** Only this many of a candidate's newest commits are examined. */
 const MAX_COMMITS = 1024;
@@ -127,10 +129,10 @@ async function withReason({ context: { signal }, session }: Admission, task: Tas
     const { cancelled } = await readControl(queue, snapshot.lock, signal);
     return cancelled.includes(task.ticket) ? { ...task, reason: REASONS.cancelled } : task;
   }
-  const { candidate, landed, reason } = result.message;
+  const { candidate, landed, reason, files } = result.message;
   // A queue that was restored from a backup gives the number to another ticket.
   if (candidate !== task.candidate && landed) return task;
-  const finished = { ...task, reason: landed ? REASONS.landed : reason };
+  const finished = { ...task, reason: landed ? REASONS.landed : reason, files };
   writeTask(finished);
   return finished;
 }
@@ -144,8 +146,9 @@ function isRepaired(objects: CommitReader, task: Task, commits: readonly Commit[
     return true;
   }
   const pathsOf = (some: readonly Commit[]): string[] =>
-    some.flatMap(({ oid, isMerge }) => isMerge ? [] : orElse([], () => changedPaths(objects, oid)));
-  const refused = new Set(pathsOf(own));
+    some.flatMap(({ oid, isMerge }) => isMerge ? [] : orElse([], () => changedPaths(objects, oid)))
+      .map((path) => pathText(path));
+  const refused = new Set(task.files?.length ? task.files : pathsOf(own));
   return pathsOf(later).some((path) => refused.has(path));
 }
 

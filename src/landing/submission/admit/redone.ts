@@ -1,7 +1,8 @@
 /**
  * Recognizes a submission that was committed again after `git reset --soft`. The reflog records the reset but not its
  * mode, and an agent may also reset in order to start its next task. So the new commit must repeat the old one's
- * changes too. It then replaces the old one if it has the same subject or all of its files. Otherwise `submit` asks.
+ * changes too. It then replaces the old one if it has the same subject or all of its files. Otherwise `submit` asks,
+ * as it does about other changes to the same file under the same subject.
  */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
@@ -29,9 +30,11 @@ export async function isRedone(
   const { context, session, replace, hasWithdrawn, warn } = admission;
   const comparison = await compare(admission, record.candidate, reset)
     .catch((error) => isAgentqError(error, "object-missing") ? null : Promise.reject(error));
-  if (!comparison?.repeats) return false;
-  const { differing, hasSameSubject } = comparison;
-  const isCertain = hasSameSubject || differing.length === 0 || record.ticket === replace;
+  if (comparison === null) return false;
+  const { repeats, differing, hasSameSubject, sharesPath } = comparison;
+  if (!repeats && !(hasSameSubject && sharesPath)) return false;
+  const isCertain = repeats && hasSameSubject || differing.length === 0 ||
+    record.ticket === replace;
   let objection: AgentqError | null = null;
   if (isCertain) {
     if (differing.length > 0) objection = await ifLanded(admission, request, record, differing);
@@ -40,13 +43,14 @@ export async function isRedone(
   }
   if (objection && hasNewStops(admission, request.candidate)) throw objection;
   if (objection && !isCertain) {
-    warn(`this commit repeats part of ${nameOf(record)}, which can still land`);
+    warn(`this commit may be a new version of ${nameOf(record)}, which can still land`);
   }
   return isCertain;
 }
 
 interface Comparison {
   readonly repeats: boolean;
+  readonly sharesPath: boolean;
   readonly hasSameSubject: boolean;
   /** The paths that the old commit changed, and that the new one does not have in that state. */
   readonly differing: readonly string[];
@@ -63,6 +67,7 @@ async function compare({ context }: Admission, old: Oid, { to, made }: Reset): P
   return {
     repeats: differing.length < changed.length || await repeatsChanges(clone, made, old, to),
     hasSameSubject: before!.subject === after!.subject && !isPlaceholder(after!.subject),
+    sharesPath: pathsBetween(base!.tree, after!.tree).some((path) => changed.includes(path)),
     differing,
   };
 }
@@ -106,7 +111,9 @@ function question(
     : `${submit} --replace ${record.ticket}`;
   return new AgentqError(
     "earlier-work",
-    `nothing was queued: this commit repeats part of ${nameOf(record)}, which still waits, ` +
+    `nothing was queued: this commit may be a new version of ${
+      nameOf(record)
+    }, which still waits, ` +
       `and would land its own version of ${listPaths(differing)}`,
     {
       hint: `If this commit replaces it, run: ${setAside}\nIf both should land, run: ${include}`,

@@ -40,10 +40,10 @@ export async function remember(
   { session, records }: Queued,
   result: ResultEntry,
 ): Promise<ResultDocument> {
-  const { landed, reason } = result.message;
+  const { landed, reason, files } = result.message;
   for (const record of records) {
     rememberResult(context.stateDirectory, record, result);
-    finishTask(context.stateDirectory, record, landed ? REASONS.landed : reason);
+    finishTask(context.stateDirectory, record, landed ? REASONS.landed : reason, files);
   }
   return withContents(context, session, result, await concludeResult(context, session, result));
 }

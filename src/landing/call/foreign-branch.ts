@@ -1,0 +1,23 @@
+/** Tells a branch that somebody else has published, such as a release branch, from this clone's own feature branch. */
+import { isAgentqError } from "../../errors.ts";
+import { isAncestor } from "../../git/history/history.ts";
+import { readReflog } from "../../git/refs/reflog.ts";
+import { branchConfigAt } from "../checks/branch-config.ts";
+import { requiresAtLeast } from "../checks/requires.ts";
+import { trackingRefOf } from "../working-copy/tracking.ts";
+import type { Context } from "./context.ts";
+
+/** Whether the clone got `upstream` by a fetch, with commits that `target` lacks. Always false below `requires` 0.5. */
+export function holdsOthersWork(context: Context, upstream: string, target: string): boolean {
+  const clone = context.repository();
+  const [from, to] = [upstream, target].map((name) => trackingRefOf(clone, context.remote, name));
+  const [theirs, tip] = [from, to].map((ref) => ref && clone.refs.get(ref));
+  if (!theirs || readReflog(clone, from!).at(-1)?.message === "update by push") return false;
+  try {
+    if (tip && isAncestor(clone.objects, theirs, tip)) return false;
+    return requiresAtLeast(branchConfigAt(clone.objects, tip || theirs), "0.5");
+  } catch (error) {
+    if (!isAgentqError(error, "object-missing", "pins-invalid")) throw error;
+    return false;
+  }
+}
