@@ -19,6 +19,7 @@ import { save } from "../../submit/save.ts";
 import { admit } from "../admit/mod.ts";
 import type { Admitted } from "../admit/types.ts";
 import { admissionOf, type SavedDelivery } from "./deferred.ts";
+import { withScrubHint } from "./oversized.ts";
 import { cloneOf, dropCommand } from "./record-clone.ts";
 import { withdrawReplaced } from "./withdraw.ts";
 
@@ -98,7 +99,7 @@ async function admitRecord(delivery: SavedDelivery, record: SubmissionRecord): P
 async function push(
   delivery: SavedDelivery,
   record: SubmissionRecord,
-  { admission: { session, place }, request, task }: Admitted,
+  { admission: { context, session, place }, request, task }: Admitted,
 ): Promise<Delivered | null> {
   const { context: { signal, progress, remote, stateDirectory }, clone, outbox } = delivery;
   const ticket = await deliver(session!.queue, session!.snapshot, record, {
@@ -114,6 +115,8 @@ async function push(
       onNote: progress.line,
       onWarning: progress.warn,
     }),
+  }).catch(async (error) => {
+    throw await withScrubHint(context, session!, request, error);
   });
   if (ticket !== null) {
     const { branch, isDefault } = place;

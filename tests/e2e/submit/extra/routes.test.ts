@@ -17,7 +17,7 @@ const ROUTES = {
     if (saved.error) return saved;
     const { delivered, kept: [kept] } = await ada.json("flush");
     if (!kept) return await ada.json(`wait ${saved.ticket ?? delivered.at(-1).ticket}`);
-    await ada(/agentq flush --drop \S+/.exec(kept.error.hint)[0]);
+    await ada(/agentq flush --drop \w+/.exec(kept.error.hint)?.[0] ?? "");
     return kept;
   },
 
@@ -123,6 +123,14 @@ const SITUATIONS = {
   "a secret": {
     arrange: ({ ada }) => ada(`echo TOKEN=${TOKEN} > .env; save Feature feature`),
     stops: "secret-found",
+    repair: /agentq scrub/,
+    files: ["feature"],
+  },
+  "a file that the origin finds too large": {
+    arrange: ({ ada, origin }) =>
+      ada(`git -C ${origin} config receive.maxInputSize 1m
+        head -c 3000000 /dev/urandom > dump.db; save Feature feature`),
+    stops: "push-refused",
     repair: /agentq scrub/,
     files: ["feature"],
   },
