@@ -6,8 +6,8 @@ const ORDERED =
   /^(exports|imports|typesVersions|alias|plugins|middlewares?|routes|rewrites|redirects|steps|stages|migrations)$/;
 /** A glob, a regular expression or a route. Several of them can match, and then their order decides. */
 const PATTERN = /[*^|\\]|^\/|\$$/;
-/** Two packages often have the same version. */
-const DEPENDENCIES = /dependencies$|^require(-dev)?$/i;
+/** Two packages often have the same version, in a manifest or in a lock file. */
+const DEPENDENCIES = /dependencies$|^require(-dev)?$|^node_modules\//i;
 
 /**
  * A key with a number is a constant. A string may be an id too, so the key claims it.
