@@ -101,3 +101,11 @@ for (
     });
   }
 }
+
+scenario("a borrowed commit that is rebased onto its amend restores no deleted file", async () => {
+  await play(binary(), "merge", [
+    { name: "borrow", pick: 1 },
+    { name: "submit", agent: 1, edit: "replace", pick: 1 },
+    { name: "pullRebase" },
+  ]);
+});

@@ -46,6 +46,8 @@ export interface Original {
   readonly isRevised?: boolean;
   /** The commit is on top of the original. */
   readonly isAncestor: boolean;
+  /** Only a rebase put it there, and none of its own versions has landed. */
+  readonly isRebasedOnto?: boolean;
   /** A rebase put an amended version of the original on top of it, and changed its files beyond the amends. */
   readonly isReplayed?: boolean;
 }
@@ -92,8 +94,9 @@ function isMadeFrom(original: Original, { isPicked }: Facts): boolean {
 
 /** Two agents can make different commits with one fingerprint, so one of the two must have been rewritten. */
 function resembles(original: Original, { isPicked, isRewritten = false }: Facts): boolean {
-  const { isAncestor, sharesPath, isRevised = false } = original;
-  return !isAncestor && !isPicked && sharesPath && (isRewritten || isRevised);
+  const { isAncestor, isRebasedOnto, sharesPath, isRevised = false } = original;
+  if (isPicked || isAncestor && !isRebasedOnto) return false;
+  return sharesPath && (isRewritten || isRevised);
 }
 
 /** What a merge of the candidate and the branch would give. */

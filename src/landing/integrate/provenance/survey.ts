@@ -156,6 +156,8 @@ export async function survey(
       oid: original,
       evidence,
       isAncestor: isAncestor(objects, original, oid),
+      isRebasedOnto: versions.length === 0 &&
+        !isAncestor(objects, original, presentVersionsOf(oid).at(-1)!),
       isReplayed: isReplayed(original),
       isRevised: isRevised(original),
       sharesPath: sharePath(objects, original, oid),
