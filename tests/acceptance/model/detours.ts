@@ -102,7 +102,7 @@ export const DETOURS = {
     const { agent, agent: { clone }, pick } = turn;
     await commit(agent, "-m", work({ ...turn, edit: "append" }));
     const before = clone.lines();
-    if (/Choose one/.test((await clone.run("agentq", "sync")).text)) turn.team.questions++;
+    if (/without that work/.test((await clone.run("agentq", "sync")).text)) turn.team.questions++;
     if (!clone.has(".git/MERGE_HEAD")) return;
     if (pick % 2 === 0) await clone.must("git", "merge", "--abort");
     else await clone.must("agentq", "sync", "--abort");

@@ -29,5 +29,6 @@ export function answersIn(text: string): { setAside: string[]; include: string[]
   const include = /agentq submit[^.\n]* --(?:restore|include)\b.*/.exec(
     text.slice(setAside?.index + setAside?.[0].length),
   );
-  return setAside && include && { setAside: hintsIn(setAside[0]), include: hintsIn(include[0]) };
+  if (!setAside || !include && !/without that work/.test(text)) return null;
+  return { setAside: hintsIn(setAside[0]), include: hintsIn(include?.[0] ?? "") };
 }
