@@ -65,6 +65,8 @@ export interface Classified extends Classification {
   readonly versions?: readonly Oid[] | undefined;
   /** A rebuild combined its original, or the waiting ticket's commit, with other work. */
   readonly isCombined?: boolean | undefined;
+  /** The queue records its removal, so somebody has confirmed that. */
+  readonly isRemovalAccepted?: boolean | undefined;
   /** It only has the fingerprint and a path of a removed commit. */
   readonly isUnproven?: boolean | undefined;
   /** Its original is one of its ancestors. */
@@ -223,6 +225,7 @@ export async function survey(
         amends: original === undefined ? [] : amendsSince(lineage, original),
         versions: lineage.versions,
         isCombined: original === undefined ? stack?.isCombined : lineage.parts.has(original),
+        isRemovalAccepted: gone !== undefined && (removed.commits.has(gone) || !former.has(gone)),
         isUnproven: gone !== undefined && !isGone(gone),
         isOnOriginal: original !== undefined && isAncestor(objects, original, oid),
         looksLikeCopy: kind === "new" && classify({ ...facts, ...withoutReflog }).kind !== "new",

@@ -85,12 +85,15 @@ export function choiceIn(
   const flags = [...new Set([...named, ...open])].map((oid) => `--set-aside ${oid.slice(0, 12)}`);
   const setAside = [spell(`sync ${flags.join(" ")}`), ...submit ? [submit] : []].join(" && ");
   const include = `${submit ?? spell("submit")} --restore`;
+  // Agents follow hints, and the owner may have removed a leak.
+  const otherwise = foreign.some(({ isRemovalAccepted }) => isRemovalAccepted)
+    ? "The owner removed it on purpose and it may hold a secret, so ask before you land it again."
+    : `If it should land with all your other commits, run ${include}`;
   return {
     message: `${describeCommits(foreign, FOREIGN).join("; ")}. That work changes ${
       listPaths(paths)
     }.`,
-    hint: `Choose one. To go on without that work, which a backup ref keeps, run ${setAside}. ` +
-      `To land it with all your other commits, run ${include}`,
+    hint: `To go on without that work, which a backup ref keeps, run ${setAside}. ${otherwise}`,
     details: { commits: open, paths: paths.map(pathText), include, setAside },
   };
 }

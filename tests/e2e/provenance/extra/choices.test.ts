@@ -110,3 +110,15 @@ for (const method of METHODS) {
     });
   }
 }
+
+scenario("no hint restores work whose removal the owner has accepted", async () => {
+  const { origin, ada, ben, files } = newWorld(SETTINGS);
+  await land(ada, "Add leak", { leak: "placeholder\n" });
+  git(origin.dir, "update-ref", "refs/heads/main", origin.initial);
+  await runJson(ben, ["resume", "--accept-tip", origin.initial]);
+  change(ada, "Next task", { next: "n\n" });
+  const { hint } = (await runJson(ada, ["submit"], 1)).error;
+  assert.doesNotMatch(hint, /--restore/);
+  await follow(ada, /run (agentq [^.]*)/.exec(hint)[1]);
+  assert.deepEqual(files(), ["next"]);
+});
