@@ -95,10 +95,10 @@ export function ticketNumber(text: string | undefined): number {
 
 /** A ticket number or a commit id as an argument. The client decides about a long number. @throws `usage` */
 export function ticketOrCommit(text = ""): number | string {
-  if (/^[0-9a-f]{7,40}$/i.test(text)) return text;
+  if (/^[0-9a-f]{7,64}$/i.test(text)) return text;
   if (/^\d+$/.test(text)) return ticketNumber(text);
   throw new AgentqError(
     "usage",
-    `${JSON.stringify(text)} is not a ticket number, or a commit id of 7 to 40 digits`,
+    `${JSON.stringify(text)} is not a ticket number, or a commit id of 7 to 64 digits`,
   );
 }

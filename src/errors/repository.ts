@@ -8,8 +8,11 @@ export const REPOSITORY_ERRORS = {
       "If you trust it, name it (--repo DIR, or AGENTQ_REPO), or add it to safe.directory in ~/.gitconfig.",
   },
   "repository-unsupported": {
+    hint: "See docs/reference/working-copy.md for the repository formats that agentq supports.",
+  },
+  "object-format-mismatch": {
     hint:
-      "agentq supports SHA-1 repositories only. See docs/reference/working-copy.md for the details.",
+      "Commits cannot move between formats. Check the remote's URL. If it is right, make a new clone with agentq clone URL DIR, and copy your changed files there.",
   },
   "repository-corrupt": { hint: "Run git fsck in that repository." },
   "object-too-large": { hint: "Keep that file in Git LFS or outside the repository." },

@@ -6,10 +6,26 @@ import type { Buffer } from "node:buffer";
 
 import type { Input } from "../platform/fs/inputs.ts";
 
-/** A SHA-1 object id: 40 lowercase hex digits. */
+/** An object id in lowercase hex: 40 digits with SHA-1, and 64 with SHA-256. */
 export type Oid = string;
 
-/** The id of the empty tree, which every chain commit has. */
+/** The hash function of a repository, and what depends on it. */
+export interface ObjectFormat {
+  readonly name: "sha1" | "sha256";
+  /** The length of an id in binary files, and in text. */
+  readonly bytes: number;
+  readonly digits: number;
+  /** The number that stands for this format in a commit-graph. */
+  readonly hashVersion: number;
+  /** The commit header that holds a signature. */
+  readonly signatureHeader: string;
+  /** The null id, which stands for a nonexistent old or new value of a ref. */
+  readonly zero: Oid;
+  readonly emptyTree: Oid;
+  readonly emptyBlob: Oid;
+}
+
+/** The SHA-1 id of the empty tree, which every chain commit has. */
 export const EMPTY_TREE: Oid = "4b825dc642cb6eb9a060e54bf8d69288fbee4904";
 
 export type ObjectType = "commit" | "tree" | "blob" | "tag";
@@ -33,6 +49,8 @@ export interface ChunkedBlob {
 
 /** Reads objects synchronously. Reading a missing object throws `object-missing` with details.oid. */
 export interface ObjectReader {
+  /** Default: SHA-1. A reader that wraps another must pass it on. */
+  readonly format?: ObjectFormat | undefined;
   read(oid: Oid): RawObject;
   has(oid: Oid): boolean;
   /** The type and size in bytes. It inflates only the header. */
@@ -135,6 +153,8 @@ export interface Origin {
    * zero id.
    */
   refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot>;
+  /** Null if the server does not say, as old ones do for an empty repository. After `refs` it needs no request. */
+  objectFormat?(signal?: AbortSignal): Promise<ObjectFormat | null>;
   /** The files on which opening this origin and {@link refs} depend. Known only for an origin on disk. */
   inputs?(prefixes: readonly string[]): readonly Input[] | null;
   /** A warning for `doctor` about what a push leaves in this origin, or null. */

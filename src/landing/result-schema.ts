@@ -1,7 +1,8 @@
 /** The schema of a ticket's result, and the field types that other documents share with it. */
 import * as z from "zod/mini";
+import { WHOLE_OID } from "../git/objects/object-format.ts";
 
-export const oid = z.string().check(z.regex(/^[0-9a-f]{40}$/));
+export const oid = z.string().check(z.regex(WHOLE_OID));
 export const nullableOid = z.nullable(oid);
 export const count = z.int().check(z.nonnegative());
 export const paused = z.object({

@@ -6,7 +6,8 @@
  * to form the base. Commits without a common ancestor are refused.
  */
 import { AgentqError } from "../errors.ts";
-import { EMPTY_TREE, type ObjectDatabase, type Oid } from "../git/types.ts";
+import type { ObjectDatabase, Oid } from "../git/types.ts";
+import { formatIn } from "../git/objects/object-format.ts";
 import { type CommitGraph, commitGraph, mergeBases } from "./graph.ts";
 import { createContext, mergeThree } from "./merge-trees.ts";
 import { byteString, type MergeContext } from "./state.ts";
@@ -81,7 +82,7 @@ function* baseTree(
   depth: number,
 ): Steps<Oid> {
   let older = bases.at(-1);
-  if (older === undefined) return EMPTY_TREE;
+  if (older === undefined) return formatIn(context.db).emptyTree;
   for (const newer of bases.slice(0, -1).reverse()) {
     // Branches that keep merging each other lead to the same pair along exponentially many paths.
     const key: string = `${depth} ${older} ${newer}`;

@@ -37,11 +37,12 @@ export function overlay(below: CommitReader): Overlay {
     return own ? { type: own.type, size: own.data.length } : below.stat(oid);
   };
   return {
+    format: below.format,
     read,
     has,
     stat,
     write(type: ObjectType, data: Uint8Array): Oid {
-      const oid = hashObject(type, data);
+      const oid = hashObject(type, data, below.format);
       if (!added.has(oid) && !below.has(oid)) added.set(oid, { oid, type, data });
       return oid;
     },

@@ -132,21 +132,25 @@ function abbreviator({ config, objects }: Repository): (oid: Oid) => string {
   let digits = 0;
   return (oid) => {
     if (digits === 0) {
-      if (set !== undefined && /^(no|off|false|)$/.test(set)) digits = 40;
+      if (set !== undefined && /^(no|off|false|)$/.test(set)) digits = oid.length;
       else if (set === undefined || set === "auto") {
         const bits = Math.floor(Math.log2(Math.max(1, packedObjects(objects.directories())))) + 1;
         digits = Math.max(7, Math.ceil(bits / 2));
       } else {
         digits = integer(config, "core.abbrev") ?? 7;
-        if (digits < 4 || digits > 40) {
-          throw new AgentqError("config-invalid", `core.abbrev is ${digits}, not 4 to 40.`, {
-            details: { key: "core.abbrev" },
-          });
+        if (digits < 4 || digits > oid.length) {
+          throw new AgentqError(
+            "config-invalid",
+            `core.abbrev is ${digits}, not 4 to ${oid.length}.`,
+            {
+              details: { key: "core.abbrev" },
+            },
+          );
         }
       }
     }
     let length = digits;
-    while (length < 40 && objects.prefixed(oid.slice(0, length), 2).length > 1) length++;
+    while (length < oid.length && objects.prefixed(oid.slice(0, length), 2).length > 1) length++;
     return oid.slice(0, length);
   };
 }

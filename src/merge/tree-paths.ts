@@ -1,6 +1,7 @@
 /** Looks up paths in trees and compares two trees, reading only the subtrees that differ. */
 import { isTreeMode, parseTree, type TreeEntry } from "../git/objects/tree.ts";
-import { EMPTY_TREE, type ObjectReader, type Oid } from "../git/types.ts";
+import type { ObjectReader, Oid } from "../git/types.ts";
+import { isEmptyTree } from "../git/objects/object-format.ts";
 import { canonicalMode, NOTHING, type Version } from "./entry.ts";
 
 export interface TreePaths {
@@ -33,7 +34,7 @@ export function treePaths(db: ObjectReader): TreePaths {
   const entries = (tree: Oid): Map<string, TreeEntry> => {
     let map = parsed.get(tree);
     if (!map) {
-      const list = tree === EMPTY_TREE ? [] : parseTree(db.read(tree).data, tree);
+      const list = isEmptyTree(tree) ? [] : parseTree(db.read(tree).data, tree);
       map = new Map(list.map((entry) => [entry.path, entry]));
       parsed.set(tree, map);
     }

@@ -6,6 +6,8 @@ import { serveGit } from "../git/transport-http/server.ts";
 export interface Origin {
   /** An empty repository whose default branch is main. */
   readonly url: string;
+  /** The repository, if it is on this machine. */
+  readonly dir?: string;
   /** What git and agentq need to reach it. */
   readonly env?: Record<string, string>;
   /** Called once main has its first commit, before `init`. A host can protect the branch here. */
@@ -21,15 +23,20 @@ function directoryWithOrigin(): string {
   return root;
 }
 
-export const disk = async (): Promise<Origin> => ({ url: `${directoryWithOrigin()}/origin.git` });
+export async function disk(): Promise<Origin> {
+  const dir = `${directoryWithOrigin()}/origin.git`;
+  return { url: dir, dir };
+}
 
 export async function http(): Promise<Origin> {
-  const server = await serveGit(directoryWithOrigin());
-  return { url: `${server.url}/origin.git`, stop: server.close };
+  const root = directoryWithOrigin();
+  const server = await serveGit(root);
+  return { url: `${server.url}/origin.git`, dir: `${root}/origin.git`, stop: server.close };
 }
 
 export async function ssh(): Promise<Origin> {
   const { user, port, ssh, stop } = await startSshd({ restricted: true });
-  const url = `ssh://${user}@127.0.0.1:${port}${directoryWithOrigin()}/origin.git`;
-  return { url, env: { GIT_SSH_COMMAND: ssh }, stop };
+  const { dir } = await disk();
+  const url = `ssh://${user}@127.0.0.1:${port}${dir}`;
+  return { url, dir, env: { GIT_SSH_COMMAND: ssh }, stop };
 }

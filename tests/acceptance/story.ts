@@ -49,7 +49,7 @@ async function outlastLease({ agents: [ada, ben] }: Team): Promise<void> {
   assert.deepEqual(answers.map(({ ticket }) => ticket).sort(), [11, 12]);
 }
 
-export function runStory(setting: Setting): Promise<void> {
+export function runStory(setting: Setting, inspect?: (team: Team) => void): Promise<void> {
   const { project } = setting;
   return withTeam(setting, async (team) => {
     await Promise.all(["one", "two", "three"].map((name, i) => landTest(team.agents[i], name)));
@@ -68,6 +68,7 @@ export function runStory(setting: Setting): Promise<void> {
     assert.equal(notesIn(clone), "# Notes\nAda was here.\nBen was here.\n");
     // The history has the first commit, the direct push and ten landings, but no refused attempt.
     assert.equal(git(clone, "rev-list", "--count", "HEAD"), "12");
+    inspect?.(team);
   });
 }
 

@@ -204,21 +204,16 @@ describe("repository formats", () => {
     );
   });
 
-  test("sha256, reftable, unknown extensions and versions are refused by name", () => {
-    const sha256 = tempDir();
-    git(sha256, "init", "-q", "--object-format=sha256");
-    assert.throws(
-      () => openRepository(sha256),
-      refusal("repository-unsupported", "objectformat=sha256"),
-    );
+  test("reftable, unknown extensions and versions are refused by name", () => {
     for (
       const [name, value, part] of [
         ["refStorage", "reftable", "refstorage=reftable"],
+        ["objectFormat", "sha512", "objectformat=sha512"],
         ["compatObjectFormat", "sha256", "compatobjectformat=sha256"],
         ["fromTheFuture", "yes", "fromthefuture=yes"],
       ] as const
     ) {
-      const dir = withConfig([`extensions.${name}`, value], ["core.repositoryFormatVersion", "1"]);
+      const dir = withConfig(["core.repositoryFormatVersion", "1"], [`extensions.${name}`, value]);
       // Reftable is left to git, which the tests' git is too old for.
       assert.throws(() => openRepository(dir).head(), refusal("repository-unsupported", part));
     }

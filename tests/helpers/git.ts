@@ -25,12 +25,24 @@ export function gitEnv(extra: Record<string, string> = {}): Record<string, strin
     LC_ALL: "C",
     GIT_CONFIG_NOSYSTEM: "1",
     GIT_CONFIG_GLOBAL: "/dev/null",
+    ...process.env.TEST_OBJECT_FORMAT && { GIT_DEFAULT_HASH: process.env.TEST_OBJECT_FORMAT },
     GIT_AUTHOR_NAME: "A U Thor",
     GIT_AUTHOR_EMAIL: "author@example.com",
     GIT_COMMITTER_NAME: "C O Mitter",
     GIT_COMMITTER_EMAIL: "committer@example.com",
     ...extra,
   };
+}
+
+/** Makes git create SHA-256 repositories during `body`. `TEST_OBJECT_FORMAT=sha256` does that for any test file. */
+export async function withSha256(body: () => unknown): Promise<void> {
+  const before = process.env.TEST_OBJECT_FORMAT ?? "";
+  process.env.TEST_OBJECT_FORMAT = "sha256";
+  try {
+    await body();
+  } finally {
+    process.env.TEST_OBJECT_FORMAT = before;
+  }
 }
 
 export interface GitRun {

@@ -21,10 +21,11 @@ const WAYS = {
   "embedded-ssh": { base: gitea.ssh, env: { HOME: gitea.home } },
 };
 
-async function repository(name: string, base: string): Promise<TestOrigin> {
+async function repository(name: string, base: string, format = "sha1"): Promise<TestOrigin> {
   await gitea.api("POST", "/user/repos", {
     name,
     private: true,
+    object_format_name: format,
     auto_init: true,
     default_branch: "main",
   });
@@ -56,6 +57,17 @@ for (const [way, { base, env }] of Object.entries(WAYS)) {
     git(origin.dir, "fsck", "--strict");
   });
 }
+
+scenario("a ticket lands in a SHA-256 repository", async () => {
+  const origin = await repository("sha256", gitea.http, "sha256");
+  const agent = agentOf(origin, WAYS.http.env);
+  const candidate = agentCommit(agent, { f: "1\n" });
+  assert.equal(candidate.length, 64);
+  await runJson(agent, ["submit", "--verify-cmd", "test -f f"]);
+  const shown = await gitea.api("GET", "/repos/ada/sha256/branches/main");
+  assert.equal(shown.commit.id, candidate);
+  for (const { dir } of [origin, agent]) git(dir, "fsck", "--strict");
+});
 
 scenario("a protected branch refuses the whole publication, and costs no ticket", async () => {
   const origin = await repository("protected", gitea.http);

@@ -16,10 +16,14 @@ import { openObjectStore } from "../objects/odb.ts";
 import { writePlain } from "./checkout-write.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import { openWorkTree } from "../worktree/work-tree.ts";
+import { formatOf } from "../objects/object-format.ts";
+import type { ObjectFormat } from "../types.ts";
 
 /** The task that is sent to the worker thread. */
 export interface ShareTask {
   readonly root: string;
+  /** Default: SHA-1. */
+  readonly format?: ObjectFormat | undefined;
   /** The repository's own object directory, then its alternates. */
   readonly objectDirectories: readonly string[];
   /** "mode oid path" for each file, NUL between them; the paths are byte strings. */
@@ -61,6 +65,7 @@ export function startHelper(
   const next = new SharedArrayBuffer(4);
   const task: ShareTask = {
     root,
+    format: formatOf(leaves[0]!.oid),
     objectDirectories,
     files: leaves.map(({ mode, oid, path }) => `${mode} ${oid} ${path}`).join("\0"),
     next,
@@ -101,6 +106,7 @@ function takeStretch(next: SharedArrayBuffer, length: number): readonly [number,
 export function doShare(task: ShareTask): ShareDone {
   const [directory, ...alternates] = task.objectDirectories;
   const objects = openObjectStore(directory!, {
+    format: task.format,
     cacheBytes: CACHE_BYTES,
     alternates: alternates.join(":"),
   });
@@ -115,10 +121,11 @@ export function doShare(task: ShareTask): ShareDone {
     for (let at = stretch[0]; at < stretch[1]; at++) {
       const text = files[at]!;
       const space = text.indexOf(" ");
+      const end = space + 1 + objects.format.digits;
       const leaf = {
         mode: Number(text.slice(0, space)),
-        oid: text.slice(space + 1, space + 41),
-        path: text.slice(space + 42),
+        oid: text.slice(space + 1, end),
+        path: text.slice(end + 1),
       };
       const stat = writePlain(tree, objects, leaf);
       if (stat === null) failures++;

@@ -95,7 +95,7 @@ export async function checkoutTree(
   const { objects } = repository;
   const indexPath = join(repository.gitDir, "index");
   const pause = pacer(options.signal);
-  const lock = lockIndex(indexPath);
+  const lock = lockIndex(indexPath, null, objects.format);
   try {
     const old = options.distrust
       ? { ...readOrEmpty(indexPath, objects), timestamp: null }

@@ -14,6 +14,7 @@ import { Fault, type MessageId, type Report } from "./messages.ts";
 import { type FsckSettings, readFsckSettings } from "./settings.ts";
 import { checkGitattributes, checkGitmodules } from "./special-files.ts";
 import { checkTree, rawEntries, type SpecialFiles } from "./tree.ts";
+import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
 
 export interface Received {
   /** The origin's configuration. */
@@ -67,7 +68,7 @@ function checkAll(
     const { data } = objects.read(oid);
     const report = reporter(settings, type, oid);
     if (type === "tree") {
-      checkTree(data, report, special);
+      checkTree(data, report, special, formatOf(oid));
       checkEntries(oid, data, base, objects, is);
     } else {
       const content = asBuffer(data).toString("latin1");
@@ -112,12 +113,17 @@ function checkLinks(
 ): void {
   const links: [string, Oid][] = [];
   if (type === "commit") {
-    const match = /^tree ([0-9a-f]{40})\n((?:parent [0-9a-f]{40}\n)*)/i.exec(content);
+    const match = new RegExp(`^tree (${OID_PATTERN})\n((?:parent ${OID_PATTERN}\n)*)`, "i").exec(
+      content,
+    );
     if (!match) throw refusal(type, oid, "is malformed");
     links.push(["tree", match[1]!]);
     for (const line of match[2]!.split("\n").filter(Boolean)) links.push(["commit", line.slice(7)]);
   } else {
-    const match = /^object ([0-9a-f]{40})\ntype (blob|tree|commit|tag)\ntag [^\n]*\n/i.exec(
+    const match = new RegExp(
+      `^object (${OID_PATTERN})\ntype (blob|tree|commit|tag)\ntag [^\n]*\n`,
+      "i",
+    ).exec(
       content,
     );
     if (!match) throw refusal(type, oid, "is malformed");
@@ -138,12 +144,12 @@ function checkEntries(
   objects: ObjectReader,
   is: IsType,
 ) {
-  const entries = rawEntries(data);
+  const entries = rawEntries(data, formatOf(oid));
   if (entries === null) throw refusal("tree", oid, "is malformed");
   const key = (mode: number, target: Oid) => `${isTreeMode(mode)} ${target}`;
   const known = new Set<string>();
   if (base !== undefined && typeOf(objects, base) === "tree") {
-    for (const entry of rawEntries(objects.read(base).data) ?? []) {
+    for (const entry of rawEntries(objects.read(base).data, formatOf(base)) ?? []) {
       if (!isOther(entry.mode)) known.add(key(entry.mode, entry.oid));
     }
   }

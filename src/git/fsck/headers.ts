@@ -6,6 +6,7 @@
  */
 import { isRefName } from "../refs/ref-name.ts";
 import type { MessageId, Report } from "./messages.ts";
+import { isOid } from "../objects/oid.ts";
 
 type Problem = readonly [id: MessageId, what: string];
 
@@ -19,7 +20,7 @@ interface Field {
 }
 
 const objectId = (id: MessageId) => (value: string): Problem | undefined =>
-  /^[0-9a-f]{40}$/i.test(value) ? undefined : [id, "a malformed object id"];
+  isOid(value.toLowerCase()) ? undefined : [id, "a malformed object id"];
 
 /** Dates are signed 64-bit numbers of seconds. */
 const LAST_DATE = 2n ** 63n - 1n;

@@ -5,6 +5,7 @@ import { AgentqError } from "../../errors.ts";
 import type { GitConfig } from "../config/config.ts";
 import { expandHome } from "../config/config-sources.ts";
 import { type MessageId, SEVERITIES } from "./messages.ts";
+import { isOid } from "../objects/oid.ts";
 
 export interface FsckSettings {
   /** Whether an object with this fault is refused. */
@@ -85,7 +86,7 @@ function readSkipList(path: string): string[] {
   }
   const names = text.split("\n").map((line) => line.replace(/#.*/s, "").trim());
   return names.filter((name) => name !== "").map((name) => {
-    if (/^[0-9a-f]{40}$/i.test(name)) return name.toLowerCase();
+    if (isOid(name.toLowerCase())) return name.toLowerCase();
     const shown = JSON.stringify(name.slice(0, 80));
     throw invalid(`${PREFIX}skipList`, `names ${path}, in which ${shown} is not an object ID`);
   });

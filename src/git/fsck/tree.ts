@@ -1,7 +1,7 @@
 /** Checks trees as git's fsck does. It has its own parser, because `parseTree` rejects what fsck only reports. */
 import { asBuffer } from "../objects/oid.ts";
 import { isSymlinkMode, isTreeMode } from "../objects/tree.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
 import {
   type DotFile,
   GITATTRIBUTES,
@@ -14,6 +14,7 @@ import {
   MAILMAP,
 } from "./dotgit.ts";
 import type { MessageId, Report } from "./messages.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 export interface RawEntry {
   readonly mode: number;
@@ -45,7 +46,7 @@ const DOT_FILES: readonly { file: DotFile; asLink: MessageId; content?: keyof Sp
 const MAY_BE_SPECIAL = /^\.|[~\\\x80-\xff]/;
 
 /** The raw entries, or null if the tree is malformed. */
-export function rawEntries(content: Uint8Array): RawEntry[] | null {
+export function rawEntries(content: Uint8Array, { bytes }: ObjectFormat = SHA1): RawEntry[] | null {
   const data = asBuffer(content);
   const entries: RawEntry[] = [];
   for (let at = 0; at < data.length;) {
@@ -53,18 +54,23 @@ export function rawEntries(content: Uint8Array): RawEntry[] | null {
     const nul = space < 0 ? -1 : data.indexOf(0, space);
     const mode = data.toString("latin1", at, Math.max(space, at));
     // Git also treats an empty name as a parse error.
-    if (nul <= space + 1 || nul + 21 > data.length || !/^[0-7]+$/.test(mode)) return null;
+    if (nul <= space + 1 || nul + 1 + bytes > data.length || !/^[0-7]+$/.test(mode)) return null;
     const name = data.toString("latin1", space + 1, nul);
-    const oid = data.toString("hex", nul + 1, nul + 21);
+    const oid = data.toString("hex", nul + 1, nul + 1 + bytes);
     entries.push({ mode: parseInt(mode, 8), name, oid, zeroPadded: mode.startsWith("0") });
-    at = nul + 21;
+    at = nul + 1 + bytes;
   }
   return entries;
 }
 
 /** Collects a tree's special files and reports its faults. @throws `Fault` from `report` */
-export function checkTree(content: Uint8Array, report: Report, special: SpecialFiles): void {
-  const entries = rawEntries(content);
+export function checkTree(
+  content: Uint8Array,
+  report: Report,
+  special: SpecialFiles,
+  format: ObjectFormat = SHA1,
+): void {
+  const entries = rawEntries(content, format);
   if (entries === null) return report("badTree", "entries that can't be read");
   const faults = new Map<MessageId, string>();
   for (const entry of entries) {

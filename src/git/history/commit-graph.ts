@@ -1,16 +1,17 @@
 /**
  * Reads commit-graph files and chains, which give parents, times and generations without inflating commits.
  *
- *   "CGPH" version hash-version chunks bases | chunk table | OIDF OIDL CDAT [GDA2 GDO2] [EDGE] [BASE] | SHA-1
+ *   "CGPH" version hash-version chunks bases | chunk table | OIDF OIDL CDAT [GDA2 GDO2] [EDGE] [BASE] | checksum
  *
  * The graph is only a cache and may be missing, outdated or corrupt. If anything is wrong with it, the commits are read
  * instead. It is not used in shallow clones, because it does not reflect the shallow boundary.
  */
 import type { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { oidAt, oidBytes } from "../objects/oid.ts";
+import { isOid, oidAt, oidBytes } from "../objects/oid.ts";
 import { FileVanished, type SliceFile, type SlicePool } from "../pack/pack-windows.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 /** The commit data that history walks need. */
 export interface CommitInfo {
@@ -38,11 +39,13 @@ interface Layer {
   readonly chunks: ReadonlyMap<string, { start: number; size: number }>;
 }
 
-function openLayer(file: SliceFile, base: number): Layer | null {
+function openLayer(file: SliceFile, base: number, format: ObjectFormat): Layer | null {
   const size = file.size();
   if (size < 8 + 12) return null;
   const head = file.chunk(0, 8);
-  if (head.toString("latin1", 0, 4) !== "CGPH" || head[4] !== 1 || head[5] !== 1) return null;
+  if (head.toString("latin1", 0, 4) !== "CGPH" || head[4] !== 1 || head[5] !== format.hashVersion) {
+    return null;
+  }
   const number = head[6]!;
   const table = file.chunk(8, (number + 1) * 12);
   const chunks = new Map<string, { start: number; size: number }>();
@@ -61,7 +64,10 @@ function openLayer(file: SliceFile, base: number): Layer | null {
     if (fan[i + 1]! < fan[i]!) return null;
   }
   const count = fan[256]!;
-  if (chunks.get("OIDL")?.size !== count * 20 || chunks.get("CDAT")?.size !== count * 36) {
+  if (
+    chunks.get("OIDL")?.size !== count * format.bytes ||
+    chunks.get("CDAT")?.size !== count * (format.bytes + 16)
+  ) {
     return null;
   }
   if (chunks.has("GDA2") && chunks.get("GDA2")!.size !== count * 4) chunks.delete("GDA2");
@@ -69,12 +75,16 @@ function openLayer(file: SliceFile, base: number): Layer | null {
 }
 
 /** Opens the graph of one object directory; null when there is none that can be used. */
-export function openCommitGraph(objectsDir: string, pool: SlicePool): CommitGraph | null {
+export function openCommitGraph(
+  objectsDir: string,
+  pool: SlicePool,
+  format: ObjectFormat = SHA1,
+): CommitGraph | null {
   const info = `${objectsDir}/info`;
   let paths: string[];
   try {
     paths = readFileSync(`${info}/commit-graphs/commit-graph-chain`, "latin1").split("\n")
-      .filter((line) => /^[0-9a-f]{40}$/.test(line))
+      .filter(isOid)
       .map((hash) => `${info}/commit-graphs/graph-${hash}.graph`);
   } catch {
     paths = [];
@@ -86,12 +96,12 @@ export function openCommitGraph(objectsDir: string, pool: SlicePool): CommitGrap
     try {
       let base = 0;
       for (const path of list) {
-        const layer = openLayer(pool.open(path), base);
+        const layer = openLayer(pool.open(path), base, format);
         if (layer === null) throw new FileVanished(path);
         layers.push(layer);
         base += layer.count;
       }
-      return reader(layers);
+      return reader(layers, format);
     } catch {
       // This graph is unusable. Try the next one, if any.
     }
@@ -99,7 +109,8 @@ export function openCommitGraph(objectsDir: string, pool: SlicePool): CommitGrap
   return null;
 }
 
-function reader(layers: readonly Layer[]): CommitGraph {
+function reader(layers: readonly Layer[], format: ObjectFormat): CommitGraph {
+  const { bytes } = format;
   // Older graphs store topological levels instead. Those are ignored, because dates give a better walk order.
   const corrected = layers.every((layer) => layer.chunks.has("GDA2"));
 
@@ -114,7 +125,7 @@ function reader(layers: readonly Layer[]): CommitGraph {
   }
 
   function idAt(layer: Layer, position: number): { data: Buffer; at: number } {
-    return slice(layer, "OIDL", position, 20, GROUP);
+    return slice(layer, "OIDL", position, bytes, GROUP);
   }
 
   function findIn(layer: Layer, id: Buffer): number {
@@ -123,7 +134,7 @@ function reader(layers: readonly Layer[]): CommitGraph {
     while (low < high) {
       const middle = (low + high) >>> 1;
       const { data, at } = idAt(layer, middle);
-      const order = data.compare(id, 0, 20, at, at + 20);
+      const order = data.compare(id, 0, bytes, at, at + bytes);
       if (order === 0) return middle;
       if (order < 0) low = middle + 1;
       else high = middle;
@@ -135,14 +146,14 @@ function reader(layers: readonly Layer[]): CommitGraph {
     const layer = layers.findLast((candidate) => candidate.base <= position);
     if (!layer || position - layer.base >= layer.count) throw new RangeError("no such commit");
     const { data, at } = idAt(layer, position - layer.base);
-    return oidAt(data, at);
+    return oidAt(data, at, format);
   }
 
   function infoAt(layer: Layer, position: number): CommitInfo {
-    const { data, at } = slice(layer, "CDAT", position, 36, ROWS);
+    const { data, at } = slice(layer, "CDAT", position, bytes + 16, ROWS);
     const parents: Oid[] = [];
-    const first = data.readUInt32BE(at + 20);
-    const second = data.readUInt32BE(at + 24);
+    const first = data.readUInt32BE(at + bytes);
+    const second = data.readUInt32BE(at + bytes + 4);
     if (first !== NO_PARENT) parents.push(oidOf(first));
     if (second !== NO_PARENT) {
       if (second < 0x80000000) parents.push(oidOf(second));
@@ -156,8 +167,8 @@ function reader(layers: readonly Layer[]): CommitGraph {
         }
       }
     }
-    const high = data.readUInt32BE(at + 28);
-    const time = (high & 3) * 2 ** 32 + data.readUInt32BE(at + 32);
+    const high = data.readUInt32BE(at + bytes + 8);
+    const time = (high & 3) * 2 ** 32 + data.readUInt32BE(at + bytes + 12);
     let generation = Infinity;
     if (corrected) {
       const rows = slice(layer, "GDA2", position, 4, 1024);
@@ -176,7 +187,7 @@ function reader(layers: readonly Layer[]): CommitGraph {
   let broken = false;
   return {
     find(oid) {
-      if (broken) return null;
+      if (broken || oid.length !== format.digits) return null;
       try {
         const id = oidBytes(oid);
         for (const layer of layers) {

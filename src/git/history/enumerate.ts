@@ -13,13 +13,10 @@ import { parseCommitLinks } from "../objects/commit.ts";
 import { commitQueue } from "./commit-queue.ts";
 import { asBuffer } from "../objects/oid.ts";
 import { isGitlinkMode, isTreeMode, parseTree, type TreeEntry } from "../objects/tree.ts";
-import {
-  EMPTY_TREE,
-  type ObjectReader,
-  type ObjectType,
-  type Oid,
-  type RawObject,
-} from "../types.ts";
+import type { ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
+import { isEmptyTree, OID_PATTERN } from "../objects/object-format.ts";
+
+const TAG_TARGET = new RegExp(`^object (${OID_PATTERN})\n`);
 
 /** An object to send. `base` is the previous object at the same path, which is a likely delta base. */
 export interface Enumerated {
@@ -130,8 +127,8 @@ export function newCommits(
     node.isWaiting = false;
     if (node.boundary) {
       // For a chain commit, skip the first parent, which leads through the whole queue. The other parents are recent.
-      const chain = node.tree === EMPTY_TREE && given.has(node.oid);
-      if (node.tree === EMPTY_TREE && !chain) continue;
+      const chain = isEmptyTree(node.tree) && given.has(node.oid);
+      if (isEmptyTree(node.tree) && !chain) continue;
       for (const parent of node.parents.slice(chain ? 1 : 0)) {
         if (receiver.has(parent)) add(parent, true, true);
       }
@@ -222,7 +219,7 @@ function* newInTree(
 
 /** @param optional true for a tree that the receiver already has, which a partial or shallow source may lack */
 function readTree(objects: ObjectReader, oid: Oid, optional: boolean): TreeEntry[] {
-  if (oid === EMPTY_TREE) return [];
+  if (isEmptyTree(oid)) return [];
   const content = optional ? readOrNull(objects, oid) : objects.read(oid);
   if (content === null) return [];
   if (content.type !== "tree") {
@@ -243,7 +240,7 @@ function readOrNull(objects: ObjectReader, oid: Oid): RawObject | null {
 }
 
 function tagTarget(data: Uint8Array, oid: Oid): Oid {
-  const target = /^object ([0-9a-f]{40})\n/.exec(asBuffer(data).toString("latin1", 0, 48))?.[1];
+  const target = TAG_TARGET.exec(asBuffer(data).toString("latin1"))?.[1];
   if (target) return target;
   throw new AgentqError("repository-corrupt", `Tag ${oid} names no object.`, { details: { oid } });
 }

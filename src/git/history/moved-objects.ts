@@ -6,7 +6,8 @@
 import { parseCommitLinks } from "../objects/commit.ts";
 import type { Enumerated } from "./enumerate.ts";
 import { reachable } from "./reachable.ts";
-import { EMPTY_TREE, type ObjectReader, type Oid } from "../types.ts";
+import type { ObjectReader, Oid } from "../types.ts";
+import { isEmptyTree } from "../objects/object-format.ts";
 
 /** If new paths hold fewer bytes than this, sending them is cheaper than reading every directory. */
 const WORTH_A_LOOK = 32 * 1024;
@@ -31,7 +32,7 @@ export function withoutMoved(objects: ObjectReader, list: Enumerated[]): Enumera
   const held = reachable(objects, roots);
   const rest = list.filter(({ oid }) => !held.has(oid));
 
-  const newest = [...commits.values()].findLast(({ tree }) => tree !== EMPTY_TREE);
+  const newest = [...commits.values()].findLast(({ tree }) => !isEmptyTree(tree));
   const staying = reachable(objects, newest ? [newest.tree] : [], held);
   const bases = new Bases();
   for (const [oid, type] of reachable(objects, roots, staying)) {

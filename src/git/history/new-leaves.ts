@@ -18,6 +18,7 @@ export function* newLeaves(
   shallow?: ReadonlySet<Oid>,
 ): Generator<TreeEntry> {
   const trees: ObjectReader = {
+    format: objects.format,
     has: () => true,
     read: (oid) => objects.has(oid) ? objects.read(oid) : { type: "tree", data: new Uint8Array() },
     stat: (oid) => objects.stat(oid),

@@ -26,6 +26,7 @@ export async function peek<T>(
     return null;
   }
   const objects = openObjectStore(directory, {
+    format: clone.objects.format,
     // Quoted, since a colon would end the path.
     alternates: `"${clone.objects.directory.replace(/["\\]/g, "\\$&")}"`,
     shallow: () => clone.shallow,

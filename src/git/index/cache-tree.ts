@@ -2,10 +2,11 @@
  * The index's TREE extension, which caches the tree id of each unchanged directory. With it, comparing the
  * index with HEAD takes one comparison instead of a walk.
  *
- *   name NUL entry-count SP subtree-count LF [20 bytes of id unless the count is -1] subtrees…
+ *   name NUL entry-count SP subtree-count LF [binary id unless the count is -1] subtrees…
  */
 import { Buffer } from "node:buffer";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 export interface CacheTree {
   /** The directory's own name (byte string), "" for the root. */
@@ -18,7 +19,11 @@ export interface CacheTree {
 }
 
 /** Parses the extension; null when it is malformed or doesn't fit `entries` index entries. */
-export function parseCacheTree(data: Buffer, entries: number): CacheTree | null {
+export function parseCacheTree(
+  data: Buffer,
+  entries: number,
+  { bytes }: ObjectFormat = SHA1,
+): CacheTree | null {
   let at = 0;
   const readNode = (depth: number): CacheTree | null => {
     const nul = data.indexOf(0, at);
@@ -31,9 +36,9 @@ export function parseCacheTree(data: Buffer, entries: number): CacheTree | null 
     at = newline + 1;
     let oid: Oid | null = null;
     if (entryCount >= 0) {
-      if (at + 20 > data.length) return null;
-      oid = data.toString("hex", at, at + 20);
-      at += 20;
+      if (at + bytes > data.length) return null;
+      oid = data.toString("hex", at, at + bytes);
+      at += bytes;
     }
     const children: CacheTree[] = [];
     for (let left = Number(counts[2]); left > 0; left--) {

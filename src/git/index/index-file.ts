@@ -27,9 +27,10 @@ import { buryDead } from "../transport/file/orphans.ts";
 import { compareEntries, type IndexContent, parseIndex } from "./index-format.ts";
 import { serializeIndex } from "./index-write.ts";
 import { expandIndex } from "./sparse-index.ts";
-import type { ObjectReader } from "../types.ts";
+import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { removeFile } from "../../platform/fs/remove-file.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 export interface IndexFile extends IndexContent {
   /** The index file's mtime, used to detect racily clean entries. Null if there is no index. */
@@ -44,14 +45,14 @@ const EMPTY: IndexFile = { entries: [], cacheTree: null, timestamp: null };
  * @throws `index-corrupt`, `index-unsupported`, `io-error`, `object-missing`
  */
 export function readIndex(path: string, objects: ObjectReader): IndexFile {
-  return expandIndex(objects, readSparseIndex(path));
+  return expandIndex(objects, readSparseIndex(path, objects.format));
 }
 
 /**
  * Like {@link readIndex}, but leaves each sparse directory as a single entry.
  * @throws `index-corrupt`, `index-unsupported`, `io-error`
  */
-export function readSparseIndex(path: string): IndexFile {
+export function readSparseIndex(path: string, format: ObjectFormat = SHA1): IndexFile {
   let fd: number;
   try {
     fd = fs.openSync(path, constants.O_RDONLY);
@@ -64,7 +65,7 @@ export function readSparseIndex(path: string): IndexFile {
     const data = fs.readFileSync(fd);
     // A split index marks the shared file's racy entries itself, so its mtime is valid for both files.
     const shared = (checksum: string) => readOr(join(dirname(path), `sharedindex.${checksum}`));
-    return { ...parseIndex(data, path, shared), timestamp: timestampOf(stat) };
+    return { ...parseIndex(data, path, shared, format), timestamp: timestampOf(stat) };
   } catch (error) {
     throw ioError("read", path, error);
   } finally {
@@ -95,7 +96,7 @@ export interface IndexLock {
 /** The repository of an index. Given when a process in another container may need to break the lock. */
 export interface IndexHome {
   readonly gitDir: string;
-  readonly objects: { readonly packDirectory: string };
+  readonly objects: { readonly packDirectory: string; readonly format?: ObjectFormat };
 }
 
 /**
@@ -103,7 +104,11 @@ export interface IndexHome {
  * `home`, that can also be proven from another container on the same kernel.
  * @throws `index-locked` when git or another agentq holds it (or a git died holding it)
  */
-export function lockIndex(path: string, home: IndexHome | null = null): IndexLock {
+export function lockIndex(
+  path: string,
+  home: IndexHome | null = null,
+  format: ObjectFormat | undefined = home?.objects.format,
+): IndexLock {
   const lockPath = `${path}.lock`;
   const life = home && showLife(home.gitDir, (mode) => mode);
   const graveyard = home === null ? undefined : { lives: home.gitDir, life };
@@ -142,7 +147,7 @@ export function lockIndex(path: string, home: IndexHome | null = null): IndexLoc
       if (!held) throw new AgentqError("internal", `The lock of ${path} was already released.`);
       try {
         const entries = sorted(content.entries);
-        const data = serializeIndex({ entries, cacheTree: content.cacheTree });
+        const data = serializeIndex({ entries, cacheTree: content.cacheTree }, format);
         writeWhole(temp, data, path, options.sync ?? false);
         fs.renameSync(temp, path);
       } catch (error) {

@@ -1,7 +1,7 @@
 /**
  * Parses git's index file, versions 2, 3 and 4. index-write.ts writes versions 2 and 3.
  *
- *   "DIRC" version count │ entries, sorted by path and stage │ extensions │ SHA-1 of all before
+ *   "DIRC" version count │ entries, sorted by path and stage │ extensions │ checksum of all before
  *
  * The TREE extension is read and written. Extensions that only make git faster (UNTR, FSMN, EOIE, IEOT,
  * REUC and others) are skipped, and a rewrite drops them. Two extensions change the meaning of the entries,
@@ -18,7 +18,8 @@ import { type CacheTree, parseCacheTree } from "./cache-tree.ts";
 import type { StatData } from "./file-stat.ts";
 import { type IndexLink, joinSplit, parseLink } from "./split-index.ts";
 import { MODE } from "../objects/tree.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 export interface IndexEntry {
   /** Byte string, `/`-separated, from the root of the work tree. */
@@ -56,6 +57,10 @@ interface IndexPart {
   readonly sparse: boolean;
 }
 
+/** An entry has this many bytes of stat fields, then its id and two bytes of flags. */
+export const STAT_BYTES = 40;
+export const fixedEntryBytes = ({ bytes }: ObjectFormat): number => STAT_BYTES + bytes + 2;
+/** The fixed part of an entry with SHA-1. */
 export const ENTRY_FIXED = 62;
 export const ASSUME_VALID = 0x8000;
 export const EXTENDED = 0x4000;
@@ -74,21 +79,26 @@ export function parseIndex(
   data: Buffer,
   file: string,
   shared: (checksum: Oid) => Buffer | null = () => null,
+  format: ObjectFormat = SHA1,
 ): IndexContent {
   const corrupt = (what: string) =>
     new AgentqError("index-corrupt", `The index ${file} ${what}.`, { details: { path: file } });
-  const own = parsePart(data, file, corrupt);
+  const own = parsePart(data, file, format, corrupt);
   let { entries, sparse } = own;
   if (own.link !== null) {
     const { checksum } = own.link;
     const base = shared(checksum);
     if (base === null) throw corrupt(`needs the file sharedindex.${checksum}, which is not there`);
-    if (base.length < 32 || base.toString("hex", base.length - 20) !== checksum) {
+    if (
+      base.length < 12 + format.bytes ||
+      base.toString("hex", base.length - format.bytes) !== checksum
+    ) {
       throw corrupt(`needs the file sharedindex.${checksum}, whose checksum does not match`);
     }
     const below = parsePart(
       base,
       file,
+      format,
       (what) => corrupt(`needs sharedindex.${checksum}, which ${what}`),
     );
     if (below.link !== null) throw corrupt("builds on an index that is split itself");
@@ -96,7 +106,7 @@ export function parseIndex(
     sparse ||= below.sparse;
   }
   checkEntries(entries, sparse, corrupt);
-  const cacheTree = own.trees && parseCacheTree(own.trees, entries.length);
+  const cacheTree = own.trees && parseCacheTree(own.trees, entries.length, format);
   return { entries, cacheTree, ...(sparse && { sparse }) };
 }
 
@@ -122,8 +132,8 @@ function checkEntries(entries: readonly IndexEntry[], sparse: boolean, corrupt: 
   }
 }
 
-function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
-  if (data.length < 32 || data.toString("latin1", 0, 4) !== "DIRC") {
+function parsePart(data: Buffer, file: string, format: ObjectFormat, corrupt: Corrupt): IndexPart {
+  if (data.length < 12 + format.bytes || data.toString("latin1", 0, 4) !== "DIRC") {
     throw corrupt("is not an index file");
   }
   const version = data.readUInt32BE(4);
@@ -132,21 +142,22 @@ function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
       details: { path: file, version },
     });
   }
-  const end = data.length - 20;
-  if (!hasItsChecksum(data)) throw corrupt("does not match its checksum");
+  const end = data.length - format.bytes;
+  if (!hasItsChecksum(data, format)) throw corrupt("does not match its checksum");
 
   const count = data.readUInt32BE(8);
   // Each entry is parsed and usually compared with its file, so JIT compilation pays off above this size.
   if (count > 1000) expectMuchWork();
   if (12 + count * 64 > end) throw corrupt("is cut off");
   const entries: IndexEntry[] = new Array(count);
+  const fixed = fixedEntryBytes(format);
   let at = 12;
   let previous = "";
   for (let i = 0; i < count; i++) {
-    if (at + ENTRY_FIXED + 1 > end) throw corrupt("is cut off");
-    const flags = data.readUInt16BE(at + 60);
+    if (at + fixed + 1 > end) throw corrupt("is cut off");
+    const flags = data.readUInt16BE(at + fixed - 2);
     let extended = 0;
-    let name = at + ENTRY_FIXED;
+    let name = at + fixed;
     if (flags & EXTENDED) {
       if (version === 2) throw corrupt("has an entry that its version doesn't allow");
       extended = data.readUInt16BE(name);
@@ -172,7 +183,7 @@ function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
       path,
       stage,
       mode: data.readUInt32BE(at + 24),
-      oid: data.toString("hex", at + 40, at + 60),
+      oid: data.toString("hex", at + STAT_BYTES, at + fixed - 2),
       stat: readStat(data, at),
       assumeValid: (flags & ASSUME_VALID) !== 0,
       skipWorktree: (extended & SKIP_WORKTREE) !== 0,
@@ -193,7 +204,7 @@ function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
     if (at + 8 + size > end) throw corrupt("is cut off");
     const body = data.subarray(at + 8, at + 8 + size);
     if (signature === "TREE") trees = body;
-    else if (signature === "link") link = parseLink(body, corrupt);
+    else if (signature === "link") link = parseLink(body, corrupt, format);
     else if (signature === "sdir") sparse = true;
     else if (!/^[A-Z]/.test(signature)) {
       // An extension that does not begin with a capital letter is mandatory.
@@ -208,11 +219,11 @@ function parsePart(data: Buffer, file: string, corrupt: Corrupt): IndexPart {
 }
 
 /** index.skipHash leaves the checksum at zero, which passes. */
-export function hasItsChecksum(data: Buffer): boolean {
-  const end = data.length - 20;
+export function hasItsChecksum(data: Buffer, format: ObjectFormat = SHA1): boolean {
+  const end = data.length - format.bytes;
   const claimed = data.toString("hex", end);
-  return claimed === "0".repeat(40) ||
-    claimed === createHash("sha1").update(data.subarray(0, end)).digest("hex");
+  return claimed === format.zero ||
+    claimed === createHash(format.name).update(data.subarray(0, end)).digest("hex");
 }
 
 /** The stat fields of the entry at byte `at`. */

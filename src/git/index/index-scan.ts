@@ -6,10 +6,17 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { expectMuchWork } from "../../platform/jit.ts";
 import { type Timestamp, timestampOf } from "./file-stat.ts";
-import { ENTRY_FIXED, hasItsChecksum, type IndexEntry, readStat } from "./index-format.ts";
+import {
+  fixedEntryBytes,
+  hasItsChecksum,
+  type IndexEntry,
+  readStat,
+  STAT_BYTES,
+} from "./index-format.ts";
 import { MODE } from "../objects/tree.ts";
 import type { Oid } from "../types.ts";
 import { parentOf, type WorkTree } from "../worktree/work-tree.ts";
+import { formatOf } from "../objects/object-format.ts";
 
 export interface Scan {
   /** The entries whose stat doesn't prove their files unchanged, in order. */
@@ -29,14 +36,20 @@ export function scanIndex(path: string, tree: Oid, files: WorkTree): Scan | null
   const file = readWithTime(path);
   if (file === null) return null;
   const { data, timestamp } = file;
+  const format = formatOf(tree);
+  const fixed = fixedEntryBytes(format);
+  const flagsWord = fixed >> 2;
   const text = data.toString("latin1");
-  if (data.length < 32 || !text.startsWith("DIRC\0\0\0\x02") || !hasItsChecksum(data)) return null;
+  if (
+    data.length < 12 + format.bytes || !text.startsWith("DIRC\0\0\0\x02") ||
+    !hasItsChecksum(data, format)
+  ) return null;
   // Entries are aligned to words. Indexing an array is much cheaper than a call before the code is compiled.
   const words = new Uint32Array(new Uint8Array(data.subarray(0, data.length & ~3)).buffer);
   if (words[1] !== 2) Buffer.from(words.buffer).swap32();
   const count = words[2]!;
   if (count > 20_000) expectMuchWork();
-  const end = endOfEntries(words, count);
+  const end = endOfEntries(words, count, fixed);
   if (end === null || !holdsTree(data, end * 4, count, tree)) return null;
 
   const entries: IndexEntry[] = [];
@@ -47,8 +60,8 @@ export function scanIndex(path: string, tree: Oid, files: WorkTree): Scan | null
   let directory = "";
   let isReachable = true;
   for (let at = 3; at < end;) {
-    const length = words[at + 15]! >>> 16;
-    const name = at * 4 + ENTRY_FIXED;
+    const length = words[at + flagsWord]! >>> 16;
+    const name = at * 4 + fixed;
     const path = text.slice(name, name + length);
     const mode = words[at + 6]!;
     if (path <= previous || data[name + length] !== 0 || mode === MODE.tree) return null;
@@ -63,34 +76,36 @@ export function scanIndex(path: string, tree: Oid, files: WorkTree): Scan | null
         path,
         stage: 0,
         mode,
-        oid: data.toString("hex", at * 4 + 40, at * 4 + 60),
+        oid: data.toString("hex", at * 4 + STAT_BYTES, name - 2),
         stat: readStat(data, at * 4),
         assumeValid: false,
         skipWorktree: false,
         intentToAdd: false,
       });
     }
-    at += entryWords(length);
+    at += entryWords(fixed + length);
   }
   return { entries, timestamp };
 }
 
-const entryWords = (nameLength: number): number => (ENTRY_FIXED + nameLength + 8 & ~7) >> 2;
+const entryWords = (unpaddedBytes: number): number => (unpaddedBytes + 8 & ~7) >> 2;
 
 /** Returns the word offset of the end of the entries, or null if one has flags, a stage or a very long name. */
-function endOfEntries(words: Uint32Array, count: number): number | null {
+function endOfEntries(words: Uint32Array, count: number, fixed: number): number | null {
+  const flagsWord = fixed >> 2;
   let at = 3;
   for (let left = count; left > 0; left--) {
-    const flags = words[at + 15]! >>> 16;
+    const flags = words[at + flagsWord]! >>> 16;
     if (flags === 0 || flags >= NAME_LENGTH) return null;
-    at += entryWords(flags);
+    at += entryWords(fixed + flags);
   }
   return at;
 }
 
 /** Whether the extensions at byte `at` name `tree` as the root, and none changes the meaning of the entries. */
 function holdsTree(data: Buffer, at: number, count: number, tree: Oid): boolean {
-  const end = data.length - 20;
+  const { bytes } = formatOf(tree);
+  const end = data.length - bytes;
   let holds = false;
   for (; at + 8 <= end; at += 8 + data.readUInt32BE(at + 4)) {
     const signature = data.toString("latin1", at, at + 4);
@@ -98,7 +113,7 @@ function holdsTree(data: Buffer, at: number, count: number, tree: Oid): boolean 
     if (signature !== "TREE") continue;
     const id = data.indexOf(10, at + 8) + 1;
     holds = data.toString("latin1", at + 8, id).startsWith(`\0${count} `) &&
-      data.toString("hex", id, id + 20) === tree;
+      data.toString("hex", id, id + bytes) === tree;
   }
   return holds && at === end;
 }

@@ -5,50 +5,54 @@ import { createHash } from "../../platform/hash.ts";
 import { serializeCacheTree } from "./cache-tree.ts";
 import {
   ASSUME_VALID,
-  ENTRY_FIXED,
   EXTENDED,
+  fixedEntryBytes,
   type IndexContent,
   type IndexEntry,
   INTENT_TO_ADD,
   SKIP_WORKTREE,
+  STAT_BYTES,
 } from "./index-format.ts";
 import { MODE } from "../objects/tree.ts";
+import { SHA1 } from "../objects/object-format.ts";
+import type { ObjectFormat } from "../types.ts";
 
 /** The bytes of an index with these entries, which must be sorted by `compareEntries`. */
-export function serializeIndex(content: IndexContent): Buffer {
+export function serializeIndex(content: IndexContent, format: ObjectFormat = SHA1): Buffer {
+  const fixed = fixedEntryBytes(format);
   const { entries, cacheTree } = content;
   const extension = cacheTree === null ? null : serializeCacheTree(cacheTree);
   let version = 2;
-  let size = 12 + 20 + (extension === null ? 0 : 8 + extension.length);
+  let size = 12 + format.bytes + (extension === null ? 0 : 8 + extension.length);
   for (const entry of entries) {
     const isExtended = entry.skipWorktree || entry.intentToAdd;
     if (isExtended) version = 3;
     if (entry.mode === MODE.tree) {
       throw new AgentqError("internal", "A sparse index has to be expanded before it is written.");
     }
-    size += entrySize(entry.path.length, isExtended);
+    size += entrySize(fixed, entry.path.length, isExtended);
   }
   const data = Buffer.alloc(size);
   data.write("DIRC", 0, "latin1");
   data.writeUInt32BE(version, 4);
   data.writeUInt32BE(entries.length, 8);
   let at = 12;
-  for (const entry of entries) at = writeEntry(data, at, entry);
+  for (const entry of entries) at = writeEntry(data, at, fixed, entry);
   if (extension !== null) {
     data.write("TREE", at, "latin1");
     data.writeUInt32BE(extension.length, at + 4);
     extension.copy(data, at + 8);
     at += 8 + extension.length;
   }
-  createHash("sha1").update(data.subarray(0, at)).digest().copy(data, at);
+  createHash(format.name).update(data.subarray(0, at)).digest().copy(data, at);
   return data;
 }
 
-function entrySize(pathLength: number, extended: boolean): number {
-  return (ENTRY_FIXED + (extended ? 2 : 0) + pathLength + 8) & ~7;
+function entrySize(fixed: number, pathLength: number, extended: boolean): number {
+  return (fixed + (extended ? 2 : 0) + pathLength + 8) & ~7;
 }
 
-function writeEntry(data: Buffer, at: number, entry: IndexEntry): number {
+function writeEntry(data: Buffer, at: number, fixed: number, entry: IndexEntry): number {
   const { stat } = entry;
   const extended = entry.skipWorktree || entry.intentToAdd;
   data.writeUInt32BE(stat.ctimeSec, at);
@@ -61,13 +65,13 @@ function writeEntry(data: Buffer, at: number, entry: IndexEntry): number {
   data.writeUInt32BE(stat.uid, at + 28);
   data.writeUInt32BE(stat.gid, at + 32);
   data.writeUInt32BE(stat.size, at + 36);
-  data.write(entry.oid, at + 40, 20, "hex");
+  data.write(entry.oid, at + STAT_BYTES, "hex");
   data.writeUInt16BE(
     (entry.assumeValid ? ASSUME_VALID : 0) | (extended ? EXTENDED : 0) | entry.stage << 12 |
       Math.min(entry.path.length, 0xfff),
-    at + 60,
+    at + fixed - 2,
   );
-  let name = at + ENTRY_FIXED;
+  let name = at + fixed;
   if (extended) {
     data.writeUInt16BE(
       (entry.skipWorktree ? SKIP_WORKTREE : 0) | (entry.intentToAdd ? INTENT_TO_ADD : 0),
@@ -76,5 +80,5 @@ function writeEntry(data: Buffer, at: number, entry: IndexEntry): number {
     name += 2;
   }
   data.write(entry.path, name, "latin1");
-  return at + entrySize(entry.path.length, extended);
+  return at + entrySize(fixed, entry.path.length, extended);
 }

@@ -2,7 +2,7 @@
  * A split index consists of a large immutable file, `sharedindex.<checksum>`, and a small file of differences. The
  * small file's `link` extension names the large one and has two bitmaps over its entries:
  *
- *   [20 bytes of checksum] deleted replaced
+ *   checksum deleted replaced
  *
  * The small file lists the replacements first, in bit order and with empty paths, and then the added entries. Source:
  * gitformat-index(5), "Split index".
@@ -10,7 +10,8 @@
 import type { Buffer } from "node:buffer";
 import type { AgentqError } from "../../errors.ts";
 import type { IndexEntry } from "./index-format.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 export interface IndexLink {
   readonly checksum: Oid;
@@ -21,10 +22,14 @@ export interface IndexLink {
 type Corrupt = (what: string) => AgentqError;
 
 /** Parses the extension. Returns null if the checksum is all zeros, which means that there is no shared file. */
-export function parseLink(body: Buffer, corrupt: Corrupt): IndexLink | null {
-  if (body.length < 20) throw corrupt("is cut off");
-  const checksum = body.toString("hex", 0, 20);
-  return /^0+$/.test(checksum) ? null : { checksum, bitmaps: body.subarray(20) };
+export function parseLink(
+  body: Buffer,
+  corrupt: Corrupt,
+  { bytes }: ObjectFormat = SHA1,
+): IndexLink | null {
+  if (body.length < bytes) throw corrupt("is cut off");
+  const checksum = body.toString("hex", 0, bytes);
+  return /^0+$/.test(checksum) ? null : { checksum, bitmaps: body.subarray(bytes) };
 }
 
 /** Combines the entries of both files. @throws the error from `corrupt` if they are inconsistent */

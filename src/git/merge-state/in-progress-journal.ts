@@ -28,6 +28,7 @@ import {
 import { removeFile } from "../../platform/fs/remove-file.ts";
 import { removeStaleRefLocks } from "../refs/stale-ref-locks.ts";
 import { updateRef } from "../refs/ref-update.ts";
+import { WHOLE_OID } from "../objects/object-format.ts";
 
 /** A commit to move HEAD to, with the message and identity for the reflog. */
 export type Advance = NonNullable<Journal["advance"]>;
@@ -35,7 +36,7 @@ export type Journal = z.infer<ReturnType<typeof journalSchema>>;
 
 /** Built on demand, because there is hardly ever a journal to read. */
 function journalSchema() {
-  const oid = z.string().check(z.regex(/^[0-9a-f]{40}$/));
+  const oid = z.string().check(z.regex(WHOLE_OID));
   return z.object({
     v: z.literal(1),
     nonce: z.string().check(z.regex(/^[0-9a-f]{16}$/)),

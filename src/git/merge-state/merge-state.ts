@@ -9,6 +9,7 @@ import { updateReftableRef } from "../refs/reftable.ts";
 import type { Repository } from "../repository/repository.ts";
 import type { Oid } from "../types.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
+import { OID_PATTERN } from "../objects/object-format.ts";
 
 const REGENERATING = "agentq-regenerating";
 
@@ -50,7 +51,7 @@ export function writeRootRef(
 
 /** The commits being merged into HEAD; none when no merge is in progress. */
 export function readMergeHeads(gitDir: string): Oid[] {
-  return readStateFile(gitDir, "MERGE_HEAD").match(/^[0-9a-f]{40}$/gm) ?? [];
+  return readStateFile(gitDir, "MERGE_HEAD").match(new RegExp(`^${OID_PATTERN}$`, "gm")) ?? [];
 }
 
 /** The proposed message of the merge in progress, without its comment lines. */

@@ -5,14 +5,16 @@ import { nodeZlib } from "../../platform/builtins.ts";
 import { createHash, type Hasher } from "../../platform/hash.ts";
 import { expectMuchWork } from "../../platform/jit.ts";
 import { releaseBuffers } from "../../platform/memory.ts";
-import type { ChunkedBlob } from "../types.ts";
+import type { ChunkedBlob, ObjectFormat } from "../types.ts";
+import { formatOf, SHA1 } from "./object-format.ts";
 
 export type { ChunkedBlob };
 
 const header = (size: number): Buffer => Buffer.from(`blob ${size}\0`);
 
 /** Gives a blob's id once it has been fed the content. */
-export const blobHasher = (size: number): Hasher => createHash("sha1").update(header(size));
+export const blobHasher = (size: number, format: ObjectFormat = SHA1): Hasher =>
+  createHash(format.name).update(header(size));
 
 export function changedWhileRead(name: string): AgentqError {
   return new AgentqError("work-tree-dirty", `${name} changed while it was being read.`, {
@@ -34,7 +36,7 @@ export function* deflateBlob(
 ): Generator<Uint8Array> {
   expectMuchWork();
   const { deflateRawSync, constants } = nodeZlib();
-  const hasher = blobHasher(blob.size);
+  const hasher = blobHasher(blob.size, formatOf(blob.oid));
   let checksum = 1;
   function deflated(data: Uint8Array): Uint8Array {
     checksum = adler32(data, checksum);

@@ -2,8 +2,9 @@
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { identitySeconds } from "./identity.ts";
-import { asBuffer } from "./oid.ts";
+import { asBuffer, isOid } from "./oid.ts";
 import type { Oid } from "../types.ts";
+import { formatOf } from "./object-format.ts";
 
 /** A header other than tree, parent, author and committer, such as `encoding`, `gpgsig` or `mergetag`. */
 export interface ExtraHeader {
@@ -39,24 +40,30 @@ function corrupt(oid: Oid | undefined, what: string): AgentqError {
   });
 }
 
-function hexOf(data: Buffer, start: number, oid: Oid | undefined): Oid {
-  const text = data.toString("latin1", start, start + 40);
-  if (!/^[0-9a-f]{40}$/.test(text) || data[start + 40] !== LF) {
+/** The length of the ids in a commit: that of its own id if it is known, or else that of its tree's. */
+function digitsIn(data: Buffer, oid: Oid | undefined): number {
+  return oid === undefined ? data.indexOf(LF) - "tree ".length : formatOf(oid).digits;
+}
+
+function hexOf(data: Buffer, start: number, digits: number, oid: Oid | undefined): Oid {
+  const text = data.toString("latin1", start, start + digits);
+  if (!isOid(text) || data[start + digits] !== LF) {
     throw corrupt(oid, "has a malformed tree or parent line");
   }
   return text;
 }
 
-/** Parses a commit's content. `oid` is used only in errors. @throws `repository-corrupt` */
+/** Parses a commit's content. @throws `repository-corrupt` */
 export function parseCommit(content: Uint8Array, oid?: Oid): Commit {
   const data = asBuffer(content);
   if (data.toString("latin1", 0, 5) !== "tree ") throw corrupt(oid, "does not begin with its tree");
-  const tree = hexOf(data, 5, oid);
-  let at = 46;
+  const digits = digitsIn(data, oid);
+  const tree = hexOf(data, 5, digits, oid);
+  let at = 6 + digits;
   const parents: Oid[] = [];
   while (data.toString("latin1", at, at + 7) === "parent ") {
-    parents.push(hexOf(data, at + 7, oid));
-    at += 48;
+    parents.push(hexOf(data, at + 7, digits, oid));
+    at += 8 + digits;
   }
   let author: string | undefined;
   let committer: string | undefined;
@@ -112,16 +119,20 @@ export function parseCommitLinks(content: Uint8Array, oid?: Oid): CommitLinks {
   if (!text.includes("\ncommitter ") || text.indexOf("\n", text.indexOf("\ncommitter ") + 1) < 0) {
     text = data.toString("latin1");
   }
-  if (!/^tree [0-9a-f]{40}\n/.test(text)) throw corrupt(oid, "does not begin with its tree");
+  const digits = digitsIn(data, oid);
+  const tree = text.slice(5, 5 + digits);
+  if (!text.startsWith("tree ") || !isOid(tree) || data[5 + digits] !== LF) {
+    throw corrupt(oid, "does not begin with its tree");
+  }
   const parents: Oid[] = [];
-  let at = 46;
+  let at = 6 + digits;
   while (text.startsWith("parent ", at)) {
-    const parent = text.slice(at + 7, at + 47);
-    if (!/^[0-9a-f]{40}$/.test(parent) || text.charCodeAt(at + 47) !== LF) {
+    const parent = text.slice(at + 7, at + 7 + digits);
+    if (!isOid(parent) || text.charCodeAt(at + 7 + digits) !== LF) {
       throw corrupt(oid, "has a malformed parent line");
     }
     parents.push(parent);
-    at += 48;
+    at += 8 + digits;
   }
   let time = 0;
   const committer = text.indexOf("\ncommitter ", at - 1);
@@ -129,7 +140,7 @@ export function parseCommitLinks(content: Uint8Array, oid?: Oid): CommitLinks {
     const end = text.indexOf("\n", committer + 1);
     time = identitySeconds(text.slice(committer, end < 0 ? text.length : end));
   }
-  return { tree: text.slice(5, 45), parents, time };
+  return { tree, parents, time };
 }
 
 /** Decodes the message according to the commit's `encoding` header, which defaults to UTF-8. */

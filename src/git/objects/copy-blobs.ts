@@ -35,7 +35,7 @@ export async function copyBlobs(
       storePack(into.packDirectory, from, list.splice(0), { promisor: true, level: FASTEST }) ===
         null
     ) return;
-    tidyPacks(into.packDirectory);
+    tidyPacks(into.packDirectory, 0, into.format);
     into.refresh();
   }
   try {

@@ -17,7 +17,9 @@ export async function copyObjectStore(
   try {
     for (const fan of list(from, /^[0-9a-f]{2}$/, "isDirectory")) {
       fs.mkdirSync(`${to}/${fan}`, { recursive: true });
-      for (const name of list(`${from}/${fan}`, /^[0-9a-f]{38}$/)) copy(`${fan}/${name}`);
+      for (const name of list(`${from}/${fan}`, /^(?:[0-9a-f]{38}|[0-9a-f]{62})$/)) {
+        copy(`${fan}/${name}`);
+      }
       await pause();
     }
     const copied = new Set<string>();

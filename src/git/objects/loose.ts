@@ -183,7 +183,9 @@ export function freshenLoose(objectsDir: string, oid: Oid): boolean {
 export function prefixedLoose(objectsDir: string, prefix: string): Oid[] {
   try {
     return readdirSync(`${objectsDir}/${prefix.slice(0, 2)}`)
-      .filter((name) => /^[0-9a-f]{38}$/.test(name) && name.startsWith(prefix.slice(2)))
+      .filter((name) =>
+        /^(?:[0-9a-f]{38}|[0-9a-f]{62})$/.test(name) && name.startsWith(prefix.slice(2))
+      )
       .map((name) => prefix.slice(0, 2) + name);
   } catch {
     return [];

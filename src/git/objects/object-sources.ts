@@ -12,7 +12,8 @@ import { readAlternates } from "./alternates.ts";
 import type { BoundedCache } from "./bounded-cache.ts";
 import { openPack, type Pack } from "../pack/pack.ts";
 import { FileVanished, type SlicePool } from "../pack/pack-windows.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
+import { SHA1 } from "./object-format.ts";
 
 /** With more packs than this, the loose file is checked first, because one lookup is cheaper than many. */
 const FEW_PACKS = 8;
@@ -51,6 +52,7 @@ export function openObjectSources(
   pool: SlicePool,
   bases: BoundedCache,
   borrowed?: string,
+  format: ObjectFormat = SHA1,
 ): ObjectSources {
   const own: Source = { directory: objectsDir, packs: null, listed: -1n };
   let alternates: Source[] | null = null;
@@ -87,7 +89,7 @@ export function openObjectSources(
       added ||= !open;
       // Sort the newest packs first, because most lookups are for recent objects.
       const time = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-      packs.push({ pack: open ?? openPack(path, pool, bases), time });
+      packs.push({ pack: open ?? openPack(path, pool, bases, format), time });
       known.delete(path);
     }
     for (const gone of known.values()) {

@@ -27,16 +27,19 @@ import { largeBlob, type StoredBlob } from "./stored-blob.ts";
 import { storePack } from "../pack/pack-store.ts";
 import { tidyPacks } from "../pack/pack-tidy.ts";
 import { createSlicePool } from "../pack/pack-windows.ts";
-import {
-  EMPTY_TREE,
-  type FetchTarget,
-  type ObjectReader,
-  type ObjectType,
-  type Oid,
-  type RawObject,
+import type {
+  FetchTarget,
+  ObjectFormat,
+  ObjectReader,
+  ObjectType,
+  Oid,
+  RawObject,
 } from "../types.ts";
+import { SHA1 } from "./object-format.ts";
 
 export interface ObjectStoreOptions {
+  /** Default: SHA-1. */
+  readonly format?: ObjectFormat | undefined;
   /** The size of each of the two caches. The defaults are 32 MiB for pack slices and 16 MiB for delta bases. */
   cacheBytes?: number;
   /** The permission bits that `core.sharedRepository` adds (0 for none). */
@@ -50,6 +53,7 @@ export interface ObjectStoreOptions {
 }
 
 export interface ObjectStore extends FetchTarget {
+  readonly format: ObjectFormat;
   /** The repository's own object directory. */
   readonly directory: string;
   /** Reads an object. As in git, the empty tree is readable even if it is not stored. Use `has` to check that. */
@@ -63,7 +67,7 @@ export interface ObjectStore extends FetchTarget {
   commitInfo(oid: Oid): CommitInfo;
   /** Fixes the shallow boundary that `commitInfo` uses. From then on it ignores the repository's `shallow` file. */
   pinHistory(boundary: ReadonlySet<Oid>): void;
-  /** Ids that begin with `prefix` (4 to 40 hex digits), at most `limit` of them. */
+  /** Ids that begin with `prefix` (at least 4 hex digits), at most `limit` of them. */
   prefixed(prefix: string, limit?: number): Oid[];
   /**
    * Runs `work` and stores the objects that it writes as one pack, which costs three syncs. They are readable at once
@@ -84,11 +88,12 @@ const COMMITS = 16_384;
 const BATCH_BYTES = 32 * 1024 * 1024;
 
 export function openObjectStore(objectsDir: string, options: ObjectStoreOptions = {}): ObjectStore {
+  const { format = SHA1 } = options;
   const pool = createSlicePool(options.cacheBytes ?? SLICE_BYTES);
   const bases = createBoundedCache(options.cacheBytes ?? BASE_BYTES);
   /** Caches parsed commits, because walks revisit the same recent ones. The budget counts entries. */
   const commits = createBoundedCache(COMMITS).part<CommitInfo, Oid>();
-  const sources = openObjectSources(objectsDir, pool, bases, options.alternates);
+  const sources = openObjectSources(objectsDir, pool, bases, options.alternates, format);
   let shallow: ReadonlySet<Oid> | null = null;
   let pinned: ReadonlySet<Oid> | null = null;
   let graph: CommitGraph | null | undefined;
@@ -122,7 +127,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
   /** Verifies an object against its id. zlib's checksum shows that a stream is intact, not that it is the right one. */
   function checked(oid: Oid, object: RawObject | StoredBlob | null, where: string) {
     if (object === null || "path" in object) return object;
-    if (hashObject(object.type, object.data) === oid) return object;
+    if (hashObject(object.type, object.data, format) === oid) return object;
     throw new AgentqError(
       "repository-corrupt",
       `Object ${oid} in ${where} does not match its id.`,
@@ -154,7 +159,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
         checked(oid, readOrLocateLoose(directory, oid, locatesLarge), directory),
     }, false);
     if (object) return object;
-    if (oid === EMPTY_TREE) return { type: "tree", data: new Uint8Array() };
+    if (oid === format.emptyTree) return { type: "tree", data: new Uint8Array() };
     throw missing(oid);
   }
 
@@ -166,7 +171,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
       loose: (directory) => statLoose(directory, oid),
     }, false);
     if (found) return found;
-    if (oid === EMPTY_TREE) return { type: "tree", size: 0 };
+    if (oid === format.emptyTree) return { type: "tree", size: 0 };
     throw missing(oid);
   }
 
@@ -192,7 +197,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
   function readCommitInfo(oid: Oid): CommitInfo {
     shallow ??= options.shallow?.() ?? new Set();
     if (shallow.size === 0) {
-      if (graph === undefined) graph = openCommitGraph(objectsDir, pool);
+      if (graph === undefined) graph = openCommitGraph(objectsDir, pool, format);
       const known = graph?.find(oid);
       if (known) return known;
     }
@@ -233,12 +238,13 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
     if (objects.size <= 1) writeLoose(objectsDir, [...objects.values()], sharedMode);
     else {
       const reader: ObjectReader = {
+        format,
         read: (oid) => objects.get(oid)!,
         has: (oid) => objects.has(oid),
         stat: (oid) => ({ type: objects.get(oid)!.type, size: objects.get(oid)!.data.length }),
       };
       storePack(`${objectsDir}/pack`, reader, [...objects.values()], { sharedMode });
-      tidyPacks(`${objectsDir}/pack`, sharedMode);
+      tidyPacks(`${objectsDir}/pack`, sharedMode, format);
       sources.rescan(false);
     }
     objects.clear();
@@ -246,6 +252,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
   }
 
   return {
+    format,
     directory: objectsDir,
     packDirectory: `${objectsDir}/pack`,
     get isPartial() {
@@ -263,7 +270,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
     },
     prefixed,
     write(type: ObjectType, data: Uint8Array): Oid {
-      const oid = hashObject(type, data);
+      const oid = hashObject(type, data, format);
       if (pending?.has(oid) || freshen(oid)) return oid;
       if (pending) {
         pending.set(oid, { oid, type, data });

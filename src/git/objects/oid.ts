@@ -1,35 +1,41 @@
-/** Object ids: hashes content, and converts between hex and the 20 bytes stored in packs and trees. */
+/** Object ids: hashes content, and converts between hex and the bytes stored in packs and trees. */
 import { Buffer } from "node:buffer";
 import { createHash, hash } from "../../platform/hash.ts";
-import type { ObjectType, Oid } from "../types.ts";
+import type { ObjectFormat, ObjectType, Oid } from "../types.ts";
+import { formatOf, SHA1, WHOLE_OID } from "./object-format.ts";
 
-/** Git's null id, which stands for a nonexistent old or new value of a ref. */
-export const ZERO_OID: Oid = "0".repeat(40);
+/** Git's null id with SHA-1, which stands for a nonexistent old or new value of a ref. */
+export const ZERO_OID: Oid = SHA1.zero;
 
-/** True for forty lowercase hex digits. */
+/** True for 40 or 64 lowercase hex digits. */
 export function isOid(text: string): text is Oid {
-  return text.length === 40 && /^[0-9a-f]{40}$/.test(text);
+  return WHOLE_OID.test(text);
 }
 
 /** The id that `git hash-object -t type` gives for this content. */
-export function hashObject(type: ObjectType, data: Uint8Array): Oid {
+export function hashObject(type: ObjectType, data: Uint8Array, format: ObjectFormat = SHA1): Oid {
   const header = `${type} ${data.length}\0`;
-  if (data.length > SMALL) return createHash("sha1").update(header).update(data).digest("hex");
+  if (data.length > SMALL) return createHash(format.name).update(header).update(data).digest("hex");
   // For a small object, copying it and hashing in one call takes half as long as creating a hash object.
   const whole = Buffer.allocUnsafe(header.length + data.length);
   whole.write(header, "latin1");
   whole.set(data, header.length);
-  return hash("sha1", whole);
+  return hash(format.name, whole);
 }
 
 const SMALL = 16 * 1024;
 
-/** Returns the 20 bytes at `offset` as a hex id. */
-export function oidAt(bytes: Buffer, offset: number): Oid {
-  return bytes.toString("hex", offset, offset + 20);
+/** Whether `oid` is the id of this content. */
+export function hasId(type: ObjectType, data: Uint8Array, oid: Oid): boolean {
+  return hashObject(type, data, formatOf(oid)) === oid;
 }
 
-/** The twenty bytes of an id. */
+/** Returns the id at `offset` in hex. */
+export function oidAt(bytes: Buffer, offset: number, format: ObjectFormat = SHA1): Oid {
+  return bytes.toString("hex", offset, offset + format.bytes);
+}
+
+/** The bytes of an id. */
 export function oidBytes(oid: Oid): Buffer {
   return Buffer.from(oid, "hex");
 }

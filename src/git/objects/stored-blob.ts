@@ -10,6 +10,7 @@ import { expectMuchWork } from "../../platform/jit.ts";
 import type { Oid, RawObject } from "../types.ts";
 import { blobHasher } from "./chunked-blob.ts";
 import pako from "./pako.cjs";
+import { formatOf } from "./object-format.ts";
 
 /** Where the zlib stream of a blob that is not a delta lies. */
 export interface StoredBlob {
@@ -74,7 +75,7 @@ function* verified(
   { path, headerBytes, size }: StoredBlob,
   chunks: Iterable<Buffer>,
 ): Generator<Buffer> {
-  const hasher = blobHasher(size);
+  const hasher = blobHasher(size, formatOf(oid));
   let at = -headerBytes;
   for (const chunk of chunks) {
     const content = chunk.subarray(Math.max(0, -at));

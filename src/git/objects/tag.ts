@@ -2,6 +2,11 @@
 import { AgentqError } from "../../errors.ts";
 import { asBuffer } from "./oid.ts";
 import type { ObjectReader, ObjectType, Oid } from "../types.ts";
+import { OID_PATTERN } from "./object-format.ts";
+
+const HEADER = new RegExp(
+  `^object (${OID_PATTERN})\ntype (commit|tree|blob|tag)\ntag ([^\n]*)(?:\n|$)`,
+);
 
 export interface Tag {
   readonly object: Oid;
@@ -17,7 +22,7 @@ export function parseTag(content: Uint8Array, oid?: Oid): Tag {
   const data = asBuffer(content);
   const blank = data.indexOf("\n\n");
   const head = data.toString("latin1", 0, blank < 0 ? data.length : blank + 1);
-  const match = /^object ([0-9a-f]{40})\ntype (commit|tree|blob|tag)\ntag ([^\n]*)(?:\n|$)/.exec(
+  const match = HEADER.exec(
     head,
   );
   if (!match) {

@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { asBuffer } from "./oid.ts";
 import type { Oid } from "../types.ts";
+import { formatOf } from "./object-format.ts";
 
 /** The modes that git writes. Other modes in old repositories, such as `0o100664`, are preserved. */
 export const MODE = {
@@ -37,12 +38,13 @@ function corrupt(oid: Oid | undefined, what: string): AgentqError {
 }
 
 /**
- * Parses a tree's entries in stored order. `oid` is used only in errors. Names such as `.git` and `..` are accepted
- * here. They are dangerous only to checkout, which rejects them.
+ * Parses a tree's entries in stored order. Its `oid` gives the format, which is SHA-1 without one.
+ * Names such as `.git` and `..` are accepted here. They are dangerous only to checkout, which rejects them.
  * @throws `repository-corrupt` for a malformed mode, an empty name, a name with `/`, or a truncated entry
  */
 export function parseTree(content: Uint8Array, oid?: Oid): TreeEntry[] {
   const data = asBuffer(content);
+  const { bytes } = formatOf(oid);
   const entries: TreeEntry[] = [];
   let at = 0;
   while (at < data.length) {
@@ -57,11 +59,12 @@ export function parseTree(content: Uint8Array, oid?: Oid): TreeEntry[] {
       mode = mode * 8 + byte - 48;
     }
     const nul = data.indexOf(0, ++at);
-    if (nul < 0 || nul + 21 > data.length) throw corrupt(oid, "is cut off");
+    const end = nul + 1 + bytes;
+    if (nul < 0 || end > data.length) throw corrupt(oid, "is cut off");
     const path = data.toString("latin1", at, nul);
     if (path === "" || path.includes("/")) throw corrupt(oid, "has an impossible name");
-    entries.push({ mode, path, oid: data.toString("hex", nul + 1, nul + 21) });
-    at = nul + 21;
+    entries.push({ mode, path, oid: data.toString("hex", nul + 1, end) });
+    at = end;
   }
   return entries;
 }
@@ -80,6 +83,7 @@ export function compareTreeEntries(
 export function serializeTree(entries: readonly TreeEntry[]): Uint8Array {
   const sorted = [...entries].sort(compareTreeEntries);
   const names = new Set<string>();
+  const { bytes, digits } = formatOf(sorted[0]?.oid);
   let size = 0;
   for (const { mode, path } of sorted) {
     if (names.has(path)) {
@@ -95,19 +99,19 @@ export function serializeTree(entries: readonly TreeEntry[]): Uint8Array {
         `Cannot write a tree with the name ${JSON.stringify(path)}.`,
       );
     }
-    size += mode.toString(8).length + path.length + 22;
+    size += mode.toString(8).length + path.length + 2 + bytes;
   }
   const data = Buffer.allocUnsafe(size);
   let at = 0;
   for (const { mode, path, oid } of sorted) {
     at += data.write(`${mode.toString(8)} ${path}\0`, at, "latin1");
-    if (data.write(oid, at, 20, "hex") !== 20) {
+    if (oid.length !== digits || data.write(oid, at, bytes, "hex") !== bytes) {
       throw new AgentqError(
         "internal",
         `Cannot write a tree with the object id ${JSON.stringify(oid)}.`,
       );
     }
-    at += 20;
+    at += bytes;
   }
   return data;
 }

@@ -25,7 +25,8 @@ import {
 import { corrupt, fileSource, packCutOff, type PackSource, WINDOW } from "./pack-source.ts";
 import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
 import { entryHeader, entryTable, type PackedEntry, packHeader } from "./pack-write.ts";
-import type { Oid, RawObject } from "../types.ts";
+import type { ObjectFormat, Oid, RawObject } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 export interface IndexOptions extends StoreOptions, ResolveOptions {}
 
@@ -39,6 +40,7 @@ export async function indexPack(
   packDirectory: string,
   options: IndexOptions = {},
 ): Promise<string | null> {
+  const { format = SHA1 } = options;
   const { path, fd } = temporaryFile(packDirectory, "pack");
   try {
     await spool(stream, fd, path, options);
@@ -49,8 +51,8 @@ export async function indexPack(
       return null;
     }
     const { table, checksum } = pack.missingBases.size > 0
-      ? writingTo(path, () => complete(fd, source, pack))
-      : { table: pack.table, checksum: source.read(source.size - 20, 20) };
+      ? writingTo(path, () => complete(fd, source, pack, format))
+      : { table: pack.table, checksum: source.read(source.size - format.bytes, format.bytes) };
     writingTo(path, () => fsyncSync(fd));
     return installPack(packDirectory, path, Buffer.from(checksum), table, options);
   } catch (error) {
@@ -68,7 +70,7 @@ export async function indexPack(
 export async function readPackObjects(
   stream: AsyncIterable<Uint8Array>,
   limit: number,
-  options: Pick<IndexOptions, "signal" | "from" | "commitsOnly"> = {},
+  options: Pick<IndexOptions, "signal" | "from" | "commitsOnly" | "format"> = {},
 ): Promise<Map<Oid, RawObject>> {
   const chunks: Uint8Array[] = [];
   let size = 0;
@@ -96,7 +98,7 @@ const SCANNED_IN_MEMORY = 8 * 1024 * 1024;
 /** Calls `onObject` for every object in a pack of any size, without storing the pack. */
 export async function scanPack(
   stream: AsyncIterable<Uint8Array>,
-  options: Pick<IndexOptions, "signal" | "from" | "commitsOnly">,
+  options: Pick<IndexOptions, "signal" | "from" | "commitsOnly" | "format">,
   onObject: OnObject,
 ): Promise<void> {
   const rest = stream[Symbol.asyncIterator]();
@@ -126,13 +128,18 @@ export async function scanPack(
 
 /** Wraps an in-memory pack after verifying its trailing checksum. */
 function memorySource(chunks: readonly Uint8Array[], options: IndexOptions): PackSource {
+  const { format = SHA1 } = options;
   const data = Buffer.concat(chunks);
   const source = {
     size: data.length,
     read: (offset: number, length: number) => data.subarray(offset, offset + length),
   };
-  if (data.length < 32) throw packCutOff(options.from, "is cut off");
-  if (!createHash("sha1").update(data.subarray(0, -20)).digest().equals(data.subarray(-20))) {
+  if (data.length < 12 + format.bytes) throw packCutOff(options.from, "is cut off");
+  if (
+    !createHash(format.name).update(data.subarray(0, -format.bytes)).digest().equals(
+      data.subarray(-format.bytes),
+    )
+  ) {
     throw packCutOff(options.from, "has a wrong checksum");
   }
   return source;
@@ -145,25 +152,28 @@ async function spool(
   path: string,
   options: IndexOptions,
 ): Promise<void> {
-  const hash = createHash("sha1");
+  const { format = SHA1 } = options;
+  const hash = createHash(format.name);
   let tail: Buffer = Buffer.alloc(0);
   for await (const chunk of stream) {
     throwIfAborted(options.signal);
     writingTo(path, () => writeAll(fd, chunk));
-    // Hold back the last 20 bytes seen so far. If the stream ends here, they are the trailer and are not hashed.
-    if (chunk.length >= 20) hash.update(tail);
-    const seen = chunk.length >= 20 ? chunk : Buffer.concat([tail, chunk]);
-    const end = Math.max(0, seen.length - 20);
+    // Hold back the last bytes seen so far. If the stream ends here, they are the trailer and are not hashed.
+    if (chunk.length >= format.bytes) hash.update(tail);
+    const seen = chunk.length >= format.bytes ? chunk : Buffer.concat([tail, chunk]);
+    const end = Math.max(0, seen.length - format.bytes);
     hash.update(seen.subarray(0, end));
     tail = Buffer.from(seen.subarray(end));
   }
-  if (tail.length < 20 || fstatSync(fd).size < 32) throw packCutOff(options.from, "is cut off");
+  if (tail.length < format.bytes || fstatSync(fd).size < 12 + format.bytes) {
+    throw packCutOff(options.from, "is cut off");
+  }
   if (!hash.digest().equals(tail)) throw packCutOff(options.from, "has a wrong checksum");
 }
 
 /** Appends the bases a thin pack left out; rewrites count and checksum. Returns the new entries and checksum. */
-function complete(fd: number, source: PackSource, pack: ResolvedPack) {
-  let offset = source.size - 20;
+function complete(fd: number, source: PackSource, pack: ResolvedPack, format: ObjectFormat) {
+  let offset = source.size - format.bytes;
   ftruncateSync(fd, offset);
   const added: PackedEntry[] = [];
   for (const [oid, { type, data }] of pack.missingBases) {
@@ -174,7 +184,7 @@ function complete(fd: number, source: PackSource, pack: ResolvedPack) {
   }
   const table = entryTable(added, pack.table);
   writeAt(fd, packHeader(table.offsets.length), 0);
-  const hash = createHash("sha1");
+  const hash = createHash(format.name);
   const whole = fileSource(fd);
   for (let at = 0; at < whole.size;) {
     const chunk = whole.read(at, WINDOW);

@@ -12,6 +12,7 @@ import type { Oid } from "../types.ts";
 import { makeDelta } from "./delta-make.ts";
 import { applyDelta } from "./delta.ts";
 import { entryHeader } from "./pack-write.ts";
+import { formatOf } from "../objects/object-format.ts";
 
 const REF_DELTA = 7;
 /** An entry that takes fewer bytes than this is not worth the work. */
@@ -80,7 +81,9 @@ function parseEntry(oid: Oid, bytes: Buffer): Entry {
 /** For each base, the length of the longest chain of deltas that depends on it. */
 function longestChains(entries: readonly Entry[]): Map<Oid, number> {
   const deltas = entries.filter(({ type }) => type === REF_DELTA);
-  const bases = new Map(deltas.map(({ oid, body }) => [oid, body.toString("hex", 0, 20)]));
+  const bases = new Map(
+    deltas.map(({ oid, body }) => [oid, body.toString("hex", 0, formatOf(oid).bytes)]),
+  );
   const chains = new Map<Oid, number>();
   for (const { oid } of deltas) {
     let base = bases.get(oid);

@@ -6,8 +6,9 @@ import { AgentqError } from "../../errors.ts";
 import { inflateQuickly } from "../../platform/compress.ts";
 import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
 import { corrupt, type PackSource, WINDOW } from "./pack-source.ts";
-import type { ObjectType, Oid } from "../types.ts";
+import type { ObjectFormat, ObjectType, Oid } from "../types.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 /** Object types, indexed by their type number in a pack. Number 0 is invalid. */
 export const TYPES: readonly (ObjectType | null)[] = [null, "commit", "tree", "blob", "tag"];
@@ -26,12 +27,19 @@ export interface Entry {
 }
 
 /** Reads the header of the entry at `offset`. @throws `protocol-error` */
-export function entryAt(source: PackSource, offset: number, from: string | undefined): Entry {
-  const head = source.read(offset, 32);
+export function entryAt(
+  source: PackSource,
+  offset: number,
+  from: string | undefined,
+  format: ObjectFormat = SHA1,
+): Entry {
+  const head = source.read(offset, 12 + format.bytes);
   let at = 0;
   const next = (): number => {
     const byte = head[at++];
-    if (byte === undefined || offset + at > source.size - 20) throw corrupt(from, "is cut off");
+    if (byte === undefined || offset + at > source.size - format.bytes) {
+      throw corrupt(from, "is cut off");
+    }
     return byte;
   };
   let byte = next();
@@ -53,9 +61,9 @@ export function entryAt(source: PackSource, offset: number, from: string | undef
     base = offset - distance;
     if (distance === 0 || base < 12) throw corrupt(from, "refers outside itself");
   } else if (type === REF_DELTA) {
-    if (at + 20 > head.length) throw corrupt(from, "is cut off");
-    base = head.toString("hex", at, at + 20);
-    at += 20;
+    if (at + format.bytes > head.length) throw corrupt(from, "is cut off");
+    base = head.toString("hex", at, at + format.bytes);
+    at += format.bytes;
   } else if (!TYPES[type]) throw corrupt(from, `has an entry of type ${type}`);
   return { offset, type, size, stream: offset + at, base };
 }
@@ -117,8 +125,9 @@ export async function hashStreamed(
   entry: Entry,
   from: string | undefined,
   signal?: AbortSignal,
+  format: ObjectFormat = SHA1,
 ): Promise<{ oid: Oid; end: number }> {
-  const hash: Hash = createHash("sha1").update(`${TYPES[entry.type]} ${entry.size}\0`);
+  const hash: Hash = createHash(format.name).update(`${TYPES[entry.type]} ${entry.size}\0`);
   const inflater = zlib.createInflate({ chunkSize: WINDOW });
   let readError: unknown;
   // Nothing waits for a write, because zlib does not call back after an error.

@@ -1,16 +1,17 @@
 /**
  * Looks up objects in pack indexes (versions 1 and 2) without reading the whole file.
  *
- * v1: fan-out (256 × u32), then entries of offset (u32) + id (20 bytes).
+ * v1: fan-out (256 × u32), then entries of offset (u32) + id.
  * v2: magic, version, fan-out, ids, CRCs, offsets (u32; the high bit marks a 64-bit offset), 64-bit offsets.
- * Both end with the pack's SHA-1 and their own. Ids are evenly distributed, so a lookup estimates the position and
+ * Both end with the pack's checksum and their own. Ids are evenly distributed, so a lookup estimates the position and
  * usually reads only one slice of the id table.
  */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { oidAt, oidBytes } from "../objects/oid.ts";
 import type { SliceFile } from "./pack-windows.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 /** An index of up to this many bytes is read in one call. */
 const SMALL = 4096;
@@ -28,7 +29,7 @@ export interface PackIndex {
 }
 
 function compareId(data: Buffer, at: number, id: Buffer): number {
-  for (let i = 0; i < 20; i++) {
+  for (let i = 0, { length } = id; i < length; i++) {
     const difference = data[at + i]! - id[i]!;
     if (difference !== 0) return difference;
   }
@@ -36,13 +37,15 @@ function compareId(data: Buffer, at: number, id: Buffer): number {
 }
 
 /** @throws `repository-corrupt` for an unknown version, a decreasing fan-out table or a wrong file length */
-export function openPackIndex(file: SliceFile): PackIndex {
+export function openPackIndex(file: SliceFile, format: ObjectFormat = SHA1): PackIndex {
+  const { bytes, digits } = format;
+  const trailer = 2 * bytes;
   const corrupt = (what: string) =>
     new AgentqError("repository-corrupt", `Pack index ${file.path} ${what}.`, {
       details: { path: file.path },
     });
   const size = file.size();
-  if (size < 1064) throw corrupt("is cut off");
+  if (size < 1024 + trailer) throw corrupt("is cut off");
   const whole = size <= SMALL ? file.chunk(0, size) : null;
   const chunk = (offset: number, length: number): Buffer =>
     whole && offset + length <= size
@@ -58,12 +61,12 @@ export function openPackIndex(file: SliceFile): PackIndex {
     if (fan[i + 1]! < fan[i]!) throw corrupt("has a broken fan-out");
   }
   const count = fan[256]!;
-  const stride = version === 2 ? 20 : 24;
+  const stride = version === 2 ? bytes : bytes + 4;
   const idStart = version === 2 ? 0 : 4;
   const table = fanStart + 1024;
-  const offsets = table + count * 24;
+  const offsets = table + count * (bytes + 4);
   const large = offsets + count * 4;
-  if (version === 1 ? size !== table + count * 24 + 40 : size < large + 40) {
+  if (version === 1 ? size !== table + count * (bytes + 4) + trailer : size < large + trailer) {
     throw corrupt("has a length that does not fit its count");
   }
 
@@ -84,7 +87,7 @@ export function openPackIndex(file: SliceFile): PackIndex {
     const small = slice.readUInt32BE((position - first) * 4);
     if (small < 0x80000000) return small;
     const at = large + (small - 0x80000000) * 8;
-    if (at + 8 > size - 40) throw corrupt("points outside its table of large offsets");
+    if (at + 8 > size - trailer) throw corrupt("points outside its table of large offsets");
     const value = chunk(at, 8).readBigUInt64BE();
     if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw corrupt("holds an impossible offset");
     return Number(value);
@@ -129,6 +132,7 @@ export function openPackIndex(file: SliceFile): PackIndex {
   }
 
   function offsetOf(oid: Oid): number {
+    if (oid.length !== digits) return -1;
     const id = oidBytes(oid);
     if (fan[id[0]!] === fan[id[0]! + 1]) return -1;
     const position = lowerBound(id);
@@ -149,12 +153,12 @@ export function openPackIndex(file: SliceFile): PackIndex {
     prefixed(prefix, limit) {
       const found: Oid[] = [];
       for (
-        let i = lowerBound(oidBytes(prefix.padEnd(40, "0")));
+        let i = lowerBound(oidBytes(prefix.padEnd(digits, "0")));
         i < count && found.length < limit;
         i++
       ) {
         const { data, at } = idOf(i);
-        const oid = oidAt(data, at);
+        const oid = oidAt(data, at, format);
         if (!oid.startsWith(prefix)) break;
         found.push(oid);
       }
@@ -163,7 +167,7 @@ export function openPackIndex(file: SliceFile): PackIndex {
     *entries() {
       for (let i = 0; i < count; i++) {
         const { data, at } = idOf(i);
-        yield { oid: oidAt(data, at), offset: offsetAt(i) };
+        yield { oid: oidAt(data, at, format), offset: offsetAt(i) };
       }
     },
   };

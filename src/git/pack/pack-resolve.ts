@@ -10,7 +10,8 @@ import { hashObject, oidAt } from "../objects/oid.ts";
 import { entryAt, hashStreamed, inflate, TYPES } from "./pack-entry.ts";
 import { corrupt, crcOf, type PackSource, WINDOW } from "./pack-source.ts";
 import type { EntryTable } from "./pack-write.ts";
-import type { ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
+import type { ObjectFormat, ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 /** Non-delta objects larger than this are hashed as a stream instead of being held in memory. */
 const STREAMED = 16 * 1024 * 1024;
@@ -20,6 +21,8 @@ const BASE_BUDGET = 128 * 1024 * 1024;
 export const MAX_COMMIT_BYTES = 128 * 1024 * 1024;
 
 export interface ResolveOptions {
+  /** Default: SHA-1. */
+  readonly format?: ObjectFormat | undefined;
   /** The source of the delta bases that a thin pack omits. */
   readonly bases?: ObjectReader;
   readonly signal?: AbortSignal;
@@ -48,7 +51,8 @@ export async function resolveAll(
   options: ResolveOptions,
   onObject: OnObject | null,
 ): Promise<ResolvedPack> {
-  const { from, signal } = options;
+  const { from, signal, format = SHA1 } = options;
+  const { bytes } = format;
   const head = source.read(0, 12);
   if (head.toString("latin1", 0, 4) !== "PACK" || ![2, 3].includes(head.readUInt32BE(4))) {
     throw corrupt(from, "is not a pack of version 2 or 3");
@@ -56,7 +60,7 @@ export async function resolveAll(
   const count = head.readUInt32BE(8);
   if (count * SMALLEST_ENTRY > source.size) throw corrupt(from, "is cut off");
   const table = {
-    ids: Buffer.alloc(count * 20),
+    ids: Buffer.alloc(count * bytes),
     offsets: new Float64Array(count),
     crcs: new Uint32Array(count),
   };
@@ -72,8 +76,8 @@ export async function resolveAll(
     }
   };
   const found = (row: number, object: RawObject): Oid => {
-    const oid = hashObject(object.type, object.data);
-    table.ids.write(oid, row * 20, "hex");
+    const oid = hashObject(object.type, object.data, format);
+    table.ids.write(oid, row * bytes, "hex");
     if (isWanted(object.type)) onObject!(oid, object);
     return oid;
   };
@@ -81,14 +85,14 @@ export async function resolveAll(
   const pause = pacer(signal);
   let offset = 12;
   for (let row = 0; row < count; row++) {
-    const entry = entryAt(source, offset, from);
+    const entry = entryAt(source, offset, from, format);
     if ((row & 255) === 255 || entry.size > WINDOW) await pause();
     const type = TYPES[entry.type];
     if (type) checkSize(type, entry.size);
     let end: number;
     if (type && entry.size > STREAMED && !isWanted(type)) {
-      const streamed = await hashStreamed(source, entry, from, signal);
-      table.ids.write(streamed.oid, row * 20, "hex");
+      const streamed = await hashStreamed(source, entry, from, signal, format);
+      table.ids.write(streamed.oid, row * bytes, "hex");
       end = streamed.end;
     } else {
       const { data, consumed } = inflate(source, entry, from);
@@ -107,10 +111,10 @@ export async function resolveAll(
     }
     offset = end;
   }
-  if (offset !== source.size - 20) throw corrupt(from, "does not end where it should");
+  if (offset !== source.size - bytes) throw corrupt(from, "does not end where it should");
 
   const contentOf = (row: number) =>
-    inflate(source, entryAt(source, table.offsets[row]!, from), from).data;
+    inflate(source, entryAt(source, table.offsets[row]!, from, format), from).data;
 
   /** Resolves, depth first, the deltas `first` of one base and everything that is based on them. */
   async function resolve(first: number[], type: ObjectType, make: () => Uint8Array): Promise<void> {
@@ -155,7 +159,7 @@ export async function resolveAll(
 
   for (let row = 0; row < count && unresolved > 0; row++) {
     const type = TYPES[types[row]!];
-    const first = type ? deltas.take(row, oidAt(table.ids, row * 20)) : [];
+    const first = type ? deltas.take(row, oidAt(table.ids, row * bytes, format)) : [];
     if (first.length > 0) await resolve(first, type!, () => contentOf(row));
     throwIfAborted(signal);
     if ((row & 255) === 255) await pause();

@@ -27,8 +27,9 @@ import { fsyncDirectory } from "../objects/loose.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { type EntryTable, type PackedEntry, packIndexBytes, writePack } from "./pack-write.ts";
 import { sharedBits } from "../repository/shared-repository.ts";
-import type { ObjectReader } from "../types.ts";
+import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { openTemporary, removeAbandoned } from "../../platform/fs/temporary.ts";
+import { formatOf, OBJECT_FORMATS } from "../objects/object-format.ts";
 
 export interface StoreOptions {
   /** The permission bits that `core.sharedRepository` adds (0 for none). */
@@ -45,15 +46,17 @@ export interface StoreOptions {
 export function removeAbandonedPacks(packDirectory: string): void {
   removeAbandoned(packDirectory, ["tmp_pack_", "tmp_idx_"], (temporary) => {
     // A kill between the two renames leaves a pack without an index.
-    const name = finalName(packDirectory, temporary);
-    if (lstatSync(`${name}.idx`, { throwIfNoEntry: false })) return;
-    for (const suffix of ["pack", "promisor", "keep"]) discard(`${name}.${suffix}`);
+    for (const format of OBJECT_FORMATS) {
+      const name = finalName(packDirectory, temporary, format);
+      if (lstatSync(`${name}.idx`, { throwIfNoEntry: false })) continue;
+      for (const suffix of ["pack", "promisor", "keep"]) discard(`${name}.${suffix}`);
+    }
   });
 }
 
 /** Names a pack after its temporary index, not its content: `git gc` may be about to delete an identical pack. */
-const finalName = (packDirectory: string, temporaryIndex: string) =>
-  `${packDirectory}/pack-${createHash("sha1").update(basename(temporaryIndex)).digest("hex")}`;
+const finalName = (packDirectory: string, temporaryIndex: string, format: ObjectFormat) =>
+  `${packDirectory}/pack-${createHash(format.name).update(basename(temporaryIndex)).digest("hex")}`;
 
 /** Creates a temporary file in a pack directory. The caller must close it, but only after installing it. */
 export function temporaryFile(
@@ -120,7 +123,8 @@ export function installPack(
     try {
       writeAll(index.fd, packIndexBytes(entries, checksum));
       fsyncSync(index.fd);
-      return moveIn(packDirectory, temporary, index.path, options);
+      const format = formatOf(checksum.toString("hex"));
+      return moveIn(packDirectory, temporary, index.path, format, options);
     } finally {
       closeSync(index.fd);
     }
@@ -135,9 +139,10 @@ function moveIn(
   packDirectory: string,
   pack: string,
   index: string,
+  format: ObjectFormat,
   options: StoreOptions,
 ): string {
-  const name = finalName(packDirectory, index);
+  const name = finalName(packDirectory, index, format);
   try {
     if (options.sharedMode) {
       const mode = sharedBits(0o444, options.sharedMode) & 0o444;

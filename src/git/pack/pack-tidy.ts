@@ -21,6 +21,10 @@ import { oidBytes } from "../objects/oid.ts";
 import { deltify } from "./pack-deltify.ts";
 import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
 import { type PackedEntry, packHeader } from "./pack-write.ts";
+import { OID_PATTERN, SHA1 } from "../objects/object-format.ts";
+import type { ObjectFormat } from "../types.ts";
+
+const PACK_FILE = new RegExp(String.raw`^(pack-${OID_PATTERN})\.(.+)$`);
 
 /** The number of small packs at which they are combined. */
 const MANY = 32;
@@ -43,21 +47,31 @@ interface Candidate {
  * Combines the small packs of a directory when there are many.
  * @returns how many packs were replaced by one
  */
-export function tidyPacks(packDirectory: string, sharedMode = 0): number {
-  return tidyKind(packDirectory, sharedMode, false) + tidyKind(packDirectory, sharedMode, true);
+export function tidyPacks(
+  packDirectory: string,
+  sharedMode = 0,
+  format: ObjectFormat = SHA1,
+): number {
+  return tidyKind(packDirectory, sharedMode, false, format) +
+    tidyKind(packDirectory, sharedMode, true, format);
 }
 
-function tidyKind(packDirectory: string, sharedMode: number, promisor: boolean): number {
+function tidyKind(
+  packDirectory: string,
+  sharedMode: number,
+  promisor: boolean,
+  format: ObjectFormat,
+): number {
   const sizes = smallPacks(packDirectory, promisor);
   if (sizes === null || !isWorthCombining([...sizes.values()])) return 0;
   const candidates: Candidate[] = [];
   try {
     for (const name of sizes.keys()) {
-      const candidate = readCandidate(packDirectory, name);
+      const candidate = readCandidate(packDirectory, name, format);
       if (candidate) candidates.push(candidate);
     }
     if (candidates.length < 2) return 0;
-    combine(packDirectory, candidates, { sharedMode, promisor });
+    combine(packDirectory, candidates, format, { sharedMode, promisor });
     for (const { name } of candidates) {
       // Remove the index first, so that readers stop looking for the pack.
       for (const suffix of ["idx", "rev", "pack", "promisor"]) {
@@ -92,7 +106,7 @@ function smallPacks(packDirectory: string, promisor: boolean): Map<string, numbe
   if (indexed === null) return null;
   const suffixes = new Map<string, string[]>();
   for (const file of files) {
-    const match = /^(pack-[0-9a-f]{40})\.(.+)$/.exec(file);
+    const match = PACK_FILE.exec(file);
     if (!match || indexed.has(match[1]!)) continue;
     const list = suffixes.get(match[1]!);
     if (list) list.push(match[2]!);
@@ -111,27 +125,32 @@ function smallPacks(packDirectory: string, promisor: boolean): Map<string, numbe
 }
 
 /** Reads a pack and its entries. Returns null if the pack is damaged or does not match its index. */
-function readCandidate(packDirectory: string, name: string): Candidate | null {
+function readCandidate(
+  packDirectory: string,
+  name: string,
+  format: ObjectFormat,
+): Candidate | null {
+  const { bytes } = format;
   const data = readFileSync(`${packDirectory}/${name}.pack`);
   const index = readFileSync(`${packDirectory}/${name}.idx`);
   if (index.length < 1072 || index.readUInt32BE(0) !== 0xff744f63 || index.readUInt32BE(4) !== 2) {
     return null;
   }
   const count = index.readUInt32BE(8 + 255 * 4);
-  const end = data.length - 20;
-  if (data.length < 32 || data.readUInt32BE(8) !== count) return null;
-  if (index.length !== 1032 + count * 28 + 40) return null;
-  if (!createHash("sha1").update(data.subarray(0, end)).digest().equals(data.subarray(end))) {
+  const end = data.length - bytes;
+  if (data.length < 12 + bytes || data.readUInt32BE(8) !== count) return null;
+  if (index.length !== 1032 + count * (bytes + 8) + 2 * bytes) return null;
+  if (!createHash(format.name).update(data.subarray(0, end)).digest().equals(data.subarray(end))) {
     return null;
   }
   const entries: PackedEntry[] = [];
   for (let i = 0; i < count; i++) {
-    const offset = index.readUInt32BE(1032 + count * 24 + i * 4);
+    const offset = index.readUInt32BE(1032 + count * (bytes + 4) + i * 4);
     if (offset < 12 || offset >= end) return null;
     entries.push({
-      oid: index.toString("hex", 1032 + i * 20, 1032 + i * 20 + 20),
+      oid: index.toString("hex", 1032 + i * bytes, 1032 + i * bytes + bytes),
       offset,
-      crc: index.readUInt32BE(1032 + count * 20 + i * 4),
+      crc: index.readUInt32BE(1032 + count * bytes + i * 4),
     });
   }
   entries.sort((a, b) => a.offset - b.offset);
@@ -144,6 +163,7 @@ function readCandidate(packDirectory: string, name: string): Candidate | null {
 function combine(
   packDirectory: string,
   candidates: readonly Candidate[],
+  format: ObjectFormat,
   options: StoreOptions,
 ): void {
   const chunks = new Map<string, Buffer>();
@@ -152,7 +172,7 @@ function combine(
     for (const [i, entry] of own.entries()) {
       // Take every object, including delta bases, from the first pack that has it. This rules out delta cycles.
       if (chunks.has(entry.oid)) continue;
-      const end = own[i + 1]?.offset ?? data.length - 20;
+      const end = own[i + 1]?.offset ?? data.length - format.bytes;
       chunks.set(entry.oid, movable(data, entry.offset, end, byOffset));
     }
   }
@@ -164,7 +184,7 @@ function combine(
     offset += chunk.length;
   }
   const body = Buffer.concat([packHeader(chunks.size), ...chunks.values()]);
-  const checksum = createHash("sha1").update(body).digest();
+  const checksum = createHash(format.name).update(body).digest();
   const { path, fd } = temporaryFile(packDirectory, "pack");
   try {
     try {

@@ -1,7 +1,7 @@
 /**
  * Writes packs, either as a stream to send or together with an index for a local object store.
  *
- *   "PACK" version count │ entry… │ SHA-1 of all before
+ *   "PACK" version count │ entry… │ checksum of all before
  *   entry: type and size (7 bits a byte, low first) │ base (deltas only) │ zlib stream
  */
 import { Buffer } from "node:buffer";
@@ -12,13 +12,8 @@ import { makeDelta } from "./delta-make.ts";
 import type { Enumerated } from "../history/enumerate.ts";
 import { type ChunkedBlob, deflateBlob } from "../objects/chunked-blob.ts";
 import { asBuffer, oidBytes } from "../objects/oid.ts";
-import {
-  EMPTY_TREE,
-  type ObjectReader,
-  type ObjectType,
-  type Oid,
-  type RawObject,
-} from "../types.ts";
+import type { ObjectFormat, ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
+import { formatOf, isEmptyTree } from "../objects/object-format.ts";
 
 const TYPE_NUMBER: Record<ObjectType, number> = { commit: 1, tree: 2, blob: 3, tag: 4 };
 const REF_DELTA = 7;
@@ -36,6 +31,8 @@ export interface PackedEntry {
 }
 
 export interface PackOptions {
+  /** Default: that of the listed objects. */
+  readonly format?: ObjectFormat | undefined;
   /**
    * Allows deltas against objects outside the pack (the `base` of each listed object). The receiver must have those
    * bases and complete the pack, so use this only for packs that are sent.
@@ -73,7 +70,8 @@ export function* writePack(
   list: readonly Enumerated[],
   options: PackOptions = {},
 ): Generator<Buffer, Buffer, undefined> {
-  const hash = createHash("sha1");
+  const { format = formatOf(list[0]?.oid) } = options;
+  const hash = createHash(format.name);
   let offset = 0;
   const header = packHeader(list.length);
   hash.update(header);
@@ -96,7 +94,7 @@ export function* writePack(
 }
 
 function entryOf(objects: ObjectReader, item: Enumerated, options: PackOptions): Iterable<Buffer> {
-  const object: RawObject = item.oid === EMPTY_TREE
+  const object: RawObject = isEmptyTree(item.oid)
     ? { type: "tree", data: Buffer.alloc(0) }
     : objects.read(item.oid);
   const { type, large } = object;
@@ -130,14 +128,14 @@ function* largeEntry(blob: ChunkedBlob, level = DEFAULT_LEVEL): Generator<Buffer
 }
 
 function baseOf(objects: ObjectReader, oid: Oid, type: ObjectType): Uint8Array | null {
-  if (oid === EMPTY_TREE || !objects.has(oid)) return null;
+  if (isEmptyTree(oid) || !objects.has(oid)) return null;
   const { type: baseType, size } = objects.stat(oid);
   return baseType === type && size <= DELTA_MAX ? objects.read(oid).data : null;
 }
 
 /** The entries of a pack in columns. An object for each entry would take ten times the memory. */
 export interface EntryTable {
-  /** Twenty bytes for each entry. */
+  /** The binary id of each entry. */
   readonly ids: Buffer;
   readonly offsets: Float64Array;
   readonly crcs: Uint32Array;
@@ -147,8 +145,9 @@ export interface EntryTable {
 export function entryTable(entries: readonly PackedEntry[], before?: EntryTable): EntryTable {
   const start = before?.offsets.length ?? 0;
   const count = start + entries.length;
+  const bytes = start > 0 ? before!.ids.length / start : formatOf(entries[0]?.oid).bytes;
   const table = {
-    ids: Buffer.alloc(count * 20),
+    ids: Buffer.alloc(count * bytes),
     offsets: new Float64Array(count),
     crcs: new Uint32Array(count),
   };
@@ -156,7 +155,7 @@ export function entryTable(entries: readonly PackedEntry[], before?: EntryTable)
   table.offsets.set(before?.offsets ?? []);
   table.crcs.set(before?.crcs ?? []);
   entries.forEach(({ oid, offset, crc }, i) => {
-    table.ids.write(oid, (start + i) * 20, "hex");
+    table.ids.write(oid, (start + i) * bytes, "hex");
     table.offsets[start + i] = offset;
     table.crcs[start + i] = crc;
   });
@@ -168,27 +167,29 @@ export function packIndexBytes(
   entries: EntryTable | readonly PackedEntry[],
   packChecksum: Buffer,
 ): Buffer {
+  const format = formatOf(asBuffer(packChecksum).toString("hex"));
+  const { bytes } = format;
   const table = "ids" in entries ? entries : entryTable(entries);
   const count = table.offsets.length;
   const sorted = new Uint32Array(count).map((_, row) => row).sort((a, b) => {
     let byte = 0;
-    while (byte < 19 && table.ids[a * 20 + byte] === table.ids[b * 20 + byte]) byte++;
-    return table.ids[a * 20 + byte]! - table.ids[b * 20 + byte]!;
+    while (byte < bytes - 1 && table.ids[a * bytes + byte] === table.ids[b * bytes + byte]) byte++;
+    return table.ids[a * bytes + byte]! - table.ids[b * bytes + byte]!;
   });
   const large = table.offsets.filter((offset) => offset >= 0x80000000);
-  const out = Buffer.alloc(8 + 1024 + count * 28 + large.length * 8 + 40);
+  const out = Buffer.alloc(8 + 1024 + count * (bytes + 8) + large.length * 8 + 2 * bytes);
   out.writeUInt32BE(0xff744f63, 0);
   out.writeUInt32BE(2, 4);
   const ids = 8 + 1024;
-  const crcs = ids + count * 20;
+  const crcs = ids + count * bytes;
   const offsets = crcs + count * 4;
   const larges = offsets + count * 4;
   let nextLarge = 0;
   const fan = new Uint32Array(256);
   sorted.forEach((row, i) => {
     const offset = table.offsets[row]!;
-    table.ids.copy(out, ids + i * 20, row * 20, row * 20 + 20);
-    fan[out[ids + i * 20]!]!++;
+    table.ids.copy(out, ids + i * bytes, row * bytes, row * bytes + bytes);
+    fan[out[ids + i * bytes]!]!++;
     out.writeUInt32BE(table.crcs[row]!, crcs + i * 4);
     if (offset < 0x80000000) out.writeUInt32BE(offset, offsets + i * 4);
     else {
@@ -198,8 +199,8 @@ export function packIndexBytes(
   });
   let total = 0;
   for (let i = 0; i < 256; i++) out.writeUInt32BE(total += fan[i]!, 8 + i * 4);
-  const end = out.length - 40;
+  const end = out.length - 2 * bytes;
   asBuffer(packChecksum).copy(out, end);
-  createHash("sha1").update(out.subarray(0, end + 20)).digest().copy(out, end + 20);
+  createHash(format.name).update(out.subarray(0, end + bytes)).digest().copy(out, end + bytes);
   return out;
 }

@@ -16,13 +16,14 @@ import { isLargeBlob, MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "../objec
 import type { StoredBlob } from "../objects/stored-blob.ts";
 import { openPackIndex, type PackIndex } from "./pack-index.ts";
 import type { SliceFile, SlicePool } from "./pack-windows.ts";
-import type { ObjectType, Oid, RawObject } from "../types.ts";
+import type { ObjectFormat, ObjectType, Oid, RawObject } from "../types.ts";
+import { SHA1 } from "../objects/object-format.ts";
 
 const TYPES: readonly (ObjectType | null)[] = [null, "commit", "tree", "blob", "tag"];
 const OFS_DELTA = 6;
 const REF_DELTA = 7;
-/** An upper bound on an entry's header: 10 bytes of size, then 10 of base distance or 20 of base id. */
-const HEADER = 32;
+/** An upper bound on an entry's header: 10 bytes of size, then 10 of base distance or 32 of base id. */
+const HEADER = 42;
 
 export interface Pack {
   /** Path of the `.pack` file. */
@@ -46,7 +47,12 @@ interface Entry {
   readonly base: number;
 }
 
-export function openPack(path: string, pool: SlicePool, cache: BoundedCache): Pack {
+export function openPack(
+  path: string,
+  pool: SlicePool,
+  cache: BoundedCache,
+  format: ObjectFormat = SHA1,
+): Pack {
   const file: SliceFile = pool.open(path);
   const bases = cache.part<RawObject>();
   const indexPath = path.replace(/\.pack$/, ".idx");
@@ -70,7 +76,7 @@ export function openPack(path: string, pool: SlicePool, cache: BoundedCache): Pa
   }
 
   function getIndex(): PackIndex {
-    return index ??= openPackIndex(indexFile);
+    return index ??= openPackIndex(indexFile, format);
   }
 
   function entryAt(offset: number): Entry {
@@ -97,9 +103,9 @@ export function openPack(path: string, pool: SlicePool, cache: BoundedCache): Pa
       base = offset - distance;
       if (base < 12 || distance === 0) throw corrupt(offset, "refers outside itself");
     } else if (type === REF_DELTA) {
-      if (at + 20 > head.length) throw corrupt(offset, "ends");
-      const oid: Oid = head.toString("hex", at, at + 20);
-      at += 20;
+      if (at + format.bytes > head.length) throw corrupt(offset, "ends");
+      const oid: Oid = head.toString("hex", at, at + format.bytes);
+      at += format.bytes;
       base = getIndex().find(oid);
       if (base < 0) throw corrupt(offset, `lacks the delta base ${oid}`);
     } else if (!TYPES[type]) {

@@ -7,6 +7,10 @@ import { Buffer } from "node:buffer";
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../types.ts";
+import { OID_PATTERN } from "../objects/object-format.ts";
+import { isOid } from "../objects/oid.ts";
+
+const REF_LINE = new RegExp(`^${OID_PATTERN} .`);
 
 export interface PackedRef {
   readonly name: string;
@@ -46,9 +50,15 @@ function parseLines(text: string, path: string): PackedRef[] {
   const refs: { name: string; oid: Oid; peeled: Oid | null }[] = [];
   for (const line of text.split("\n")) {
     if (line === "" || line.startsWith("#")) continue;
-    if (/^\^[0-9a-f]{40}$/.test(line) && refs.length > 0) refs.at(-1)!.peeled = line.slice(1);
-    else if (/^[0-9a-f]{40} ./.test(line)) {
-      refs.push({ oid: line.slice(0, 40), name: line.slice(41).replace(/\r$/, ""), peeled: null });
+    if (line[0] === "^" && isOid(line.slice(1)) && refs.length > 0) {
+      refs.at(-1)!.peeled = line.slice(1);
+    } else if (REF_LINE.test(line)) {
+      const space = line.indexOf(" ");
+      refs.push({
+        oid: line.slice(0, space),
+        name: line.slice(space + 1).replace(/\r$/, ""),
+        peeled: null,
+      });
     } else throw corrupt(path, line);
   }
   return refs;
@@ -102,10 +112,11 @@ function searchable(fd: number, size: number, start: number, path: string): Pack
         if (end < 0 && whole && line < part.length) end = part.length;
         if (end < 0) break;
         if (part[line] !== "^" && part[line] !== "#" && end > line) {
-          if (!/^[0-9a-f]{40} $/.test(part.slice(line, line + 41))) {
+          const space = part.indexOf(" ", line);
+          if (space < 0 || !isOid(part.slice(line, space))) {
             throw corrupt(path, part.slice(line, end));
           }
-          return { begin: at - 1 + line, end: at + end, name: part.slice(line + 41, end) };
+          return { begin: at - 1 + line, end: at + end, name: part.slice(space + 1, end) };
         }
         line = end + 1;
       }

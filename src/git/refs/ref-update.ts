@@ -29,13 +29,13 @@ import { type SingleLock, takeSingleLock } from "../transport/file/single-lock.t
 import { fsyncDirectory } from "../objects/loose.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
-import { ZERO_OID } from "../objects/oid.ts";
 import { withPackedRefs } from "./packed-refs.ts";
 import { checkRefName, isPerWorktreeRef, isRefName } from "./ref-name.ts";
 import { readRefUncached, type RefDirectories, refPath, resolveRef } from "./refs.ts";
 import { reflogPath, reflogTime } from "./reflog.ts";
 import { type RefChange, setReftableSymbolicRef, updateReftableRef } from "./reftable.ts";
 import type { Oid } from "../types.ts";
+import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
 
 export interface RefHome extends RefDirectories {
   readonly bare: boolean;
@@ -224,7 +224,7 @@ export function removePackedRef(commonDir: string, name: string): void {
     if (!withPackedRefs(commonDir, (refs) => refs.get(name))) return;
     // Leave the other lines unchanged, so that the traits declared in the header remain true.
     const escaped = Buffer.from(name, "utf8").toString("latin1").replace(/[.+$()|{}]/g, "\\$&");
-    const line = new RegExp(`^[0-9a-f]{40} ${escaped}\n(?:\\^[0-9a-f]{40}\n)?`, "m");
+    const line = new RegExp(`^${OID_PATTERN} ${escaped}\n(?:\\^${OID_PATTERN}\n)?`, "m");
     const text = readFileSync(packed, "latin1").replace(line, "");
     // Do not use packed-refs.new as the temporary file: if a crash left it behind, git would fail.
     replaceFileDurable(packed, Buffer.from(text, "latin1"), { mode: 0o666 });
@@ -266,7 +266,8 @@ function appendReflog(home: RefHome, name: string, old: Oid | null, change: RefC
     }
   }
   const message = (change.message ?? "").replace(/\s+/g, " ").trim();
-  const line = `${old ?? ZERO_OID} ${change.new} ${change.identity ?? DEFAULT_IDENTITY} ` +
+  const line =
+    `${old ?? formatOf(change.new).zero} ${change.new} ${change.identity ?? DEFAULT_IDENTITY} ` +
     `${reflogTime()}\t${Buffer.from(message, "utf8").toString("latin1")}\n`;
   const fd = openSync(path, "a", 0o666);
   try {

@@ -1,11 +1,11 @@
 /** Reads the reflog of HEAD or of a branch, and has the parts that its writers share. */
 import { readFileSync } from "node:fs";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
-import { ZERO_OID } from "../objects/oid.ts";
 import type { Oid } from "../types.ts";
 import { checkRefName, isPerWorktreeRef } from "./ref-name.ts";
 import type { RefDirectories } from "./refs.ts";
 import { reftableReflog } from "./reftable.ts";
+import { isZeroOid, OID_PATTERN } from "../objects/object-format.ts";
 
 export interface ReflogEntry {
   /** Null when the ref was created. */
@@ -20,7 +20,10 @@ export interface ReflogEntry {
 export const reflogPath = (dirs: RefDirectories, name: string): string =>
   `${isPerWorktreeRef(name) ? dirs.gitDir : dirs.commonDir}/logs/${name}`;
 
-const LINE = /^([0-9a-f]{40}) ([0-9a-f]{40}) [^\t]*> (\d+) [+-]\d+(?:\t(.*))?$/s;
+const LINE = new RegExp(
+  String.raw`^(${OID_PATTERN}) (${OID_PATTERN}) [^\t]*> (\d+) [+-]\d+(?:\t(.*))?$`,
+  "s",
+);
 
 /**
  * The entries of `HEAD` or a full ref name, newest first. A ref without a reflog has none. Damaged lines are skipped.
@@ -39,7 +42,7 @@ export function readReflog(
   return lines.reverse().flatMap((line) => {
     const [, old, oid, seconds, message = ""] = LINE.exec(line) ?? [];
     if (oid === undefined) return [];
-    return { old: old === ZERO_OID ? null : old!, new: oid, seconds: Number(seconds), message };
+    return { old: isZeroOid(old) ? null : old!, new: oid, seconds: Number(seconds), message };
   });
 }
 

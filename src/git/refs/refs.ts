@@ -8,6 +8,9 @@ import { type PackedRefs, withPackedRefs } from "./packed-refs.ts";
 import { checkRefName, isPerWorktreeRef, isPseudoRef, isRefName } from "./ref-name.ts";
 import { listReftableRefs, readReftableRef } from "./reftable.ts";
 import type { Oid } from "../types.ts";
+import { OID_PATTERN } from "../objects/object-format.ts";
+
+const DIRECT_REF = new RegExp(String.raw`^(${OID_PATTERN})(?:\s|$)`, "i");
 
 /** The git directory and the common directory. They differ only in a linked worktree. */
 export interface RefDirectories {
@@ -72,7 +75,7 @@ function readLooseRef(dirs: RefDirectories, name: string): RefValue | null {
     if (!isRefName(target) || !target.startsWith("refs/")) throw brokenRef(name, path);
     return { target };
   }
-  const oid = /^([0-9a-fA-F]{40})(?:\s|$)/.exec(text)?.[1]?.toLowerCase();
+  const oid = DIRECT_REF.exec(text)?.[1]?.toLowerCase();
   if (oid === undefined) throw brokenRef(name, path);
   if (name === "HEAD") return linkedHead(path) ?? { oid };
   return { oid };

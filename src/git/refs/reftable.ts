@@ -4,8 +4,10 @@ import { nodeChildProcess } from "../../platform/builtins.ts";
 import { installedGit } from "../config/installed-git.ts";
 import { childEnvironment } from "../repository/child-environment.ts";
 import { parseIdentity } from "../objects/identity.ts";
-import { ZERO_OID } from "../objects/oid.ts";
 import type { Oid } from "../types.ts";
+import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
+
+const REFLOG_LINE = new RegExp(String.raw`^(${OID_PATTERN}) \S*@\{(\d+)\} (.*)$`, "s");
 
 const FORMAT = "--format=%(refname) %(objectname) %(symref)";
 
@@ -114,7 +116,8 @@ export function updateReftableRef(gitDir: string, change: RefChange): void {
     ...change.message ? ["-m", change.message.slice(0, 1000)] : [],
     ...change.noDeref ? ["--no-deref"] : [],
     ...change.new === null ? ["-d", change.ref] : [change.ref, change.new],
-    ...change.old === undefined ? [] : [change.old ?? ZERO_OID],
+    // An empty old value means that the ref must not exist.
+    ...change.old === undefined ? [] : [change.old ?? ""],
   ], identity ? { GIT_COMMITTER_NAME: identity.name, GIT_COMMITTER_EMAIL: identity.email } : {});
 }
 
@@ -133,9 +136,11 @@ export function reftableReflog(gitDir: string, name: string): string[] {
     "--date=unix",
     format,
   ];
-  let old = ZERO_OID;
+  let old: string | undefined;
   return plumbing(gitDir, [...args, name, "--"]).split("\n").reverse().flatMap((line) => {
-    const [, oid, seconds, message] = /^(\w{40}) \S*@\{(\d+)\} (.*)$/s.exec(line) ?? [];
-    return oid === undefined ? [] : `${old} ${old = oid} <> ${seconds} +0000\t${message}`;
+    const [, oid, seconds, message] = REFLOG_LINE.exec(line) ?? [];
+    return oid === undefined
+      ? []
+      : `${old ?? formatOf(oid).zero} ${old = oid} <> ${seconds} +0000\t${message}`;
   });
 }

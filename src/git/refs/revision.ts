@@ -65,18 +65,19 @@ export function upstreamOf(repository: Repository, branch: string): string {
 
 /** Resolves a name that has no suffixes to an object id. */
 function resolveName(repository: Repository, name: string, rev: string): Oid {
-  if (isOid(name.toLowerCase())) return name.toLowerCase();
+  const { digits } = repository.objects.format;
+  if (name.length === digits && isOid(name.toLowerCase())) return name.toLowerCase();
   const full = expandRefName(repository, name);
   if (full) {
     const oid = repository.refs.get(full);
     if (oid) return oid;
     if (full === "HEAD") throw unknown(rev, "names a branch without commits");
   }
-  if (/^[0-9a-fA-F]{4,39}$/.test(name)) {
+  if (name.length < digits && /^[0-9a-fA-F]{4,}$/.test(name)) {
     return resolveAbbreviation(repository, name.toLowerCase(), rev);
   }
   // In the output of `git describe`, only the id matters.
-  const described = /-g([0-9a-f]{4,40})$/.exec(name);
+  const described = /-g([0-9a-f]{4,64})$/.exec(name);
   if (described) return resolveName(repository, described[1]!, rev);
   throw unknown(rev, "is neither a ref nor an object in this clone");
 }

@@ -2,6 +2,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError } from "../../errors.ts";
+import { SHA1 } from "../objects/object-format.ts";
+import type { ObjectFormat } from "../types.ts";
 
 export interface InitOptions {
   bare: boolean;
@@ -9,6 +11,15 @@ export interface InitOptions {
   branch: string;
   /** Text to append to `config` after the `[core]` section. It must include its own section headers. */
   config?: string;
+  /** Default: SHA-1. */
+  format?: ObjectFormat | undefined;
+}
+
+/** The start of the `config` of a repository with this format. It ends in the `[core]` section. */
+export function formatConfig({ name }: ObjectFormat = SHA1): string {
+  return name === SHA1.name
+    ? "[core]\n\trepositoryformatversion = 0\n"
+    : `[extensions]\n\tobjectformat = ${name}\n[core]\n\trepositoryformatversion = 1\n`;
 }
 
 /**
@@ -23,8 +34,7 @@ export function initRepository(dir: string, options: InitOptions): string {
     ) {
       mkdirSync(join(gitDir, sub), { recursive: true });
     }
-    const core =
-      `[core]\n\trepositoryformatversion = 0\n\tfilemode = true\n\tbare = ${options.bare}\n`;
+    const core = `${formatConfig(options.format)}\tfilemode = true\n\tbare = ${options.bare}\n`;
     writeFileSync(join(gitDir, "config"), core + (options.config ?? ""), { flag: "wx" });
     // Write HEAD last. Until it exists, neither git nor agentq treats the directory as a repository.
     writeFileSync(join(gitDir, "HEAD"), `ref: refs/heads/${options.branch}\n`, { flag: "wx" });

@@ -15,7 +15,9 @@ import { type Discovered, discoverRepository } from "./discovery.ts";
 import { type ObjectStore, openObjectStore } from "../objects/odb.ts";
 import { openRefStore, type RefStorage, type RefStore, resolveRef } from "../refs/refs.ts";
 import { gitForReftable } from "../refs/reftable.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
+import { formatNamed, SHA1 } from "../objects/object-format.ts";
+import { isOid } from "../objects/oid.ts";
 
 export interface Head {
   /** The branch HEAD names (`refs/heads/main`); null when HEAD is detached. */
@@ -66,6 +68,7 @@ const HARMLESS = new Set([
 ]);
 
 interface Format {
+  readonly objectFormat: ObjectFormat;
   readonly bare: boolean | null;
   readonly workTree: string | null;
   readonly worktreeConfig: boolean;
@@ -94,7 +97,7 @@ function readFormat(commonDir: string, entries: readonly ConfigEntry[]): Format 
     const name = key.slice("extensions.".length);
     if (HARMLESS.has(name)) continue;
     const set = `extensions.${name}=${value ?? "true"}`;
-    if (name === "objectformat" && value === "sha1") continue;
+    if (name === "objectformat" && formatNamed(value)) continue;
     if (name === "refstorage" && (value === "files" || value === "reftable")) continue;
     // Format 0 predates extensions, so git ignores unknown ones in it.
     if (version === 1 || ["objectformat", "refstorage", "compatobjectformat"].includes(name)) {
@@ -102,6 +105,7 @@ function readFormat(commonDir: string, entries: readonly ConfigEntry[]): Format 
     }
   }
   return {
+    objectFormat: formatNamed(last("extensions.objectformat")?.value ?? null) ?? SHA1,
     bare: last("core.bare") ? parseBoolean(last("core.bare")!.value) ?? null : null,
     workTree: last("core.worktree")?.value ?? null,
     worktreeConfig: parseBoolean(last("extensions.worktreeconfig")?.value ?? "false") ?? false,
@@ -174,6 +178,7 @@ export function openRepository(start: string, options: OpenOptions = {}): Reposi
       return objects ??= openObjectStore(
         env.GIT_OBJECT_DIRECTORY ? resolve(env.GIT_OBJECT_DIRECTORY) : join(commonDir, "objects"),
         {
+          format: format.objectFormat,
           sharedMode: () => sharedRepositoryMode(repository.config),
           promisor: () => format.promisor ?? promisorRemote(repository.config),
           shallow: () => readShallow(commonDir),
@@ -244,7 +249,7 @@ function readShallow(commonDir: string): ReadonlySet<Oid> {
     return new Set();
   }
   const oids = text.split("\n").filter((line) => line !== "");
-  if (!oids.every((line) => /^[0-9a-f]{40}$/.test(line))) {
+  if (!oids.every(isOid)) {
     throw new AgentqError("repository-corrupt", `${commonDir}/shallow is malformed.`, {
       details: { path: commonDir },
     });

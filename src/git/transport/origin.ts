@@ -17,7 +17,8 @@ import type { RateLimitOptions } from "./protocol/rate-limit.ts";
 import { parseRemoteUrl, redactUrl, type RemoteLocation, resolveRemote } from "./remote.ts";
 import type { Repository } from "../repository/repository.ts";
 import type { Dial } from "./stream/channel.ts";
-import type { Oid, Origin } from "../types.ts";
+import type { ObjectFormat, Oid, Origin } from "../types.ts";
+import { assertSameFormat } from "../objects/object-format.ts";
 
 export interface OriginOptions {
   /** The clone whose config defines remotes, credentials and URL rewrites, or null outside a clone. */
@@ -82,8 +83,16 @@ export async function openOrigin(
   const isTokenFor = (url: string) =>
     serverOf(url) === serverOf(origin.url) && options.isTokenFor?.(url) !== false;
   const open = (remote: string) => openTransport(remote, { ...options, isTokenFor, reading: true });
+  const objectFormat = async (signal?: AbortSignal): Promise<ObjectFormat> =>
+    await origin.objectFormat?.(signal) ?? repository.objects.format;
   return {
     ...origin,
+    objectFormat,
+    async refs(prefixes, signal) {
+      const snapshot = await origin.refs(prefixes, signal);
+      assertSameFormat(repository.objects.format, await objectFormat(signal), origin.url);
+      return snapshot;
+    },
     async fetch(wants, into, asked = {}) {
       const filter = into.isPartial ? filterFor(repository, origin.url, options) : undefined;
       await origin.fetch(wants, into, { filter, ...asked });

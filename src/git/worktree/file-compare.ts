@@ -15,12 +15,13 @@ import {
 } from "../index/file-stat.ts";
 import type { IndexEntry } from "../index/index-format.ts";
 import { lfsPointer } from "../objects/lfs-pointer.ts";
-import { hashObject } from "../objects/oid.ts";
+import { hasId } from "../objects/oid.ts";
 import { isGitlinkMode, isSymlinkMode, MODE } from "../objects/tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
 import { chunkedFile, LARGE_FILE_BYTES } from "./large-file.ts";
 import type { WorkTree } from "./work-tree.ts";
 import type { WorkTreeSettings } from "./work-tree-settings.ts";
+import { formatOf, isEmptyBlob } from "../objects/object-format.ts";
 
 export interface FileComparison {
   readonly files: WorkTree;
@@ -48,7 +49,6 @@ export type FileState =
   | { readonly state: "deleted" | "modified" | "type changed" }
   | { readonly state: "filtered"; readonly filter: string };
 
-const EMPTY_BLOB = "e69de29bb2d1d6434b8b29ae775ad8c2e48c5391";
 const SAME: FileState = { state: "same", stat: null };
 
 /** Compares one entry (stage 0, not skipped) with its file. Submodules are not looked into. */
@@ -74,7 +74,7 @@ export function compareFile(context: FileComparison, entry: IndexEntry): FileSta
   if (
     isStatOf(entry.stat, stat, settings.trust) && !isRacy(entry.stat, context.timestamp) &&
     // Size 0 for content that isn't empty is how git marks an entry to be read again.
-    (entry.stat.size !== 0 || entry.oid === EMPTY_BLOB)
+    (entry.stat.size !== 0 || isEmptyBlob(entry.oid))
   ) {
     return SAME;
   }
@@ -113,7 +113,7 @@ function compareContent(
   const same: FileState = { state: "same", stat: statData(stat) };
   if (stat.isSymbolicLink()) {
     const target = files.readLink(entry.path);
-    return hashObject("blob", target) === entry.oid ? same : { state: "modified" };
+    return hasId("blob", target, entry.oid) ? same : { state: "modified" };
   }
   if (stat.size > LARGE_FILE_BYTES) {
     const conversion = conversionFor(attributes.of(entry.path), settings.eol);
@@ -122,11 +122,12 @@ function compareContent(
       ? null
       : { ...conversion, lineEnds: "binary" as const };
     const applied = context.exact ? asWritten : conversion;
-    const blob = applied && chunkedFile(files, entry.path, Number(stat.size), applied);
+    const blob = applied &&
+      chunkedFile(files, entry.path, Number(stat.size), applied, formatOf(entry.oid));
     if (blob !== null) return blob.oid === entry.oid ? same : { state: "modified" };
   }
   const content = files.readFile(entry.path);
-  const identical = hashObject("blob", content) === entry.oid;
+  const identical = hasId("blob", content, entry.oid);
   if (isSymlinkMode(entry.mode)) return identical ? same : { state: "modified" };
   if (identical && !context.exact) return same;
   const conversion = conversionFor(attributes.of(entry.path), settings.eol);
@@ -145,7 +146,7 @@ function compareContent(
   } else if (convertsNothing(conversion)) return { state: "modified" };
   const staged = () => objects.read(entry.oid).data;
   const blob = toRepository(cleaned, conversion, staged);
-  return blob !== null && hashObject("blob", blob) === entry.oid ? same : { state: "modified" };
+  return blob !== null && hasId("blob", blob, entry.oid) ? same : { state: "modified" };
 }
 
 /** Whether `content` matches the LFS pointer in blob `oid`. Null if the blob is not an LFS pointer. */

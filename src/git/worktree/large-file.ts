@@ -4,6 +4,8 @@ import { blobHasher, changedWhileRead, type ChunkedBlob } from "../objects/chunk
 import type { Conversion } from "../paths/eol.ts";
 import { quotePath } from "../paths/path-quote.ts";
 import type { WorkTree } from "./work-tree.ts";
+import { SHA1 } from "../objects/object-format.ts";
+import type { ObjectFormat } from "../types.ts";
 
 /** Smaller files are read whole. */
 export const LARGE_FILE_BYTES: number = 8 * 2 ** 20;
@@ -19,6 +21,7 @@ export function chunkedFile(
   path: string,
   size: number,
   { filter, encoding, ident, lineEnds }: Conversion,
+  format: ObjectFormat = SHA1,
 ): ChunkedBlob | null {
   if (filter !== null || encoding !== null || ident) return null;
   const name = quotePath(path);
@@ -31,7 +34,7 @@ export function chunkedFile(
       yield buffer.subarray(0, length);
     }
   }
-  const hasher = blobHasher(size);
+  const hasher = blobHasher(size, format);
   let isBinary = lineEnds === "binary";
   let hasReturn = false;
   for (const chunk of chunks()) {

@@ -66,7 +66,13 @@ export function stageWorkTree(
     const storeChunked = onBlob ?? objects.writeChunked;
     if (storeChunked && stat.size > LARGE_FILE_BYTES) {
       const conversion = conversionFor(context.attributes.of(path), context.settings.eol);
-      const blob = chunkedFile(files, path, Number(stat.size), conversion);
+      const blob = chunkedFile(
+        files,
+        path,
+        Number(stat.size),
+        conversion,
+        repository.objects.format,
+      );
       if (blob !== null) {
         storeChunked(blob);
         return blob.oid;
@@ -78,7 +84,7 @@ export function stageWorkTree(
     }
     if (!onBlob) return objects.write("blob", read());
     const data = read();
-    const oid = hashObject("blob", data);
+    const oid = hashObject("blob", data, repository.objects.format);
     onBlob({ oid, size: data.length, name: quotePath(path), chunks: () => [asBuffer(read())] });
     return oid;
   }
@@ -192,7 +198,9 @@ function toBlob(
   const { filter } = conversion;
   let cleaned: Uint8Array | null = content;
   // A moved LFS pointer needs no filter.
-  if (filter !== null && lfsPointer(objects, hashObject("blob", content)) === null) {
+  if (
+    filter !== null && lfsPointer(objects, hashObject("blob", content, objects.format)) === null
+  ) {
     // Git ignores a filter that is not configured. That would commit git-crypt's secrets in plain text.
     const isConfigured = Boolean(config.get(`filter.${pathFromBytes(filter)}.clean`));
     cleaned = isConfigured ? clean!(filter, path, content) : null;

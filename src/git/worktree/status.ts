@@ -20,7 +20,7 @@ import { quotePath } from "../paths/path-quote.ts";
 import type { Repository } from "../repository/repository.ts";
 import { expandIndex, isDirectoryEntry } from "../index/sparse-index.ts";
 import { expandTree } from "../index/tree-leaves.ts";
-import { EMPTY_TREE, type Oid } from "../types.ts";
+import type { Oid } from "../types.ts";
 import { hiddenIn } from "./twins.ts";
 import { compareReadable } from "./unreadable.ts";
 import { openWorkTree } from "./work-tree.ts";
@@ -31,6 +31,7 @@ import {
   workTreeFiles,
   workTreeSettings,
 } from "./work-tree-settings.ts";
+import { isEmptyTree } from "../objects/object-format.ts";
 
 /** `staged`: index against HEAD; the others: file against index. */
 export type ChangeKind =
@@ -73,7 +74,7 @@ export function uncommittedChanges(repository: Repository, options: StatusOption
   const found = options.stagedOnly
     ? stagedChanges(
       repository,
-      readSparseIndex(join(repository.gitDir, "index")),
+      readSparseIndex(join(repository.gitDir, "index"), repository.objects.format),
       headTree(repository),
     )
     : allChanges(repository, workTree);
@@ -89,7 +90,7 @@ function* allChanges(repository: Repository, workTree: string): Generator<Change
   const tree = headTree(repository);
   const scan = scanIndex(path, tree, openWorkTree(workTree));
   if (scan === null) {
-    const index = readSparseIndex(path);
+    const index = readSparseIndex(path, repository.objects.format);
     yield* stagedChanges(repository, index, tree);
     yield* unstagedChanges(repository, workTree, index);
   } else if (scan.entries.length > 0) {
@@ -112,7 +113,9 @@ export function filterDoubt([first]: readonly Change[]): { message: string; hint
 /** The tree of HEAD; the empty one on an unborn branch. */
 export function headTree(repository: Repository): Oid {
   const { oid } = repository.head();
-  return oid === null ? EMPTY_TREE : parseCommit(repository.objects.read(oid).data, oid).tree;
+  return oid === null
+    ? repository.objects.format.emptyTree
+    : parseCommit(repository.objects.read(oid).data, oid).tree;
 }
 
 function* stagedChanges(repository: Repository, index: IndexFile, tree: Oid): Generator<Change> {
@@ -122,7 +125,7 @@ function* stagedChanges(repository: Repository, index: IndexFile, tree: Oid): Ge
   const whole = new Map(
     index.sparse ? index.entries.filter(isDirectoryEntry).map(({ path, oid }) => [path, oid]) : [],
   );
-  const { leaves } = tree === EMPTY_TREE ? { leaves: [] } : expandTree(objects, tree, {
+  const { leaves } = isEmptyTree(tree) ? { leaves: [] } : expandTree(objects, tree, {
     known: index,
     keep: (path, oid) => whole.get(path) === oid,
   });
@@ -165,7 +168,8 @@ function* unstagedChanges(
     ({ path }) => sparse && files.lstat(path.slice(0, -1)) !== null,
   );
   const context = fileComparison(repository, workTree, index);
-  const allEntries = () => readSparseIndex(join(repository.gitDir, "index")).entries;
+  const allEntries = () =>
+    readSparseIndex(join(repository.gitDir, "index"), repository.objects.format).entries;
   const isUnreadable = hiddenIn(context, repository.config, allEntries);
   const uncertain: Change[] = [];
   for (const entry of index.entries) {

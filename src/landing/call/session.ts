@@ -242,6 +242,7 @@ export async function workingRepository(
     shallow,
     filters ? remoteName({ clone, remote: context.remote }) : undefined,
     mayLackHistory,
+    await origin.objectFormat?.(context.signal) ?? undefined,
   );
   if (repository !== clone) context.defer(() => repository.close());
   return repository;

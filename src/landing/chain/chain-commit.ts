@@ -1,15 +1,17 @@
 /**
  * The commits of the chains: the empty tree, the parents, one identity and a JSON message.
- * isomorphic-git writes and parses them. They are made in memory and pushed from there, so the clone
- * never holds them.
+ * isomorphic-git parses them, and writes those with SHA-1 ids. They are made in memory
+ * and pushed from there, so the clone never holds them.
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { readCommit, writeCommit } from "isomorphic-git";
 import { AgentqError } from "../../errors.ts";
+import { serializeCommit } from "../../git/objects/commit.ts";
 import { identitySeconds } from "../../git/objects/identity.ts";
 import { isomorphicRepository } from "../../git/objects/isomorphic.ts";
 import { hashObject } from "../../git/objects/oid.ts";
-import { EMPTY_TREE, type ObjectReader, type Oid, type RawObject } from "../../git/types.ts";
+import type { ObjectFormat, ObjectReader, Oid, RawObject } from "../../git/types.ts";
+import { formatOf, OID_PATTERN, SHA1 } from "../../git/objects/object-format.ts";
 import { publishedJson } from "../secrets/redactor.ts";
 import { type ChainName, corruptChain, type Genesis } from "./messages.ts";
 
@@ -25,19 +27,34 @@ export interface ChainCommit {
   readonly message: string;
 }
 
-/** Makes the commit of a chain entry, without secrets in its text. `seconds` is its wall time. */
+/**
+ * Makes the commit of a chain entry, without secrets in its text. `seconds` is its wall time.
+ * @param format must be given if the entry may be the first of its chain
+ */
 export async function chainCommit(
   parents: readonly Oid[],
   message: { readonly kind: string },
   seconds: number,
+  format: ObjectFormat = formatOf(parents[0]),
 ): Promise<NewCommit> {
   const timestamp = Math.max(0, Math.floor(seconds));
   const author = { name: "agentq", email: "agentq@localhost", timestamp, timezoneOffset: 0 };
+  if (format.name !== SHA1.name) {
+    const identity = `${author.name} <${author.email}> ${timestamp} +0000`;
+    const content = serializeCommit({
+      tree: format.emptyTree,
+      parents,
+      author: identity,
+      committer: identity,
+      message: `${publishedJson(message)}\n`,
+    });
+    return { oid: hashObject("commit", content, format), content };
+  }
   let content!: Uint8Array;
   const oid = await writeCommit({
     ...isomorphicRepository({ read: () => undefined, write: ({ data }) => content = data }),
     commit: {
-      tree: EMPTY_TREE,
+      tree: format.emptyTree,
       parent: [...parents],
       author,
       committer: author,
@@ -48,9 +65,13 @@ export async function chainCommit(
 }
 
 /** The parentless first commit of a chain. `at` is the wall time in milliseconds. */
-export function genesisOf(chain: "queue" | "done", at: number): Promise<NewCommit> {
+export function genesisOf(
+  chain: "queue" | "done",
+  at: number,
+  format: ObjectFormat = SHA1,
+): Promise<NewCommit> {
   const message: Genesis = { kind: "genesis", chain };
-  return chainCommit([], message, at / 1000);
+  return chainCommit([], message, at / 1000, format);
 }
 
 /** Parses the commit of a chain entry. @throws `corrupt-chain` */
@@ -67,7 +88,7 @@ export async function parseChainCommit(
   return { parents: commit.parent, seconds: commit.committer.timestamp, message: commit.message };
 }
 
-const LINKS = /^tree [0-9a-f]{40}\n(?:parent [0-9a-f]{40}\n)*(?!parent )/;
+const LINKS = new RegExp(`^tree ${OID_PATTERN}\n(?:parent ${OID_PATTERN}\n)*(?!parent )`);
 /** A continuation line that follows the links, the author or the committer. */
 const STRAY_CONTINUATION =
   /^(?:(author|committer)(?: [^\n]*)?\n(?:(?!\1)(?:author|committer)(?: [^\n]*)?\n)?)? /;
@@ -84,6 +105,9 @@ function checkedBytes(chain: ChainName, oid: Oid, content: Buffer): Uint8Array {
     head.split("\n").find((line) => line === name || line.startsWith(`${name} `))
   );
   if (!links || !author || !committer || STRAY_CONTINUATION.test(head.slice(links.length))) {
+    throw corruptChain(chain, oid, "can't be parsed");
+  }
+  if (links.match(/\w+$/gm)!.some((link) => formatOf(link) !== formatOf(oid))) {
     throw corruptChain(chain, oid, "can't be parsed");
   }
   const message = content.subarray(end + 1);
@@ -109,8 +133,9 @@ export function withCommits(
   commits: readonly NewCommit[],
   behind?: ObjectReader,
   known?: CommitSource,
+  format: ObjectFormat = behind?.format ?? formatOf(commits[0]?.oid),
 ): ObjectReader {
-  const made = new Map<Oid, RawObject>([[EMPTY_TREE, EMPTY]]);
+  const made = new Map<Oid, RawObject>([[format.emptyTree, EMPTY]]);
   for (const { oid, content } of commits) made.set(oid, { type: "commit", data: content });
   const own = (oid: Oid): RawObject | undefined => {
     const object = made.get(oid);
@@ -122,6 +147,7 @@ export function withCommits(
     throw new AgentqError("object-missing", `object ${oid} is missing`, { details: { oid } });
   };
   return {
+    format,
     has: (oid) => own(oid) !== undefined || (behind?.has(oid) ?? false),
     read: (oid) => own(oid) ?? behind?.read(oid) ?? missing(oid),
     stat(oid) {

@@ -10,7 +10,7 @@
 import { Buffer } from "node:buffer";
 import { existsSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { hashObject, isOid } from "../../git/objects/oid.ts";
+import { hasId, isOid } from "../../git/objects/oid.ts";
 import type { Oid } from "../../git/types.ts";
 import { randomBytes } from "../../platform/hash.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
@@ -26,7 +26,8 @@ export interface EntryCache {
 }
 
 const MAGIC = Buffer.from("agentq entries 1\n");
-const HEADER_BYTES = 40 + 1 + 10 + 1;
+/** The part of an entry's header that follows the id. */
+const LENGTH_BYTES = 1 + 10 + 1;
 /** Enough for the 100 tickets that `status` lists and the results of this machine's tickets. */
 const MAX_ENTRIES = 512;
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -47,7 +48,7 @@ export function openEntryCache(file: string): EntryCache {
       read ??= readEntries(file);
       const content = used.get(oid) ?? read.get(oid);
       if (content === undefined || used.has(oid)) return content;
-      if (hashObject("commit", content) !== oid) {
+      if (!hasId("commit", content, oid)) {
         read.delete(oid);
         return undefined;
       }
@@ -65,7 +66,7 @@ export function openEntryCache(file: string): EntryCache {
       const parts: Uint8Array[] = [MAGIC];
       let bytes = MAGIC.length;
       for (const [oid, content] of new Map([...used, ...(read ?? readEntries(file))])) {
-        bytes += HEADER_BYTES + content.length;
+        bytes += oid.length + LENGTH_BYTES + content.length;
         if (parts.length > 2 * MAX_ENTRIES || bytes > MAX_FILE_BYTES) break;
         parts.push(Buffer.from(`${oid} ${String(content.length).padStart(10, "0")}\n`), content);
       }
@@ -85,10 +86,12 @@ function readEntries(file: string): Map<Oid, Buffer> {
     return entries;
   }
   if (!data.subarray(0, MAGIC.length).equals(MAGIC)) return entries;
-  for (let at = MAGIC.length; at + HEADER_BYTES <= data.length;) {
-    const oid = data.toString("latin1", at, at + 40);
-    const length = Number(data.toString("latin1", at + 41, at + 51));
-    at += HEADER_BYTES;
+  for (let at = MAGIC.length; at < data.length;) {
+    const space = data.indexOf(" ", at);
+    if (space < 0) break;
+    const oid = data.toString("latin1", at, space);
+    const length = Number(data.toString("latin1", space + 1, space + 11));
+    at = space + LENGTH_BYTES;
     if (!isOid(oid) || !(length >= 0 && length <= data.length - at)) break;
     entries.set(oid, data.subarray(at, at + length));
     at += length;

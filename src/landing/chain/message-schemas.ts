@@ -1,10 +1,11 @@
 /** Schemas of the messages in the three chains. Unknown fields are allowed and kept. */
 import * as z from "zod/mini";
 import { MAX_BLOCK_NAMES, MAX_SKIP_NAMES } from "./skip.ts";
+import { WHOLE_OID } from "../../git/objects/object-format.ts";
 
 const text = z.string();
 const number = z.number();
-export const oid = text.check(z.regex(/^[0-9a-f]{40}$/, "is not an object id"));
+export const oid = text.check(z.regex(WHOLE_OID, "is not an object id"));
 export const count = number.check(
   z.refine((n) => Number.isSafeInteger(n) && n >= 0, "is not a count"),
 );

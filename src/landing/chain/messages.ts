@@ -32,7 +32,7 @@ export const MAX_LIST_BYTES = 64 * 1024;
 export const MAX_COMMAND_BYTES = 64 * 1024;
 export const MAX_TITLE_BYTES = 4 * 1024;
 
-/** The id that a message holds in place of a tip if the branch did not exist yet. */
+/** What a message holds in place of a tip if the branch did not exist yet. It is the same in both object formats. */
 export const NO_TIP: Oid = "0".repeat(40);
 
 /** `[ticket, commit]` of ancestors in the same chain, nearest first; see skip.ts. */

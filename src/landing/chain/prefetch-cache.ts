@@ -1,6 +1,9 @@
 /** Holds prefetched commits, undecoded, until they are needed. The oldest are evicted first. */
 import { Buffer } from "node:buffer";
 import type { Oid } from "../../git/types.ts";
+import { OID_PATTERN } from "../../git/objects/object-format.ts";
+
+const FIRST_PARENT = new RegExp(`^tree ${OID_PATTERN}\nparent (${OID_PATTERN})\n`);
 
 export interface PrefetchCache {
   /** Removes and returns the content of `oid`, if it was prefetched. */
@@ -39,10 +42,10 @@ export function createPrefetchCache(limit: number): PrefetchCache {
   };
 }
 
-/** The first parent is at a fixed offset in every valid commit. */
+/** The first parent is on the second line of every valid commit. */
 function firstParent(content: Uint8Array | undefined): Oid | undefined {
-  const line = Buffer.from(content?.subarray(46, 94) ?? []).toString("latin1");
-  return /^parent ([0-9a-f]{40})\n$/.exec(line)?.[1];
+  const start = Buffer.from(content?.subarray(0, 256) ?? []).toString("latin1");
+  return FIRST_PARENT.exec(start)?.[1];
 }
 
 const MAX_GENERATIONS = 256;

@@ -44,7 +44,7 @@ export async function pushOnce(
   try {
     outcome = await queue.origin.push(
       request.updates,
-      withCommits(request.commits, request.objects, queue.chains.commits),
+      withCommits(request.commits, request.objects, queue.chains.commits, queue.format),
       {
         remoteHas: request.remoteHas ?? [],
         ...(request.signal && { signal: request.signal }),

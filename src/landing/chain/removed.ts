@@ -95,7 +95,7 @@ export async function removedEntries(
       marks: marks.splice(0, PER_ENTRY),
       ...(purged.length > 0 && { purged: purged.splice(0, PER_ENTRY) }),
     };
-    entries.push(await chainCommit(parent ? [parent] : [], message, at / 1000));
+    entries.push(await chainCommit(parent ? [parent] : [], message, at / 1000, queue.format));
   }
   const head = entries.at(-1)?.oid;
   return {

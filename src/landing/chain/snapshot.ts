@@ -3,8 +3,8 @@
  * single snapshot, never from a mix of two.
  */
 import { AgentqError } from "../../errors.ts";
-import { ZERO_OID } from "../../git/objects/oid.ts";
-import type { Oid, Origin } from "../../git/types.ts";
+import type { ObjectFormat, Oid, Origin } from "../../git/types.ts";
+import { isZeroOid, SHA1 } from "../../git/objects/object-format.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import {
   type ChainReader,
@@ -30,6 +30,8 @@ export interface Queue {
   readonly origin: Origin;
   readonly names: QueueNames;
   readonly chains: ChainReader;
+  /** The origin's object format. Default: SHA-1. */
+  readonly format?: ObjectFormat | undefined;
   /** The origin's name for commands in hints: a remote's name, or its URL without secrets. */
   readonly remote?: string;
   /** The `--branch` and `--namespace` flags that a command in a hint needs for this queue, or "". */
@@ -109,6 +111,7 @@ export async function openQueue(
       origin,
       names,
       chains,
+      format: await origin.objectFormat?.(signal) ?? SHA1,
       options: [
         ...(options.branch !== null && branch !== head ? ["--branch", shellWord(branch)] : []),
         ...(namespace === NAMESPACE ? [] : ["--namespace", shellWord(namespace)]),
@@ -244,7 +247,7 @@ async function readEarly(
 /** A ref that the origin can't read is listed with the zero id. @throws `repository-corrupt` */
 function assertNoneBroken({ names, origin }: Queue, refs: ReadonlyMap<string, Oid>): void {
   const { branch, queue, done, lock } = names;
-  const ref = [branch, queue, done, lock].find((name) => refs.get(name) === ZERO_OID);
+  const ref = [branch, queue, done, lock].find((name) => isZeroOid(refs.get(name)));
   if (ref === undefined) return;
   throw new AgentqError("repository-corrupt", `The ref ${ref} is broken in ${origin.url}.`, {
     hint:

@@ -13,7 +13,10 @@ export function ignoredPaths(repository: Repository, top: string): IsIgnored {
   const matches = (path: string, isDirectory: boolean): boolean =>
     path !== "." && (matches(dirname(path), true) || rules.ignores(path, isDirectory));
   const tracked = new Set<string>();
-  for (const entry of readSparseIndex(join(repository.gitDir, "index")).entries) {
+  for (
+    const entry of readSparseIndex(join(repository.gitDir, "index"), repository.objects.format)
+      .entries
+  ) {
     for (let path = entry.path; path !== "." && !tracked.has(path); path = dirname(path)) {
       tracked.add(path);
     }

@@ -1,6 +1,7 @@
 /** Finds the patterns of `agentq.json` that match no file. Such a pattern silently turns its rule off. */
 import { isGitlinkMode } from "../../git/objects/tree.ts";
-import { EMPTY_TREE, type ObjectReader, type Oid } from "../../git/types.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 import { type Difference, treePaths } from "../../merge/tree-paths.ts";
 import { expandBraces } from "./braces.ts";
 import { type BranchConfig, CONFIG_FILE } from "./branch-config.ts";
@@ -77,7 +78,7 @@ function findUnmatched(objects: ObjectReader, tree: Oid, patterns: readonly stri
   if (patterns.length === 0) return [];
   let open = patterns.map((pattern) => ({ pattern, matches: pathMatcher([pattern]) }));
   let count = 0;
-  for (const file of treePaths(objects).walk(EMPTY_TREE, tree)) {
+  for (const file of treePaths(objects).walk(formatOf(tree).emptyTree, tree)) {
     const path = matchablePath(file);
     open = open.filter(({ matches }) => !matches(path));
     if (open.length === 0 || ++count > MAX_FILES) return [];

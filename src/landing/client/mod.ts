@@ -36,7 +36,7 @@ interface Method<Schema extends z.ZodMiniObject, Document, Result> {
   runOnCommit?(call: Call<unknown>, options: z.output<Schema>, id: string): Promise<unknown>;
 }
 
-const commitId = z.string().check(z.regex(/^[0-9a-f]{7,40}$/i));
+const commitId = z.string().check(z.regex(/^[0-9a-f]{7,64}$/i));
 
 type Options<M> = M extends Method<infer Schema, infer Document, unknown> ?
     & ([keyof Schema["shape"]] extends [never] ? unknown

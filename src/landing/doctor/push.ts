@@ -45,7 +45,7 @@ export async function pushCheck(
         by: options.by,
         at: clock.wall(),
         control,
-      });
+      }, queue.format);
       const pushed = await pushOnce(queue, {
         updates: [{ ref: names.lock, old, new: entry.oid }],
         commits: [entry],

@@ -6,9 +6,12 @@
  *   NAMESPACE/BRANCH/rerun/FAILED-MILLIS     a staged commit whose jobs were run again, once for each time
  */
 import type { Oid } from "../../git/types.ts";
+import { OID_PATTERN } from "../../git/objects/object-format.ts";
 import type { QueueNames } from "../chain/names.ts";
 import type { Queue } from "../chain/snapshot.ts";
 import type { PullRequest } from "./host.ts";
+
+const STAGE_NAME = new RegExp(String.raw`^(\d{1,15})/(${OID_PATTERN})-(\d{1,15})$`);
 
 export interface StageRef {
   readonly ref: string;
@@ -54,7 +57,7 @@ export async function readStageRefs(
   const staged = [...refs].flatMap(([ref, commit]): StageRef[] => {
     if (ref === branches + commit) return [{ ref, commit }];
     const parts = ref.startsWith(prefix) &&
-      /^(\d{1,15})\/([0-9a-f]{40})-(\d{1,15})$/.exec(ref.slice(prefix.length));
+      STAGE_NAME.exec(ref.slice(prefix.length));
     if (!parts) return [];
     const inPlace = { pull: Number(parts[1]), candidate: parts[2]!, at: Number(parts[3]) };
     return [{ ref, commit, inPlace }];

@@ -6,8 +6,8 @@
  *   in place   push to the ticket's own pull request, with a marker ─▶ … ─▶ restore its head, delete the marker
  */
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import { ZERO_OID } from "../../git/objects/oid.ts";
 import type { ObjectReader, Oid, RefUpdate } from "../../git/types.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 import { withoutSkipMarkers } from "../integrate/skip-ci.ts";
 import type { Staging } from "../workspace/hosted.ts";
 import { hasStatus } from "./api.ts";
@@ -38,7 +38,11 @@ const MERGE_NOTICE_SECONDS = 3;
 export const isStagingPull = ({ title, body }: PullRequest): boolean =>
   title.startsWith(TITLE) || body.includes(NOTICE);
 
-const deletion = ({ ref, commit }: StageRef): RefUpdate => ({ ref, old: commit, new: ZERO_OID });
+const deletion = ({ ref, commit }: StageRef): RefUpdate => ({
+  ref,
+  old: commit,
+  new: formatOf(commit).zero,
+});
 
 const knownCommits = (
   { tip, tickets }: Staging,

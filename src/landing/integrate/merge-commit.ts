@@ -13,9 +13,12 @@ import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/c
 import { formatIdentity } from "../../git/objects/identity.ts";
 import { hashObject } from "../../git/objects/oid.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
+import { formatOf, OID_PATTERN } from "../../git/objects/object-format.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { NewCommit } from "../chain/chain-commit.ts";
 import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
+
+const CANDIDATE_TRAILER = new RegExp(`^Agentq-Candidate: (${OID_PATTERN})$`, "gm");
 
 const MAX_SUBJECT = 500;
 const DEFAULT_COMMITTER = { name: "agentq", email: "agentq@localhost" };
@@ -37,7 +40,7 @@ export function landingCommit(
     committer: identity,
     message: `${landingSubject(ticket, message)}\n\n${ticketTrailers(ticket).join("\n")}\n`,
   });
-  return { oid: hashObject("commit", content), content };
+  return { oid: hashObject("commit", content, formatOf(tree)), content };
 }
 
 /** The committer line of the commits that are made for a ticket. */
@@ -62,7 +65,7 @@ export function ticketTrailers({ message }: TicketEntry): string[] {
  */
 export function claimedCandidate(objects: ObjectReader, commit: Oid): Oid | undefined {
   const message = commitMessage(parseCommit(objects.read(commit).data, commit));
-  return [...message.matchAll(/^Agentq-Candidate: ([0-9a-f]{40})$/gm)].at(-1)?.[1];
+  return [...message.matchAll(CANDIDATE_TRAILER)].at(-1)?.[1];
 }
 
 /** The ticket's title, else the first line of `message`, else `Land ticket N`. */

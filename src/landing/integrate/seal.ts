@@ -12,6 +12,7 @@ import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/c
 import { hashObject } from "../../git/objects/oid.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
 import type { WorkingObjects } from "../storage/working-objects.ts";
 import { skipsCi, withoutSkipMarkers } from "./skip-ci.ts";
@@ -57,6 +58,7 @@ export function createSealer(
   ): Promise<Oid> {
     const config = await configAt(tip, signal);
     if (!config.sign && parent === tip && !startsCi) return merge.commit;
+    const format = formatOf(tip);
     const commits = [];
     for (let oid = merge.commit; oid !== tip; oid = commits.at(-1)!.parents[0]!) {
       commits.push(parseCommit(merge.objects.read(oid).data, oid));
@@ -68,9 +70,9 @@ export function createSealer(
       let data = serializeCommit(moved);
       if (config.sign) {
         const value = await signature(data, config, signal);
-        data = serializeCommit({ ...moved, headers: [{ name: "gpgsig", value }] });
+        data = serializeCommit({ ...moved, headers: [{ name: format.signatureHeader, value }] });
       }
-      parent = hashObject("commit", data);
+      parent = hashObject("commit", data, format);
       objects.keep([{ oid: parent, type: "commit", data }]);
     }
     return parent;

@@ -2,6 +2,7 @@
 import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { hashObject } from "../../git/objects/oid.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
 import { requiresAtLeast } from "../checks/requires.ts";
@@ -73,5 +74,5 @@ export function commitThatStartsCi(
     committer: committerLine(config, ticket),
     message: withoutSkipMarkers(isCandidate && !merges ? rebasedMessage(ticket, message) : message),
   });
-  return { oid: hashObject("commit", data), type: "commit", data };
+  return { oid: hashObject("commit", data, formatOf(oid)), type: "commit", data };
 }

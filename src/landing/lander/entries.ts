@@ -74,13 +74,13 @@ export function fitted(results: readonly Result[]): Result[] {
 
 /** Appends the results to `done`, or a result that is out of order to `early`. */
 export async function entriesOf(
-  { queue: { chains, names }, options: { clock, signal } }: Session,
+  { queue: { chains, names, format }, options: { clock, signal } }: Session,
   snapshot: Snapshot,
   results: readonly Result[],
 ): Promise<{ update: RefUpdate; commits: NewCommit[]; entries: ResultEntry[] }> {
   const isEarly = results[0]!.ticket !== snapshot.next;
   const old = isEarly ? snapshot.earlyHead ?? null : snapshot.doneHead;
-  const commits = old === null ? [await genesisOf("done", clock.wall())] : [];
+  const commits = old === null ? [await genesisOf("done", clock.wall(), format)] : [];
   const entries: ResultEntry[] = [];
   for (const result of results) {
     const uncopied = [...snapshot.early ?? [], ...entries].map((

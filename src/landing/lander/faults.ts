@@ -22,6 +22,7 @@ const BY_CODE: Partial<Record<ErrorCode, Fault>> = {
   "worktree-busy": "machine",
   "worktree-foreign": "machine",
   "repository-unsupported": "machine",
+  "object-format-mismatch": "machine",
   "config-invalid": "machine",
   "corrupt-chain": "origin",
   "chain-unsupported": "origin",

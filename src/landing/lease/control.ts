@@ -5,7 +5,7 @@
  * still holds the lock: it rereads, adopts the new head and obeys. Each agentq entry repeats the whole control
  * state, so readers need only the head.
  */
-import type { Oid } from "../../git/types.ts";
+import type { ObjectFormat, Oid } from "../../git/types.ts";
 import type { LockEntry } from "../chain/chain.ts";
 import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
 import type { Announcement } from "../chain/message-schemas.ts";
@@ -105,10 +105,11 @@ export async function readControl(
   return NO_CONTROL;
 }
 
-/** The commit of a lock entry after `head`. */
+/** The commit of a lock entry after `head`. `format` must be given if `head` may be null. */
 export function lockCommit(
   head: Oid | null,
   entry: { holder: string | null; by: string; at: number; control: Control },
+  format?: ObjectFormat,
 ): Promise<NewCommit> {
   const { published, announced } = entry.control;
   const message: Lock = {
@@ -133,7 +134,7 @@ export function lockCommit(
       ...(entry.control.running && { running: entry.control.running }),
     },
   };
-  return chainCommit(head === null ? [] : [head], message, entry.at / 1000);
+  return chainCommit(head === null ? [] : [head], message, entry.at / 1000, format);
 }
 
 /** Removes the tickets up to `done`, which have results, from the control state. */

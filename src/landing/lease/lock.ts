@@ -76,7 +76,7 @@ export async function acquireLock(
     by: me,
     at: clock.wall(),
     control,
-  });
+  }, queue.format);
   const pushed = await pushOnce(queue, {
     updates: [{ ref: queue.names.lock, old: snapshot.lockHead, new: made.oid }],
     commits: [made],

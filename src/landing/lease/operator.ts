@@ -45,7 +45,7 @@ async function changeControl(
       by,
       at: clock.wall(),
       control: settled(wanted, snapshot.next - 1),
-    });
+    }, queue.format);
     const pushed = await pushOnce(queue, {
       updates: [{ ref: queue.names.lock, old: snapshot.lockHead, new: made.oid }],
       commits: [made],

@@ -53,7 +53,7 @@ export interface PurgePlan {
 
 /** Reads the whole queue, and changes nothing. @throws `corrupt-chain` */
 export async function planPurge(input: PurgeInput): Promise<PurgePlan> {
-  const { queue: { names, chains }, snapshot, control, isOnBranch, by, at, signal } = input;
+  const { queue: { names, chains, format }, snapshot, control, isOnBranch, by, at, signal } = input;
   const commits: NewCommit[] = [];
   const updates: RefUpdate[] = [];
   const waiting: Ticket[] = [];
@@ -66,7 +66,7 @@ export async function planPurge(input: PurgeInput): Promise<PurgePlan> {
 
   async function add(parents: Oid[], message: { kind: string }, seconds: number): Promise<Oid> {
     signal.throwIfAborted();
-    commits.push(await chainCommit(parents, message, seconds));
+    commits.push(await chainCommit(parents, message, seconds, format));
     return commits.at(-1)!.oid;
   }
   const genesis = (chain: NumberedChain) => ({ kind: "genesis", chain });
@@ -140,7 +140,7 @@ export async function planPurge(input: PurgeInput): Promise<PurgePlan> {
     // The lease on the lock fails the push if the queue was resumed meanwhile.
     const holder = snapshot.lock?.message.holder ?? null;
     const kept = { ...control, refusals: null, announced: [] };
-    commits.push(await lockCommit(null, { holder, by, at, control: kept }));
+    commits.push(await lockCommit(null, { holder, by, at, control: kept }, format));
     changed.push({ ref: names.lock, old: snapshot.lockHead, new: commits.at(-1)!.oid });
   }
   return {

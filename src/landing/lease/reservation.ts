@@ -61,7 +61,11 @@ export function createLockReservation(
       signs?.show(me);
       started = clock.monotonic();
       const control = { ...found, tip: tip ?? NO_TIP, ttl };
-      const commit = await lockCommit(lockHead, { holder: me, by: me, at: clock.wall(), control });
+      const commit = await lockCommit(
+        lockHead,
+        { holder: me, by: me, at: clock.wall(), control },
+        queue.format,
+      );
       return { update: { ref: queue.names.lock, old: lockHead, new: commit.oid }, commit };
     },
     async cancel() {

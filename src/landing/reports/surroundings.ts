@@ -45,8 +45,8 @@ export async function configAtTip(
 /** Whether the bytes of the root tree contain the file's name. Null if the tree is not here. */
 function mentionsConfig(objects: ObjectReader, tip: Oid): boolean | null {
   try {
-    const tree = /^tree (\w{40})/.exec(
-      Buffer.from(objects.read(tip).data).toString("latin1", 0, 45),
+    const tree = /^tree (\w+)/.exec(
+      Buffer.from(objects.read(tip).data).toString("latin1", 0, 5 + tip.length),
     );
     return tree && Buffer.from(objects.read(tree[1]!).data).includes(" agentq.json\0");
   } catch (error) {

@@ -3,10 +3,12 @@ import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { readSparseIndex } from "../../git/index/index-file.ts";
-import { hashObject } from "../../git/objects/oid.ts";
+import { hasId } from "../../git/objects/oid.ts";
 import { isGitlinkMode } from "../../git/objects/tree.ts";
 import { quotePath } from "../../git/paths/path-quote.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import type { Oid } from "../../git/types.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 import { hash } from "../../platform/hash.ts";
 import { cacheRule } from "../checks/cache.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
@@ -18,14 +20,18 @@ export interface Checkout {
   readonly gitDir: string;
 }
 
+/** A checkout and the tree that it holds. */
+type FilledCheckout = Checkout & { readonly tree: Oid };
+
 const stampSchema = z.object({ key: z.string(), outputs: z.array(z.string()) });
 
 export const setupStampPath = (gitDir: string): string => join(gitDir, "agentq-setup");
 
-const trackedIn = ({ gitDir }: Checkout) => readSparseIndex(join(gitDir, "index")).entries;
+const trackedIn = ({ gitDir, tree }: FilledCheckout) =>
+  readSparseIndex(join(gitDir, "index"), formatOf(tree)).entries;
 
 /** Lists untracked files, ignored or not. A cache, an empty folder or a nested repository is not entered. */
-export function listUntracked(checkout: Checkout, cache: Check["cache"]): string[] {
+export function listUntracked(checkout: FilledCheckout, cache: Check["cache"]): string[] {
   const files = openWorkTree(checkout.path);
   const tracked = new Set(trackedIn(checkout).map(({ path }) => path));
   const isCache = cacheRule(cache);
@@ -66,7 +72,7 @@ export interface PendingSetup {
  * Otherwise a commit could pass in the run that installs, and fail in the next.
  */
 export function beginSetup(
-  checkout: Checkout,
+  checkout: FilledCheckout,
   { setup, cache, sandbox }: Check,
 ): PendingSetup | null {
   if (setup === undefined) {
@@ -105,7 +111,7 @@ export function beginSetup(
     const hasEdits = tracked.some(({ path, oid }, i) => {
       const stat = after.glance(path);
       return stat?.ctimeMs !== changeTimes[i] &&
-        !(stat?.isFile() && hashObject("blob", after.readFile(path)) === oid);
+        !(stat?.isFile() && hasId("blob", after.readFile(path), oid));
     });
     // The next checkout undoes edits of tracked files.
     if (hasEdits) return;

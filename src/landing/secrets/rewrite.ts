@@ -5,8 +5,9 @@
  */
 import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { isTreeMode, parseTree, serializeTree } from "../../git/objects/tree.ts";
-import { EMPTY_TREE, type ObjectDatabase, type Oid } from "../../git/types.ts";
+import type { ObjectDatabase, Oid } from "../../git/types.ts";
 import { newLeaves } from "../../git/history/new-leaves.ts";
+import { isEmptyTree } from "../../git/objects/object-format.ts";
 import { decodeText, type FileText, type Finding, readText } from "./findings.ts";
 
 export const MARKER = "REDACTED";
@@ -43,7 +44,7 @@ export async function rewriteWithout(
       }
       const below = paths.filter((one) => one.startsWith(`${path}/`));
       const oid = below.length === 0 ? entry.oid : rewriteTree(entry.oid, `${path}/`, below);
-      return oid === EMPTY_TREE ? [] : { ...entry, oid };
+      return isEmptyTree(oid) ? [] : { ...entry, oid };
     });
     return objects.write("tree", serializeTree(entries));
   }

@@ -1,7 +1,8 @@
 /** The `--json` documents of `scrub` and `purge`. */
 import * as z from "zod/mini";
+import { WHOLE_OID } from "../../git/objects/object-format.ts";
 
-const oid = z.string().check(z.regex(/^[0-9a-f]{40}$/));
+const oid = z.string().check(z.regex(WHOLE_OID));
 
 const scrubDocument = z.object({
   schema: z.literal("agentq.scrub/1"),

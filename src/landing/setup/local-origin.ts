@@ -77,7 +77,7 @@ async function cloneBranch(
   branch: string,
   signal: AbortSignal,
 ): Promise<void> {
-  initRepository(path, { bare: true, branch });
+  initRepository(path, { bare: true, branch, format: repository.objects.format });
   const ref = HEADS + branch;
   const tip = repository.refs.get(ref) ?? repository.head().oid;
   if (tip === null) return;

@@ -28,6 +28,7 @@ export async function copyUnpushed(
 
   const holder = (oid: Oid) => store.has(oid) ? store : clone.objects;
   const both: ObjectReader = {
+    format: store.format,
     has: (oid) => holder(oid).has(oid),
     read: (oid) => holder(oid).read(oid),
     stat: (oid) => holder(oid).stat(oid),

@@ -5,8 +5,9 @@ import { fetchedRefs, forgetFetched } from "../../git/refs/fetched-refs.ts";
 import { promisorOf } from "../../git/objects/missing-blobs.ts";
 import { removeAbandonedPacks } from "../../git/pack/pack-store.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
+import type { ObjectFormat, Oid } from "../../git/types.ts";
 import { infoRules } from "../../git/worktree/work-tree-settings.ts";
+import { SHA1 } from "../../git/objects/object-format.ts";
 import { RECENT_LANDINGS } from "../../merge/gate/undone.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { createHash } from "../../platform/hash.ts";
@@ -24,6 +25,7 @@ const DEPTH = RECENT_LANDINGS + 1;
  * @param shallow the origin's shallow boundary, if known. It is recorded in the private repository, never in a clone.
  * @param filtering the origin's remote name, if the origin supports partial clone filters
  * @param mayLackHistory the caller reads only through `WorkingObjects`, which fetch old commits on demand
+ * @param format the origin's object format
  */
 export function landingRepository(
   clone: Repository | null,
@@ -31,6 +33,7 @@ export function landingRepository(
   shallow?: readonly Oid[],
   filtering?: string,
   mayLackHistory = false,
+  format: ObjectFormat = clone?.objects.format ?? SHA1,
 ): Repository {
   if (
     clone?.refStorage === "files" && clone.shallow.size === 0 &&
@@ -53,10 +56,12 @@ export function landingRepository(
     const digest = createHash("sha256").update(part).digest("hex").slice(0, 16);
     directory = directory.replace(/(\.git)?$/, `-${digest}.git`);
   }
+  // An origin may be replaced by one with another format at the same URL.
+  if (format.name !== SHA1.name) directory = directory.replace(/(\.git)?$/, `-${format.name}.git`);
   const isRecent = mayLackHistory && isOurChoice && !shallow?.length;
   // Other callers, and older versions, assume that a repository has the history of all its commits.
   if (isRecent) directory = directory.replace(/\.git$/, "-recent.git");
-  ensurePrivateRepository(directory, config, attributes);
+  ensurePrivateRepository(directory, config, attributes, format);
   const repository = openRepository(directory);
   // Do this before any write, because abandoned packs may have filled the disk.
   removeAbandonedPacks(repository.objects.packDirectory);

@@ -105,6 +105,7 @@ export function createWorkingObjects(
   }
 
   const objects: WorkingObjects = {
+    format: store.format,
     has: (oid) => kept.has(oid) || sources.some((source) => source.has(oid)),
     read: (oid) => kept.get(oid) ?? first(oid, (source) => source.read(oid)),
     stat(oid) {
@@ -173,6 +174,7 @@ export function createWorkingObjects(
 export function inFront(made: readonly NewObject[], behind: ObjectReader): ObjectReader {
   const own = new Map(made.map((object) => [object.oid, object]));
   return {
+    format: behind.format,
     has: (oid) => own.has(oid) || behind.has(oid),
     read: (oid) => own.get(oid) ?? behind.read(oid),
     stat(oid) {

@@ -167,12 +167,14 @@ async function withoutTickets(
 
 /** The commits that append `drafts` to the queue, and their entries. A new queue starts with a genesis commit. */
 async function ticketCommits(
-  { chains }: Queue,
+  { chains, format }: Queue,
   snapshot: Snapshot,
   drafts: readonly Draft[],
   { clock, signal }: EnqueueOptions,
 ): Promise<{ commits: NewCommit[]; entries: TicketEntry[] }> {
-  const commits = snapshot.queueHead === null ? [await genesisOf("queue", clock.wall())] : [];
+  const commits = snapshot.queueHead === null
+    ? [await genesisOf("queue", clock.wall(), format)]
+    : [];
   const entries: TicketEntry[] = [];
   for (const draft of drafts) {
     const before = entries.at(-1) ?? snapshot.queue;
@@ -188,6 +190,7 @@ async function ticketCommits(
 function eitherOf(first: ObjectReader, second: ObjectReader): ObjectReader {
   const holderOf = (oid: Oid): ObjectReader => first.has(oid) ? first : second;
   return {
+    format: first.format,
     has: (oid) => first.has(oid) || second.has(oid),
     read: (oid) => holderOf(oid).read(oid),
     stat: (oid) => holderOf(oid).stat(oid),

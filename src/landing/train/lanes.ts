@@ -110,7 +110,9 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
     const lanes = queue.names.lanes.map((_, lane) => snapshot.lanes?.[lane] ?? null);
     const made: NewCommit[] = [];
     async function append<T extends { kind: string }>(lane: number, message: T): Promise<Oid> {
-      made.push(await chainCommit([lanes[lane] ?? []].flat(), message, clock.wall() / 1000));
+      made.push(
+        await chainCommit([lanes[lane] ?? []].flat(), message, clock.wall() / 1000, queue.format),
+      );
       return lanes[lane] = made.at(-1)!.oid;
     }
     const updates: RefUpdate[] = [];

@@ -8,7 +8,6 @@ import { quoteConfig } from "../../git/config/config-file.ts";
 import { enumerate } from "../../git/history/enumerate.ts";
 import { parseCommit, parseCommitLinks } from "../../git/objects/commit.ts";
 import { copyObjectStore } from "../../git/objects/copy-store.ts";
-import { ZERO_OID } from "../../git/objects/oid.ts";
 import { peel } from "../../git/objects/tag.ts";
 import { isTreeBomb } from "../../git/objects/tree-bomb.ts";
 import { storePack } from "../../git/pack/pack-store.ts";
@@ -21,6 +20,7 @@ import { openRepository, type Repository } from "../../git/repository/repository
 import { parseRemoteUrl, redactUrl } from "../../git/transport/remote.ts";
 import { rewriteUrl } from "../../git/transport/url-rewrite.ts";
 import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
+import { isZeroOid, SHA1 } from "../../git/objects/object-format.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { buildInPlace, finishMove, UNFINISHED_CLONE } from "./destination.ts";
@@ -94,20 +94,28 @@ function directoryFor(url: string): string {
 async function build(path: string, url: string, options: CloneOptions): Promise<string[]> {
   const { signal, depth } = options;
   const remote = `[remote "origin"]\n\turl = ${quoteConfig(url)}\n`;
-  const gitDir = initRepository(path, {
-    bare: false,
-    branch: "main",
-    config: probeFileSystem(path) + remote,
-  });
-  const repository = openRepository(path);
+  const settings = { bare: false, branch: "main", config: probeFileSystem(path) + remote };
+  const gitDir = initRepository(path, settings);
+  let repository = openRepository(path);
   const { openOrigin } = await import("../../git/transport/origin.ts");
-  const origin = await openOrigin("origin", { repository, reading: true });
+  const origin = await openOrigin("origin", {
+    config: repository.config,
+    base: path,
+    reading: true,
+  });
   try {
     options.onProgress?.(`cloning ${origin.url}`);
     const advertised = await origin.refs([HEADS, "refs/tags/"], signal);
+    const format = await origin.objectFormat?.(signal) ?? SHA1;
+    if (format !== repository.objects.format) {
+      // The repository had to exist first, because settings that reach the origin may depend on it (`includeIf`).
+      writingTo(gitDir, () => fs.rmSync(gitDir, { recursive: true }));
+      initRepository(path, { ...settings, format });
+      repository = openRepository(path);
+    }
     const all = [...advertised.refs].filter(([name, oid]) =>
       /^refs\/(heads|tags)\//.test(name) && isRefName(name) && !name.includes("\ufffd") &&
-      name !== `${HEADS}HEAD` && oid !== ZERO_OID
+      name !== `${HEADS}HEAD` && !isZeroOid(oid)
     );
     const main = advertised.head?.startsWith(HEADS) ? advertised.head.slice(HEADS.length) : "main";
     const branch = checkBranchName(options.branch || main);
@@ -154,7 +162,7 @@ async function build(path: string, url: string, options: CloneOptions): Promise<
     const packed = refs.map(([name, oid]) =>
       Buffer.from(`${oid} ${name.replace(/^refs\/heads\//, REMOTES)}\n`)
     )
-      .sort((a, b) => Buffer.compare(a.subarray(41), b.subarray(41)));
+      .sort((a, b) => Buffer.compare(a.subarray(format.digits), b.subarray(format.digits)));
     write(
       "packed-refs",
       Buffer.concat([Buffer.from("# pack-refs with: sorted \n"), ...packed]),

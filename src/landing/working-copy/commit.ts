@@ -17,7 +17,7 @@ import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/c
 import { isRefName } from "../../git/refs/ref-name.ts";
 import { updateRef } from "../../git/refs/ref-update.ts";
 import type { Repository } from "../../git/repository/repository.ts";
-import { EMPTY_TREE, type Oid } from "../../git/types.ts";
+import type { Oid } from "../../git/types.ts";
 import { precomposed } from "../../git/worktree/spelling.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { collectChanges } from "./changes.ts";
@@ -95,7 +95,7 @@ export async function commit(
     );
     const parents = amend ? [...last!.parents] : [...head === null ? [] : [head], ...merging];
     const index = readIndex(join(gitDir, "index"), objects);
-    const base = expandTree(objects, last?.tree ?? EMPTY_TREE, { known: index });
+    const base = expandTree(objects, last?.tree ?? objects.format.emptyTree, { known: index });
     let staged: readonly IndexEntry[] = [];
 
     /** Null if there is nothing to commit. */

@@ -18,7 +18,7 @@ import { setRegenerating } from "../../git/merge-state/merge-state.ts";
 import { replaceFiles } from "../../git/merge-state/replace-files.ts";
 import { listPaths, shownPath } from "../../git/paths/path-quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
-import { EMPTY_TREE, type Oid, type Origin } from "../../git/types.ts";
+import type { Oid, Origin } from "../../git/types.ts";
 import { stageWorkTree } from "../../git/worktree/stage.ts";
 import { untrackedPaths } from "../../git/worktree/untracked.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
@@ -120,7 +120,9 @@ async function regenerateElsewhere(
   const { linkInstalled, withScratchWorktree } = await import("./scratch-worktree.ts");
   const { repository: clone, signal } = job;
   const { objects } = clone;
-  const tree = objects.batch(() => writeTree(objects, before, expandTree(objects, EMPTY_TREE)))
+  const tree = objects.batch(() =>
+    writeTree(objects, before, expandTree(objects, objects.format.emptyTree))
+  )
     .oid!;
   const checkout = { commit: clone.head().oid!, tree, signal };
   return await withScratchWorktree(clone, await job.origin(), checkout, async (repository) => {

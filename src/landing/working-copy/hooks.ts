@@ -89,7 +89,8 @@ export function commitHooks(
       try {
         writingTo(
           index,
-          () => fs.writeFileSync(index, serializeIndex({ entries, cacheTree: null })),
+          () =>
+            fs.writeFileSync(index, serializeIndex({ entries, cacheTree: null }, objects.format)),
         );
         await run("pre-commit", [], index);
         writingTo(file, () => fs.writeFileSync(file, message));

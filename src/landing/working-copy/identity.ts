@@ -5,6 +5,7 @@ import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { formatIdentity, parseIdentity } from "../../git/objects/identity.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 
 type Role = "author" | "committer";
 
@@ -61,7 +62,10 @@ export async function signIfConfigured(
   });
   return objects.write(
     "commit",
-    serializeCommit({ ...commit, headers: [...commit.headers, { name: "gpgsig", value }] }),
+    serializeCommit({
+      ...commit,
+      headers: [...commit.headers, { name: formatOf(commit.tree).signatureHeader, value }],
+    }),
   );
 }
 

@@ -5,7 +5,7 @@ import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
 import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
-import { EMPTY_TREE, type Oid, type Origin } from "../../git/types.ts";
+import type { Oid, Origin } from "../../git/types.ts";
 import { headTree } from "../../git/worktree/status.ts";
 import { mergeSteps } from "../../merge/merge-commits.ts";
 import { overlay } from "../../merge/overlay.ts";
@@ -40,7 +40,7 @@ export async function diffOutgoing(
   const head = repository.head().oid;
   const { branch, tip, fetch } = await fetchUpstream(repository, origin, options);
   let scratch = overlay(objects);
-  let base = EMPTY_TREE;
+  let base = objects.format.emptyTree;
   let own = headTree(repository);
   let unlanded: Oid[] = [];
   if (head !== null && tip !== null) {

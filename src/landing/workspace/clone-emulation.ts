@@ -13,6 +13,7 @@ import type { Repository } from "../../git/repository/repository.ts";
 import { resolveRemote } from "../../git/transport/remote.ts";
 import type { Oid } from "../../git/types.ts";
 import { infoRules, ownFileSettings, readUserFile } from "../../git/worktree/work-tree-settings.ts";
+import { formatConfig } from "../../git/repository/init.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { CheckRepository } from "../checks/check-repository.ts";
@@ -58,7 +59,7 @@ export function emulateClone(gitDir: string, emulation: Emulation): CheckReposit
   const promisor = promisorOf(repository);
   const urls = remotes.map((name) => section("remote", name, { url })).join("");
   const config = [
-    "[core]\n\trepositoryformatversion = 0\n",
+    formatConfig(repository.objects.format),
     // Git LFS keeps its downloads from one run to the next.
     `[lfs]\n\tstorage = ${quoteConfig(join(gitDir, "agentq-lfs"))}\n`,
     // Fetching takes the first url. Submodules take the last and store it, so that one has no password either.

@@ -10,7 +10,6 @@ import { prepareWorktree, type Worktree } from "../../git/worktree/worktree.ts";
 import { pathText } from "../../merge/state.ts";
 import { withoutRunSettings } from "../../platform/process/run-settings.ts";
 import type { TicketEntry } from "../chain/chain.ts";
-import { NO_TIP } from "../chain/messages.ts";
 import { cacheRule } from "../checks/cache.ts";
 import { checkEnvironment } from "../checks/check-environment.ts";
 import {
@@ -157,7 +156,7 @@ export function createPreparer(
         ...checkEnvironment(process.env, settings),
         ...withoutRunSettings(),
         CI: process.env.CI ?? "true",
-        AGENTQ_TIP: base ?? NO_TIP,
+        AGENTQ_TIP: base ?? repository.objects.format.zero,
         AGENTQ_REPO: landerDirectory,
         WEAVE_LAND_REPO: place?.clone?.workTree ?? landerDirectory,
       }).map(([name, value]) => [name, value ?? null]);

@@ -7,8 +7,8 @@ import { parseCommit } from "../../git/objects/commit.ts";
 import { isRefName } from "../../git/refs/ref-name.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../git/types.ts";
+import { isZeroOid } from "../../git/objects/object-format.ts";
 import { missingBetween } from "../../merge/missing.ts";
-import { NO_TIP } from "../chain/messages.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
 import { requiresAtLeast } from "../checks/requires.ts";
 import type { CheckoutRequest } from "../runs/runner.ts";
@@ -131,7 +131,7 @@ export function createHistoryFetcher(
     const refs = place ? (await origin.refs([TAGS, branch], signal)).refs : new Map<string, Oid>();
     const tip = refs.get(branch);
     const tags = [...refs].filter(([name, oid]) =>
-      name.startsWith(TAGS) && isRefName(name) && oid !== NO_TIP && !broken.has(oid)
+      name.startsWith(TAGS) && isRefName(name) && !isZeroOid(oid) && !broken.has(oid)
     );
     if (mayLackHistory && place && tip && shallowBoundary(objects, [commit]).length > 0) {
       await objects.ensure([tip], signal);

@@ -1,6 +1,7 @@
 /** Reads files for the gate, and finds out where files and lines went between two trees. */
 import { AgentqError } from "../../errors.ts";
-import { EMPTY_TREE, type ObjectReader, type Oid } from "../../git/types.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
+import { isEmptyTree } from "../../git/objects/object-format.ts";
 import { isDirectory, isRegular, NOTHING, type Version } from "../entry.ts";
 import { looksBinary } from "../tree/content.ts";
 import { type TreePaths, treePaths } from "../tree-paths.ts";
@@ -120,7 +121,7 @@ const MAX_OWNERS = 8;
 
 /** Throws one `object-missing` that names all of `oids` that `db` lacks. */
 export function needObjects(db: ObjectReader, wanted: readonly Oid[]): void {
-  const oids = [...new Set(wanted)].filter((oid) => oid !== EMPTY_TREE && !db.has(oid));
+  const oids = [...new Set(wanted)].filter((oid) => !isEmptyTree(oid) && !db.has(oid));
   if (oids.length === 0) return;
   throw new AgentqError("object-missing", `The gate needs object ${oids[0]}, which is missing.`, {
     details: { oid: oids[0]!, oids },

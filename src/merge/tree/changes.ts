@@ -1,6 +1,7 @@
 /** Step 1: lists what each side changed, and reads as few directories as it can. */
 import { MODE, type TreeEntry } from "../../git/objects/tree.ts";
-import { EMPTY_TREE, type Oid } from "../../git/types.ts";
+import type { Oid } from "../../git/types.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 import {
   canonicalMode,
   exists,
@@ -44,10 +45,11 @@ function compareTrees({ trees, roots }: MergeJob, readWhole: ReadonlySet<Side>):
     removedDirectories: { ours: new Set(), theirs: new Set() },
     renamingSides: new Set(),
   };
+  const { emptyTree } = formatOf(roots.ours);
   const pending = [{ prefix: "", parent: mapThree(roots, asDirectory) }];
   for (let next = pending.pop(); next; next = pending.pop()) {
     const { prefix, parent } = next;
-    const listings = mapThree(parent, (one) => trees.entries(exists(one) ? one.oid : EMPTY_TREE));
+    const listings = mapThree(parent, (one) => trees.entries(exists(one) ? one.oid : emptyTree));
     // What was added to a removed directory may have to move, file by file.
     const maySkip = exists(parent.ours) && exists(parent.theirs);
     for (const name of changedNames(listings)) {

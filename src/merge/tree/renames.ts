@@ -2,8 +2,8 @@
  * Step 2: pairs the files that one side deleted with those that it added. The strongest evidence goes
  * first: equal content, then the same name and very similar content, then similar content alone.
  */
-import { hashObject } from "../../git/objects/oid.ts";
 import type { ObjectReader } from "../../git/types.ts";
+import { isEmptyBlob } from "../../git/objects/object-format.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { baseName, directoryOf, isRegular } from "../entry.ts";
 import type { Steps } from "../steps.ts";
@@ -17,7 +17,6 @@ import { similarityOf } from "./similarity.ts";
  */
 const NAMESAKE_SCORE = 0.9;
 const DEFAULT_LIMIT = 7000;
-const EMPTY_BLOB = hashObject("blob", new Uint8Array(0));
 
 export interface RenameSearch {
   readonly deleted: readonly File[];
@@ -44,7 +43,7 @@ class Pairing {
   constructor({ deleted, added }: RenameSearch) {
     // Nothing tells one empty file from another.
     const candidates = (files: readonly File[]): Set<File> =>
-      new Set(files.filter(({ oid }) => oid !== EMPTY_BLOB).sort(byPath));
+      new Set(files.filter(({ oid }) => !isEmptyBlob(oid)).sort(byPath));
     this.deleted = candidates(deleted);
     this.added = candidates(added);
   }

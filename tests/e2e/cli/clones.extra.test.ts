@@ -308,18 +308,11 @@ scenario(
 );
 
 scenario(
-  "sha256 and reftable repositories and unknown extensions are refused by name",
+  "reftable repositories and unknown extensions are refused by name",
   async () => {
     const origin = makeOrigin();
     const a = makeAgent(origin);
     agentCommit(a, { "a.txt": "a\n" });
-    const sha256 = tempDir();
-    git(sha256, "init", "-q", "--object-format=sha256", "-b", "main");
-    commit(sha256, "x", { "x": "x\n" });
-    git(sha256, "remote", "add", "origin", origin.dir);
-    const refused = await runJson(at(a, sha256), ["submit"], 2);
-    assert.equal(refused.error.code, "repository-unsupported");
-    assert.match(JSON.stringify(refused.error), /sha256/i);
     for (
       const [key, value] of [["extensions.refStorage", "reftable"], [
         "extensions.frobnicate",

@@ -25,23 +25,29 @@ async function submitError(agent: Agent): Promise<{ message: string; hint: strin
   return (await run(agent, ["submit", "--no-wait", "--json"])).json.error;
 }
 
-scenario("doctor fails a SHA-256 clone but still checks the origin in its config", async () => {
-  const origin = makeOrigin();
-  const a = makeAgent(origin);
-  const dir = tempDir();
-  git(dir, "init", "-q", "--object-format=sha256");
-  git(dir, "config", "agentq.remote", "there");
-  const at = { cwd: dir };
-  const unnamed = await doctor(a, [], at);
-  assert.equal(unnamed.of("clone").status, "fail");
-  assert.match(unnamed.of("clone").message, /objectformat=sha256/);
-  assert.match(unnamed.of("origin").message, /no remote "there"/);
-  git(dir, "remote", "add", "there", origin.url);
-  const found = await doctor(a, [], at);
-  assert.equal(found.of("clone").status, "fail");
-  assert.deepEqual([found.of("origin").status, found.of("push").status], ["ok", "ok"]);
-  assert.equal((await doctor({ ...a, dir: "/" }, ["--repo", dir])).of("origin").status, "ok");
-});
+scenario(
+  "doctor fails an unsupported clone but still checks the origin in its config",
+  async () => {
+    const origin = makeOrigin();
+    const a = makeAgent(origin);
+    const dir = tempDir();
+    git(dir, "init", "-q");
+    const set = (key: string, value: string) =>
+      git("/", "config", "-f", `${dir}/.git/config`, key, value);
+    set("extensions.objectFormat", "sha512");
+    set("agentq.remote", "there");
+    const at = { cwd: dir };
+    const unnamed = await doctor(a, [], at);
+    assert.equal(unnamed.of("clone").status, "fail");
+    assert.match(unnamed.of("clone").message, /objectformat=sha512/);
+    assert.match(unnamed.of("origin").message, /no remote "there"/);
+    set("remote.there.url", origin.url);
+    const found = await doctor(a, [], at);
+    assert.equal(found.of("clone").status, "fail");
+    assert.deepEqual([found.of("origin").status, found.of("push").status], ["ok", "ok"]);
+    assert.equal((await doctor({ ...a, dir: "/" }, ["--repo", dir])).of("origin").status, "ok");
+  },
+);
 
 overOne("disk", "doctor reports a broken or dangling HEAD with submit's error", async (make) => {
   const origin = make();

@@ -42,7 +42,7 @@ export function readChain(origin: TestOrigin, chain: "queue" | "done" | "lock"):
   const oids = git(origin.dir, "rev-list", "--first-parent", "--reverse", head).split("\n");
   // One process reads them all. A message is JSON, so none of its lines looks like a header.
   const { stdout } = tryGit(origin.dir, ["cat-file", "--batch"], { input: oids.join("\n") });
-  const raws = stdout.split(/^[0-9a-f]{40} commit \d+\n/m).slice(1);
+  const raws = stdout.split(/^[0-9a-f]{40,64} commit \d+\n/m).slice(1);
   return oids.map((oid, n) => {
     const { text, ...commit } = parseCommit(oid, raws[n]!);
     return { ...commit, message: JSON.parse(text) };

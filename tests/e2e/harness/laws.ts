@@ -16,8 +16,9 @@ import { git, tryGit } from "../../helpers/git.ts";
 import { type Entry, isAncestor, readChain, readCommit } from "./chains.ts";
 import { logLines, refOf, type TestOrigin, tipOf } from "./origin.ts";
 
-const EMPTY_TREE = "4b825dc642cb6eb9a060e54bf8d69288fbee4904";
-const OID = /^[0-9a-f]{40}$/;
+const EMPTY_TREE =
+  /^(4b825dc642cb6eb9a060e54bf8d69288fbee4904|6ef19b41225c5369f1c104d45d8d85efa9b057b53b14b4b9b939dd74decc5321)$/;
+const OID = /^[0-9a-f]{40}([0-9a-f]{24})?$/;
 
 export interface LawOptions {
   /** Results expected in `done`; unless given, every ticket must have its result. */
@@ -49,7 +50,7 @@ export function checkLaws(origin: TestOrigin, options: LawOptions = {}): void {
 
 function checkEntry(entry: Entry, kind: string): void {
   const where = `${kind} ${entry.oid}`;
-  assert.equal(entry.tree, EMPTY_TREE, `${where}: tree`);
+  assert.match(entry.tree, EMPTY_TREE, `${where}: tree`);
   assert.equal(entry.message.kind, kind, `${where}: kind`);
   if (entry.message.agentq !== undefined) {
     assert.equal(entry.message.agentq.v, 1, `${where}: agentq.v`);
@@ -65,7 +66,7 @@ function checkEntry(entry: Entry, kind: string): void {
 function checkGenesis(chain: Entry[], name: string): Entry[] {
   if (chain.length === 0) return [];
   const genesis = chain[0]!;
-  assert.equal(genesis.tree, EMPTY_TREE, `${name} genesis: tree`);
+  assert.match(genesis.tree, EMPTY_TREE, `${name} genesis: tree`);
   assert.deepEqual(genesis.parents, [], `${name} genesis: parents`);
   assert.equal(genesis.message.kind, "genesis", `${name} genesis: kind`);
   assert.equal(genesis.message.chain, name, `${name} genesis: chain`);

@@ -179,13 +179,13 @@ async function withRuleHint(
 
 /** The new entries of `done`. `sealed` has the commit of each ticket that lands in this push. */
 async function resultsOf(
-  { chains }: Queue,
+  { chains, format }: Queue,
   { snapshot, line, lastLanded, options }: Publication,
   sealed: readonly Oid[],
 ): Promise<{ commits: NewCommit[]; entries: ResultEntry[]; steps: PublishedStep[] }> {
   const { clock, signal } = options;
   const commits: NewCommit[] = snapshot.doneHead === null
-    ? [await genesisOf("done", clock.wall())]
+    ? [await genesisOf("done", clock.wall(), format)]
     : [];
   const entries: ResultEntry[] = [];
   const steps: PublishedStep[] = [];

@@ -5,7 +5,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { ZERO_OID } from "../../objects/oid.ts";
 import { throwIfAborted } from "../../../platform/clock.ts";
 import { enterRepository } from "../../repository/discovery.ts";
 import { refInputs, repositoryInputs } from "../../repository/inputs.ts";
@@ -21,6 +20,7 @@ import { enumerate, type Enumerated } from "../../history/enumerate.ts";
 import { fetchedList } from "../../refs/fetched-list.ts";
 import { storePack } from "../../pack/pack-store.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
+import { assertSameFormat, formatIn, formatOf } from "../../objects/object-format.ts";
 
 /**
  * Opens the repository at `path`.
@@ -75,6 +75,9 @@ export async function openFileOrigin(
   }
 
   const objects: ObjectReader & Pick<ObjectStore, "commitInfo"> = {
+    get format() {
+      return opened.repository.objects.format;
+    },
     read: (oid) => ask((store) => store.read(oid)),
     stat: (oid) => ask((store) => store.stat(oid)),
     commitInfo: (oid) => ask((store) => store.commitInfo(oid)),
@@ -106,7 +109,9 @@ export async function openFileOrigin(
             if (hidden(name) === null) refs.set(name, oid);
           }
           // List broken refs with the zero id, as git's server does.
-          for (const name of broken) if (hidden(name) === null) refs.set(name, ZERO_OID);
+          for (const name of broken) {
+            if (hidden(name) === null) refs.set(name, repository.objects.format.zero);
+          }
           const head = readHead(held.gitDir, held.commonDir).branch;
           held.check();
           return { refs, head };
@@ -117,6 +122,7 @@ export async function openFileOrigin(
         }
       });
     },
+    objectFormat: () => attempt(() => formatIn(objects)),
     inputs(prefixes) {
       const { repository, looked } = opened;
       const found = repositoryInputs(repository, repository.gitDir);
@@ -174,12 +180,14 @@ export async function openFileOrigin(
     fetch: (wants, into, options = {}) =>
       attempt(() => {
         const { shallow } = current().repository;
+        assertSameFormat(formatIn(into), formatIn(objects), url);
         const haves = [...(options.haves ?? []), ...localHaves()];
         copyObjects(objects, wants, into, { ...options, haves, shallow });
       }),
     async push(updates, from, options = {}) {
       const { pushToFile } = await import("./push.ts");
       const { repository, place } = current();
+      for (const update of updates) assertSameFormat(formatOf(update.new), formatIn(objects), url);
       if (!noted) {
         noted = true;
         const ignored = note && ignoredHooksWarning(repository, url);
@@ -280,7 +288,7 @@ function copyObjects(
     throwIfAborted(options.signal);
     const promisor = into.isPartial === true;
     if (storePack(into.packDirectory, origin, missing, { promisor }) === null) return;
-    tidyPacks(into.packDirectory);
+    tidyPacks(into.packDirectory, 0, into.format);
     into.refresh();
   }
   const { haves = [] } = options;

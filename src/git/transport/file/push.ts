@@ -16,7 +16,6 @@
 import { throwIfAborted } from "../../../platform/clock.ts";
 import { showLife } from "../../../platform/process/liveness.ts";
 import type { GitConfig } from "../../config/config.ts";
-import { ZERO_OID } from "../../objects/oid.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
 import { readRefUncached } from "../../refs/refs.ts";
 import type { Repository } from "../../repository/repository.ts";
@@ -31,6 +30,7 @@ import { newLockText } from "./ref-lock.ts";
 import { type PreparedRefs, prepareRefs, type RefHost } from "./ref-transaction.ts";
 import { hasUnreleased } from "./unreleased.ts";
 import { checkUpdates, vetPush } from "./vet.ts";
+import { formatOf } from "../../objects/object-format.ts";
 
 const REFUSING_HOOKS = ["pre-receive", "update", "reference-transaction"];
 
@@ -115,7 +115,7 @@ async function pushToHeld(
         // Git takes the objects out of quarantine before it runs this hook.
         incoming.admit();
         for (const { ref, old, new: oid } of updates) {
-          const no = await ask("update", { args: [ref, old ?? ZERO_OID, oid] });
+          const no = await ask("update", { args: [ref, old ?? formatOf(oid).zero, oid] });
           if (no) return refuse(no, ref);
         }
       }
@@ -183,7 +183,7 @@ async function pushToHeld(
   try {
     if (list.length > 0) {
       releaseOrphans(packDirectory, commonDir);
-      tidyPacks(packDirectory, sharedMode);
+      tidyPacks(packDirectory, sharedMode, origin.objects.format);
     }
   } catch {
     // The push is complete. The next one will report a disk error.
@@ -218,7 +218,7 @@ function refHost(
 }
 
 const lines = (updates: readonly RefUpdate[]) =>
-  updates.map(({ ref, old, new: oid }) => `${old ?? ZERO_OID} ${oid} ${ref}\n`).join("");
+  updates.map(({ ref, old, new: oid }) => `${old ?? formatOf(oid).zero} ${oid} ${ref}\n`).join("");
 
 function note(said: string[], outcome: HookOutcome): void {
   if (outcome.ran) said.push(outcome.output);

@@ -32,7 +32,6 @@ import { systemClock } from "../../../platform/clock.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import type { Life } from "../../../platform/process/liveness.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
-import { ZERO_OID } from "../../objects/oid.ts";
 import { withPackedRefs } from "../../refs/packed-refs.ts";
 import { discard, writeAll } from "../../pack/pack-store.ts";
 import { isRefName } from "../../refs/ref-name.ts";
@@ -51,6 +50,7 @@ import {
 } from "./ref-lock.ts";
 import { releaseEach, removeUnreleased } from "./unreleased.ts";
 import { removeFile } from "../../../platform/fs/remove-file.ts";
+import { formatOf } from "../../objects/object-format.ts";
 
 export interface RefHost {
   readonly commonDir: string;
@@ -338,7 +338,7 @@ function appendReflogs(host: RefHost, update: RefUpdate, isHead: boolean): void 
       makeSharedDirectory(host.commonDir, dirname(path), host.sharedMode);
     }
     const line = `${
-      update.old ?? ZERO_OID
+      update.old ?? formatOf(update.new).zero
     } ${update.new} ${host.identity()} ${reflogTime()}\tpush\n`;
     const fd = openSync(path, "a", 0o666);
     try {

@@ -9,21 +9,16 @@ import { enumerate, type Enumerated } from "../../history/enumerate.ts";
 import { withoutMoved } from "../../history/moved-objects.ts";
 import { refuseUnsendable } from "../../objects/missing-blobs.ts";
 import { refusedByFsck } from "../../fsck/check.ts";
-import { isOid, ZERO_OID } from "../../objects/oid.ts";
+import { isOid } from "../../objects/oid.ts";
 import { refuseForeignOrigin } from "../../repository/ownership.ts";
 import { checkRefName } from "../../refs/ref-name.ts";
 import { listRefs } from "../../refs/refs.ts";
 import type { Repository } from "../../repository/repository.ts";
-import {
-  EMPTY_TREE,
-  type ObjectReader,
-  type Oid,
-  type PushOptions,
-  type RefUpdate,
-} from "../../types.ts";
+import type { ObjectReader, Oid, PushOptions, RefUpdate } from "../../types.ts";
 import type { HeldRepository } from "./hold.ts";
 import { hiddenUpdate, refusedByPolicy, tooLarge } from "./receive-policy.ts";
 import { movedRefs } from "./ref-transaction.ts";
+import { isEmptyTree, isZeroOid } from "../../objects/object-format.ts";
 
 export type Vetted =
   | { readonly status: "lost"; readonly refs: readonly string[] }
@@ -84,7 +79,7 @@ export function checkUpdates(updates: readonly RefUpdate[]): void {
     checkRefName(ref);
     if (names.has(ref)) throw new AgentqError("internal", `A push names ${ref} twice.`);
     names.add(ref);
-    if (!isOid(oid) || oid === ZERO_OID || (old !== null && !isOid(old))) {
+    if (!isOid(oid) || isZeroOid(oid) || (old !== null && !isOid(old))) {
       throw new AgentqError("internal", `A push of ${ref} has a malformed id.`);
     }
   }
@@ -144,7 +139,7 @@ function queuedBefore(
       const { type, data } = origin.read(at);
       if (type !== "commit") break;
       const { tree, parents } = parseCommitLinks(data, at);
-      if (tree !== EMPTY_TREE) break;
+      if (!isEmptyTree(tree)) break;
       found.push(...parents.filter((oid) => there.has(oid)));
       if (parents.includes(newest!)) return found;
       at = parents[0];
@@ -167,6 +162,7 @@ function union(first: ObjectReader, second: ObjectReader): ObjectReader {
     }
   };
   return {
+    format: first.format ?? second.format,
     read: (oid) => either((reader) => reader.read(oid)),
     stat: (oid) => either((reader) => reader.stat(oid)),
     has: (oid) => first.has(oid) || second.has(oid),

@@ -155,6 +155,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
       return server.login();
     },
     refs: reading.refs,
+    objectFormat: reading.objectFormat,
     readCommits: reading.readCommits,
     offersFilters: reading.offersFilters,
     filtersCommits: reading.filtersCommits,

@@ -4,9 +4,10 @@
  */
 import { AgentqError } from "../../../errors.ts";
 import { redact } from "../redaction.ts";
-import { isOid, ZERO_OID } from "../../objects/oid.ts";
+import { isOid } from "../../objects/oid.ts";
 import { cutOff, type PktReader, pktText } from "../pkt-line.ts";
-import type { Oid, RefSnapshot } from "../../types.ts";
+import type { ObjectFormat, Oid, RefSnapshot } from "../../types.ts";
+import { formatNamed, isZeroOid, SHA1 } from "../../objects/object-format.ts";
 
 export type Advertisement =
   | { readonly version: 2; readonly capabilities: ReadonlyMap<string, string> }
@@ -41,7 +42,7 @@ export function listLimit(from: string): (line: string) => void {
 
 /**
  * Reads an advertisement. Over HTTP it begins with the name of the service.
- * @throws `repository-unsupported` for an object format that isn't SHA-1, `protocol-error`
+ * @throws `repository-unsupported` for an unknown object format, `protocol-error`
  */
 export async function readAdvertisement(
   reader: PktReader,
@@ -73,7 +74,7 @@ export async function readAdvertisement(
       }
       addCapability(capabilities, text);
     }
-    checkFormat(capabilities, from);
+    advertisedFormat(capabilities, from);
     return { version: 2, capabilities };
   }
   let version: 0 | 1 = 0;
@@ -86,6 +87,7 @@ export async function readAdvertisement(
   const refs = new Map<string, Oid>();
   const shallow: Oid[] = [];
   const count = listLimit(from);
+  let { digits } = SHA1;
   for (let first = true; packet?.kind === "data"; first = false) {
     text = packet.payload.toString("utf8").replace(/\n$/, "");
     if (text.startsWith("ERR ")) throw errPacketError(from, text);
@@ -96,15 +98,15 @@ export async function readAdvertisement(
         if (symref) symrefs.set(symref[1]!, symref[2]!);
         else addCapability(capabilities, word);
       }
-      checkFormat(capabilities, from);
+      digits = advertisedFormat(capabilities, from).digits;
       if (nul >= 0) text = text.slice(0, nul);
     }
-    const oid = text.slice(0, 40);
-    const name = text.slice(41);
+    const oid = text.slice(0, digits);
+    const name = text.slice(digits + 1);
     if (text.startsWith("shallow ")) {
       if (isOid(text.slice(8))) shallow.push(text.slice(8));
-    } else if (!isOid(oid) || text[40] !== " ") throw broken(from, "lists a malformed ref");
-    else if (oid !== ZERO_OID && name !== ".have" && !name.endsWith("^{}")) refs.set(name, oid);
+    } else if (!isOid(oid) || text[digits] !== " ") throw broken(from, "lists a malformed ref");
+    else if (!isZeroOid(oid) && name !== ".have" && !name.endsWith("^{}")) refs.set(name, oid);
     count(text);
     packet = await reader.packet();
   }
@@ -118,13 +120,24 @@ function addCapability(capabilities: Map<string, string>, word: string): void {
   else capabilities.set(word.slice(0, equals), word.slice(equals + 1));
 }
 
-function checkFormat(capabilities: ReadonlyMap<string, string>, from: string): void {
-  const format = capabilities.get("object-format") ?? "sha1";
-  if (format === "sha1") return;
+/** A server that names no object format has SHA-1. @throws `repository-unsupported` */
+export function advertisedFormat(
+  capabilities: ReadonlyMap<string, string>,
+  from: string,
+): ObjectFormat {
+  const name = capabilities.get("object-format") ?? SHA1.name;
+  const format = formatNamed(name);
+  if (format) return format;
   throw new AgentqError(
     "repository-unsupported",
-    `${from} has a repository with object format ${JSON.stringify(format)}.`,
+    `${from} has a repository with object format ${JSON.stringify(name)}.`,
   );
+}
+
+/** The capability with which a request confirms the server's object format, if the server named one. */
+export function formatCapability(capabilities: ReadonlyMap<string, string>): string[] {
+  const name = capabilities.get("object-format");
+  return name === undefined ? [] : [`object-format=${name}`];
 }
 
 /** The error for a server's `ERR` packet. */

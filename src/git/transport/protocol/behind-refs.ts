@@ -53,7 +53,8 @@ export function behindRefs(wire: UploadWire, listed: Listed, near: NearRefs): Be
           "commits",
           (used) => ({ ...request(used), filter: COMMITS_ONLY, thin: false }),
           signal,
-          (pack) => scanPack(pack, { signal, from: wire.name, commitsOnly: true }, take),
+          (pack, format) =>
+            scanPack(pack, { format, signal, from: wire.name, commitsOnly: true }, take),
         );
         return found.size === wanted.size;
       }

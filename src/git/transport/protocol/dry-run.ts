@@ -4,6 +4,7 @@ import { writePack } from "../../pack/pack-write.ts";
 import type { ObjectReader, PushOptions, PushOutcome, RefUpdate } from "../../types.ts";
 import type { PushWire } from "./push.ts";
 import { pushCommands, readPushReport } from "./receive-pack.ts";
+import { advertisedFormat } from "./advertisement.ts";
 
 /** Reasons that git gives before it compares old values. Any other may just mean the wrong old value. */
 const POLICY = /hidden ref|declined|currently checked out/;
@@ -19,7 +20,7 @@ export async function dryRunOver(
   const { capabilities } = session;
   const body = Buffer.concat([
     pushCommands(updates, capabilities, wire.agent),
-    ...writePack(objects, [], { thin: false }),
+    ...writePack(objects, [], { thin: false, format: advertisedFormat(capabilities, wire.name) }),
   ]);
   const reader = await session.send(body, { signal, onSent() {} });
   const report = await readPushReport(reader, capabilities, wire.name).finally(() =>

@@ -73,11 +73,17 @@ export async function fetchObjects(
         "objects",
         (used) => ({ wants: sent = asked(used), haves, shallow: ends, depth, thin, filter }),
         signal,
-        (pack) =>
-          indexPack(pack, into.packDirectory, { bases: into, signal, from: wire.name, promisor }),
+        (pack, format) =>
+          indexPack(pack, into.packDirectory, {
+            bases: into,
+            signal,
+            from: wire.name,
+            promisor,
+            format,
+          }),
       );
       if (path !== null) {
-        tidyPacks(into.packDirectory);
+        tidyPacks(into.packDirectory, 0, into.format);
         into.refresh();
       }
       // Refs that were cut off at a gap are incomplete, so they are not recorded.

@@ -110,7 +110,8 @@ async function parentsWithin(
       "commits",
       (used) => ({ wants: tips(used), haves, depth, filter: COMMITS_ONLY, thin: false }),
       signal,
-      (pack) => scanPack(pack, { signal, from: wire.name, commitsOnly: true }, take),
+      (pack, format) =>
+        scanPack(pack, { format, signal, from: wire.name, commitsOnly: true }, take),
     );
     return commits;
   } catch (error) {

@@ -6,10 +6,11 @@
  * built on this pack.
  */
 import { parseCommitLinks } from "../../objects/commit.ts";
-import { EMPTY_TREE, type Oid } from "../../types.ts";
+import type { Oid } from "../../types.ts";
 import { type Advertisement, listedBy } from "./advertisement.ts";
 import type { FetchRequest } from "./upload-pack.ts";
 import type { Listed } from "./upload-wire.ts";
+import { OBJECT_FORMATS } from "../../objects/object-format.ts";
 
 const DEPTHS = [2, 4, 16];
 /**
@@ -65,7 +66,9 @@ export function nearRefs(listed: Listed): NearRefs {
 
 /** Whether this commit has the empty tree, as chain entries do. */
 export const isEntry = (content: Uint8Array): boolean =>
-  String.fromCharCode(...content.subarray(0, 45)) === `tree ${EMPTY_TREE}`;
+  OBJECT_FORMATS.some(({ digits, emptyTree }) =>
+    String.fromCharCode(...content.subarray(0, 5 + digits)) === `tree ${emptyTree}`
+  );
 
 function othersOf(oid: Oid, content: Uint8Array): Oid[] | null {
   try {

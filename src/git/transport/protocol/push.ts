@@ -11,7 +11,6 @@ import { peel } from "../../objects/tag.ts";
 import type { Tips } from "./reading.ts";
 import { refuseUnsendable } from "../../objects/missing-blobs.ts";
 import { writePack } from "../../pack/pack-write.ts";
-import { ZERO_OID } from "../../objects/oid.ts";
 import type { PktReader } from "../pkt-line.ts";
 import type {
   ObjectReader,
@@ -28,6 +27,8 @@ import {
   type PushReport,
   readPushReport,
 } from "./receive-pack.ts";
+import { assertSameFormat, formatOf, isZeroOid } from "../../objects/object-format.ts";
+import { advertisedFormat } from "./advertisement.ts";
 
 /** A git-receive-pack that has sent its advertisement. */
 export interface PushSession {
@@ -82,10 +83,12 @@ export async function pushOver(
   throwIfAborted(signal);
   const session = await wire.prepare(signal);
   const { capabilities, tips: { branches, tags, others } } = session;
+  const format = advertisedFormat(capabilities, wire.name);
+  for (const update of updates) assertSameFormat(formatOf(update.new), format, wire.name);
   const olds = updates.flatMap(({ old }) => old ?? []);
   const told = [...(options.remoteHas ?? []), ...olds, ...branches.slice(0, MAX_TIPS)];
   const haves = [...new Set(told)].filter((oid) => objects.has(oid));
-  const wants = updates.map((update) => update.new).filter((oid) => oid !== ZERO_OID);
+  const wants = updates.map((update) => update.new).filter((oid) => !isZeroOid(oid));
   const hasMovedOn = haves.length < new Set(told).size;
   // Other refs matter only if we push their commit again, as when a tag or pull request is submitted.
   const recent = recentAncestors(objects, wants, haves);
@@ -116,7 +119,7 @@ export async function pushOver(
     const body = bounded(function* () {
       yield commands;
       // A push that only deletes refs has no pack.
-      if (wants.length > 0) yield* writePack(objects, list, { thin });
+      if (wants.length > 0) yield* writePack(objects, list, { thin, format });
     });
     return { list, body, isLarge: typeof body === "function" || body.length > WORTH_ASKING };
   }

@@ -9,8 +9,8 @@
 import { isAgentqError } from "../../../errors.ts";
 import { throwIfAborted } from "../../../platform/clock.ts";
 import { readPackObjects } from "../../pack/index-pack.ts";
-import type { Oid, Origin, RefSnapshot } from "../../types.ts";
-import type { Advertisement } from "./advertisement.ts";
+import type { ObjectFormat, Oid, Origin, RefSnapshot } from "../../types.ts";
+import { advertisedFormat, type Advertisement } from "./advertisement.ts";
 import type { BehindRefs } from "./behind-refs.ts";
 import { isEntry, nearRefs } from "./near-refs.ts";
 import { canDeepen, canFilter, lsRefsRequest, readLsRefs } from "./upload-pack.ts";
@@ -36,6 +36,7 @@ export interface ReadingOptions {
 
 /** The read operations that a wire provides to an {@link Origin}. */
 export interface Reading extends Pick<Origin, "refs" | "readCommits" | "fetch"> {
+  objectFormat: NonNullable<Origin["objectFormat"]>;
   offersFilters: NonNullable<Origin["offersFilters"]>;
   filtersCommits: NonNullable<Origin["filtersCommits"]>;
   bringsFiles: NonNullable<Origin["bringsFiles"]>;
@@ -66,16 +67,19 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
   const near = nearRefs(listed);
   let behind: BehindRefs | undefined;
   let reads = 0;
+  let lastCapabilities: Advertisement["capabilities"] | undefined;
   const sendsTrees = () => usableFilter(wire, COMMITS_ONLY) !== COMMITS_ONLY;
 
   async function list(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot> {
     const advertisement = await wire.list(signal);
+    lastCapabilities = advertisement.capabilities;
     return advertisement.version === 2
       ? await wire.ask(
         "list",
         advertisement,
         (version2) => lsRefsRequest(prefixes, version2.capabilities, wire.agent),
-        (reader) => readLsRefs(reader, wire.name),
+        (reader, { capabilities }) =>
+          readLsRefs(reader, wire.name, advertisedFormat(capabilities, wire.name)),
         signal,
       )
       : advertisement.snapshot;
@@ -112,7 +116,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
           filter: COMMITS_ONLY,
         }),
         signal,
-        (pack) => readPackObjects(pack, limit, options),
+        (pack, format) => readPackObjects(pack, limit, { ...options, format }),
       );
       for (const oid of generations > 1 ? objects.keys() : oids) {
         const object = objects.get(oid);
@@ -188,6 +192,11 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     return await heldByServer(wire, haves, signal) ?? [];
   }
 
+  async function objectFormat(signal?: AbortSignal): Promise<ObjectFormat | null> {
+    const capabilities = lastCapabilities ?? (await wire.describe(signal)).capabilities;
+    return capabilities.size === 0 ? null : advertisedFormat(capabilities, wire.name);
+  }
+
   async function offersFilters(signal?: AbortSignal): Promise<boolean> {
     const { version, capabilities } = await wire.describe(signal);
     return version === 2 && canFilter(version, capabilities);
@@ -198,6 +207,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
 
   return {
     refs,
+    objectFormat,
     readCommits,
     offersFilters,
     filtersCommits,

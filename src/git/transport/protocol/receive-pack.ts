@@ -7,7 +7,6 @@
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../../errors.ts";
 import { redact } from "../redaction.ts";
-import { ZERO_OID } from "../../objects/oid.ts";
 import {
   cutOff,
   FLUSH,
@@ -18,8 +17,9 @@ import {
   sideband,
 } from "../pkt-line.ts";
 import type { RefUpdate } from "../../types.ts";
-import { broken, errPacketError, listLimit } from "./advertisement.ts";
+import { broken, errPacketError, formatCapability, listLimit } from "./advertisement.ts";
 import { contentionOf } from "./contention.ts";
+import { formatOf } from "../../objects/object-format.ts";
 
 type Capabilities = ReadonlyMap<string, string>;
 
@@ -94,11 +94,11 @@ export function pushCommands(
     "atomic",
   ];
   if (capabilities.has("side-band-64k")) words.push("side-band-64k");
-  if (capabilities.has("object-format")) words.push("object-format=sha1");
+  words.push(...formatCapability(capabilities));
   if (capabilities.has("agent")) words.push(`agent=${agent}`);
   return Buffer.concat([
     ...updates.map(({ ref, old, new: oid }, i) =>
-      pktLine(`${old ?? ZERO_OID} ${oid} ${ref}${i === 0 ? `\0 ${words.join(" ")}` : ""}`)
+      pktLine(`${old ?? formatOf(oid).zero} ${oid} ${ref}${i === 0 ? `\0 ${words.join(" ")}` : ""}`)
     ),
     FLUSH,
   ]);

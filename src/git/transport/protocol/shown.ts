@@ -11,7 +11,6 @@
  * This cannot be known before the first ref exists. The wait allows for lagging replicas and caches.
  */
 import { abortReason, systemClock } from "../../../platform/clock.ts";
-import { ZERO_OID } from "../../objects/oid.ts";
 import type {
   ObjectReader,
   Oid,
@@ -20,6 +19,7 @@ import type {
   PushOutcome,
   RefUpdate,
 } from "../../types.ts";
+import { formatOf } from "../../objects/object-format.ts";
 
 export interface ShownWire {
   readonly refs: Origin["refs"];
@@ -115,7 +115,11 @@ export async function pushShown(
   }
   if (absent.length === made.length) return notKept(absent);
   if (hidden.length === 0) return outcome;
-  const undo = updates.map((update) => ({ ...update, old: update.new, new: ZERO_OID }));
+  const undo = updates.map((update) => ({
+    ...update,
+    old: update.new,
+    new: formatOf(update.new).zero,
+  }));
   const undone = await wire.push(undo, objects, options).catch(() => null);
   return hiddenFromReaders(hidden, undone?.status === "won" ? "undone" : "left");
 }

@@ -5,8 +5,9 @@
 import { Buffer } from "node:buffer";
 import { isOid } from "../../objects/oid.ts";
 import { cutOff, DELIM, FLUSH, pktLine, type PktReader, pktText, sideband } from "../pkt-line.ts";
-import type { Oid, RefSnapshot } from "../../types.ts";
-import { broken, errPacketError, listLimit } from "./advertisement.ts";
+import type { ObjectFormat, Oid, RefSnapshot } from "../../types.ts";
+import { broken, errPacketError, formatCapability, listLimit } from "./advertisement.ts";
+import { OID_PATTERN, SHA1 } from "../../objects/object-format.ts";
 
 type Capabilities = ReadonlyMap<string, string>;
 
@@ -30,7 +31,7 @@ function command(name: string, capabilities: Capabilities, agent: string): Buffe
   return [
     pktLine(`command=${name}\n`),
     pktLine(`agent=${agent}\n`),
-    ...(capabilities.has("object-format") ? [pktLine("object-format=sha1\n")] : []),
+    ...formatCapability(capabilities).map((word) => pktLine(`${word}\n`)),
     DELIM,
   ];
 }
@@ -52,7 +53,11 @@ export function lsRefsRequest(
   ]);
 }
 
-export async function readLsRefs(reader: PktReader, from: string): Promise<RefSnapshot> {
+export async function readLsRefs(
+  reader: PktReader,
+  from: string,
+  { digits }: ObjectFormat = SHA1,
+): Promise<RefSnapshot> {
   const refs = new Map<string, Oid>();
   let head: string | null = null;
   const count = listLimit(from);
@@ -67,7 +72,9 @@ export async function readLsRefs(reader: PktReader, from: string): Promise<RefSn
     const target = attributes.find((word) => word.startsWith("symref-target:"))?.slice(14) ?? null;
     if (name === "HEAD") head = target;
     if (oid === "unborn") continue;
-    if (!isOid(oid) || name === "") throw broken(from, "lists a malformed ref");
+    if (oid.length !== digits || !isOid(oid) || name === "") {
+      throw broken(from, "lists a malformed ref");
+    }
     refs.set(name, oid);
   }
 }
@@ -181,7 +188,9 @@ export async function readNegotiation(
     if (text.startsWith("ERR ")) throw errPacketError(from, text);
     if (version !== 2 && text === "NAK") return common;
     // Before protocol 2, an ACK with "ready" may name a commit that the server does not have.
-    const had = version === 2 ? /^ACK ([0-9a-f]{40})/ : /^ACK ([0-9a-f]{40}) common$/;
+    const had = version === 2
+      ? new RegExp(`^ACK (${OID_PATTERN})`)
+      : new RegExp(`^ACK (${OID_PATTERN}) common$`);
     const acknowledged = had.exec(text)?.[1];
     if (acknowledged !== undefined) common.push(acknowledged);
   }

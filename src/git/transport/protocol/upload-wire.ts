@@ -7,8 +7,8 @@
  */
 import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import type { PktReader } from "../pkt-line.ts";
-import type { Oid } from "../../types.ts";
-import { type Advertisement, listedBy } from "./advertisement.ts";
+import type { ObjectFormat, Oid } from "../../types.ts";
+import { advertisedFormat, type Advertisement, listedBy } from "./advertisement.ts";
 import {
   canFilter,
   canNegotiate,
@@ -141,7 +141,7 @@ export async function fetchPack<T>(
   kind: "commits" | "objects",
   request: (used: Advertisement) => FetchRequest,
   signal: AbortSignal | undefined,
-  take: (pack: AsyncIterable<Uint8Array>) => Promise<T>,
+  take: (pack: AsyncIterable<Uint8Array>, format: ObjectFormat) => Promise<T>,
 ): Promise<T> {
   for (;;) {
     let filter: string | undefined;
@@ -155,7 +155,10 @@ export async function fetchPack<T>(
           return fetchRequest(used.version, { ...asked, filter }, used.capabilities, wire.agent);
         },
         (reader, { version, capabilities }) =>
-          take(readFetch(version, reader, capabilities, wire.name)),
+          take(
+            readFetch(version, reader, capabilities, wire.name),
+            advertisedFormat(capabilities, wire.name),
+          ),
         signal,
       );
     } catch (error) {

@@ -111,6 +111,7 @@ export function openStreamOrigin(
     kind: dial.kind,
     url: printable,
     refs: reading.refs,
+    objectFormat: reading.objectFormat,
     readCommits: reading.readCommits,
     offersFilters: reading.offersFilters,
     filtersCommits: reading.filtersCommits,

@@ -65,7 +65,7 @@ function cloneCheck(repository: Repository): Check {
   if (oid !== null) readCommit(repository, oid);
   // Find damaged refs and packs now, so that a later fetch does not blame them on the branch.
   repository.refs.list("refs/remotes/", "refs/heads/");
-  repository.objects.has("f".repeat(40));
+  repository.objects.has("f".repeat(repository.objects.format.digits));
   const { workTree, gitDir } = repository;
   return check("clone", "ok", `${workTree ?? gitDir}, HEAD at ${oid ?? "no commit"}`);
 }
@@ -226,19 +226,20 @@ function limitationChecks(repository: Repository): Check[] {
 const SUFFIX = "/.gitattributes";
 
 /** The content filters that .gitattributes files name. A rule counts even if no file matches it yet. */
-function namedFilters({ workTree, gitDir }: Repository): Set<string> {
+function namedFilters(repository: Repository): Set<string> {
+  const { workTree } = repository;
   if (workTree === null) return new Set();
   const read = workTreeFiles(workTree);
-  const lines = ["", ...subdirectories(gitDir)]
+  const lines = ["", ...subdirectories(repository)]
     .flatMap((directory) => new TextDecoder().decode(read(directory) ?? undefined).split("\n"))
     .filter((line) => !line.trimStart().startsWith("#"));
   return new Set(lines.flatMap((line) => /\sfilter=(\S+)/.exec(line)?.[1] ?? []));
 }
 
 /** The subdirectories that have a tracked .gitattributes. */
-function subdirectories(gitDir: string): string[] {
+function subdirectories({ gitDir, objects }: Repository): string[] {
   try {
-    return readSparseIndex(join(gitDir, "index")).entries
+    return readSparseIndex(join(gitDir, "index"), objects.format).entries
       .filter(({ path }) => path.endsWith(SUFFIX)).map(({ path }) => path.slice(0, -SUFFIX.length));
   } catch (error) {
     // The check `work-tree` reports an index that can't be read.

@@ -11,12 +11,14 @@ import { Buffer } from "node:buffer";
 import { randomUUID } from "node:crypto";
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
-import { ZERO_OID } from "../../../git/objects/oid.ts";
 import type { Oid, RefUpdate } from "../../../git/types.ts";
+import { formatOf, OID_PATTERN } from "../../../git/objects/object-format.ts";
 import { chainCommit, type NewCommit } from "../../chain/chain-commit.ts";
 import { count } from "../../chain/message-schemas.ts";
 import { pushOnce } from "../../chain/push.ts";
 import type { Queue } from "../../chain/snapshot.ts";
+
+const RECORD_NAME = new RegExp(String.raw`^(\d{1,15})-(${OID_PATTERN})$`);
 
 const messageSchema = z.object({ kind: z.literal("label"), ticket: z.nullable(count) });
 
@@ -52,7 +54,7 @@ export function labelRecords(queue: Queue, signal: AbortSignal): LabelRecords {
   const prepare: LabelRecords["prepare"] = async (from, ticket) => {
     // Two landers must never make the same commit, or both would take the push for their own.
     const message = { kind: "label", ticket, id: randomUUID() } as const;
-    const commit = await chainCommit([], message, Date.now() / 1000);
+    const commit = await chainCommit([], message, Date.now() / 1000, queue.format);
     tickets.set(commit.oid, ticket);
     const old = "oid" in from ? from.oid : null;
     return { update: { ref: refOf(from), old, new: commit.oid }, commit };
@@ -68,7 +70,7 @@ export function labelRecords(queue: Queue, signal: AbortSignal): LabelRecords {
       const { refs } = await origin.refs([prefix], signal);
       const heads = [...refs].flatMap(([ref, oid]) => {
         const parts = ref.startsWith(prefix) &&
-          /^(\d{1,15})-([0-9a-f]{40})$/.exec(ref.slice(prefix.length));
+          RECORD_NAME.exec(ref.slice(prefix.length));
         return parts ? [{ pull: Number(parts[1]), candidate: parts[2]!, oid }] : [];
       });
       const unread = heads.map(({ oid }) => oid).filter((oid) => !tickets.has(oid));
@@ -91,7 +93,7 @@ export function labelRecords(queue: Queue, signal: AbortSignal): LabelRecords {
       return hasWon ? { ...from, oid: commit.oid, ticket } : null;
     },
     async remove(record) {
-      await push({ ref: refOf(record), old: record.oid, new: ZERO_OID });
+      await push({ ref: refOf(record), old: record.oid, new: formatOf(record.oid).zero });
     },
   };
 }

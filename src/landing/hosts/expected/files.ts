@@ -2,7 +2,8 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
 import { isFileMode, isTreeMode } from "../../../git/objects/tree.ts";
-import { EMPTY_TREE, type ObjectReader, type Oid } from "../../../git/types.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import { decodeSavedText } from "../../../platform/text.ts";
 import { type BranchConfig, readBranchConfig } from "../../checks/branch-config.ts";
@@ -34,7 +35,9 @@ export function readCiFiles(objects: ObjectReader, kind: HostKind, tip: Oid, com
   const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
   const [trees, tree] = [treePaths(objects), treeOf(commit)];
   const folder = WORKFLOW_FOLDERS[kind].find((path) => isTreeMode(trees.at(tree, path).mode));
-  const entries = folder ? trees.differences(EMPTY_TREE, trees.at(tree, folder).oid) : [];
+  const entries = folder
+    ? trees.differences(formatOf(tree).emptyTree, trees.at(tree, folder).oid)
+    : [];
   const files = entries.map(({ path, right }) => ({ path, ...right })).filter(({ path, mode }) =>
     isFileMode(mode) && /\.ya?ml$/.test(path) && (kind === "gitea" || !path.includes("/"))
   );

@@ -4,8 +4,9 @@ import { createBoundedCache } from "../../../git/objects/bounded-cache.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
 import { identitySeconds, parseIdentity } from "../../../git/objects/identity.ts";
 import { attributeLookup } from "../../../git/paths/attributes.ts";
-import { EMPTY_TREE, type Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import type { MergeOptions } from "../../../merge/types.ts";
 import { byNameAt } from "../by-name.ts";
@@ -66,7 +67,7 @@ export const emailOf = ({ author }: Summary): string => parseIdentity(author).em
 /** The tree of the commit's first parent. */
 export function treeBefore(objects: CommitReader, oid: Oid): Oid {
   const [parent] = parentsOf(objects, oid);
-  return parent === undefined ? EMPTY_TREE : summaryOf(objects, parent).tree;
+  return parent === undefined ? formatOf(oid).emptyTree : summaryOf(objects, parent).tree;
 }
 
 export const changedPaths = (objects: CommitReader, oid: Oid): string[] =>

@@ -7,6 +7,7 @@
  */
 import { type ExtraHeader, parseCommit } from "../../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { isOid } from "../../../git/objects/oid.ts";
 
 const SOURCES = "agentq-sources";
 const CONFLICT = "agentq-conflict";
@@ -31,7 +32,7 @@ export function recordedIn(objects: ObjectReader, commit: Oid): Recorded {
   const { tree, headers } = parseCommit(objects.read(commit).data, commit);
   function idsIn(header: string): Oid[] {
     const words = headers.find(({ name }) => name === header)?.value.split(" ") ?? [];
-    return words.every((word) => /^[0-9a-f]{40}$/.test(word)) ? words : [];
+    return words.every((word) => isOid(word)) ? words : [];
   }
   const [recordedTree, ...sources] = idsIn(SOURCES);
   const [base, ours, theirs] = idsIn(CONFLICT);

@@ -1,6 +1,7 @@
 /** Finds the commit that reverted a landing. It reads only the branch, so it also knows the reverts of `git revert`. */
 import { type CommitReader, commitsBetween, isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
+import { OID_PATTERN } from "../../../git/objects/object-format.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { forRevert } from "../revert-merge.ts";
@@ -8,7 +9,7 @@ import { fingerprint, mergeOptionsAt, parentsOf, summaryOf, treeBefore } from ".
 
 const BY_AGENTQ =
   /^Revert (?:ticket \d+|commit [0-9a-f]{12}), which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/gm;
-const BY_GIT = /^This reverts commit ([0-9a-f]{40})\b/gm;
+const BY_GIT = new RegExp(String.raw`^This reverts commit (${OID_PATTERN})\b`, "gm");
 
 export interface Revert {
   /** The commit of the branch whose message names the landing. */

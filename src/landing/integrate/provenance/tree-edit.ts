@@ -6,7 +6,8 @@ import {
   parseTree,
   serializeTree,
 } from "../../../git/objects/tree.ts";
-import { EMPTY_TREE, type Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
+import { formatOf, isEmptyTree } from "../../../git/objects/object-format.ts";
 import { NOTHING, type Version } from "../../../merge/entry.ts";
 import type { Overlay } from "../../../merge/overlay.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
@@ -42,12 +43,13 @@ export function withStage(
 
 /** `tree` with `version` at a path. A mode of 0 deletes the entry. */
 function withEntry(objects: Overlay, tree: Oid, [name, ...rest]: string[], version: Version): Oid {
-  const entries = tree === EMPTY_TREE ? [] : parseTree(objects.read(tree).data, tree);
+  const entries = isEmptyTree(tree) ? [] : parseTree(objects.read(tree).data, tree);
   const below = entries.find(({ path, mode }) => path === name && isTreeMode(mode));
-  const { mode, oid } = rest.length === 0
-    ? version
-    : { mode: MODE.tree, oid: withEntry(objects, below?.oid ?? EMPTY_TREE, rest, version) };
+  const { mode, oid } = rest.length === 0 ? version : {
+    mode: MODE.tree,
+    oid: withEntry(objects, below?.oid ?? formatOf(tree).emptyTree, rest, version),
+  };
   const changed = entries.filter(({ path }) => path !== name);
-  if (mode !== 0 && oid !== EMPTY_TREE) changed.push({ mode, oid, path: name! });
+  if (mode !== 0 && !isEmptyTree(oid)) changed.push({ mode, oid, path: name! });
   return objects.write("tree", serializeTree(changed.sort(compareTreeEntries)));
 }

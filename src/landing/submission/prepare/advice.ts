@@ -37,7 +37,7 @@ export function untrackedWarnings(repository: Repository, isQuick: boolean): str
     const leftOut = [...readLeftOut(gitDir)];
     const isWork = (path: string) => !leftOut.some((one) => `${path}/`.startsWith(`${one}/`));
     const paths = compiledEagerly(() => {
-      const { entries } = readSparseIndex(index);
+      const { entries } = readSparseIndex(index, repository.objects.format);
       const allExist = !entries.some((one) => one.skipWorktree || one.assumeValid);
       return untrackedPaths(repository, openWorkTree(workTree), entries, allExist);
     }).filter(isWork).sort().map(quotePath);

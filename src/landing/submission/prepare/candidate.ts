@@ -166,7 +166,7 @@ const SEARCHED_TICKETS = 1024;
 /** Fetches a commit that another clone submitted, if `revision` is the start of its id. */
 async function fetchSubmitted(context: Context, revision: string): Promise<void> {
   const repository = context.repository();
-  if (!/^[0-9a-f]{7,40}$/i.test(revision)) return;
+  if (!/^[0-9a-f]{7,64}$/i.test(revision)) return;
   try {
     resolveCommit(repository, revision);
     return;

@@ -17,6 +17,7 @@ import { updateRef } from "../../../git/refs/ref-update.ts";
 import { reflogTime } from "../../../git/refs/reflog.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
+import { isOid } from "../../../git/objects/oid.ts";
 import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { headersFor, recordedIn } from "../../integrate/provenance/headers.ts";
 import type { Replay } from "../../integrate/provenance/replay.ts";
@@ -69,7 +70,7 @@ export async function leaveConflict(
 function placeholderOf({ gitDir, objects }: Repository): Oid | null {
   const path = join(gitDir, PLACEHOLDER);
   const oid = existsSync(path) ? readFileSync(path, "latin1") : "";
-  return /^[0-9a-f]{40}$/.test(oid) && objects.has(oid) ? oid : null;
+  return isOid(oid) && objects.has(oid) ? oid : null;
 }
 
 /** Whether the merge in progress is the conflict of a rebuild. */
