@@ -2,6 +2,7 @@
 import { holdsCommit } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { parseRemoteUrl } from "../../git/transport/remote.ts";
+import { formatOf, SHA1 } from "../../git/objects/object-format.ts";
 import { mountView } from "../../platform/fs/mount.ts";
 import type { Json } from "../../store/types.ts";
 import { submissionId } from "./ids.ts";
@@ -25,7 +26,7 @@ export function newRecord(
 ): SubmissionRecord {
   const { repository, clone, view, remote, url, namespace, branch, isDefault } = place;
   return {
-    v: 1,
+    v: formatOf(request.candidate) === SHA1 ? 1 : 2,
     submission: submissionId(),
     repository,
     ...(clone !== undefined && { clone }),

@@ -19,7 +19,8 @@ const MAX_NAME_BYTES = 200;
 
 /** A submission whose result has not been reported on this machine. */
 export interface SubmissionRecord extends SubmitRequest {
-  readonly v: 1;
+  /** 2 with SHA-256 ids, so that older versions report the record as newer, not as damaged. */
+  readonly v: 1 | 2;
   readonly submission: string;
   /** The git directory of the clone it was submitted from. */
   readonly repository: string;
@@ -60,7 +61,7 @@ const list = z.array(text).check(
 
 /** A record that exceeds a ticket's limits was edited by hand and is invalid. Unknown fields are allowed. */
 const recordSchema = z.object({
-  v: z.literal(1),
+  v: z.literal([1, 2]),
   submission: upTo(MAX_NAME_BYTES),
   repository: text,
   remote: text,
