@@ -16,7 +16,7 @@ scenario("a landing without a check says so, and doctor warns", async () => {
   agentCommit(agent, { a: "" });
   assert.match(
     (await run(agent, ["submit"])).stdout,
-    /^ticket 0: landed .*\n {2}no check ran, because the branch requires none\n$/,
+    /^ticket 0: landed .*\n.*changed a\n {2}no check ran, because the branch requires none\n$/,
   );
   agentCommit(agent, config({ verify: [{ run: "true", paths: ["a"] }] }));
   assert.equal((await runJson(agent, ["submit"])).unchecked, undefined);
