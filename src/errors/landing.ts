@@ -19,7 +19,8 @@ export const LANDING_ERRORS = {
     exit: 1,
   },
   "resolution-refused": {
-    hint: "Restore the listed lines, or accept the findings if they are meant to go.",
+    hint:
+      "Restore the lines that the resolution drops, and delete those that it keeps from work that was left out. Accept a finding only if it is intended.",
     exit: 1,
   },
   "needs-sync": {

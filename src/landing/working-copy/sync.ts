@@ -22,7 +22,7 @@ import { pathText } from "../../merge/state.ts";
 import { inTurns } from "../../merge/steps.ts";
 import { applyMerge } from "./apply-merge.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
-import { finishRebuild } from "./rebuild/conflict.ts";
+import { finishRebuild, isRebuilding } from "./rebuild/conflict.ts";
 import type { RegenerateOptions } from "./regenerate.ts";
 import type { SyncDocument } from "./schemas.ts";
 import { isManagedByJj, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
@@ -32,6 +32,7 @@ import {
   type SurveyedClone,
   type UpstreamOptions,
 } from "./upstream.ts";
+import { readMergeHeads } from "../../git/merge-state/merge-state.ts";
 
 export interface SyncOptions extends UpstreamOptions, RegenerateOptions {
   /** Save all commits and edits under a ref, then start again from the branch's tip. */
@@ -45,6 +46,13 @@ type Result = Pick<SyncDocument, "outcome"> & Partial<SyncDocument>;
 const RESOLVE =
   "Edit the conflicted files to keep both sides' changes. If one side deleted a file, " +
   "keep it or delete it. Then run agentq commit. To abandon the merge, run agentq sync --abort.";
+
+function conflictHint(repository: Repository): string {
+  const isRebuild = readMergeHeads(repository.gitDir).some((oid) => isRebuilding(repository, oid));
+  return isRebuild
+    ? `Your side still has lines of the commits that are left out: delete those. ${RESOLVE}`
+    : RESOLVE;
+}
 
 /**
  * Fetches the branch, then fast-forwards or merges. A conflict is an outcome, not an error: the merge stays in progress.
@@ -78,7 +86,7 @@ export async function sync(
       tip: merging,
       merging: true,
       conflicts,
-      hint: RESOLVE,
+      hint: conflictHint(repository),
     };
     if (!isRegenerating(repository, merging)) return document(result);
     return document(await withRegeneration(repository, origin, result, options));
@@ -203,7 +211,8 @@ async function withRegeneration(
   );
   const warnings = [...result.warnings ?? [], ...made.warnings];
   if (commit === null) {
-    return { ...result, warnings, hint: advice ? `${RESOLVE} ${advice}` : RESOLVE };
+    const hint = conflictHint(repository);
+    return { ...result, warnings, hint: advice ? `${hint} ${advice}` : hint };
   }
   const resolved = { merging: false, conflicts: [], hint: null, regenerated: paths };
   return { ...result, ...resolved, outcome: "merged", warnings };

@@ -141,3 +141,12 @@ test("a release branch without a queue does not land on main, but an own feature
       git checkout -b topic main; save Feature feature; git push -u origin topic; agentq submit`);
     assert.deepEqual(files(), ["feature"]);
   }));
+
+test("the conflict of setting work aside says to delete that work's lines", () =>
+  withWorld(async ({ ada }) => {
+    await ada(`${CANCELLED}; echo Next >> version; save Next`);
+    const conflict = await ada((await ada.json("submit")).error.details.setAside, 1);
+    assert.match(conflict, /lines of the commits that are left out: delete those/);
+    await ada("echo Next > version; agentq commit; agentq submit");
+    assert.equal(await ada("git show origin/main:version"), "Next\n");
+  }));
