@@ -160,7 +160,6 @@ function choose(view: View, work: Work, plan: Plan, { retry }: Front): Choice | 
     retries: work.config.retries,
     keepsCaches: requiresAtLeast(work.config, "0.5"),
     parallel: work.config.parallel,
-    isScreening: Number.isFinite(work.crowd?.screenedUpTo),
     mayRetryOwn: (failure) => retryDelay(view, work, failure) <= 0,
     canRun: ({ cars, subject }) =>
       (!defers || subject.control) && cars.every(({ left }) => left === null) &&

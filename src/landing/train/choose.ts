@@ -20,8 +20,6 @@ export interface Chooser {
   /** Retries keep the caches, which makes them cheap enough to run on several machines at once. */
   readonly keepsCaches: boolean;
   readonly parallel: number;
-  /** The waiters check their tickets alone first. */
-  readonly isScreening: boolean;
   /** Whether other machines have had their time to retry a failure of this one. */
   mayRetryOwn(failure: Fact): boolean;
   /** Every known run. */
@@ -70,10 +68,6 @@ export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | 
       : examine(place, possible, chooser);
     if (choice === "keep the slot free") return null;
     if (choice !== null && canRun(choice.span)) return choice;
-  }
-  // The waiters ahead may be busy with retries, and their runs hold up this one's.
-  if (chooser.isScreening && possible.length > 1 && ownSpan === possible.at(-1)) {
-    return { span: possible[0]!, fresh: foundHere("cache", possible[0]!), isUncontested: false };
   }
   const span = own === undefined
     ? possible[0] ?? [plan.spare ?? []].flat().find(isPossible)
