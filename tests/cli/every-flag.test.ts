@@ -73,6 +73,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "store unlock --owner-token",
     "submit --accept",
     "submit --allow-protected",
+    "submit --include",
     "submit --message",
     "submit --no-verify",
     "submit --pr",
@@ -81,6 +82,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "submit --urgent",
     "sync --abort",
     "sync --discard",
+    "sync --set-aside",
     "try --accept",
     "try --allow-protected",
   ]);

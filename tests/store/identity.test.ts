@@ -420,7 +420,7 @@ describe("invalid store files", () => {
     const copy = join(tempDir(), "snapshot");
     assert.equal(spawnSync("cp", ["-al", root, copy]).status, 0);
     const before = readFileSync(join(namespace, "state.json"), "utf8");
-    const refused = { code: "identity-changed", hint: /cp -al.*docs\/store\.md/ };
+    const refused = { code: "identity-changed", hint: /cp -al.*docs\/internals\/store\.md/ };
     for (const place of [root, copy]) await assert.rejects(openStore(place), refused);
     await assert.rejects(store.enqueue("jobs", "b", 2), refused);
     await assert.rejects(store.claim("jobs"), refused);

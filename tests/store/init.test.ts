@@ -202,7 +202,9 @@ describe("an incomplete initialisation", () => {
     "objects and strange files": (namespace) => {
       mkdirSync(join(namespace, "objects", "x", "y"), { recursive: true });
       writeFileSync(join(namespace, "objects", "x", "y", "payload.json"), "precious");
-      symlinkSync("/etc", join(namespace, "link"));
+      const outside = tempDir();
+      writeFileSync(join(outside, "file"), "precious");
+      symlinkSync(outside, join(namespace, "link"));
     },
   };
   for (const [what, make] of Object.entries(remains)) {

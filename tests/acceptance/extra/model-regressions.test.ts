@@ -1,0 +1,4 @@
+/** Seeds whose stories once published the wrong files, or ended in a needless refusal. */
+import { playSeeds } from "../model/seeds.ts";
+
+playSeeds("basic", [20261171, 20261201, 20261213, 20261234, 20261307]);
