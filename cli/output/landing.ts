@@ -52,6 +52,10 @@ export function describeResult(
     case "queued":
       return `ticket ${ticket}: ${short(candidate)} is ${result.reason}` +
         (result.report === "" ? "" : ` (${escapeLine(result.report)})`) +
+        // Unlike a check, a merge does not go on between calls.
+        (result.report.endsWith(": merging")
+          ? "\n  The time ran out while this call was landing. If that repeats, use a longer --wait-timeout."
+          : "") +
         (result.reason === "still queued"
           ? `\n  To keep waiting, run agentq wait ${ticket}${queueFlags}`
           : "");
