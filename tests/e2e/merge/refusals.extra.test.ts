@@ -172,7 +172,7 @@ scenario("an untracked file in the way of the merge is kept", async () => {
   assert.match(result.stderr, onward);
   assert.match((await run(b, ["submit", "--quiet"])).stderr, onward);
   const waited = await run(b, ["wait", String(result.json.ticket)]);
-  assert.equal((waited.stdout + waited.stderr).match(/agentq sync/g)?.length, 1);
+  assert.equal((waited.stdout + waited.stderr).match(/agentq sync(?! --discard)/g)?.length, 1);
   git(b.dir, "remote", "set-branches", "origin", "feat/other");
   const single = await run(b, ["wait", String(result.json.ticket)]);
   assert.match(single.stdout, /Run `agentq sync`/);
