@@ -10,7 +10,7 @@ import { scenario } from "../e2e/harness/scenario.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { startGitea } from "./gitea.ts";
 
-const gitea = await startGitea();
+const gitea = await startGitea({ ownGit: true });
 after(() => gitea.stop());
 
 const ssh = `/usr/bin/ssh -F /dev/null -i ${gitea.home}/.ssh/id_ed25519 ` +

@@ -1,7 +1,7 @@
 /** A real Gitea on loopback, with its own ssh server and LFS. `GITEA` names the program; else it is on PATH. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { freePort, makeKey, startOn } from "../helpers/git-servers.ts";
@@ -22,8 +22,10 @@ export interface Gitea {
   stop(): Promise<void>;
 }
 
-export async function startGitea(): Promise<Gitea> {
+/** SHA-256 needs a newer git than Debian's. With `ownGit`, Gitea uses the one beside it, as conda-forge installs it. */
+export async function startGitea({ ownGit = false } = {}): Promise<Gitea> {
   const program = process.env.GITEA ?? "gitea";
+  const sibling = join(program, "../git");
   const dir = tempDir("agentq-gitea-");
   const home = join(dir, "client");
   mkdirSync(join(home, ".ssh"), { recursive: true });
@@ -54,6 +56,8 @@ SQLITE_TIMEOUT = 20000
 SQLITE_JOURNAL_MODE = WAL
 [repository]
 ROOT = ${dir}/repositories
+[git]
+PATH = ${ownGit && existsSync(sibling) ? sibling : "git"}
 [security]
 INSTALL_LOCK = true
 [cron.update_checker]
