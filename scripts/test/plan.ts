@@ -121,7 +121,9 @@ export function plan(selection: Selection): PlannedTest[] {
   const files = [...new Set(selectFiles(selection))]
     .sort((a, b) => rank(a) - rank(b) || statSync(b).size - statSync(a).size);
   return files.flatMap((file) => {
-    const runtimes = placeIn(UNDER_DENO, file) >= 0 ? ["bun", "deno"] as const : ["bun"] as const;
+    // The simulated systems run the binary, so the runtime of their tests does not matter.
+    const isUnderDeno = placeIn(UNDER_DENO, file) >= 0 && !file.startsWith("tests/platform/extra/");
+    const runtimes = isUnderDeno ? ["bun", "deno"] as const : ["bun"] as const;
     return runtimes.map((runtime) => ({ file, runtime, disk: placeIn(ON_DISK, file) >= 0 }));
   });
 }
