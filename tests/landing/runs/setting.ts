@@ -6,7 +6,7 @@ import { openOrigin } from "../../../src/git/transport/origin.ts";
 import { hash } from "../../../src/platform/hash.ts";
 import { createCloneWorkspace } from "../../../src/landing/workspace/clone-workspace.ts";
 import { landingRepository } from "../../../src/landing/storage/landing-repository.ts";
-import { until } from "../../e2e/harness/scenario.ts";
+import { until as waitFor } from "../../e2e/harness/scenario.ts";
 
 export const signal = new AbortController().signal;
 
@@ -50,7 +50,7 @@ export async function openRunner({ origin: url, clone: dir, state, ...options })
   /** Starts a run and returns its id. */
   async function start(wanted) {
     // A detached run holds its job slot for a moment after its outcome is recorded.
-    await until("a job slot", () => runner.start(wanted, signal));
+    await waitFor("a job slot", () => runner.start(wanted, signal));
     return runner.list().findLast(({ subject }) => subject.key === wanted.subject.key).id;
   }
 
