@@ -10,10 +10,6 @@ export const REPOSITORY_ERRORS = {
   "repository-unsupported": {
     hint: "See docs/reference/working-copy.md for the repository formats that agentq supports.",
   },
-  "object-format-mismatch": {
-    hint:
-      "Commits cannot move between formats. Check the remote's URL. If it is right, make a new clone with agentq clone URL DIR, and copy your changed files there.",
-  },
   "repository-corrupt": { hint: "Run git fsck in that repository." },
   "object-too-large": { hint: "Keep that file in Git LFS or outside the repository." },
   "object-missing": {

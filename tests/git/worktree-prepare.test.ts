@@ -357,7 +357,7 @@ describe("prepareWorktree()", () => {
       await assert.rejects(
         prepare(repo, dir, "HEAD", { ignoreCase: true }),
         (error: Error) =>
-          isAgentqError(error, "path-not-representable") && /README and readme/.test(error.message),
+          isAgentqError(error, "unsafe-path") && /README and readme/.test(error.message),
       );
       await prepare(repo, dir);
     },

@@ -48,12 +48,16 @@ export const isZeroOid = (oid: Oid | undefined): boolean => oid === formatOf(oid
 export const isEmptyTree = (oid: Oid): boolean => oid === formatOf(oid).emptyTree;
 export const isEmptyBlob = (oid: Oid): boolean => oid === formatOf(oid).emptyBlob;
 
-/** @throws `object-format-mismatch` unless the clone has the format of the origin at `url` */
+/** @throws `repository-unsupported` unless the clone has the format of the origin at `url` */
 export function assertSameFormat(clone: ObjectFormat, origin: ObjectFormat, url: string): void {
   if (clone.name === origin.name) return;
   throw new AgentqError(
-    "object-format-mismatch",
+    "repository-unsupported",
     `This clone has the object format ${clone.name}, but ${url} has ${origin.name}.`,
-    { details: { clone: clone.name, origin: origin.name } },
+    {
+      hint: "Commits cannot move between formats. Check the remote's URL. " +
+        "If it is right, make a new clone with agentq clone URL DIR, and copy your changed files there.",
+      details: { clone: clone.name, origin: origin.name },
+    },
   );
 }

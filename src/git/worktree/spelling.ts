@@ -93,7 +93,7 @@ function namesIn(files: WorkTree, directory: string): string[] {
 /**
  * Refuses files that this disk cannot hold side by side. Directories may share a name: their files end up in one.
  * @param matters limits the search to collisions that involve such a file
- * @throws `path-not-representable`
+ * @throws `unsafe-path` with `details.collidesWith`
  */
 export function refuseCollisions(
   { ignoresCase, ignoresForm }: Folding,
@@ -109,13 +109,17 @@ export function refuseCollisions(
     if (clashing.length < 2 || !clashing.some(({ path }) => matters(path))) continue;
     const [first, second] = clashing.map(({ path }) => quotePath(path));
     throw new AgentqError(
-      "path-not-representable",
+      "unsafe-path",
       `This machine's disk cannot hold both ${first} and ${second}.`,
       {
         hint:
           "Rename one of them on a machine whose disk tells them apart, such as one with Linux. " +
           "If this clone already tracks both, make a new clone afterwards.",
-        details: { path: second },
+        details: {
+          path: second,
+          reason: `the same name as ${first} on this file system`,
+          collidesWith: first,
+        },
       },
     );
   }

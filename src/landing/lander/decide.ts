@@ -12,7 +12,7 @@
  *
  * A step that needs the lock takes it first, and is then decided again.
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
+import { AgentqError } from "../../errors.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { acceptedTip } from "../lease/branch-state.ts";
 import { spanOf } from "../train/cars.ts";
@@ -23,7 +23,7 @@ import { isUnfit, unfitHere } from "../train/unfit.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import { giveUp, offer, publishFront, record, setAside } from "./decide-publish.ts";
 import { cleanUp, decideRuns, type Front, planOf, rerunOnHost } from "./decide-runs.ts";
-import { faultOf } from "./faults.ts";
+import { faultOf, isDiskLimit } from "./faults.ts";
 import { countRejection, isStuck } from "./rejected.ts";
 import type { Action, View, Work } from "./view.ts";
 import { releaseAndSleep, waitForLock, withLock } from "./with-lock.ts";
@@ -133,7 +133,7 @@ function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Fr
   if (obstacle?.cause.kind === "left") return { left: obstacle.cause.why };
   if (obstacle) {
     const { error } = obstacle.cause;
-    if (isAgentqError(error, "path-not-representable")) return { left: error.message };
+    if (isDiskLimit(error)) return { left: error.message };
     return onError(view, ticket, obstacle.cause.error, [{ do: "stop", runs: obstacle.runs }]) ?? {};
   }
   if (car.left) return { left: car.left };

@@ -22,7 +22,6 @@ const BY_CODE: Partial<Record<ErrorCode, Fault>> = {
   "worktree-busy": "machine",
   "worktree-foreign": "machine",
   "repository-unsupported": "machine",
-  "object-format-mismatch": "machine",
   "config-invalid": "machine",
   "corrupt-chain": "origin",
   "chain-unsupported": "origin",
@@ -54,6 +53,11 @@ const ERRNO_OF_TICKET = new Set(["ENAMETOOLONG", "ELOOP", "EILSEQ", "EINVAL"]);
 /** Errors from starting a program on a machine that is short of resources. */
 const ERRNO_OF_SHORTAGE = new Set(["EAGAIN", "ENOMEM", "EMFILE", "ENFILE"]);
 
+/** Whether a file name is valid, but this machine's disk cannot hold it. */
+export const isDiskLimit = (error: unknown): error is AgentqError =>
+  isAgentqError(error, "path-not-representable") ||
+  isAgentqError(error, "unsafe-path") && error.details?.collidesWith !== undefined;
+
 /** @param commits the commits that the ticket names */
 export function faultOf(error: unknown, commits: readonly (Oid | undefined)[] = []): Fault {
   // No lander can fetch a candidate that the origin lacks. It is only counted, since a replica may lag.
@@ -64,6 +68,7 @@ export function faultOf(error: unknown, commits: readonly (Oid | undefined)[] = 
   if (isAgentqError(error, "repository-corrupt") && error.details?.landerRepository) {
     return "machine";
   }
+  if (isDiskLimit(error)) return "unclear";
   const errno = errnoOf(error);
   if (error instanceof AgentqError && error.code === "command-not-started") {
     return isMachineFault(error, errno) ? "machine" : "unclear";

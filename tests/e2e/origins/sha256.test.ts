@@ -115,7 +115,7 @@ scenario("a clone of the other format is refused, and a new clone lands", async 
         for (const command of ["submit", "sync"]) {
           const { error } = await runJson(agent, [command], 2);
           assert.deepEqual([error.code, error.message], [
-            "object-format-mismatch",
+            "repository-unsupported",
             `This clone has the object format ${ours}, but ${url} has ${theirs}.`,
           ]);
         }
