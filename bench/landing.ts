@@ -11,6 +11,7 @@
  * head is then new to the clone, and system git has to fetch it; and once with nobody else there.
  *
  * With a released VERSION, such as 0.2.0, its binary takes the place of the script, and every limit is 1.1×.
+ * VERSION may also be the absolute path of another build.
  *
  * Usage: bun bench/landing.ts [PAIRS] [VERSION]. Needs ./dist/agentq and git. Prints medians of the times, and the
  * median of the pairs' ratios, which a change of the machine's speed between pairs doesn't move.
@@ -18,13 +19,14 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 import process from "node:process";
 import { releasedBinary, type Version } from "../tests/helpers/released.ts";
 import { agentq, ms, plainEnv, ratioOf, root, script } from "./lib/beside.ts";
 
 const pairs = Number(process.argv[2] ?? 15);
-const released = process.argv[3] && releasedBinary(process.argv[3] as Version);
+const version = process.argv[3];
+const released = version && (isAbsolute(version) ? version : releasedBinary(version as Version));
 const other = released || script;
 const work = mkdtempSync(join(tmpdir(), "agentq-bench-"));
 
