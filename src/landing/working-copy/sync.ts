@@ -156,9 +156,11 @@ async function rebuildIfNeeded(
     const { message, hint, details } = choice;
     throw new AgentqError("needs-choice", `nothing was changed: ${message}`, { hint, details });
   }
-  const givenUp = provenance.commits.filter(({ kind }) => kind === "set-aside");
+  const givenUp = provenance.commits.filter(({ kind }) => kind === "set-aside").flatMap((
+    { oid, parts },
+  ) => [oid, ...parts?.dropped ?? []]);
   const warnings = (givenUp.length > 0 ? await waiting() : []).filter(({ candidate }) =>
-    objects.has(candidate) && givenUp.some(({ oid }) => isAncestor(objects, oid, candidate))
+    objects.has(candidate) && givenUp.some((oid) => isAncestor(objects, oid, candidate))
   ).map(({ ticket }) =>
     `ticket ${ticket} still holds work that you set aside. To withdraw it, run ${
       spell(`cancel ${ticket}`)

@@ -38,7 +38,11 @@ To abandon one that you no longer want, run agentq sync --set-aside COMMIT
   assert.equal(git(ada.dir, "rev-parse", done.saved), done.before);
   assert.equal(git(ada.dir, "diff", "--name-only"), "b");
   assert.equal((await runJson(ada, setAside(a, c))).outcome, "up-to-date");
-  assert.match((await runJson(ada, setAside(b), 64)).error.message, /was rewritten as/);
+  // The old id still names the rebuilt commit, but not one that git has amended.
+  assert.deepEqual((await runJson(ada, setAside(b), 2)).error.details.paths, ["b"]);
+  const rebuilt = git(ada.dir, "rev-parse", "HEAD");
+  git(ada.dir, "commit", "--amend", "-m", "Add the file b");
+  assert.match((await runJson(ada, setAside(rebuilt), 64)).error.message, /was rewritten as/);
   assert.match((await runJson(ada, setAside(origin.initial), 64)).error.message, /has landed/);
   await runJson(ada, ["submit", "-m", "Edit b"]);
   assert.deepEqual(files(), ["b", "other"]);

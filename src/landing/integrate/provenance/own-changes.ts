@@ -98,9 +98,20 @@ export function ownChanges(
   commit: Classified,
   options: MergeOptions,
 ): [Oid, Oid][] {
-  const { oid, original, amends = [], isCombined } = commit;
+  const { oid, original, amends = [], isCombined, parts } = commit;
   const treeOf = (commit: Oid): Oid => summaryOf(objects, commit).tree;
   const [before, after] = [treeBefore(objects, oid), treeOf(oid)];
+  if (parts !== undefined) {
+    // A file of the dropped parts alone loses its resolution too. In a shared file, their changes are reverted.
+    const kept = new Set(parts.kept.flatMap((part) => changedPaths(objects, part)));
+    const restored = parts.dropped.flatMap((part) => changedPaths(objects, part))
+      .filter((path) => !kept.has(path));
+    const reverts = parts.dropped.toReversed().map((part): [Oid, Oid] => [
+      treeOf(part),
+      withPathsOf(objects, treeOf(part), treeBefore(objects, part), kept),
+    ]);
+    return [[before, withPathsOf(objects, after, before, new Set(restored))], ...reverts];
+  }
   if (original === undefined) return [[before, after]];
   if (commit.isOnOriginal) {
     return [[before, withOnlyAmends(objects, original, oid, amends, options)]];

@@ -49,8 +49,9 @@ export interface ReplayOptions {
 }
 
 /** Whether a commit has only changes that landed, were removed or were set aside. */
-export const hasNothingNew = ({ kind, original }: Classified): boolean =>
-  kind === "copy" || kind === "set-aside" || kind === "removed" && original === undefined;
+export const hasNothingNew = ({ kind, original, parts }: Classified): boolean =>
+  kind === "copy" || kind === "set-aside" && parts === undefined ||
+  kind === "removed" && original === undefined;
 
 /** @throws `object-missing`, `unrelated-histories` */
 export function replay(
@@ -102,7 +103,9 @@ export function replay(
       result = followedBy(result, mergeCommits(objects, ...sides(soFar, commit), merge));
       merged.push(commit);
     }
-    const foreign = commits.filter((one) => isLeftOut(one) || one.original !== undefined);
+    const foreign = commits.filter((one) =>
+      isLeftOut(one) || one.original !== undefined || one.parts !== undefined
+    );
     for (const commit of range.filter((one) => foreign.includes(one))) {
       parentsOf(objects, commit.oid).forEach(mergeUpTo);
       if (!isLeftOut(commit)) result = pick(commit, result);

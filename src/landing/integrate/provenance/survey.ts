@@ -65,6 +65,8 @@ export interface Classified extends Classification {
   readonly versions?: readonly Oid[] | undefined;
   /** A rebuild combined its original, or the waiting ticket's commit, with other work. */
   readonly isCombined?: boolean | undefined;
+  /** Only some of the commits that a rebuild made it from are set aside. */
+  readonly parts?: { readonly kept: readonly Oid[]; readonly dropped: readonly Oid[] } | undefined;
   /** The queue records its removal, so somebody has confirmed that. */
   readonly isRemovalAccepted?: boolean | undefined;
   /** It only has the fingerprint and a path of a removed commit. */

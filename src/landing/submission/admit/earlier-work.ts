@@ -15,6 +15,7 @@
 import { AgentqError } from "../../../errors.ts";
 import { type CommitReader, commitsBetween } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
+import { pathText } from "../../../merge/state.ts";
 import { commandFor, submitCommand } from "../../call/commands.ts";
 import { stateOrNull } from "../../call/session.ts";
 import { findResult } from "../../chain/early.ts";
@@ -23,13 +24,15 @@ import { REASONS } from "../../chain/reasons.ts";
 import { describeWork, flagFor, wayOut } from "../../integrate/earlier-work.ts";
 import { changedPaths, marksOf, parentsOf } from "../../integrate/provenance/commits.ts";
 import { newCommits } from "../../integrate/provenance/landed.ts";
+import { lineagesOf } from "../../integrate/provenance/originals.ts";
+import { partsOf } from "../../integrate/provenance/parts.ts";
+import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { readControl } from "../../lease/control.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { isOnBranch, readTasks, type Task, type TaskClaim, writeTask } from "../../outbox/tasks.ts";
 import { isMergeRefusal } from "../conclude/refusals.ts";
 import { hasNewStops, orElse, upstreamOf } from "./clone-view.ts";
 import type { Admission, Superseded } from "./types.ts";
-import { pathText } from "../../../merge/state.ts";
 
 /** Only this many of a candidate's newest commits are examined. */
 const MAX_COMMITS = 1024;
@@ -43,10 +46,11 @@ export interface EarlierWork {
   readonly objection: AgentqError | null;
 }
 
-/** An unlanded commit of the candidate. */
+/** An unlanded commit of the candidate, or a commit that a rebuild made it from. */
 interface Commit {
   readonly oid: Oid;
   readonly isMerge: boolean;
+  /** The id of the commit in the candidate, and then its marks. */
   readonly keys: readonly string[];
   /** Undefined if it is new. */
   readonly task: Task | undefined;
@@ -92,27 +96,52 @@ export async function examineEarlierWork(
 /** The commits that the candidate would add, parents first. */
 async function unlandedCommits(admission: Admission, candidate: Oid): Promise<Commit[]> {
   const { context, place } = admission;
-  const { objects } = context.repository();
+  const clone = context.repository();
+  const { objects } = clone;
   const upstream = upstreamOf(admission);
   if (upstream === null) return [];
   const ahead = orElse([], () => newCommits(objects, upstream, candidate)).slice(-MAX_COMMITS);
-  // Nothing can ride along with a single commit.
-  const tasks = readTasks(context.stateDirectory, place, ahead.length > 1 ? undefined : candidate);
+  const lineages = orElse(null, () => lineagesOf(objects, ahead, cloneHistory(clone, null)));
+  const versionsOf = (oid: Oid): Oid[] => [oid, ...lineages?.get(oid)?.versions ?? []];
+  // Nothing can ride along with a single new commit.
+  const isAlone = ahead.flatMap(versionsOf).length < 2;
+  const tasks = readTasks(context.stateDirectory, place, isAlone ? candidate : undefined);
   const owners = new Map(tasks.toReversed().flatMap((task) => task.keys.map((key) => [key, task])));
+  const keysOf = (oid: Oid): string[] => [oid, ...orElse([], () => marksOf(objects, oid))];
+  // A commit that only looks like one of a task is no copy while the task's own commits are here.
+  const ownerOf = (oid: Oid): Task | undefined =>
+    owners.get(oid) ??
+      keysOf(oid).map((key) => owners.get(key)).find((task) =>
+        task && !ahead.includes(task.candidate)
+      );
   const current = new Map<Task, Task>();
+  async function taskOf(oid: Oid): Promise<Task | undefined> {
+    const noted = ownerOf(oid);
+    if (noted && !current.has(noted)) current.set(noted, await withReason(admission, noted));
+    return noted && current.get(noted);
+  }
+
+  /** Lists the parts of a rebuilt commit in its place, if one of them was cancelled or refused. */
+  async function split(commit: Commit): Promise<Commit[]> {
+    const parts: Commit[] = [];
+    for (
+      const oid of partsOf(objects, versionsOf(commit.oid), (part) => ownerOf(part) !== undefined)
+    ) {
+      const task = await taskOf(oid);
+      parts.push({ ...commit, oid, task: task?.reason && !isOnBranch(task) ? task : undefined });
+    }
+    return parts.some(({ task }) => task) ? parts : [commit];
+  }
+
   const landed = new Set<Oid>();
   const commits: Commit[] = [];
   for (const oid of ahead.toReversed()) {
     if (landed.has(oid)) continue;
-    const keys = [oid, ...orElse([], () => marksOf(objects, oid))];
-    // A commit that only looks like one of a task is no copy while the task's own commits are here.
-    const noted = owners.get(oid) ??
-      keys.map((key) => owners.get(key)).find((task) => task && !ahead.includes(task.candidate));
-    if (noted && !current.has(noted)) current.set(noted, await withReason(admission, noted));
-    const task = noted && current.get(noted);
-    if (task === undefined || !isOnBranch(task)) {
-      commits.unshift({ oid, keys, task, isMerge: parentsOf(objects, oid).length > 1 });
-    } else if (task.candidate === oid) {
+    const task = await taskOf(oid);
+    const commit = { oid, keys: keysOf(oid), task, isMerge: parentsOf(objects, oid).length > 1 };
+    if (task === undefined) commits.unshift(...await split(commit));
+    else if (!isOnBranch(task)) commits.unshift(commit);
+    else if (task.candidate === oid) {
       for (const squashed of commitsBetween(objects, upstream, oid)) landed.add(squashed);
     }
   }
@@ -141,7 +170,7 @@ async function withReason({ context: { signal }, session }: Admission, task: Tas
 function isRepaired(objects: CommitReader, task: Task, commits: readonly Commit[]): boolean {
   const own = commits.filter((one) => one.task === task);
   const later = commits.slice(commits.indexOf(own.at(-1)!) + 1);
-  const isRebased = own.some(({ oid }) => !task.keys.includes(oid));
+  const isRebased = own.some(({ keys }) => !task.keys.includes(keys[0]!));
   if (isMergeRefusal(task.reason!) && (isRebased || later.some(({ isMerge }) => isMerge))) {
     return true;
   }

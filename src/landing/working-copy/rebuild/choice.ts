@@ -14,6 +14,7 @@ import {
   summaryOf,
 } from "../../integrate/provenance/commits.ts";
 import { describeCommits, FOREIGN } from "../../integrate/provenance/objection.ts";
+import { partsOf } from "../../integrate/provenance/parts.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { survivorOf } from "../../integrate/provenance/reverts.ts";
 import { asksFirst, type Classified, type Provenance } from "../../integrate/provenance/survey.ts";
@@ -109,7 +110,7 @@ export function userEmail({ config }: Repository): string | null {
 }
 
 /**
- * Marks the named commits.
+ * Marks the named commits, and those that a rebuild made from them.
  * @throws `usage` if one is not an unlanded commit of HEAD, unless an earlier call has set it aside
  */
 export function withSetAside(
@@ -118,11 +119,18 @@ export function withSetAside(
   { tip, commits }: Pick<Provenance, "tip" | "commits">,
   named: readonly Oid[],
 ): Classified[] {
-  const chosen = new Set<Classified>();
-  for (const id of named) {
-    const commit = commits.find(({ oid }) => oid === id);
-    if (commit !== undefined) chosen.add(commit);
-    if (commit !== undefined || commits.some(({ original }) => original === id)) continue;
+  const isNamed = (oid: Oid): boolean => named.includes(oid);
+  const marked = commits.map((commit): Classified => {
+    const { oid, subject, kind, versions = [] } = commit;
+    if (isNamed(oid)) return { oid, subject, kind: "set-aside" };
+    const all = FOREIGN.includes(kind) ? [] : partsOf(history, [oid, ...versions], isNamed);
+    const parts = { dropped: all.filter(isNamed), kept: all.filter((part) => !isNamed(part)) };
+    return parts.dropped.length > 0 ? { oid, subject, kind: "set-aside", parts } : commit;
+  });
+  const found = marked.flatMap((
+    { oid, original, parts },
+  ) => [oid, original, ...parts?.dropped ?? []]);
+  for (const id of named.filter((one) => !found.includes(one))) {
     const later = commits.find(({ versions }) => versions?.includes(id));
     const refuse = (why: string, hint: string) =>
       new AgentqError("usage", `Cannot set ${id.slice(0, 12)} aside: ${why}.`, { hint });
@@ -136,7 +144,5 @@ export function withSetAside(
     );
     if (!isSaved) throw refuse("HEAD does not contain it", list);
   }
-  return commits.map((commit) =>
-    chosen.has(commit) ? { oid: commit.oid, subject: commit.subject, kind: "set-aside" } : commit
-  );
+  return marked;
 }

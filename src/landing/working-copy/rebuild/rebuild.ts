@@ -58,7 +58,11 @@ export async function rebuild(
       message: messageOf(objects, steps.at(-1)!),
       sources: wholeSources(steps.at(-1)!),
     });
-  const warnings = [...describeCommits(commits, FOREIGN), ...notes];
+  const listed = commits.flatMap((one) =>
+    one.parts?.dropped.map((oid) => ({ ...one, oid, subject: summaryOf(objects, oid).subject })) ??
+      one
+  );
+  const warnings = [...describeCommits(listed, FOREIGN), ...notes];
   if (clean) return { outcome: "rebuilt", saved, warnings };
   const conflicts = replayed.conflicts.map((one) => ({
     path: pathText(one.path),
@@ -99,14 +103,19 @@ export async function commitSteps(
 
 /** The rest of an amended commit is new work, not another version of that commit. */
 const wholeSources = ({ sources }: Step): Oid[] =>
-  sources.filter(({ original }) => original === undefined).map(({ oid }) => oid);
+  sources.filter(({ original }) => original === undefined).flatMap(({ oid, parts }) =>
+    parts?.kept ?? oid
+  );
 
 /** The commits that give a step its author and message. Merges do so only if it has nothing else. */
 function describedBy(objects: CommitReader, { sources }: Step): Classified[] {
   const changes = sources.filter(({ oid, original }) =>
     original !== undefined || parentsOf(objects, oid).length < 2
   );
-  return changes.length > 0 ? changes : sources.slice(0, 1);
+  if (changes.length === 0) return sources.slice(0, 1);
+  return changes.flatMap((one) =>
+    one.parts?.kept.length ? one.parts.kept.map((oid) => ({ ...one, oid })) : one
+  );
 }
 
 function authorOf({ config }: Repository, objects: CommitReader, step: Step): string {
