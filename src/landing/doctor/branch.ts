@@ -167,9 +167,10 @@ async function pinsChecks(
     )];
   }
   const length = countChecks(pins);
+  const isSetUpHere = length === 0 && countChecks(localConfig(options.clone)) > 0;
   const message = length > 0
     ? `${length} required check${length === 1 ? "" : "s"}`
-    : countChecks(localConfig(options.clone)) > 0
+    : isSetUpHere
     ? `no required checks yet: "verify" in your ${CONFIG_FILE} applies once that file has landed`
     : `no required checks: add "verify" to ${CONFIG_FILE}`;
   const { unknown } = pins;
@@ -177,7 +178,9 @@ async function pinsChecks(
     "pins",
     "warn",
     message,
-    "Changes land unchecked. Run agentq init, or agentq init --verify-cmd COMMAND, and submit its files.",
+    isSetUpHere
+      ? `Changes land unchecked until you submit ${CONFIG_FILE}.`
+      : "Changes land unchecked. Run agentq init, or agentq init --verify-cmd COMMAND, and submit its files.",
   );
   const said = unknown.length === 0 ? counted : check(
     "pins",

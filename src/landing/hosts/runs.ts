@@ -16,7 +16,7 @@ const LIST_MS = 10_000;
 const LATE_ROUND = 8;
 /** A look that also reads rules and logs is rare, and must not put off the next one for long. */
 const MAX_PAUSE_MS = 60_000;
-/** How long CI may take to start before the user is told what is awaited. */
+/** How long CI may take to start before a progress line names the missing reports. */
 const LATE_MS = 15_000;
 
 /** A staged commit, what the host last said about it, and when to ask again. */
@@ -30,7 +30,7 @@ interface Watch extends Subject {
   rerun?: "wanted" | "refused";
   /** The checks that this process has run again. */
   repeated?: readonly string[];
-  /** What the user was last told about CI that has not reported. */
+  /** The last progress line about CI that has not reported. */
   notice?: string;
 }
 

@@ -57,7 +57,7 @@ export interface Suspect {
   readonly category: Category;
   /** Projects also commit such files on purpose, so only the user can decide. */
   readonly mayBeWork: boolean;
-  /** Set if one file is meant. */
+  /** Set if it concerns one file. */
   readonly blob?: Oid;
 }
 

@@ -46,7 +46,9 @@ overOne(
     const a = makeAgent(origin);
     assert.match((await doctor(a)).of("pins").message, /no required checks: add "verify"/);
     writeFileSync(join(a.dir, "agentq.json"), '{"verify":"true"}');
-    assert.match((await doctor(a)).of("pins").message, /applies once that file has landed/);
+    const unlanded = (await doctor(a)).of("pins");
+    assert.match(unlanded.message, /applies once that file has landed/);
+    assert.equal(unlanded.hint, "Changes land unchecked until you submit agentq.json.");
     rmSync(join(a.dir, "agentq.json"));
     pushOutside(origin, { "agentq.json": '{"verify":["true"],"sandbox":["nosuchprogram","--"]}' });
     const without = await doctor(a);
