@@ -55,8 +55,10 @@ export const DETOURS = {
       await commit(agent, "-m", work(turn));
       const unwanted = git(agent.clone.dir, "rev-parse", "HEAD");
       await commit(agent, "-m", work(another(turn, 1, pick === 0 ? "add" : "append")));
-      agent.drafts.splice(-2, 1);
+      [agent.givingUp] = agent.drafts.splice(-2, 1);
       await team.pursue(agent, ["agentq", "sync", "--set-aside", unwanted]);
+      agent.givingUp = undefined;
+      team.assertNothingLost(agent);
       return;
     }
     await settle(turn);

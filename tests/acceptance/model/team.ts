@@ -34,6 +34,8 @@ export interface Agent extends Work {
   last?: { readonly command: string[]; readonly landing: Landing };
   /** It has amended a commit since it last submitted. */
   hasAmended?: boolean;
+  /** The change that it is setting aside. Its removals stand until `sync` has finished. */
+  givingUp?: Change;
 }
 
 export interface Goal {
@@ -70,9 +72,10 @@ export class Team {
       this.assertNothingLost(everyone.find((one) => one.clone === clone));
   }
 
-  private assertNothingLost(agent: Agent): void {
+  assertNothingLost(agent: Agent): void {
     const present = [...agent.clone.lines(), ...this.world.linesAt()];
     const lost = apply([], ...unlanded(agent))
+      .filter((line) => !agent.givingUp?.removed.includes(line))
       .filter((line) => !present.includes(line) && !agent.clone.committedLines().includes(line));
     assert.ok(lost.length === 0, `The clone has lost ${lost.join(", ")}.`);
   }
