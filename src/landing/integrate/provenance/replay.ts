@@ -20,7 +20,7 @@ import { changedPaths, mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts
 import { withRewrites } from "./landed.ts";
 import { beforeEdits, followedBy, ownChanges, unchanged } from "./own-changes.ts";
 import type { Classified, Provenance } from "./survey.ts";
-import { withPathsOf } from "./tree-edit.ts";
+import { withPathsOf, withStage } from "./tree-edit.ts";
 import { correctedMerge, type Merged } from "./wrong-merge.ts";
 
 /** A commit to be made. */
@@ -85,10 +85,35 @@ export function replay(
   }
   const changesOf = (commit: Classified): [Oid, Oid][] =>
     mergeEdits.has(commit) ? [mergeEdits.get(commit)!] : ownChanges(objects, commit, merge);
+
+  /**
+   * Applies a further merge. If a file conflicts twice, its markers would nest, and one side would hold markers. The merge is
+   * then applied to the own side alone, which gives one conflict with the branch.
+   */
+  function extend(result: Merged, mergeInto: (tree: Oid) => Merged): Merged {
+    const later = mergeInto(result.tree);
+    const nested = followedBy(result, later);
+    const repeated = result.stages.filter(({ path }) =>
+      later.stages.some((one) => one.path === path)
+    );
+    if (repeated.length === 0) return nested;
+    const isRepeated = ({ path }: { readonly path: string }): boolean =>
+      repeated.some((one) => one.path === path);
+    const own = mergeInto(withStage(objects, result.tree, repeated, isInClone ? 2 : 3));
+    if (own.stages.some(isRepeated)) return nested;
+    const base = withStage(objects, own.tree, repeated, 1);
+    const branch = withStage(objects, own.tree, repeated, isInClone ? 3 : 2);
+    const single = mergeTrees(objects, base, ...sides(branch, own.tree), merge);
+    // This only presents conflicts. It must not resolve one.
+    const isStillOpen = repeated.every(({ path }) =>
+      single.stages.some((one) => one.path === path)
+    );
+    return isStillOpen ? followedBy(followedBy(result, own), single) : nested;
+  }
   const pick = (commit: Classified, start: Merged): Merged =>
     changesOf(commit).reduce(
       (result, [from, to]) =>
-        followedBy(result, mergeTrees(objects, from, ...sides(result.tree, to), merge)),
+        extend(result, (tree) => mergeTrees(objects, from, ...sides(tree, to), merge)),
       start,
     );
 
@@ -99,8 +124,11 @@ export function replay(
     let result = unchanged(tree);
     function mergeUpTo(commit: Oid): void {
       if (merged.some((oid) => isAncestor(objects, commit, oid))) return;
-      const soFar = scratchCommit(objects, result.tree, merged);
-      result = followedBy(result, mergeCommits(objects, ...sides(soFar, commit), merge));
+      result = extend(
+        result,
+        (soFar) =>
+          mergeCommits(objects, ...sides(scratchCommit(objects, soFar, merged), commit), merge),
+      );
       merged.push(commit);
     }
     const foreign = commits.filter((one) =>

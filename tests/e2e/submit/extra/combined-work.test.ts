@@ -63,3 +63,18 @@ test("a combined task is found after git has rebased and amended its commit", ()
     assert.deepEqual(files(), ["docs", "list", "more", "other", "version"]);
     assert.equal(await ada(WORDS), "Theirs\nGrammar\n");
   }));
+
+test("a file in which two combined commits conflict gets one set of markers", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada("save Start list; agentq submit");
+    await ben("git pull; echo Theirs >> list; save Theirs; git push");
+    await ada(
+      "echo First >> list; git commit -a --amend --no-edit; echo Second >> list; save Second",
+    );
+    await ada("agentq sync", 1);
+    assert.equal(
+      await ada("cat list"),
+      "Start\n<<<<<<< HEAD\nFirst\nSecond\n=======\nTheirs\n>>>>>>> origin/main\n",
+    );
+    await ada("sed -i '/^[<=>]/d' list; agentq commit; agentq submit");
+  }));
