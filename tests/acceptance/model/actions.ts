@@ -1,7 +1,7 @@
 /** The things that agents and the owner do. An action that makes no sense at the moment does nothing. */
 import assert from "node:assert/strict";
 import { git, write } from "../../helpers/git.ts";
-import { type Change, difference, inverse, LIST, pathOf, pathsOf } from "./model.ts";
+import { type Change, difference, inverse, LIST, pathOf, pathsOf, unlanded } from "./model.ts";
 import { keepBothSides, type Team } from "./team.ts";
 import { choose, commit, submit, type Turn, wait, work } from "./turn.ts";
 import { BUG } from "./world.ts";
@@ -77,12 +77,16 @@ export const ACTIONS = {
     await commit(agent, "--no-edit");
   },
 
-  async pullRebase({ agent: { clone }, pick }: Turn) {
+  async pullRebase({ agent, agent: { clone }, pick }: Turn) {
+    // A rebase leaves merges out, so git itself would lose what was amended into one.
+    const amended = git(clone.dir, "log", "-g", "--merges", "--grep-reflog=(amend)", "--format=%H");
+    const own = git(clone.dir, "rev-list", "origin/main..HEAD").split("\n");
+    if (own.some((oid) => oid !== "" && amended.includes(oid))) return;
     let { status } = await clone.run("git", "pull", "-q", "--rebase");
     while (status !== 0) {
       assert.ok(clone.has(".git/rebase-merge"), "git pull failed.");
       if (pick % 3 === 2) return await clone.must("git", "rebase", "--abort");
-      keepBothSides(clone);
+      keepBothSides(clone, unlanded(agent).flatMap(({ removed }) => removed));
       git(clone.dir, "add", "-A");
       ({ status } = await clone.run("git", "rebase", "--continue"));
     }

@@ -129,6 +129,10 @@ export class Team {
     const { model, world } = this;
     const [, name] = command;
     if (name === "resume") model.isPaused = false;
+    if (name === "cancel" && status === 0 && Number(command[2]) === agent.ticket) {
+      agent.drafts.unshift(...agent.queued.pop() ?? []);
+      agent.ticket = undefined;
+    }
     const isDone = isLanding(command) &&
       (status === 0 && !/^ticket \d+: \w+ is queued/m.test(text) ||
         /: nothing to land$/m.test(text));
@@ -223,9 +227,12 @@ export class Team {
   }
 }
 
-export function keepBothSides(clone: Clone): void {
+/** @param unwanted lines that the agent has deleted, so that their file does not come back */
+export function keepBothSides(clone: Clone, unwanted: readonly string[] = []): void {
   for (const [path, [base, ours, theirs]] of clone.conflicts()) {
-    const lines = apply(ours, difference(base, theirs));
+    const lines = apply(ours, difference(base, theirs)).filter((line) =>
+      theirs.length > 0 || !unwanted.includes(line)
+    );
     clone.save(path, lines);
     clone.note(`resolves ${path} as ${lines.join(" ") || "deleted"}`);
   }
