@@ -51,12 +51,15 @@ export function droppedEdits(
 ): { dropped: SideEdit[]; total: number } {
   const { base, side, other, result } = texts;
   const { diff } = comparison;
-  const edits = unstableChunks(
+  const hunks = unstableChunks(
     diff(base.ids, other.ids),
     diff(base.ids, side.ids),
     other.ids,
     side.ids,
-  ).flatMap((hunk) => hunk.take === "ours" ? [] : editsIn(comparison, texts, hunk));
+  );
+  const edits = hunks.flatMap((hunk) =>
+    hunk.take === "ours" ? [] : editsIn(comparison, texts, hunk)
+  );
   if (edits.length === 0) return { dropped: [], total: 0 };
 
   // A count falls below 0 if the edits insert or delete that line more often than the result does.
@@ -66,6 +69,7 @@ export function droppedEdits(
     for (const line of removed) deleted[other.ids[line]!]!--;
   }
   let resolution: Resolution | undefined;
+  let isEdited: ((place: Range) => boolean) | undefined;
   const isExtended = extendedLines(base, side);
   const dropped: SideEdit[] = [];
   for (const edit of edits) {
@@ -76,7 +80,9 @@ export function droppedEdits(
     const removed = edit.removed.filter((line) => deleted[other.ids[line]!]! < 0);
     if (added.length + removed.length === 0) continue;
     const place = follow(edit.place);
-    if (place.isChanged && rule !== 3) continue;
+    const isChanged = place.isChanged &&
+      (rule !== 4 || (isEdited ??= editedByHand(comparison, texts, hunks))(edit.place));
+    if (isChanged && rule !== 3) continue;
     if (rule !== 2) {
       const isOutdated = hasHigherVersion(filledLines(other, from, to - from).map(other.key));
       const kept = filledLines(result, place.from, place.to - place.from).map(result.source);
@@ -88,7 +94,7 @@ export function droppedEdits(
     // Lines such as `}` are left over when the rest of an edit was moved or excused.
     if (count === 0 && (wordy(texts, edit) > 0 || added.length + removed.length === 0)) continue;
     const isPartial = count < wordy(texts, edit);
-    if (place.isChanged) {
+    if (isChanged) {
       resolution ??= resolutionOf(comparison, texts);
       // New lines at this place may stand for some of the side's, but not for all of them.
       if (resolution.hasNewLines(place) && isPartial) continue;
@@ -98,6 +104,41 @@ export function droppedEdits(
     dropped.push({ rule: rule === 3 && isPartial ? 4 : rule, place, added, removed });
   }
   return { dropped, total: edits.length };
+}
+
+/**
+ * Returns a test for whether the result differs at a place of `other` from the merge that takes `other` in every conflict.
+ * Among repeated lines, a diff against `other` alone can move a clean edit next to a conflict.
+ */
+function editedByHand(
+  comparison: Comparison,
+  { side, other, result }: MergedTexts,
+  hunks: readonly Hunk[],
+): (place: Range) => boolean {
+  const clean = hunks.filter(({ take }) => take === "theirs");
+  const ids: number[] = [];
+  const blanks: boolean[] = [];
+  function copy(text: Text, from: number, to: number): void {
+    for (let line = from; line < to; line++) {
+      ids.push(text.ids[line]!);
+      blanks.push(text.isBlank(line));
+    }
+  }
+  const starts = new Int32Array(other.ids.length + 1);
+  let next = 0;
+  function copyOther(to: number): void {
+    for (let line = next; line <= to; line++) starts[line] = ids.length + line - next;
+    copy(other, next, to);
+  }
+  for (const { ours, oursCount, theirs, theirsCount } of clean) {
+    copyOther(ours);
+    copy(side, theirs, theirs + theirsCount);
+    next = ours + oursCount;
+  }
+  copyOther(other.ids.length);
+  const merged = { ids: Int32Array.from(ids), isBlank: (line: number) => blanks[line]! };
+  const { follow } = editBetween(comparison, merged, result);
+  return ({ from, to }) => follow({ from: starts[from]!, to: starts[to]! }).isChanged;
 }
 
 const wordy = (

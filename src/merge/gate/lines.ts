@@ -55,7 +55,7 @@ export const keysOf = (data: Uint8Array): string[] =>
   asBuffer(withoutWhitespace(data)).toString("latin1").split("\n").filter((key) => key !== "");
 
 /** The numbers of the lines in a range that are not blank. */
-export function filledLines(text: Text, from: number, count: number): number[] {
+export function filledLines(text: Pick<Text, "isBlank">, from: number, count: number): number[] {
   const lines: number[] = [];
   for (let line = from; line < from + count; line++) if (!text.isBlank(line)) lines.push(line);
   return lines;
@@ -74,7 +74,11 @@ export interface Edit {
   follow(range: Range): Range & { readonly isChanged: boolean };
 }
 
-export function editBetween({ diff, distinct }: Comparison, before: Text, after: Text): Edit {
+export function editBetween(
+  { diff, distinct }: Comparison,
+  before: Pick<Text, "ids" | "isBlank">,
+  after: Text,
+): Edit {
   const changes = diff(before.ids, after.ids);
   const [inserted, deleted] = [new Int32Array(distinct), new Int32Array(distinct)];
   const isBlankOnly = changes.map(({ at, removed, newAt, added }) => {

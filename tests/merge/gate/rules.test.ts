@@ -229,6 +229,12 @@ describe("rule 4", () => {
   passes("either of two new names", [{ f: BODY }, { g: BODY }, { h: BODY }, { h: BODY }]);
 });
 
+test("a clean edit among repeated lines does not hide the loss in a conflict nearby", () => {
+  const versions = ["a}}b}} ", "a  }}N} ", "a}}b}O ", "a  }}O "];
+  const lines = (letters) => [...`     ${letters}`].map((one) => `${one.trim()}\n`).join("");
+  refusal(judgeMerge(versions.map((letters) => ({ f: lines(letters) }))));
+});
+
 test("in generated merges, a lost line is refused and a clean merge is not", () => {
   const filler = fc.constantFrom("\n", "}\n", null, null, null);
   const edit = fc.record({
