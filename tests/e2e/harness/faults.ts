@@ -42,6 +42,8 @@ export const DURABLE_CALLS =
 export interface CallAt {
   readonly call: string;
   readonly nth: number;
+  /** Counts only the calls on this path. */
+  readonly path?: string;
 }
 
 /**
@@ -80,7 +82,7 @@ export async function countCalls(
 export function killAtCall(
   agent: Agent,
   args: readonly string[],
-  { call, nth }: CallAt,
+  { call, nth, path }: CallAt,
   options: StartOptions = {},
 ): Promise<Run> {
   return start(agent, args, {
@@ -96,6 +98,7 @@ export function killAtCall(
       `trace=${call}`,
       "-e",
       `inject=${call}:signal=SIGKILL:when=${nth}`,
+      ...path ? ["-P", path] : [],
     ],
   }).done;
 }

@@ -40,7 +40,9 @@ export async function withServer(
   const stored = new Map<string, Buffer>();
   const server = createServer(async (request, response) => {
     const { headers, method } = request;
-    const input = await buffer(request);
+    // agentq may kill git-lfs in the middle of a request.
+    const input = await buffer(request).catch(() => null);
+    if (input === null) return;
     const url = new URL(request.url!, `http://${headers.host}`);
     const isClosed = url.pathname.includes("/closed/");
     if (isClosed || !atob(headers.authorization?.slice(6) ?? "").endsWith(`:${PASSWORD}`)) {

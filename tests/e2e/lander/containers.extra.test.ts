@@ -7,7 +7,7 @@ import { cpSync, existsSync, lstatSync, readdirSync, renameSync, rmSync } from "
 import { join } from "node:path";
 import { contained } from "../../helpers/containers.ts";
 import { git, tempDir, tryGit } from "../../helpers/git.ts";
-import { sampleUntil, size } from "../../helpers/size.ts";
+import { sample, sampleUntil, size } from "../../helpers/size.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { results } from "../harness/chains.ts";
 import { countCalls, DURABLE_CALLS, killAtCall, spread } from "../harness/faults.ts";
@@ -111,7 +111,8 @@ scenario(
     const lock = join(agent.dir, ".git/index.lock");
     let locks = 0;
     // The clone is written in the last calls of the submit.
-    for (const place of sampleUntil(places.slice(-26), 3, () => locks > 0)) {
+    const release = { call: "unlink", nth: 1, path: lock };
+    for (const place of [release, ...sample(places.slice(-32), 4)]) {
       restore();
       await killAtCall(anew(agent), ["submit"], place, { wrapper: container() });
       // A merge that is already in progress is for the user to finish.

@@ -136,6 +136,8 @@ scenario(
         mkdirSync(dir);
         makeLongQueue(dir, tickets, tickets - 5);
         git(dir, "config", "uploadpack.allowFilter", "true");
+        // To read the settings, a clone that is behind would also fetch the commits that it lacks.
+        git(agent.dir, "fetch", "-q", dir, "main");
         for (const args of [["stats"], ["report", "--out", "report.html"]]) {
           server.log.length = 0;
           const options = ["--remote", `${server.url}/${tickets}.git`, "--state", tempDir()];
