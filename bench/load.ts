@@ -10,7 +10,8 @@
  *   real     a small fleet of real binaries over HTTP, beside its simulation. It needs an idle machine.
  *   mixed    the same with "requires": "0.4", where every third agent runs release 0.4
  *
- * Usage: bun bench/load.ts [PART…] [--seeds N] [--tickets N]. A simulated figure is the median of the seeds.
+ * Usage: bun bench/load.ts [PART…] [--seeds N] [--first-seed N] [--tickets N].
+ * A simulated figure is the median of the seeds.
  * `real` and `mixed` need ./dist/agentq and git, and take --agents, --minutes and --bad too.
  */
 import assert from "node:assert/strict";
@@ -21,7 +22,16 @@ import { plotLandings } from "./lib/plot.ts";
 import { simulate } from "./lib/simulated-fleet.ts";
 import { COLUMNS, type Figures, type Workload } from "./lib/workload.ts";
 
-const FLAGS = ["seeds", "tickets", "agents", "minutes", "bad", "parallel", "batch"] as const;
+const FLAGS = [
+  "seeds",
+  "first-seed",
+  "tickets",
+  "agents",
+  "minutes",
+  "bad",
+  "parallel",
+  "batch",
+] as const;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(FLAGS.map((flag) => [flag, { type: "string" }])),
@@ -33,7 +43,7 @@ for (const flag of FLAGS.filter((flag) => flag in values)) {
   else if (flag === "minutes") assert.ok(value > 0, "--minutes must be above 0.");
   else assert.ok(Number.isInteger(value) && value > 0, `--${flag} must be a whole number above 0.`);
 }
-const { seeds = 3, parallel, batch } = flags;
+const { seeds = 3, "first-seed": firstSeed = 1, parallel, batch } = flags;
 const COLUMN_KEYS = Object.keys(COLUMNS) as (keyof Figures)[];
 
 function workloadOf(minutes: number, agents: number, percent: number): Workload {
@@ -69,7 +79,7 @@ function print({ checkMs, agents, bad }: Workload, figures: Figures, note: strin
 
 async function measure(workload: Workload, note = "", settings: object = {}): Promise<Figures> {
   const samples: Figures[] = [];
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     samples.push(await simulate({ ...workload, seed }, settings));
   }
   const medians = COLUMN_KEYS.map((key) => [key, median(samples.map((one) => one[key]))]);
