@@ -12,6 +12,7 @@ import { changedPaths, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import type { Amend } from "./originals.ts";
 import type { Classified } from "./survey.ts";
 import { withPathsOf } from "./tree-edit.ts";
+import { withoutParts } from "./without-parts.ts";
 import type { Merged } from "./wrong-merge.ts";
 
 export const unchanged = (tree: Oid): Merged => ({ clean: true, tree, conflicts: [], stages: [] });
@@ -101,17 +102,7 @@ export function ownChanges(
   const { oid, original, amends = [], isCombined, parts } = commit;
   const treeOf = (commit: Oid): Oid => summaryOf(objects, commit).tree;
   const [before, after] = [treeBefore(objects, oid), treeOf(oid)];
-  if (parts !== undefined) {
-    // A file of the dropped parts alone loses its resolution too. In a shared file, their changes are reverted.
-    const kept = new Set(parts.kept.flatMap((part) => changedPaths(objects, part)));
-    const restored = parts.dropped.flatMap((part) => changedPaths(objects, part))
-      .filter((path) => !kept.has(path));
-    const reverts = parts.dropped.toReversed().map((part): [Oid, Oid] => [
-      treeOf(part),
-      withPathsOf(objects, treeOf(part), treeBefore(objects, part), kept),
-    ]);
-    return [[before, withPathsOf(objects, after, before, new Set(restored))], ...reverts];
-  }
+  if (parts !== undefined) return withoutParts(objects, oid, parts, options);
   if (original === undefined) return [[before, after]];
   if (commit.isOnOriginal) {
     return [[before, withOnlyAmends(objects, original, oid, amends, options)]];

@@ -78,3 +78,50 @@ test("a file in which two combined commits conflict gets one set of markers", ()
     );
     await ada("sed -i '/^[<=>]/d' list; agentq commit; agentq submit");
   }));
+
+test("an amend survives in a file that otherwise only the cancelled task changed", () =>
+  withWorld(async (world) => {
+    const { ada, files } = world;
+    await combine(world, "save Grammar docs");
+    await ada("sed -i 10cAmend list; git commit -a --amend --no-edit");
+    await ada((await ada.json("submit")).error.details.setAside);
+    assert.deepEqual([files(), await ada(WORDS)], [["docs", "list", "version"], "Theirs\nAmend\n"]);
+  }));
+
+test("a line that was added during the resolution is shown as a conflict with the branch", () =>
+  withWorld(async (world) => {
+    const { ada } = world;
+    await combine(world, "save Grammar docs");
+    await ada("echo Added >> version; git commit -a --amend --no-edit");
+    await ada((await ada.json("submit")).error.details.setAside, 1);
+    assert.equal(
+      await ada("cat version"),
+      "Theirs\n<<<<<<< HEAD\nRelease\nAdded\n=======\n>>>>>>> origin/main\n",
+    );
+    await ada("printf 'Theirs\\nAdded\\n' > version; agentq commit; agentq submit");
+    assert.equal(await ada(WORDS), "Theirs\nAdded\n");
+  }));
+
+test("a cancelled task is taken out of a file that the branch has renamed", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(`seq 20 > list; save List; agentq submit
+      save Draft draft; git tag draft
+      sed -i 1cRelease list; save Release version; agentq submit --no-wait; agentq cancel 1
+      save Grammar docs`);
+    await ben("git pull; git mv list moved; save Theirs version; git push");
+    await ada("agentq sync --set-aside draft", 1);
+    await ada("printf 'Theirs\\nRelease\\n' > version; agentq commit");
+    await ada((await ada.json("submit")).error.details.setAside);
+    assert.equal(
+      await ada("git grep -h '[a-z]' origin/main docs moved version"),
+      "Grammar\nTheirs\n",
+    );
+  }));
+
+test("setting a later part aside keeps the earlier part's version of their line", () =>
+  withWorld(async (world) => {
+    const { ada } = world;
+    await combine(world, "sed -i 1cGrammar list; save Grammar; git tag later");
+    await ada("agentq sync --set-aside later");
+    assert.equal(await ada("head -2 list; cat version"), "Release\n2\nTheirs\nRelease\n");
+  }));
