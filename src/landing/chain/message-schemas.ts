@@ -20,6 +20,9 @@ const ancestors = (limit: number) =>
   z.optional(z.array(z.tuple([count, oid])).check(z.maxLength(limit)));
 const lists = { skip: ancestors(MAX_SKIP_NAMES), block: ancestors(MAX_BLOCK_NAMES) };
 
+/** The candidate of an earlier ticket, and the ids by which a later one's clone can set that work aside. */
+export const copySchema = z.object({ candidate: oid, commits: z.array(oid) });
+
 export const genesisSchema = z.looseObject({ kind: z.literal("genesis"), chain: text });
 
 export const ticketSchema = z.looseObject({
@@ -50,6 +53,8 @@ export const ticketSchema = z.looseObject({
     repeats: z.optional(z.boolean()),
     /** The candidates of earlier tickets that this one lands on purpose, even if they were cancelled. */
     includes: z.optional(z.array(oid)),
+    /** The waiting tickets whose work the candidate has under other ids. */
+    copies: z.optional(z.array(copySchema)),
     /** The ticket goes ahead of ordinary ones. */
     urgent: z.optional(z.boolean()),
     /** The ticket may change the paths in `protect`. */
@@ -186,6 +191,7 @@ export const lockSchema = z.looseObject({
   })),
 });
 
+export type Copy = z.infer<typeof copySchema>;
 export type Genesis = z.infer<typeof genesisSchema>;
 export type Ticket = z.infer<typeof ticketSchema>;
 export type Result = z.infer<typeof resultSchema>;

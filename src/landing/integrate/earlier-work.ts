@@ -5,7 +5,7 @@ import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
-import { changedPaths, parentsOf, summaryOf } from "./provenance/commits.ts";
+import { changedPaths, hasCommit, parentsOf, summaryOf } from "./provenance/commits.ts";
 import type { Landings, Refusal } from "./types.ts";
 
 export interface Work {
@@ -14,6 +14,8 @@ export interface Work {
   readonly reason: string;
   /** Its commits other than merges, oldest first. */
   readonly commits: readonly Oid[];
+  /** The ticket's subject, which stands in for that of a commit which only the submitter's clone has. */
+  readonly subject?: string | undefined;
 }
 
 const MAX_LISTED = 10;
@@ -22,8 +24,9 @@ const MAX_SUBJECT = 80;
 /** One line for each commit. */
 export function describeWork(objects: CommitReader, work: readonly Work[]): string[] {
   const all = work.flatMap((one) => one.commits.map((oid) => ({ ...one, oid })));
-  const lines = all.slice(0, MAX_LISTED).map(({ ticket, reason, oid }) => {
-    const subject = JSON.stringify(summaryOf(objects, oid).subject.slice(0, MAX_SUBJECT));
+  const lines = all.slice(0, MAX_LISTED).map(({ ticket, reason, oid, subject: standIn = "" }) => {
+    const text = hasCommit(objects, oid) ? summaryOf(objects, oid).subject : standIn;
+    const subject = JSON.stringify(text.slice(0, MAX_SUBJECT));
     const fate = reason === REASONS.cancelled ? reason : "refused";
     const source = ticket === null ? "a withdrawn submission" : `${fate} ticket ${ticket}`;
     return `${oid.slice(0, 12)} ${subject} of ${source}${filesOf(objects, oid)}`;
@@ -57,7 +60,7 @@ export function wayOut({ setAside, include, checkout }: Commands): string {
 }
 
 /**
- * Refuses a ticket that would land the commits of a cancelled one, unless it says that it includes them.
+ * Refuses a ticket that would land the commits of a cancelled one, or copies of them, unless it says that it includes them.
  * @param added the commits that the ticket adds, parents first
  */
 export async function refuseCancelledWork(
@@ -66,21 +69,20 @@ export async function refuseCancelledWork(
   added: readonly Oid[],
   { cancelled }: Landings,
 ): Promise<Refusal | null> {
-  const { candidate, agentq: { includes = [], pr } = {} } = ticket.message;
-  const below = new Set(added.filter((oid) => oid !== candidate && !includes.includes(oid)));
+  const { candidate, agentq: { includes = [], copies = [], pr } = {} } = ticket.message;
+  const earlier = [...added, ...copies.map((copy) => copy.candidate)];
+  const below = new Set(earlier.filter((oid) => oid !== candidate && !includes.includes(oid)));
   if (below.size === 0 || cancelled === undefined) return null;
-  const since = [...below].reduce(
-    (at, oid) => Math.min(at, commitInfo(objects, oid).time),
-    Infinity,
-  );
+  const since = added.reduce((at, oid) => Math.min(at, commitInfo(objects, oid).time), Infinity);
   // A pull request that was withdrawn comes back with its earlier commits.
   const held = (await cancelled(below, since)).map(({ message }) => message)
     .filter(({ agentq }) => pr === undefined || agentq?.pr !== pr);
   const unassigned = new Set(added.filter((oid) => parentsOf(objects, oid).length === 1));
-  const work = held.map(({ ticket, candidate }) => {
-    const commits = [...unassigned].filter((oid) => isAncestor(objects, oid, candidate));
+  const work = held.map(({ ticket, candidate, agentq }) => {
+    const commits = copies.find((copy) => copy.candidate === candidate)?.commits ??
+      [...unassigned].filter((oid) => isAncestor(objects, oid, candidate));
     for (const oid of commits) unassigned.delete(oid);
-    return { ticket, reason: REASONS.cancelled, commits };
+    return { ticket, reason: REASONS.cancelled, commits, subject: agentq?.subject };
   });
   const commits = work.flatMap((one) => one.commits);
   if (commits.length === 0) return null;

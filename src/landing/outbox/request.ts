@@ -1,6 +1,7 @@
 /** A request to land a commit: what the outbox records and a ticket carries. */
 import type { Oid } from "../../git/types.ts";
 import type { ReflogEntry } from "../../git/refs/reflog.ts";
+import type { Copy } from "../chain/message-schemas.ts";
 
 /** The options that have the same name in a request, a ticket and a document. */
 export interface TicketFlags {
@@ -36,6 +37,8 @@ export interface SubmitRequest extends TicketFlags {
   readonly worktree?: string;
   /** Commits of cancelled or refused tickets that this one lands on purpose. */
   readonly includes?: readonly Oid[] | undefined;
+  /** The waiting tickets whose work the candidate has under other ids. */
+  readonly copies?: readonly Copy[] | undefined;
   readonly deferred?: Deferred;
   /** Create the branch if the origin does not have it. */
   readonly createBranch?: boolean;
@@ -88,6 +91,7 @@ export function termsOf(request: SubmitRequest) {
     ...(author && { author }),
     ...(worktree && { worktree }),
     ...(request.includes?.length && { includes: [...request.includes] }),
+    ...(request.copies?.length && { copies: [...request.copies] }),
     ...(request.deferred && { deferred: request.deferred }),
     ...flagsOf(request),
   };
@@ -95,12 +99,13 @@ export function termsOf(request: SubmitRequest) {
 
 /** The fields that say what the clone knows about the candidate's history. Those that are not set are left out. */
 export function historyOf(
-  { base, repeats, replaces, includes }: SubmitRequest,
+  { base, repeats, replaces, includes, copies }: SubmitRequest,
 ): Partial<SubmitRequest> {
   return {
     ...(base && { base }),
     ...(repeats && { repeats }),
     ...(replaces && { replaces }),
     ...(includes && { includes }),
+    ...(copies && { copies }),
   };
 }

@@ -220,6 +220,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.base && { base: draft.base }),
       ...(draft.repeats && { repeats: true }),
       ...(draft.includes?.length && { includes: [...draft.includes] }),
+      ...(draft.copies?.length && { copies: [...draft.copies] }),
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),
       ...(draft.worktree && { worktree: draft.worktree }),

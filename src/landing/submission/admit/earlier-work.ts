@@ -4,6 +4,7 @@
  *
  *   the earlier task…                                       `submit`…
  *   has landed, or still waits                              leaves it to its own ticket
+ *   still waits, and is here under other ids                names it in the ticket, in case it is cancelled later
  *   is the one that is submitted again, or is included      continues it
  *   was refused, and the new work changes a refused file    continues it
  *   was refused for a conflict, and has been merged since   continues it
@@ -36,11 +37,11 @@ import type { Admission, Superseded } from "./types.ts";
 
 /** Only this many of a candidate's newest commits are examined. */
 const MAX_COMMITS = 1024;
-/** A ticket names at most this many of the tickets that it continues. */
+/** A ticket names at most this many of the tickets that it continues, and of those that it copies. */
 const MAX_INCLUDES = 256;
 
 export interface EarlierWork {
-  /** The request, with the candidates that it continues in `includes`. */
+  /** The request, with the candidates that it continues in `includes`, and those that it copies in `copies`. */
   readonly request: SubmitRequest;
   readonly task: TaskClaim | null;
   readonly objection: AgentqError | null;
@@ -86,12 +87,25 @@ export async function examineEarlierWork(
   const inherited = continues.flatMap((task) => [task.candidate, ...task.includes]);
   const includes = [...new Set([...given, ...inherited])]
     .filter((oid) => oid !== candidate).slice(0, MAX_INCLUDES);
+  const copies = tasks.filter((task) =>
+    task.reason === null && !continues.includes(task) &&
+    !commits.some(({ keys }) => keys[0] === task.candidate)
+  ).slice(0, MAX_INCLUDES)
+    .map((task) => ({ candidate: task.candidate, commits: changesOf(task, commits) }));
   return {
-    request: includes.length > 0 ? { ...request, includes } : request,
+    request: {
+      ...request,
+      ...(includes.length > 0 && { includes }),
+      // An empty list replaces that of an earlier admission.
+      ...((copies.length > 0 || request.copies) && { copies }),
+    },
     task: { keys, continues },
     objection: unseen.length > 0 ? objectionTo(admission, request, unseen, commits) : null,
   };
 }
+
+const changesOf = (task: Task, commits: readonly Commit[]): Oid[] =>
+  commits.filter((one) => one.task === task && !one.isMerge).map(({ oid }) => oid);
 
 /** The commits that the candidate would add, parents first. */
 async function unlandedCommits(admission: Admission, candidate: Oid): Promise<Commit[]> {
@@ -121,16 +135,16 @@ async function unlandedCommits(admission: Admission, candidate: Oid): Promise<Co
     return noted && current.get(noted);
   }
 
-  /** Lists the parts of a rebuilt commit in its place, if one of them was cancelled or refused. */
+  /** Lists the parts of a rebuilt commit in its place, if one of them belongs to another unlanded task. */
   async function split(commit: Commit): Promise<Commit[]> {
     const parts: Commit[] = [];
     for (
       const oid of partsOf(objects, versionsOf(commit.oid), (part) => ownerOf(part) !== undefined)
     ) {
       const task = await taskOf(oid);
-      parts.push({ ...commit, oid, task: task?.reason && !isOnBranch(task) ? task : undefined });
+      parts.push({ ...commit, oid, task: task && !isOnBranch(task) ? task : commit.task });
     }
-    return parts.some(({ task }) => task) ? parts : [commit];
+    return parts.some(({ task }) => task !== commit.task) ? parts : [commit];
   }
 
   const landed = new Set<Oid>();
@@ -139,8 +153,7 @@ async function unlandedCommits(admission: Admission, candidate: Oid): Promise<Co
     if (landed.has(oid)) continue;
     const task = await taskOf(oid);
     const commit = { oid, keys: keysOf(oid), task, isMerge: parentsOf(objects, oid).length > 1 };
-    if (task === undefined) commits.unshift(...await split(commit));
-    else if (!isOnBranch(task)) commits.unshift(commit);
+    if (task === undefined || !isOnBranch(task)) commits.unshift(...await split(commit));
     else if (task.candidate === oid) {
       for (const squashed of commitsBetween(objects, upstream, oid)) landed.add(squashed);
     }
@@ -191,7 +204,7 @@ function objectionTo(
   const work = tasks.map((task) => ({
     ticket: task.ticket,
     reason: task.reason!,
-    commits: commits.filter((one) => one.task === task && !one.isMerge).map(({ oid }) => oid),
+    commits: changesOf(task, commits),
   }));
   const lines = describeWork(clone.objects, work);
   if (command === "try") {

@@ -28,7 +28,8 @@ export async function urgentRequest(
   try {
     const candidate = await withoutWaiting(context, session, outbox, request.candidate);
     if (!urgent) context.progress.line("this continues an urgent ticket, so it is urgent too");
-    return { ...request, candidate, urgent: true };
+    const copies = candidate === request.candidate ? request.copies : undefined;
+    return { ...request, candidate, copies, urgent: true };
   } catch (error) {
     if (urgent || !isAgentqError(error, "depends-on-waiting-ticket")) throw error;
     warn("this ticket is no longer urgent, because it depends on a waiting one");
