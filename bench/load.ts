@@ -11,8 +11,8 @@
  *   mixed    the same with "requires": "0.4", where every third agent runs release 0.4
  *
  * Usage: bun bench/load.ts [PART…] [--seeds N] [--first-seed N] [--tickets N].
- * A simulated figure is the median of the seeds.
- * `real` and `mixed` need ./dist/agentq and git, and take --agents, --minutes and --bad too.
+ * A simulated figure is the median of the seeds, but `real` and `mixed` play only the first seed.
+ * They need ./dist/agentq and git, and take --agents, --minutes and --bad too.
  */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -88,7 +88,10 @@ async function measure(workload: Workload, note = "", settings: object = {}): Pr
   return figures;
 }
 
-/** A real check cannot tell whether it runs alone, so every bad ticket fails alone here. */
+/**
+ * Both fleets play the same seed, because the places of a few bad tickets decide much of a short run.
+ * A real check cannot tell whether it runs alone, so every bad ticket fails alone here.
+ */
 async function compare(withOldClients: boolean): Promise<void> {
   const { runBinaries } = await import("./lib/real-fleet.ts");
   const small = workloadOf(flags.minutes ?? 0.5, flags.agents ?? 20, flags.bad ?? 10);
@@ -98,8 +101,13 @@ async function compare(withOldClients: boolean): Promise<void> {
     failAlone: 1,
     flaky: 0,
     tickets: flags.tickets ?? 60,
+    seed: firstSeed,
   };
-  await measure(workload, ", simulated", withOldClients ? { requires: "0.4" } : {});
+  print(
+    workload,
+    await simulate(workload, withOldClients ? { requires: "0.4" } : {}),
+    ", simulated",
+  );
   print(
     workload,
     await runBinaries(workload, withOldClients),
