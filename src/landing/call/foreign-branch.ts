@@ -3,7 +3,7 @@ import { isAgentqError } from "../../errors.ts";
 import { isAncestor } from "../../git/history/history.ts";
 import { readReflog } from "../../git/refs/reflog.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { trackingRefOf } from "../working-copy/tracking.ts";
 import type { Context } from "./context.ts";
 
@@ -15,7 +15,7 @@ export function holdsOthersWork(context: Context, upstream: string, target: stri
   if (!theirs || readReflog(clone, from!).at(-1)?.message === "update by push") return false;
   try {
     if (tip && isAncestor(clone.objects, theirs, tip)) return false;
-    return requiresAtLeast(branchConfigAt(clone.objects, tip || theirs), "0.5");
+    return isEnabled(branchConfigAt(clone.objects, tip || theirs), "foreignBranch");
   } catch (error) {
     if (!isAgentqError(error, "object-missing", "pins-invalid")) throw error;
     return false;

@@ -3,11 +3,59 @@
  * with that version, so that a project's scripts see no change until its owner raises the number.
  */
 
-/** Whether the settings require this version of agentq, or a later one. */
-export function requiresAtLeast(
-  { requires }: { readonly requires: string | null },
-  version: "0.4" | "0.5",
-): boolean {
+type Version = "0.4" | "0.5" | "0.6";
+
+interface Settings {
+  readonly requires: string | null;
+}
+
+/** What each value of `requires` turns on. */
+const FEATURES = {
+  /** Cancelled or refused work does not land with a new task. */
+  earlierWork: "0.5",
+  /** `sync` asks before it drops removed or reverted work. */
+  syncQuestions: "0.5",
+  /** A branch that another clone has published needs `--branch`. */
+  foreignBranch: "0.5",
+  /** Large files, floods and stray links are findings, and the guard decides about staged ones. */
+  extendedGuard: "0.5",
+  /** The gate catches truncated resolutions, and submodules that move backwards. */
+  extendedGate: "0.5",
+  /** `[skip ci]` in a ticket's last commit does not cover its other commits. */
+  strictSkipCi: "0.5",
+  /** A hosted check needs some CI to report. */
+  expectedCi: "0.5",
+  /** In a crowded queue, a waiter first checks its own ticket alone. */
+  screening: "0.5",
+  /** A retry keeps the caches. */
+  warmRetries: "0.5",
+  /** A claim lasts about as long as a run. */
+  longClaims: "0.5",
+  /** `fullHistory` is off by default. */
+  shallowChecks: "0.5",
+
+  /** A ticket lands no other task's work, and `submit` asks whether new work repairs a refused task. */
+  separateTasks: "0.6",
+  /** `submit` asks before it squashes the commits of another published branch. */
+  squashQuestion: "0.6",
+  /** A ticket that needs no check to be refused is answered before it reaches the front. */
+  promptRefusals: "0.6",
+  /** `mergeByName` also merges changelog entries. */
+  changelogMerge: "0.6",
+  /** A run's `$AGENTQ_TIP` is the branch, and its pass covers the tickets ahead. */
+  coveringPass: "0.6",
+  /** Agents' private files and floods of deletions are findings. */
+  agentAccidents: "0.6",
+} as const satisfies Record<string, Version>;
+
+export type Feature = keyof typeof FEATURES;
+
+export function isEnabled(settings: Settings, feature: Feature): boolean {
+  return requiresAtLeast(settings, FEATURES[feature]);
+}
+
+/** Whether the settings stop landers older than this version. To choose a behaviour, use {@link isEnabled}. */
+export function requiresAtLeast({ requires }: Settings, version: Version): boolean {
   const [major = 0, minor = 0] = requires?.split(".").map(Number) ?? [];
   return major > 0 || minor >= Number(version.slice("0.".length));
 }

@@ -11,7 +11,7 @@ import {
   parseBranchConfig,
   type SecretSettings,
 } from "./branch-config.ts";
-import { requiresAtLeast } from "./requires.ts";
+import { isEnabled } from "./requires.ts";
 
 export interface GuardSettings extends SecretSettings {
   readonly requires05: boolean;
@@ -19,7 +19,7 @@ export interface GuardSettings extends SecretSettings {
 
 const settingsOf = (config: BranchConfig): GuardSettings => ({
   ...config.secrets,
-  requires05: requiresAtLeast(config, "0.5"),
+  requires05: isEnabled(config, "extendedGuard"),
 });
 
 /** Nobody knows what unreadable settings allow, and a publication cannot be undone. */

@@ -17,7 +17,7 @@ import { REASONS } from "../chain/reasons.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
 import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
 import type { Integrator, Landings, ReadyMerge, Refusal } from "./types.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { refuseCancelledWork } from "./earlier-work.ts";
 import { keepsHead } from "./keep-head.ts";
 import { landingMerge } from "./landing-merge.ts";
@@ -63,7 +63,7 @@ export function createIntegrator(
       signal,
     );
     if (objection) return refusalFor(objection);
-    if (provenance && requiresAtLeast(await configAt(tip), "0.5")) {
+    if (provenance && isEnabled(await configAt(tip), "earlierWork")) {
       const added = provenance.commits.flatMap(({ oid, kind }) => kind === "copy" ? [] : oid);
       const refusal = await refuseCancelledWork(objects, ticket, added, landings!);
       if (refusal) return refusal;

@@ -24,7 +24,7 @@ import {
   readBranchConfig,
 } from "../checks/branch-config.ts";
 import { repeatedKeys } from "../checks/repeated-keys.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
 import type { ReadyMerge, Refusal } from "./types.ts";
@@ -96,7 +96,7 @@ export function* landingMerge(
     tip,
     candidate,
     mode,
-    extended: requiresAtLeast(config, "0.5"),
+    extended: isEnabled(config, "extendedGate"),
     brought,
     merge,
     options,

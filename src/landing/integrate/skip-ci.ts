@@ -5,7 +5,7 @@ import type { ObjectReader, Oid } from "../../git/types.ts";
 import { formatOf } from "../../git/objects/object-format.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { committerLine, landingCommit } from "./merge-commit.ts";
 import { authored, rebasedMessage } from "./messages.ts";
 import type { ReadyMerge } from "./types.ts";
@@ -42,7 +42,7 @@ export function spreadsMarker(
   if (!skipsCi(objects, commit) || hasSkipMarker(message.agentq?.title ?? "")) return false;
   const isFastForward = commit === message.candidate;
   // The submitter ended with this message, so git push would have skipped CI too.
-  if ((isFastForward || method === "rebase") && !requiresAtLeast(config, "0.5")) return false;
+  if ((isFastForward || method === "rebase") && !isEnabled(config, "strictSkipCi")) return false;
   // Sealing leaves a fast-forward alone, so a merge commit on top of it would have no signature.
   if (isFastForward && config.sign) return false;
   const isMerge = (oid: Oid): boolean =>

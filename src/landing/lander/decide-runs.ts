@@ -1,6 +1,6 @@
 /** The part of `decide` that starts, stops and posts runs, and that says what a process waits for. */
 import { numberOf } from "../chain/chain.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { isEnabled } from "../checks/requires.ts";
 import type { Span } from "../train/cars.ts";
 import { type Choice, chooseRun } from "../train/choose.ts";
 import {
@@ -158,7 +158,7 @@ function choose(view: View, work: Work, plan: Plan, { retry }: Front): Choice | 
       train.facts.some((fact) => !isRunning(fact) && work.attended.includes(fact.id)),
     isGraceOver: quietMs >= graceMs,
     retries: work.config.retries,
-    keepsCaches: requiresAtLeast(work.config, "0.5"),
+    keepsCaches: isEnabled(work.config, "warmRetries"),
     parallel: work.config.parallel,
     mayRetryOwn: (failure) => retryDelay(view, work, failure) <= 0,
     canRun: ({ cars, subject }) =>

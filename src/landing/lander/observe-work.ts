@@ -5,7 +5,7 @@ import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { hasResult, newestResult } from "../chain/early.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { claimTtlFor, overdueAfter } from "../train/claims.ts";
 import { crowdOf } from "../train/crowd.ts";
 import { covers, type Fact, isRunning, takesSlot } from "../train/facts.ts";
@@ -57,9 +57,8 @@ export async function observeWork(
   const isShared = config.parallel > 1 && !usesHost && !board.isReadOnly() &&
     view.rejected.size === 0;
   const { runMs } = recentAt(snapshot.done?.message);
-  const hasNewLanders = requiresAtLeast(config, "0.5");
   session.seen = {
-    claimTtl: hasNewLanders ? claimTtlFor(runMs, ttl) : undefined,
+    claimTtl: isEnabled(config, "longClaims") ? claimTtlFor(runMs, ttl) : undefined,
     mode: isShared ? "shared" : usesHost ? "hosted" : "serial",
     isParallel: config.parallel > 1 && !usesHost,
     lanes: lanesOf(snapshot),
@@ -84,7 +83,7 @@ export async function observeWork(
     : Infinity;
   const near = tickets.filter((ticket) => numberOf(ticket) <= reach);
   const hasOwnMachine = own !== undefined && !local.hasNeighbours();
-  const crowd = hasNewLanders && isShared && !isUrgent && hasOwnMachine
+  const crowd = isEnabled(config, "screening") && isShared && !isUrgent && hasOwnMachine
     ? crowdOf({ snapshot, config, own, tickets, facts, runs, age: board.age })
     : null;
   const toScreen = runner.hasFreeSlot() ? crowd?.toScreen : undefined;

@@ -10,7 +10,7 @@ import type { Oid, Origin } from "../../git/types.ts";
 import { isZeroOid } from "../../git/objects/object-format.ts";
 import { missingBetween } from "../../merge/missing.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { isEnabled } from "../checks/requires.ts";
 import type { CheckoutRequest } from "../runs/runner.ts";
 import {
   canRunDownload,
@@ -81,7 +81,7 @@ export function createHistoryFetcher(
   function needsFullHistory({ commit, base }: CheckoutRequest): boolean {
     const [before, after] = [branchConfigAt(objects, base), branchConfigAt(objects, commit)];
     return (before.checks.length > 0 ? [before, after] : [after])
-      .some((config) => config.fullHistory ?? !requiresAtLeast(config, "0.5"));
+      .some((config) => config.fullHistory ?? !isEnabled(config, "shallowChecks"));
   }
 
   /** Stores the run's commit. Checks often diff against the base, and their git may be unable to fetch. */

@@ -7,7 +7,7 @@
  *     other services' files ───────┘
  */
 import { type BranchConfig, CONFIG_FILE } from "../../checks/branch-config.ts";
-import { requiresAtLeast } from "../../checks/requires.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { EXTERNAL, PIPELINE, PIPELINE_FILE } from "../gitlab-ci.ts";
 import { type HostKind, type JobReport, LANDER_WORKFLOW } from "../host.ts";
 import { isCi, matchesGlob } from "../verdict.ts";
@@ -41,7 +41,7 @@ export function expectationOf(sources: Sources): Expectation {
   const base = sources.base.filter(isCi);
   const services = [...new Set(base.filter(isOutside).map(({ name }) => name))].filter(isExpected);
   const settings = [config, files.config ?? config];
-  const isStrict = settings.some((one) => requiresAtLeast(one, "0.5"));
+  const isStrict = settings.some((one) => isEnabled(one, "expectedCi"));
 
   function whyNoCi(): string | null {
     if (!isExpected(ANY_CI)) return `${CONFIG_FILE} expects no CI.`;

@@ -6,7 +6,7 @@ import type { Oid } from "../../../git/types.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { NOTHING_REMOVED } from "../../chain/removed.ts";
 import { branchConfigAt } from "../../checks/branch-config.ts";
-import { requiresAtLeast } from "../../checks/requires.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import type { Landings } from "../types.ts";
 import { type Classification, classify, type Facts, type Original } from "./classify.ts";
 import {
@@ -242,7 +242,7 @@ export async function survey(
 /** Whether the branch has turned on the stops of 0.5. Invalid settings must not stop the `sync` that repairs them. */
 export function asksFirst(objects: CommitReader, tip: Oid): boolean {
   try {
-    return requiresAtLeast(branchConfigAt(objects, tip), "0.5");
+    return isEnabled(branchConfigAt(objects, tip), "syncQuestions");
   } catch (error) {
     if (!isAgentqError(error) || error.code === "object-missing") throw error;
     return true;

@@ -4,7 +4,7 @@ import { isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts";
-import { requiresAtLeast } from "../../checks/requires.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { leadsTo } from "../../storage/same-origin.ts";
 import type { Admission } from "./types.ts";
 
@@ -42,5 +42,5 @@ export function hasNewStops(view: View, candidate: Oid): boolean {
   const configAt = (commit: Oid | null): BranchConfig | null =>
     commit === null ? null : orElse(null, () => branchConfigAt(objects, commit));
   const config = configAt(upstreamOf(view)) ?? configAt(candidate);
-  return config !== null && requiresAtLeast(config, "0.5");
+  return config !== null && isEnabled(config, "earlierWork");
 }
