@@ -1,4 +1,4 @@
-# Pushing a tag such as v0.5.0 tests that commit, and drafts a release with the binaries, checksums and notices.
+# Pushing a tag such as v0.6.0 tests that commit, and drafts a release with the binaries, checksums and notices.
 name: Release
 
 on:

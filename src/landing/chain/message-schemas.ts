@@ -55,6 +55,10 @@ export const ticketSchema = z.looseObject({
     includes: z.optional(z.array(oid)),
     /** The waiting tickets whose work the candidate has under other ids. */
     copies: z.optional(z.array(copySchema)),
+    /** The id of the task, which all its tickets share and no other clone uses. */
+    task: z.optional(text),
+    /** The unlanded tickets below this one. It must not add their commits to the branch. */
+    after: z.optional(z.array(z.looseObject({ ticket: count, commit: oid }))),
     /** The ticket goes ahead of ordinary ones. */
     urgent: z.optional(z.boolean()),
     /** The ticket may change the paths in `protect`. */
