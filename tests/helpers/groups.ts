@@ -11,6 +11,7 @@ export const RELEASED_COMMITS = {
   "0.2.0": "78513e750d88d5c1129c1e4d455697d1afcdc14b",
   "0.3.0": "9dc396b4aa8edc1b698dab4d00cb551f16a26525",
   "0.4.0": "03c3b74efe766a70a4fa308c0f1508900fa438ad",
+  "0.5.0": "5c02e3f71dddf2fbc84d2a6ac24e09e26bf8cfe1",
 };
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';
