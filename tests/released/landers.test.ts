@@ -15,7 +15,7 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-for (const version of ["0.2.0", "0.4.0"]) {
+for (const version of ["0.2.0", "0.4.0", "0.5.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -43,16 +43,26 @@ scenario(
   },
 );
 
-scenario("where 0.5 is required, 0.4.0 queues and reads results but lands nothing", async () => {
-  const { origin, agents: [a, b] } = fleet([{ run: "true" }], ["old", "new"]);
-  const old = { binary: releasedBinary("0.4.0") };
-  pushOutside(origin, { "agentq.json": '{"requires": "0.5", "verify": [{"run": "true"}]}' });
-  await runJson(a, ["submit", "--no-wait"], 0, old);
-  assert.match((await runJson(a, ["land"], 2, old)).error.message, /requires agentq 0\.5/);
-  assert.deepEqual(results(origin), []);
-  await runJson(b, ["submit"]);
-  assert.equal((await runJson(a, ["wait", "0"], 0, old)).outcome, "landed");
-});
+for (const [requires, version] of [["0.5", "0.4.0"], ["0.6", "0.5.0"]]) {
+  scenario(
+    `where ${requires} is required, ${version} queues and reads results but lands nothing`,
+    async () => {
+      const { origin, agents: [a, b] } = fleet([{ run: "true" }], ["old", "new"]);
+      const old = { binary: releasedBinary(version) };
+      pushOutside(origin, {
+        "agentq.json": JSON.stringify({ requires, verify: [{ run: "true" }] }),
+      });
+      await runJson(a, ["submit", "--no-wait"], 0, old);
+      assert.match(
+        (await runJson(a, ["land"], 2, old)).error.message,
+        new RegExp(`requires agentq ${requires}`),
+      );
+      assert.deepEqual(results(origin), []);
+      await runJson(b, ["submit"]);
+      assert.equal((await runJson(a, ["wait", "0"], 0, old)).outcome, "landed");
+    },
+  );
+}
 
 scenario("0.2.0 reads a queue with an urgent ticket, and records nothing in it", async () => {
   const { origin, agents: [a, b], old } = fleet([{ run: "true" }], ["ordinary", "urgent"]);

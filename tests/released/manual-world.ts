@@ -61,7 +61,7 @@ const PROJECT = {
 const SEPARATOR = "--- exit code ";
 
 /** An origin with two clones, `ada` and `ben`, and an empty directory in which commands start. */
-export function exampleWorld(files: Record<string, string> = PROJECT) {
+export function exampleWorld(files: Record<string, string> = PROJECT, program = binary()) {
   const dir = tempDir();
   const origin = join(dir, "app.git");
   git(dir, "init", "-q", "-b", "main", "seed");
@@ -72,7 +72,7 @@ export function exampleWorld(files: Record<string, string> = PROJECT) {
     git(dir, "clone", "-q", ...identity, origin, name);
   }
   for (const name of ["bin", "home", "empty"]) mkdirSync(join(dir, name));
-  symlinkSync(resolve(binary()), join(dir, "bin/agentq"));
+  symlinkSync(resolve(program), join(dir, "bin/agentq"));
   const env = {
     PATH: `${dir}/bin:${process.env.PATH}`,
     HOME: join(dir, "home"),

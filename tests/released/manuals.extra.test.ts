@@ -4,34 +4,19 @@
  */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseBranchConfig } from "../../src/landing/checks/branch-config.ts";
 import { stepsOf } from "../e2e/docs/transcript.ts";
-import { releasedBinary, releasedFiles } from "../helpers/released.ts";
+import { releasedBinary } from "../helpers/released.ts";
+import { blocksOf, pagesOf } from "./manual-pages.ts";
 import { CONFLICTS, exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
 
 const LIMIT = { timeout: 280_000 };
 const library = join(import.meta.dirname, "../../mod.ts");
 /** A block that an earlier release showed too runs only once. */
 const seen = new Set<string>();
-
-function pagesOf(version): Map<string, string> {
-  const root = releasedFiles(version, ["README.md", "docs"]);
-  // The surface test covers the generated command reference.
-  const docs = readdirSync(join(root, "docs")).filter((name) => /(?<!^cli)\.md$/.test(name));
-  const paths = ["README.md", ...docs.map((name) => `docs/${name}`)];
-  return new Map(paths.map((path) => [path, readFileSync(join(root, path), "utf8")]));
-}
-
-/** The code blocks in a language. Version 0.1.0 did not label its shell commands. */
-function blocksOf(version, language: string): string[] {
-  const blocks = [...pagesOf(version).values()]
-    .flatMap((page) => [...page.matchAll(/^```(\w*)\n([^]*?)\n```$/gm)])
-    .filter(([, label, text]) => (label || text.startsWith("agentq ") && "sh") === language);
-  return blocks.map(([, , text]) => text);
-}
 
 const isNew = (block: string) => !seen.has(block) && seen.add(block);
 const outcomesIn = (text: string) => text.match(/^ticket \d+: (landed|refused)/gm) ?? [];

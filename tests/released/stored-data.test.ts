@@ -22,7 +22,7 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"];
+const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"];
 
 /** Returns a function that defines a test for each version from `first` on. */
 const since = (first: string) => (name: string, body: (version: string) => unknown) => {
@@ -34,39 +34,41 @@ const forEachVersion = since("0.1.0");
 
 const filesOfMain = (origin: string) => git(origin, "ls-tree", "--name-only", "main").split("\n");
 
-forEachVersion(
-  "chains: results, the pause and the pending ticket are read, and it lands",
-  (version) => {
-    const { dir, json, documents } = unpack(`${version}/chains`);
-    const origin = join(dir, "origin.git");
-    git(dir, "clone", "-q", "origin.git", "clone");
-    git(join(dir, "clone"), "remote", "set-url", "origin", "/mnt/origin.git");
-    const clone = { cwd: "clone" };
+for (const [name, first] of [["chains", "0.1.0"], ["sha256", "0.5.0"]]) {
+  since(first)(
+    `${name}: results, the pause and the pending ticket are read, and it lands`,
+    (version) => {
+      const { dir, json, documents } = unpack(`${version}/${name}`);
+      const origin = join(dir, "origin.git");
+      git(dir, "clone", "-q", "origin.git", "clone");
+      git(join(dir, "clone"), "remote", "set-url", "origin", "/mnt/origin.git");
+      const clone = { cwd: "clone" };
 
-    const status = json(["status"], clone);
-    assert.deepEqual([status.pending, status.paused.reason], [1, "release day"]);
-    const results = documents(["log"], clone).reverse();
-    assert.deepEqual(results.map(({ ticket, reason, files }) => [ticket, reason, files]), [
-      [0, "landed", []],
-      [1, "landed", []],
-      [2, "verify command failed", []],
-      [3, "cancelled", []],
-      [4, "merge refused", ["a.txt"]],
-    ]);
-    assert.equal(results[1].landed, git(origin, "rev-parse", "main"));
-    assert.match(results[2].report, /^broken\n/);
-    assert.deepEqual(results[4].regions, ["a.txt:1-5"]);
-    assert.match(JSON.stringify(json(["show", "1"], clone)), /"title":"Größe: a merge"/);
+      const status = json(["status"], clone);
+      assert.deepEqual([status.pending, status.paused.reason], [1, "release day"]);
+      const results = documents(["log"], clone).reverse();
+      assert.deepEqual(results.map(({ ticket, reason, files }) => [ticket, reason, files]), [
+        [0, "landed", []],
+        [1, "landed", []],
+        [2, "verify command failed", []],
+        [3, "cancelled", []],
+        [4, "merge refused", ["a.txt"]],
+      ]);
+      assert.equal(results[1].landed, git(origin, "rev-parse", "main"));
+      assert.match(results[2].report, /^broken\n/);
+      assert.deepEqual(results[4].regions, ["a.txt:1-5"]);
+      assert.match(JSON.stringify(json(["show", "1"], clone)), /"title":"Größe: a merge"/);
 
-    const before = git(origin, "rev-parse", "refs/weave/main/done");
-    json(["resume"], clone);
-    const result = json(["wait", "5"], clone);
-    assert.deepEqual([result.outcome, result.drops], ["landed", ["x*"]]);
-    assert.deepEqual(filesOfMain(origin), ["a.txt", "b.txt", "e.txt"]);
-    assert.equal(git(origin, "rev-parse", "refs/weave/main/done^"), before);
-    git(origin, "fsck", "--strict");
-  },
-);
+      const before = git(origin, "rev-parse", "refs/weave/main/done");
+      json(["resume"], clone);
+      const result = json(["wait", "5"], clone);
+      assert.deepEqual([result.outcome, result.drops], ["landed", ["x*"]]);
+      assert.deepEqual(filesOfMain(origin), ["a.txt", "b.txt", "e.txt"]);
+      assert.equal(git(origin, "rev-parse", "refs/weave/main/done^"), before);
+      git(origin, "fsck", "--strict");
+    },
+  );
+}
 
 forEachVersion(
   "outbox: kept submissions are delivered once, in order, with their options",
@@ -183,6 +185,31 @@ for (const name of ["removed", "purged"]) {
     git(origin, "fsck", "--strict");
   });
 }
+
+since("0.5.0")("task note: its cancelled work does not go with the next task", (version) => {
+  const { dir, json } = unpack(`${version}/task-notes`);
+  commit(join(dir, "clone"), "Go on", { "next.txt": "next\n" });
+
+  assert.equal(json(["submit"], { cwd: "clone", status: 1 }).error.code, "earlier-work");
+  json(["submit", "--include", "HEAD^"], { cwd: "clone" });
+  assert.deepEqual(filesOfMain(join(dir, "origin.git")), [
+    "a.txt",
+    "agentq.json",
+    "cancelled.txt",
+    "next.txt",
+  ]);
+});
+
+since("0.5.0")("copies: the copy of a ticket that is cancelled later stays out", (version) => {
+  const { dir, json } = unpack(`${version}/copies`);
+  json(["cancel", "0"], { cwd: "clone" });
+
+  assert.equal(
+    json(["wait", "1"], { cwd: "clone", status: 1 }).reason,
+    "contains a cancelled ticket",
+  );
+  assert.deepEqual(filesOfMain(join(dir, "origin.git")), ["a.txt", "agentq.json"]);
+});
 
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
   const { dir } = unpack(`${version}/labels`);

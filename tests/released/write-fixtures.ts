@@ -1,9 +1,9 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
- * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0) and 03c3b74e (0.4.0). Never write
- * them again to make a test pass.
+ * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0) and 5c02e3f7 (0.5.0).
+ * Never write them again to make a test pass.
  *
- *   git worktree add ../released 03c3b74e && ../released/compile.sh
+ *   git worktree add ../released 5c02e3f7 && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -32,11 +32,12 @@ function archive(name: string, dir: string, ...paths: string[]): void {
 }
 
 /** An origin with one commit, and a clone that makes each change on top of that commit. */
-function landingPlace(files: Record<string, string> = {}) {
+function landingPlace(files: Record<string, string> = {}, format = "sha1") {
   const place = makePlace(binary, 0);
   const clone = join(place.dir, "clone");
-  git(place.dir, "init", "-q", "--template=", "-b", "main", "--bare", "origin.git");
-  git(place.dir, "init", "-q", "--template=", "-b", "main", "clone");
+  const init = ["init", "-q", "--template=", "-b", "main", `--object-format=${format}`];
+  git(place.dir, ...init, "--bare", "origin.git");
+  git(place.dir, ...init, "clone");
   git(clone, "config", "core.logAllRefUpdates", "false");
   git(clone, "config", "user.name", "Ada");
   git(clone, "config", "user.email", "ada@example.com");
@@ -52,8 +53,8 @@ function landingPlace(files: Record<string, string> = {}) {
   return { dir: place.dir, clone, first, agentq, submit };
 }
 
-function writeChains(): void {
-  const { dir, agentq, submit } = landingPlace();
+function writeChains(name: string, format: string): void {
+  const { dir, agentq, submit } = landingPlace({}, format);
   submit({ "a.txt": "fast-forward\n" }, ["--verify-cmd", "test -f a.txt"]);
   submit({ "b.txt": "merged\n" }, ["--title", "Größe: a merge"]);
   submit({ "c.txt": "refused\n" }, ["--verify-cmd", "echo broken; exit 1"], 1);
@@ -63,7 +64,7 @@ function writeChains(): void {
   submit({ "a.txt": "conflict\n" }, [], 1);
   agentq(["pause", "--reason", "release day"]);
   submit({ "e.txt": "pending\n" }, ["--no-wait", "--verify-cmd", "test -f b.txt", "--drop", "x*"]);
-  archive("chains", dir, "origin.git");
+  archive(name, dir, "origin.git");
 }
 
 /** One submission that has its ticket, and two that were kept while the origin was unreachable. */
@@ -130,6 +131,32 @@ function writeRemovedAndPurged(): void {
   archive("purged", dir, "origin.git", "clone");
 }
 
+const TASK_SETTINGS = {
+  "agentq.json": '{"requires": "0.5", "verify": [{"run": "true"}], "method": "squash"}',
+};
+
+/** The clone's HEAD is a task that was cancelled. Only its note says so to the next submit. */
+function writeTaskNotes(): void {
+  const { dir, submit, agentq } = landingPlace(TASK_SETTINGS);
+  submit({ "cancelled.txt": "cancelled\n" }, ["--no-wait"]);
+  agentq(["cancel", "0"]);
+  agentq(["wait", "0"], 1);
+  archive("task-notes", dir, "origin.git", "clone", "state");
+}
+
+/** Two tickets wait. The second holds a rebuilt copy of the first, and names it in `copies`. */
+function writeCopies(): void {
+  const { dir, clone, agentq } = landingPlace(TASK_SETTINGS);
+  const draft = commit(clone, "Draft", { "draft.txt": "draft\n" });
+  commit(clone, "Below", { "below.txt": "below\n" });
+  agentq(["submit", "--no-wait"]);
+  commit(clone, "Above", { "above.txt": "above\n" });
+  agentq(["sync", "--set-aside", draft]);
+  agentq(["submit", "--no-wait"]);
+  assert.match(git(join(dir, "origin.git"), "log", "-1", "refs/weave/main/queue"), /"copies"/);
+  archive("copies", dir, "origin.git", "clone", "state");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -191,7 +218,10 @@ async function writeRedis(): Promise<void> {
 rmSync(fixture(""), { recursive: true, force: true });
 mkdirSync(fixture(""));
 writeFileSync(fixture("surface.txt"), formatSurface(await surfaceOf(checkout, binary)));
-writeChains();
+writeChains("chains", "sha1");
+writeChains("sha256", "sha256");
+writeTaskNotes();
+writeCopies();
 writeOutbox();
 writeRefusal();
 writeVerdict();

@@ -1,0 +1,22 @@
+/** Reads the manual of a release from git history. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { releasedFiles } from "../helpers/released.ts";
+
+export function pagesOf(version): Map<string, string> {
+  const root = releasedFiles(version, ["README.md", "docs"]);
+  // The surface test covers the generated command reference.
+  const docs = readdirSync(join(root, "docs"), { recursive: true }).filter((name) =>
+    /(?<!\bcli)\.md$/.test(name)
+  );
+  const paths = ["README.md", ...docs.map((name) => `docs/${name}`)];
+  return new Map(paths.map((path) => [path, readFileSync(join(root, path), "utf8")]));
+}
+
+/** The code blocks in a language. Version 0.1.0 did not label its shell commands. */
+export function blocksOf(version, language: string): string[] {
+  const blocks = [...pagesOf(version).values()]
+    .flatMap((page) => [...page.matchAll(/^```(\w*)\n([^]*?)\n```$/gm)])
+    .filter(([, label, text]) => (label || text.startsWith("agentq ") && "sh") === language);
+  return blocks.map(([, , text]) => text);
+}
