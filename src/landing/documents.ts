@@ -35,6 +35,7 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     ...(isUnchecked && { unchecked: true }),
     ...(urgent && { urgent }),
     ...(allowProtected && { allowProtected }),
+    ...(message.agentq?.approvedBy && { approvedBy: message.agentq.approvedBy }),
     ...(method && { method }),
     ...(run && { machine: run.machine, verified: run.commit }),
   };

@@ -66,6 +66,8 @@ export const resultDocument = z.object({
   urgent: z.optional(z.boolean()),
   /** The ticket was submitted with `--allow-protected`. */
   allowProtected: z.optional(z.boolean()),
+  /** Who queued the ticket with `approve`. */
+  approvedBy: z.optional(z.string()),
   /** How the candidate was added, unless it was merged: "squash" or "rebase". */
   method: z.optional(z.string()),
   /** The machine that ran the checks and has their log. */

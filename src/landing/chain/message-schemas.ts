@@ -23,6 +23,9 @@ const lists = { skip: ancestors(MAX_SKIP_NAMES), block: ancestors(MAX_BLOCK_NAME
 /** The candidate of an earlier ticket, and the ids by which a later one's clone can set that work aside. */
 export const copySchema = z.object({ candidate: oid, commits: z.array(oid) });
 
+/** Who approved the same candidate under which ticket, and the paths under `review` that it changed then. */
+const approvalSchema = z.looseObject({ ticket: count, by: text, files: z.array(text) });
+
 export const genesisSchema = z.looseObject({ kind: z.literal("genesis"), chain: text });
 
 export const ticketSchema = z.looseObject({
@@ -63,6 +66,8 @@ export const ticketSchema = z.looseObject({
     urgent: z.optional(z.boolean()),
     /** The ticket may change the paths in `protect`. */
     allowProtected: z.optional(z.boolean()),
+    /** Only `approve` sets it. */
+    approved: z.optional(approvalSchema),
     /** The ticket may land commits that were removed from the branch, or copies of landed ones. */
     restore: z.optional(z.boolean()),
     /** The number of the pull request whose head is the candidate. */
@@ -127,6 +132,7 @@ export const resultSchema = z.looseObject({
     /** Copied from the ticket. */
     urgent: z.optional(z.boolean()),
     allowProtected: z.optional(z.boolean()),
+    approvedBy: z.optional(text),
     /** The oldest waiting ticket at the time, if this result was published ahead of it. See early.ts. */
     overtook: z.optional(count),
     /** In `early`: the entries before this one that `done` lacked, oldest first, as `[ticket, commit]`. */
@@ -195,6 +201,7 @@ export const lockSchema = z.looseObject({
   })),
 });
 
+export type Approval = z.infer<typeof approvalSchema>;
 export type Copy = z.infer<typeof copySchema>;
 export type Genesis = z.infer<typeof genesisSchema>;
 export type Ticket = z.infer<typeof ticketSchema>;

@@ -21,6 +21,10 @@ export const earlyRef = ({ namespace, branchName }: QueueNames): string =>
 export const removedRef = ({ namespace, branchName }: QueueNames): string =>
   `${namespace}/${branchName}/spec/removed`;
 
+/** The ref that says which refused tickets were approved, declined or given up. See decisions.ts. */
+export const decisionsRef = ({ namespace, branchName }: QueueNames): string =>
+  `${namespace}/${branchName}/spec/decisions`;
+
 export interface QueueNames {
   readonly namespace: string;
   /** Short name, `main`. */

@@ -12,6 +12,7 @@ export const REASONS = {
   repeated: "repeats landed commits",
   waiting: "contains a waiting ticket",
   holdsCancelled: "contains a cancelled ticket",
+  approval: "needs approval",
   /** Only `purge` writes it, in place of `landed`. */
   lost: "removed",
   cancelled: "cancelled",

@@ -18,6 +18,7 @@ import type { EntryCache } from "./entry-cache.ts";
 import { corruptChain, isBehindGap } from "./messages.ts";
 import {
   assertNoCollision,
+  decisionsRef,
   earlyRef,
   hiddenHint,
   type QueueNames,
@@ -57,6 +58,8 @@ export interface Snapshot {
   readonly early?: readonly ResultEntry[];
   /** Set once commits were removed from the branch. See removed.ts. */
   readonly removedHead?: Oid;
+  /** Set once a refused ticket was approved, declined or given up. See decisions.ts. */
+  readonly decisionsHead?: Oid;
   /** The decoded heads. Null for a chain that does not exist or has only its genesis commit. */
   readonly queue: TicketEntry | null;
   readonly done: ResultEntry | null;
@@ -209,8 +212,10 @@ async function interpret(
   const lanes = names.lanes.map((ref) => refs.get(ref) ?? null);
   const earlyHead = refs.get(earlyRef(names));
   const removedHead = refs.get(removedRef(names));
+  const decisionsHead = refs.get(decisionsRef(names));
   return {
     ...(removedHead && { removedHead }),
+    ...(decisionsHead && { decisionsHead }),
     ...(earlyHead && { earlyHead, early: await readEarly(chains, earlyHead, heads, signal) }),
     tip: refs.get(names.branch) ?? null,
     queueHead,

@@ -77,6 +77,8 @@ export interface BranchConfig {
   readonly localFiles?: readonly string[];
   readonly regenerate: readonly Regenerate[];
   readonly protect: readonly string[];
+  /** Paths whose changes need an approval. */
+  readonly review?: readonly string[];
   readonly secrets: SecretSettings;
   readonly requires: string | null;
   /** Whether `verify` holds an object, which stops landers before 0.3. */
@@ -183,6 +185,9 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   demandVersion(value.requires);
   const stopsOldLanders = [value.verify].flat().some(isObject);
   const warnings = stopsOldLanders ? [] : dropUnusableSettings(value);
+  const knowsReview = typeof value.requires === "string" &&
+    requiresAtLeast({ requires: value.requires }, "0.6");
+  if (!knowsReview) warnings.push(...examineEarlyReview(value));
   validateCheckObjects(value);
   const parsed = branchConfigSchema.safeParse(value);
   if (!parsed.success) throw invalid(problemOf(value, parsed.error));
@@ -191,6 +196,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     const intended = closest(key, [
       ...PROTECTIVE_KEYS,
       ...stopsOldLanders ? ["protect", "requires"] : [],
+      ...knowsReview ? ["review"] : [],
     ]);
     if (intended) throw invalid(`has no setting ${quoted(key)}; did you mean "${intended}"?`);
   }
@@ -221,6 +227,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     ...(data.localFiles && { localFiles: [...new Set(data.localFiles)] }),
     regenerate: data.regenerate ?? defaults.regenerate,
     protect: data.protect ?? defaults.protect,
+    ...(data.review?.length && { review: data.review }),
     secrets: { ...defaults.secrets, ...data.secrets },
     requires: data.requires ?? defaults.requires,
     stopsOldLanders,
@@ -277,6 +284,18 @@ function dropUnusableSettings(settings: Settings): string[] {
       ? [`Older landers ignore "${key}". ${STOP_OLD_LANDERS}`]
       : [];
   });
+}
+
+/** Warns of `review` in a file that admits older landers. They accept any value, so a malformed one is removed. */
+function examineEarlyReview(settings: Settings): string[] {
+  if (settings.review === undefined) return [];
+  const { error } = branchConfigSchema.shape.review.safeParse(settings.review);
+  if (!error) {
+    return ['Older landers ignore "review", and land without approval. Set "requires" to "0.6".'];
+  }
+  const problem = problemOf(settings, error, ["review"]);
+  delete settings.review;
+  return [`"review" in ${CONFIG_FILE} is ignored. It ${problem}.`];
 }
 
 /** Names the field that is wrong in a check, which the error of a union does not. */

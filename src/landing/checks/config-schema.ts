@@ -194,6 +194,7 @@ export const branchConfigSchema = z.looseObject({
     z.boolean("is not true or false"),
     'Checks need all commits and tags, so a lander with a shallow clone downloads them. Default: false with "requires": "0.5", else true.',
   ),
+  review: described(patterns, "Paths whose changes land only after agentq approve."),
   localFiles: described(
     z.array(filePath, "is not a list of paths").check(z.maxLength(100, "has more than 100 paths")),
     "Ignored files, such as .env, that checks get from the lander's clone.",

@@ -17,8 +17,12 @@ export const matchablePath = ({ path, left, right }: Difference): string =>
   isGitlinkMode(left.mode) || isGitlinkMode(right.mode) ? `${path}/` : path;
 
 /** `setup.inputs` and `cache` are not among these, because they name files that a project may not have. */
-const patternsOf = ({ checks, protect, regenerate }: BranchConfig): string[] => [
-  ...new Set([...[...checks, ...regenerate].flatMap(({ paths }) => paths ?? []), ...protect]),
+const patternsOf = ({ checks, protect, regenerate, review = [] }: BranchConfig): string[] => [
+  ...new Set([
+    ...[...checks, ...regenerate].flatMap(({ paths }) => paths ?? []),
+    ...protect,
+    ...review,
+  ]),
 ];
 
 /** Warns about all patterns of `config`. @throws `object-missing` */

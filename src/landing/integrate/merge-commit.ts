@@ -7,7 +7,7 @@
  * - Its author and committer are `committer` of agentq.json, or `agentq <agentq@localhost>`. The date
  *   is that of the ticket's commit in the queue chain, the only date that all clients agree on.
  * - Its subject is the ticket's title. See title.ts.
- * - Its trailers name the ticket, the candidate, and what the ticket drops and accepts.
+ * - Its trailers name the ticket, the candidate, what the ticket drops and accepts, and who approved it.
  */
 import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { formatIdentity } from "../../git/objects/identity.ts";
@@ -56,6 +56,9 @@ export function ticketTrailers({ message }: TicketEntry): string[] {
     `Agentq-Candidate: ${message.candidate}`,
     ...(message.agentq?.drops ?? []).map((path) => `Agentq-Drop: ${oneLine(path)}`),
     ...(message.agentq?.accepts ?? []).map((id) => `Agentq-Accept: ${oneLine(id)}`),
+    ...message.agentq?.approved
+      ? [`Agentq-Approved-By: ${oneLine(message.agentq.approved.by)}`]
+      : [],
   ];
 }
 

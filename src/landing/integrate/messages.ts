@@ -71,7 +71,7 @@ export function squashed(ticket: TicketEntry, commits: readonly Commit[]): Autho
 
 const TRAILER = /^(?:[A-Za-z0-9-]+:\s|BREAKING CHANGE: |\(cherry picked from commit )/;
 /** These trailers of an earlier landing, copied by a cherry-pick, would contradict the new ones. */
-const STALE_TRAILER = /^Agentq-(?:Ticket|Candidate|Drop|Accept): /;
+const STALE_TRAILER = /^Agentq-(?:Ticket|Candidate|Drop|Accept|Approved-By): /;
 
 /** Splits off the last paragraph of a message if it has only trailers, which may be folded. */
 function splitTrailers(message: string): { text: string; trailers: string[] } {

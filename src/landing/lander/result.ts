@@ -85,6 +85,7 @@ export function resultMessage(facts: ResultFacts): Result {
   const { drops = [], accepts = [], title, subject, author, submittedAt } = ticket.message.agentq ??
     {};
   const { worktree, urgent, allowProtected } = ticket.message.agentq ?? {};
+  const approvedBy = ticket.message.agentq?.approved?.by.slice(0, MAX_LABEL);
   const merge = verdict.kind === "landed"
     ? verdict.merge
     : verdict.kind === "recovered"
@@ -123,6 +124,7 @@ export function resultMessage(facts: ResultFacts): Result {
       ...(worktree && { worktree: worktree.slice(0, MAX_LABEL) }),
       ...(urgent && { urgent }),
       ...(allowProtected && { allowProtected }),
+      ...(approvedBy && { approvedBy }),
       ...(facts.skipped?.length && { skipped: boundedList(facts.skipped) }),
       ...(submittedAt !== undefined && { submittedAt }),
       ...(from && { from }),

@@ -1,7 +1,7 @@
 /** A request to land a commit: what the outbox records and a ticket carries. */
 import type { Oid } from "../../git/types.ts";
 import type { ReflogEntry } from "../../git/refs/reflog.ts";
-import type { Copy } from "../chain/message-schemas.ts";
+import type { Approval, Copy } from "../chain/message-schemas.ts";
 
 /** The options that have the same name in a request, a ticket and a document. */
 export interface TicketFlags {
@@ -61,6 +61,8 @@ export interface Draft extends Omit<SubmitRequest, "createBranch"> {
   readonly submission: string;
   /** The label that queued the pull request. */
   readonly label?: string;
+  /** It is not part of a request, so that no repair or saved submission can inherit it. */
+  readonly approved?: Approval;
   /** Milliseconds since 1970. For display only. */
   readonly submittedAt: number;
 }

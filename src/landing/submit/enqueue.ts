@@ -225,6 +225,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.author && { author: draft.author }),
       ...(draft.worktree && { worktree: draft.worktree }),
       ...(draft.label && { label: draft.label }),
+      ...(draft.approved && { approved: draft.approved }),
       ...flagsOf(draft),
       ...lists,
     },

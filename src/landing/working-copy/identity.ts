@@ -72,6 +72,20 @@ export async function signIfConfigured(
 /** The `Name <email>` part of an identity line, for the reflog. */
 export const withoutDate = (line: string): string => line.slice(0, line.lastIndexOf(">") + 1);
 
+/** Who makes a decision: the clone's committer, or else the login name. Nothing verifies it. */
+export function nameOfUser(clone: Repository | null): string {
+  let name = process.env.USER || process.env.LOGNAME || "somebody";
+  try {
+    if (clone !== null) {
+      const identity = parseIdentity(identityLine(clone.config, "committer"));
+      name = `${identity.name} <${identity.email}>`;
+    }
+  } catch (error) {
+    if (!isAgentqError(error, "identity-unknown")) throw error;
+  }
+  return name.slice(0, 200);
+}
+
 /** Reads git's own format (`1700000000 +0100`), ISO 8601 and RFC 2822. Defaults to now. */
 function dateOf(variable: string): { seconds: number; timezone: string } {
   const text = process.env[variable]?.trim();

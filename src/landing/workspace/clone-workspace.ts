@@ -116,7 +116,8 @@ export function createCloneWorkspace(
 
   async function changeOf(base: Oid | null, tree: Oid, signal: AbortSignal): Promise<Change> {
     const before = await config(base, signal);
-    const needsPaths = before.protect.length > 0 || before.checks.some(({ paths }) => paths);
+    const needsPaths = before.protect.length > 0 || before.review !== undefined ||
+      before.checks.some(({ paths }) => paths);
     const pathsSince = (commit: Oid) =>
       treePaths(objects).differences(parseCommit(objects.read(commit).data, commit).tree, tree).map(
         matchablePath,

@@ -1,9 +1,12 @@
-/** Guards a branch's rules against accidents: changes of protected paths, and the removal of required checks. */
+/** Guards a branch's rules against accidents: changes of protected or reviewed paths, and the removal of required checks. */
 import { pathText } from "../../merge/state.ts";
 import type { TicketEntry } from "../chain/chain.ts";
+import { boundedList } from "../chain/messages.ts";
+import { REASONS } from "../chain/reasons.ts";
 import { type BranchConfig, CONFIG_FILE } from "../checks/branch-config.ts";
 import type { Change } from "../checks/check-list.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
+import { requiresAtLeast } from "../checks/requires.ts";
 import type { ReadyMerge, Refusal } from "./workspace.ts";
 
 export const PROTECTED_REASON = "protected path changed";
@@ -11,21 +14,50 @@ export const PROTECTED_REASON = "protected path changed";
 export function applyProtection(
   { message }: TicketEntry,
   merge: ReadyMerge,
-  { config, proposed, paths }: Change,
+  change: Change,
 ): ReadyMerge | Refusal {
-  const isProtected = pathMatcher(config.protect);
-  const files = (paths ?? []).filter((path) => isProtected(path)).map((path) =>
-    pathText(path.replace(/\/$/, ""))
-  );
+  const { config, proposed, paths } = change;
+  const reviewed = filesUnderReview(change);
+  // An approval is the stronger permission, so a path in both lists needs no flag.
+  const files = matching(paths, config.protect).filter((path) => !reviewed.has(path));
   if (files.length > 0 && !message.agentq?.allowProtected) {
     const report = `${CONFIG_FILE} protects these paths. Undo your changes to them or, ` +
       "if you were asked to change them, submit again with --allow-protected.";
     return { verdict: "refused", reason: PROTECTED_REASON, files, regions: [], report };
   }
+  // After a rename on the branch, the same commit can change paths that the approver never saw.
+  const approved = new Set(message.agentq?.approved?.files);
+  if (!boundedList([...reviewed]).every((path) => approved.has(path))) {
+    const report = "A person must approve changes to these paths. There is nothing to repair.";
+    return {
+      verdict: "refused",
+      reason: REASONS.approval,
+      files: [...reviewed],
+      regions: [],
+      report,
+    };
+  }
   const warnings = weakenedChecks(config, proposed);
   return warnings.length === 0
     ? merge
     : { ...merge, warnings: [...merge.warnings ?? [], ...warnings] };
+}
+
+function matching(paths: Change["paths"], patterns: readonly string[]): string[] {
+  const matches = pathMatcher(patterns);
+  return (paths ?? []).filter((path) => matches(path)).map((path) =>
+    pathText(path.replace(/\/$/, ""))
+  );
+}
+
+/** The changed paths that need an approval. The settings are among them if the rule itself changes. */
+function filesUnderReview({ config, proposed, paths }: Change): Set<string> {
+  if (config.review === undefined) return new Set();
+  const changesList = config.review.join("\n") !== proposed.review?.join("\n");
+  const admitsOldLanders = (requiresAtLeast(config, "0.6") && !requiresAtLeast(proposed, "0.6")) ||
+    (config.stopsOldLanders && !proposed.stopsOldLanders);
+  const settings = changesList || admitsOldLanders ? [CONFIG_FILE] : [];
+  return new Set([...settings, ...matching(paths, config.review)]);
 }
 
 function weakenedChecks(before: BranchConfig, after: BranchConfig): string[] {
