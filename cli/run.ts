@@ -7,6 +7,8 @@
  * is treated like SIGPIPE. Exit codes 130, 143, 129 and 141 follow the shell convention. A command that had already
  * finished its work reports its usual result and exit code.
  */
+import { queueFlagsOf } from "../src/landing/call/caller.ts";
+import { withCallerFlags } from "../src/advice/spell.ts";
 import { AgentqError } from "../src/errors.ts";
 import { type GitConfig, openConfig } from "../src/git/config/config.ts";
 import { cloneOrConfig, repositoryOpener, submissionInDoubt } from "../src/landing/call/context.ts";
@@ -170,7 +172,15 @@ async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): P
     if (!spec.brief) expectMuchWork();
     const command = await spec.load();
     abort.signal.throwIfAborted();
-    const code = await command.run(context, args, flags);
+    // A clone or a state directory from the environment is found again without a flag.
+    const place = {
+      repo: given.repo === undefined ? null : context.settings.repo,
+      state: given.state === undefined ? null : context.settings.state,
+    };
+    const code = await withCallerFlags(
+      () => ({ ...queueFlagsOf(context), ...place }),
+      () => command.run(context, args, flags),
+    );
     return code === STOPPED || signalExit === PIPE_EXIT ? signalExit : code;
   } catch (thrown) {
     close();

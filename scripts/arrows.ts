@@ -1,7 +1,7 @@
 /**
  * Checks the layout of src/ and cli/. It prints each violation and exits 1 if there is one.
  *
- * - Imports follow the layers: cli → landing, queuefs → store, merge, git → platform → errors.
+ * - Imports follow the layers: cli → landing, queuefs → store, merge, git → platform → errors → advice.
  * - The folders of src/landing have an order too. Nothing imports src/compat.
  * - Only src/platform uses the API of one runtime (`Bun.`, `Deno.`, `bun:`).
  * - Modules do not import each other in a cycle. Only static imports of values count, because only
@@ -14,6 +14,7 @@ import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
+  "advice": [],
   "errors": [],
   "platform": ["errors"],
   "git": ["platform", "errors"],
@@ -84,7 +85,7 @@ function* layerViolations(file: string, code: string, imports: Import[]): Genera
     }
     const to = layerOf(target);
     if (/^bun(:|$)/.test(target)) yield `${file}: imports ${target}`;
-    if (to !== null && to !== from && !MAY_IMPORT[from]?.includes(to)) {
+    if (to !== null && to !== from && to !== "advice" && !MAY_IMPORT[from]?.includes(to)) {
       yield `${file}: ${from} may not import ${to}`;
     }
     // These modules take milliseconds to load, which every command would pay.

@@ -2,6 +2,7 @@
  * The queue at one moment: one ref advertisement and the messages of its heads. Every decision is made from a
  * single snapshot, never from a mix of two.
  */
+import type { Flags } from "../../advice/command.ts";
 import { AgentqError } from "../../errors.ts";
 import type { ObjectFormat, Oid, Origin } from "../../git/types.ts";
 import { isZeroOid, SHA1 } from "../../git/objects/object-format.ts";
@@ -37,6 +38,8 @@ export interface Queue {
   readonly remote?: string;
   /** The `--branch` and `--namespace` flags that a command in a hint needs for this queue, or "". */
   readonly options?: string;
+  /** The same as data, for `spell`. */
+  readonly flags?: Flags;
   /** Whether the branch is the origin's HEAD. */
   readonly isDefault?: boolean;
 }
@@ -119,6 +122,7 @@ export async function openQueue(
         ...(options.branch !== null && branch !== head ? ["--branch", shellWord(branch)] : []),
         ...(namespace === NAMESPACE ? [] : ["--namespace", shellWord(namespace)]),
       ].map((word) => ` ${word}`).join(""),
+      flags: { namespace, ...(options.branch !== null && { branch }) },
       ...(remote !== undefined && { remote }),
       isDefault: branch === head,
     };

@@ -1,4 +1,5 @@
 /** A check, and the answers for a ticket that does not pass or cannot be checked here. */
+import type { PlacedCommand } from "../../advice/text.ts";
 import type { Oid } from "../../git/types.ts";
 import type { VerifyRecord } from "../chain/messages.ts";
 
@@ -37,6 +38,8 @@ export interface Refusal {
   readonly files: readonly string[];
   readonly regions: readonly string[];
   readonly report: string;
+  /** The commands that the report suggests. See `reportOf`. */
+  readonly commands?: readonly PlacedCommand[] | undefined;
   readonly verify?: VerifyRecord | null;
 }
 

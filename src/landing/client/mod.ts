@@ -6,6 +6,8 @@
  * live for a long time and serve concurrent calls. A method's code is loaded on its first call.
  */
 import * as z from "zod/mini";
+import { flagsOfCall } from "../call/caller.ts";
+import { withCallerFlags } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import {
@@ -174,8 +176,10 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
       }
       abort.signal.throwIfAborted();
       const call = Object.assign(context, { given: options, report, aside });
-      if (typeof target === "number") return await method.run(call, options, target);
-      return await method.runOnCommit!(call, options, target) as R;
+      return await withCallerFlags(() => flagsOfCall(context, options), async () => {
+        if (typeof target === "number") return await method.run(call, options, target);
+        return await method.runOnCommit!(call, options, target) as R;
+      });
     } catch (error) {
       throw toAgentqError(error);
     } finally {

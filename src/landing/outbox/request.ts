@@ -1,4 +1,5 @@
 /** A request to land a commit: what the outbox records and a ticket carries. */
+import type { Flags } from "../../advice/command.ts";
 import type { Oid } from "../../git/types.ts";
 import type { ReflogEntry } from "../../git/refs/reflog.ts";
 import type { Approval, Copy } from "../chain/message-schemas.ts";
@@ -109,5 +110,20 @@ export function historyOf(
     ...(replaces && { replaces }),
     ...(includes && { includes }),
     ...(copies && { copies }),
+  };
+}
+
+/** The flags that submit a request again from a clone whose HEAD is `head`. */
+export function submitFlags(request: SubmitRequest, head: Oid | null): Flags {
+  const { candidate, pr, verifyCmd, verifyTimeout, title, createBranch } = request;
+  return {
+    candidate: pr === undefined && candidate !== head && candidate.slice(0, 12),
+    ...(verifyCmd && { verifyCmd, verifyTimeout }),
+    title: title || null,
+    ...flagsOf(request),
+    createBranch,
+    include: request.includes?.map((oid) => oid.slice(0, 12)),
+    drop: request.drops,
+    accept: request.accepts,
   };
 }
