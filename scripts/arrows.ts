@@ -29,7 +29,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 const LANDING_ORDER: readonly string[] = [
   "secrets",
   ...["chain", "lease", "storage", "checks", "runs", "integrate", "workspace", "hosts", "train"],
-  ...["lander", "outbox", "submit", "working-copy", "reports", "setup", "doctor"],
+  ...["lander", "outbox", "tasks", "submit", "working-copy", "reports", "setup", "doctor"],
   ...["call", "submission", "client"],
 ];
 const MAX_FILES_IN_FOLDER = 30;

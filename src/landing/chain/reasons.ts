@@ -13,6 +13,7 @@ export const REASONS = {
   waiting: "contains a waiting ticket",
   holdsCancelled: "contains a cancelled ticket",
   approval: "needs approval",
+  blocked: "blocked by another task",
   /** Only `purge` writes it, in place of `landed`. */
   lost: "removed",
   cancelled: "cancelled",

@@ -1,0 +1,147 @@
+/**
+ * Keeps a clone's tasks, one file each, in `agentq-tasks/` of its common git directory. So every worktree sees them,
+ * and they outlive the one that made them. `refs/agentq-tasks/<name>` keeps an unlanded task's commits from `git gc`.
+ *
+ * A file is replaced atomically, under a kernel lock on the directory. A process may die at any point.
+ * Where a sandbox makes the git directory read-only, changes go to the state directory instead.
+ */
+import fs from "node:fs";
+import { join } from "node:path";
+import { AgentqError } from "../../errors.ts";
+import { updateRef } from "../../git/refs/ref-update.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { inTurn } from "../../platform/fs/directory-lock.ts";
+import { errnoOf, ioError, replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
+import { makeBelow } from "../../platform/fs/make-below.ts";
+import { isReadOnly } from "../../platform/fs/read-only.ts";
+import { hash, randomBytes } from "../../platform/hash.ts";
+import { type Task, TASK_NAME, taskSchema, taskState } from "./task.ts";
+
+export const TASK_REFS = "refs/agentq-tasks/";
+
+/** How many finished tasks a clone keeps. Open ones are never removed. */
+const KEPT = { "landed": 64, "given-up": 256 } as const;
+const PRUNE_EVERY = 16;
+const LOCK_TIMEOUT_MS = 30_000;
+
+export type NewTask = Omit<Task, "v" | "name" | "id" | "updatedAt">;
+
+/** Every method can throw `io-error`. */
+export interface TaskStore {
+  readonly clone: Repository;
+  /** The tasks of all worktrees and branches, oldest first. A damaged file is passed over. */
+  list(): Task[];
+  get(name: string): Task | null;
+  /** @param isSame finds the task if another process has just made it, in which case that one is returned */
+  create(task: NewTask, isSame?: (other: Task) => boolean): Promise<Task>;
+  /** Changes the task as it is under the lock. Null if there is no such task. */
+  update(name: string, change: (task: Task) => Task): Promise<Task | null>;
+  remove(name: string): Promise<void>;
+}
+
+const numberIn = (name: string): number => Number(name.slice(1));
+
+/** Touches no file until a method is called. @param state the state directory, if there is one */
+export function openTasks(clone: Repository, state: string | null): TaskStore {
+  const shared = join(clone.commonDir, "agentq-tasks");
+  const fallback = state &&
+    join(state, "clone-tasks", hash("sha256", clone.commonDir).slice(0, 16));
+  const directories = fallback ? [shared, fallback] : [shared];
+  const names = (): string[] =>
+    [...new Set(directories.flatMap(namesIn))].sort((a, b) => numberIn(a) - numberIn(b));
+  const list = (): Task[] => names().flatMap((name) => get(name) ?? []);
+
+  function get(name: string): Task | null {
+    if (!TASK_NAME.test(name)) return null;
+    return directories.flatMap((directory) => readTask(directory, name) ?? [])
+      .sort((a, b) => b.updatedAt - a.updatedAt)[0] ?? null;
+  }
+
+  async function locked<T>(work: (directory: string) => T): Promise<T> {
+    const directory = fallback && isReadOnly(clone.commonDir) ? fallback : shared;
+    writingTo(directory, () => makeBelow(directory === shared ? clone.commonDir : null, directory));
+    const what = `another process to finish writing ${directory}`;
+    const late = () =>
+      new AgentqError("io-error", `timed out waiting for ${what}`, { retryable: true });
+    const turn = { timeoutMs: LOCK_TIMEOUT_MS, what, late };
+    return await inTurn(directory, turn, () => Promise.resolve(work(directory)));
+  }
+
+  function setRef(directory: string, name: string, commit: Oid | null): void {
+    const ref = TASK_REFS + name;
+    if (directory !== shared || commit !== null && !clone.objects.has(commit)) return;
+    if (clone.refs.get(ref) !== commit) updateRef(clone, { ref, new: commit });
+  }
+
+  function write(directory: string, changed: Task): Task {
+    const task = { ...changed, updatedAt: Math.max(Date.now(), changed.updatedAt + 1) };
+    setRef(directory, task.name, taskState(task) === "landed" ? null : task.head);
+    replaceFileDurable(pathOf(directory, task.name), JSON.stringify(task), { mode: 0o644 });
+    return task;
+  }
+
+  function remove(directory: string, name: string): void {
+    const path = pathOf(directory, name);
+    setRef(directory, name, null);
+    // The newest file stays, empty, so that its name is not used again.
+    if (name === names().at(-1)) replaceFileDurable(path, "", { mode: 0o644 });
+    else writingTo(path, () => fs.rmSync(path, { force: true }));
+  }
+
+  function prune(directory: string): void {
+    const newestFirst = list().sort((a, b) => b.updatedAt - a.updatedAt);
+    for (const [state, kept] of Object.entries(KEPT)) {
+      const surplus = newestFirst.filter((task) => taskState(task) === state).slice(kept);
+      for (const { name } of surplus) remove(directory, name);
+    }
+  }
+
+  return {
+    clone,
+    list,
+    get,
+    create: (task, isSame) =>
+      locked((directory) => {
+        const existing = isSame && list().find(isSame);
+        if (existing) return existing;
+        const number = numberIn(names().at(-1) ?? "t0") + 1;
+        if (number % PRUNE_EVERY === 0) prune(directory);
+        const name = `t${number}`;
+        const id = `${name}-${randomBytes(8).toString("hex")}`;
+        return write(directory, { ...task, v: 1, name, id, updatedAt: 0 });
+      }),
+    update: (name, change) =>
+      locked((directory) => {
+        const old = get(name);
+        if (old === null) return null;
+        const task = change(old);
+        return JSON.stringify(task) === JSON.stringify(old) ? old : write(directory, task);
+      }),
+    remove: (name) => locked((directory) => remove(directory, name)),
+  };
+}
+
+const pathOf = (directory: string, name: string): string => join(directory, `${name}.json`);
+
+function namesIn(directory: string): string[] {
+  if (!fs.existsSync(directory)) return [];
+  try {
+    return fs.readdirSync(directory).map((file) => file.replace(/\.json$/, ""))
+      .filter((name) => TASK_NAME.test(name));
+  } catch (error) {
+    throw ioError("read", directory, error);
+  }
+}
+
+function readTask(directory: string, name: string): Task | null {
+  const path = pathOf(directory, name);
+  if (!fs.existsSync(path)) return null;
+  try {
+    const task = taskSchema.parse(JSON.parse(fs.readFileSync(path, "utf8")));
+    return task.name === name ? task : null;
+  } catch (error) {
+    if ([null, "ENOENT"].includes(errnoOf(error))) return null;
+    throw ioError("read", path, error);
+  }
+}

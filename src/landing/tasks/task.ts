@@ -1,0 +1,162 @@
+/**
+ * A task is one change that an agent wants on a branch. It keeps its name through repairs, each of which has a new
+ * ticket. Its state is derived from the last one.
+ *
+ *   unqueued ─▶ waiting ─▶ landed
+ *      ▲           ├─────▶ refused, blocked ─▶ given-up
+ *      │           ▼          │
+ *      └──────── reopened ◀───┘
+ */
+import * as z from "zod/mini";
+import { count, oid } from "../chain/message-schemas.ts";
+import { REASONS } from "../chain/reasons.ts";
+import { isSameOrigin } from "../storage/same-origin.ts";
+
+export const TASK_NAME = /^t[1-9]\d{0,14}$/;
+
+const attemptSchema = z.object({
+  /** Null while it is saved in the outbox or is being pushed. */
+  ticket: z.nullable(count),
+  candidate: oid,
+  /** The commit of the parent task that the candidate was built on. */
+  base: z.optional(oid),
+  /** Its push has begun, and can have given it this number or a later one. */
+  since: z.optional(count),
+  /** The reason in its result. Null until this clone has read one. */
+  reason: z.nullable(z.string()),
+  /** The commit of the branch that it became. */
+  landed: z.optional(oid),
+  /** The files that its refusal names. */
+  files: z.optional(z.array(z.string())),
+  /** The agent has been shown its result. */
+  seen: z.optional(z.boolean()),
+  /** A later ticket of the task takes its place, so it must not land. */
+  replaced: z.optional(z.boolean()),
+});
+
+/** The options of `submit` that later tickets inherit, under their names in a request. */
+const flagsSchema = z.partial(z.object({
+  title: z.string(),
+  verifyCmd: z.string(),
+  verifyTimeout: z.number(),
+  drops: z.array(z.string()),
+  accepts: z.array(z.string()),
+  includes: z.array(oid),
+  urgent: z.boolean(),
+  allowProtected: z.boolean(),
+  restore: z.boolean(),
+}));
+
+export const taskSchema = z.object({
+  v: z.literal(1),
+  /** Such as `t3`. A clone never uses a name twice. */
+  name: z.string().check(z.regex(TASK_NAME)),
+  /** The `task` of its tickets and results: the name, a hyphen and random digits. */
+  id: z.string(),
+  title: z.string(),
+  remote: z.string(),
+  url: z.string(),
+  namespace: z.string(),
+  /** Null for the default branch, if its name was unknown offline. */
+  branch: z.nullable(z.string()),
+  isDefault: z.boolean(),
+  flags: flagsSchema,
+  /** The name of the linked worktree that it was last submitted from. Null for the main one. */
+  worktree: z.nullable(z.string()),
+  /** The name of the task that it is stacked on. That task may have landed since. */
+  parent: z.nullable(z.string()),
+  /** The commit of the parent that `head` is built on. The parent's own head moves on when it is repaired. */
+  base: z.nullable(oid),
+  head: oid,
+  /** Its own commits, in every version that was submitted. */
+  commits: z.array(oid),
+  /** Hashes by which a commit can be seen to resemble one of those. */
+  marks: z.array(z.string()),
+  /** Oldest first. */
+  tickets: z.array(attemptSchema).check(z.minLength(1)),
+  /** The next ticket clears it. `included` means that another task's ticket has landed its commits. */
+  mark: z.optional(z.enum(["reopened", "given-up", "included"])),
+  /** Milliseconds since 1970. */
+  updatedAt: z.number(),
+});
+
+export type Task = Readonly<z.infer<typeof taskSchema>>;
+export type Attempt = Readonly<z.infer<typeof attemptSchema>>;
+export type TaskFlags = Task["flags"];
+
+export type TaskState =
+  /** It is saved in the outbox, or its submit was interrupted. */
+  | "unqueued"
+  | "waiting"
+  | "landed"
+  | "refused"
+  /** It was refused only because a task below it has not landed. */
+  | "blocked"
+  | "reopened"
+  | "given-up";
+
+export const lastTicket = (task: Task): Attempt => task.tickets.at(-1)!;
+
+export const isOnBranch = ({ reason }: Attempt): boolean =>
+  reason === REASONS.landed || reason === REASONS.nothing;
+
+export function taskState(task: Task): TaskState {
+  const last = lastTicket(task);
+  if (isOnBranch(last) || task.mark === "included") return "landed";
+  if (task.mark !== undefined) return task.mark;
+  if (last.reason === null) return last.ticket === null ? "unqueued" : "waiting";
+  // Somebody else may have cancelled it, and then the agent has to be told.
+  if (last.reason === REASONS.cancelled && last.seen) return "given-up";
+  const isBlocked = last.reason === REASONS.blocked || last.reason === REASONS.holdsCancelled;
+  return isBlocked ? "blocked" : "refused";
+}
+
+/** Whether the agent still wants it to land. */
+export const isOpen = (task: Task): boolean => !["landed", "given-up"].includes(taskState(task));
+
+export const hasUnseenRefusal = (task: Task): boolean =>
+  ["refused", "blocked"].includes(taskState(task)) && !lastTicket(task).seen;
+
+export interface TaskQueue {
+  readonly url: string;
+  readonly namespace: string;
+  readonly branch: string | null;
+  readonly isDefault?: boolean | undefined;
+}
+
+export function isInQueue(task: TaskQueue, queue: TaskQueue): boolean {
+  if (task.namespace !== queue.namespace || !isSameOrigin(task.url, queue.url)) return false;
+  if (task.branch !== null && queue.branch !== null) return task.branch === queue.branch;
+  return [task, queue].every(({ branch, isDefault }) => branch === null || isDefault);
+}
+
+/** The tasks with this name, or with a ticket of this number. Each queue counts from 0, so a number can match several. */
+export function findTasks(tasks: readonly Task[], wanted: string | number): Task[] {
+  return tasks.filter(({ name, tickets }) =>
+    name === wanted || tickets.some(({ ticket }) => ticket === wanted)
+  );
+}
+
+/** The tasks that a task is stacked on, in any state, nearest first. */
+export function tasksBelow(tasks: readonly Task[], task: Task): Task[] {
+  const line = [task];
+  for (const { parent } of line) {
+    const next = tasks.find(({ name }) => name === parent);
+    if (next && !line.some(({ name }) => name === parent)) line.push(next);
+  }
+  return line.slice(1);
+}
+
+/** The open tasks that are stacked on a task, parents first. */
+export function tasksAbove(tasks: readonly Task[], { name }: Task): Task[] {
+  const heightOf = (task: Task): number =>
+    tasksBelow(tasks, task).findIndex((one) => one.name === name);
+  return tasks.filter((one) => isOpen(one) && heightOf(one) >= 0)
+    .sort((a, b) => heightOf(a) - heightOf(b));
+}
+
+const MAX_SHOWN_TITLE = 80;
+
+/** Such as `t3 "Add search"`. */
+export const describeTask = ({ name, title }: Pick<Task, "name" | "title">): string =>
+  `${name} ${JSON.stringify(title.slice(0, MAX_SHOWN_TITLE))}`;
