@@ -26,6 +26,9 @@ export const copySchema = z.object({ candidate: oid, commits: z.array(oid) });
 /** Who approved the same candidate under which ticket, and the paths under `review` that it changed then. */
 const approvalSchema = z.looseObject({ ticket: count, by: text, files: z.array(text) });
 
+/** An unlanded ticket, and its last commit as a later candidate has it. */
+export const afterSchema = z.looseObject({ ticket: count, commit: oid });
+
 export const genesisSchema = z.looseObject({ kind: z.literal("genesis"), chain: text });
 
 export const ticketSchema = z.looseObject({
@@ -48,8 +51,8 @@ export const ticketSchema = z.looseObject({
     drops: optionalTexts,
     /** Ids of the gate findings that the submitter accepts. */
     accepts: optionalTexts,
-    /** The refused ticket from the same clone whose candidate this one rewrites. */
-    replaces: z.optional(z.looseObject({ ticket: count, candidate: oid })),
+    /** The refused ticket from the same clone whose candidate this one rewrites. `base` is its parent task's commit. */
+    replaces: z.optional(z.looseObject({ ticket: count, candidate: oid, base: z.optional(oid) })),
     /** The newest ancestor of the candidate that its clone had seen on the branch. */
     base: z.optional(oid),
     /** The clone knows that the commits which look like copies of landed ones are new. */
@@ -61,7 +64,7 @@ export const ticketSchema = z.looseObject({
     /** The id of the task, which all its tickets share and no other clone uses. */
     task: z.optional(text),
     /** The unlanded tickets below this one. It must not add their commits to the branch. */
-    after: z.optional(z.array(z.looseObject({ ticket: count, commit: oid }))),
+    after: z.optional(z.array(afterSchema)),
     /** The ticket goes ahead of ordinary ones. */
     urgent: z.optional(z.boolean()),
     /** The ticket may change the paths in `protect`. */
@@ -113,6 +116,7 @@ export const resultSchema = z.looseObject({
     author: z.optional(text),
     /** Git's name for the linked worktree that the ticket came from. */
     worktree: z.optional(text),
+    task: z.optional(text),
     submittedAt: z.optional(number),
     /** How the candidate was added, unless it was merged: "squash" or "rebase". */
     method: z.optional(text),
@@ -202,6 +206,7 @@ export const lockSchema = z.looseObject({
 });
 
 export type Approval = z.infer<typeof approvalSchema>;
+export type After = z.infer<typeof afterSchema>;
 export type Copy = z.infer<typeof copySchema>;
 export type Genesis = z.infer<typeof genesisSchema>;
 export type Ticket = z.infer<typeof ticketSchema>;

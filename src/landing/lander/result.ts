@@ -84,7 +84,7 @@ export function resultMessage(facts: ResultFacts): Result {
   const outcome = outcomeOf(verdict);
   const { drops = [], accepts = [], title, subject, author, submittedAt } = ticket.message.agentq ??
     {};
-  const { worktree, urgent, allowProtected } = ticket.message.agentq ?? {};
+  const { worktree, task, urgent, allowProtected } = ticket.message.agentq ?? {};
   const approvedBy = ticket.message.agentq?.approved?.by.slice(0, MAX_LABEL);
   const merge = verdict.kind === "landed"
     ? verdict.merge
@@ -121,6 +121,7 @@ export function resultMessage(facts: ResultFacts): Result {
       ...(run?.unfit?.length && { unfit: boundedList(run.unfit) }),
       ...(label && { subject: label.slice(0, MAX_LABEL) }),
       ...(author && { author: author.slice(0, MAX_LABEL) }),
+      ...(task && { task: task.slice(0, MAX_LABEL) }),
       ...(worktree && { worktree: worktree.slice(0, MAX_LABEL) }),
       ...(urgent && { urgent }),
       ...(allowProtected && { allowProtected }),

@@ -40,6 +40,10 @@ export interface SubmitRequest extends TicketFlags {
   readonly includes?: readonly Oid[] | undefined;
   /** The waiting tickets whose work the candidate has under other ids. */
   readonly copies?: readonly Copy[] | undefined;
+  /** The id of the task. */
+  readonly task?: string | undefined;
+  /** The unlanded tickets below the candidate, whose commits it must not land. */
+  readonly after?: readonly After[] | undefined;
   readonly deferred?: Deferred;
   /** Create the branch if the origin does not have it. */
   readonly createBranch?: boolean;
@@ -95,6 +99,8 @@ export function termsOf(request: SubmitRequest) {
     ...(worktree && { worktree }),
     ...(request.includes?.length && { includes: [...request.includes] }),
     ...(request.copies?.length && { copies: [...request.copies] }),
+    ...(request.task && { task: request.task }),
+    ...(request.after?.length && { after: [...request.after] }),
     ...(request.deferred && { deferred: request.deferred }),
     ...flagsOf(request),
   };
@@ -102,13 +108,15 @@ export function termsOf(request: SubmitRequest) {
 
 /** The fields that say what the clone knows about the candidate's history. Those that are not set are left out. */
 export function historyOf(
-  { base, repeats, replaces, includes, copies }: SubmitRequest,
+  { base, repeats, replaces, includes, copies, task, after }: SubmitRequest,
 ): Partial<SubmitRequest> {
   return {
     ...(base && { base }),
     ...(repeats && { repeats }),
     ...(replaces && { replaces }),
     ...(includes && { includes }),
+    ...(task && { task }),
+    ...(after && { after }),
     ...(copies && { copies }),
   };
 }

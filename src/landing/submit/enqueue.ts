@@ -220,6 +220,8 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.base && { base: draft.base }),
       ...(draft.repeats && { repeats: true }),
       ...(draft.includes?.length && { includes: [...draft.includes] }),
+      ...(draft.task && { task: draft.task }),
+      ...(draft.after?.length && { after: [...draft.after] }),
       ...(draft.copies?.length && { copies: [...draft.copies] }),
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),

@@ -105,11 +105,9 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
       locked((directory) => {
         const existing = isSame && list().find(isSame);
         if (existing) return existing;
-        const number = numberIn(names().at(-1) ?? "t0") + 1;
-        if (number % PRUNE_EVERY === 0) prune(directory);
-        const name = `t${number}`;
-        const id = `${name}-${randomBytes(8).toString("hex")}`;
-        return write(directory, { ...task, v: 1, name, id, updatedAt: 0 });
+        const made = write(directory, named(task, names()));
+        if (numberIn(made.name) % PRUNE_EVERY === 0) prune(directory);
+        return made;
       }),
     update: (name, change) =>
       locked((directory) => {
@@ -120,6 +118,30 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
       }),
     remove: (name) => locked((directory) => remove(directory, name)),
   };
+}
+
+/** A copy of the tasks whose changes are not stored, for a command that only reads. */
+export function inMemory({ clone, list }: TaskStore): TaskStore {
+  const tasks = new Map(list().map((task) => [task.name, task]));
+  const get = (name: string): Task | null => tasks.get(name) ?? null;
+  function put(task: Task | null): Promise<Task | null> {
+    if (task !== null) tasks.set(task.name, task);
+    return Promise.resolve(task);
+  }
+  return {
+    clone,
+    get,
+    list: () => [...tasks.values()],
+    create: async (task) => (await put(named(task, [...tasks.keys()])))!,
+    update: (name, change) => put(get(name) && change(get(name)!)),
+    remove: (name) => Promise.resolve(void tasks.delete(name)),
+  };
+}
+
+/** @param taken the names so far, in order */
+function named(task: NewTask, taken: readonly string[]): Task {
+  const name = `t${numberIn(taken.at(-1) ?? "t0") + 1}`;
+  return { ...task, v: 1, name, id: `${name}-${randomBytes(8).toString("hex")}`, updatedAt: 0 };
 }
 
 const pathOf = (directory: string, name: string): string => join(directory, `${name}.json`);

@@ -76,6 +76,8 @@ export const taskSchema = z.object({
   tickets: z.array(attemptSchema).check(z.minLength(1)),
   /** The next ticket clears it. `included` means that another task's ticket has landed its commits. */
   mark: z.optional(z.enum(["reopened", "given-up", "included"])),
+  /** The commit that `reopen` left HEAD on. */
+  reopenedAt: z.optional(oid),
   /** Milliseconds since 1970. */
   updatedAt: z.number(),
 });
