@@ -57,11 +57,13 @@ export interface Suspect {
   readonly category: Category;
   /** Projects also commit such files on purpose, so only the user can decide. */
   readonly mayBeWork: boolean;
+  /** A file like it was deleted, so leaving it out may land half of a move. */
+  readonly mayBeMoved?: boolean;
   /** Set if it concerns one file. */
   readonly blob?: Oid;
 }
 
-type Verdict = Pick<Suspect, "kind" | "category" | "mayBeWork">;
+type Verdict = Pick<Suspect, "kind" | "category" | "mayBeWork" | "mayBeMoved">;
 
 const MIB = 1024 * 1024;
 const LARGE_BYTES = 10 * MIB;
@@ -99,9 +101,9 @@ export function suspectsIn(change: Change): Suspect[] {
       const verdict = judge(change, leaf);
       if (verdict === null) ordinary.push(leaf);
       else if (!(verdict.category === "secret" ? moves.keepsSettings : moves.mayBeMoved)(leaf)) {
-        const mayBeWork = verdict.mayBeWork || moves.mayBeMoved(leaf);
+        const mayBeMoved = moves.mayBeMoved(leaf);
         const blob = verdict.category === "link" ? undefined : leaf.oid;
-        report({ ...verdict, mayBeWork }, leaf.path, [leaf.path], blob);
+        report({ ...verdict, mayBeMoved }, leaf.path, [leaf.path], blob);
       }
     }
   }

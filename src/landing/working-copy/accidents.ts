@@ -7,6 +7,7 @@
  *   left out or scrubbed before                stays out
  *   the caller is not cautious                 is committed
  *   large, or a flood                          is committed, and the guard decides
+ *   named like a credential, before 0.5        stays out, unless it may have been moved
  *   may be work, or the guard is off           is committed, and the guard decides (*)
  *   anything else                              stays out
  *
@@ -23,7 +24,7 @@ import { groupBy } from "../../platform/group-by.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
 import { secretSettingsIn } from "../checks/secret-settings.ts";
 import { decodeText, readText } from "../secrets/findings.ts";
-import { KEY_FILE_BYTES } from "../secrets/suspect-paths.ts";
+import { credentialKind, KEY_FILE_BYTES } from "../secrets/suspect-paths.ts";
 import { type Change, isSince05, type Suspect, suspectsIn } from "../secrets/suspects.ts";
 import { readLeftOut } from "./left-out.ts";
 import { selector } from "./named-paths.ts";
@@ -60,13 +61,14 @@ export function findAccidents(
     wasRejected: (path) => earlier.has(path),
   });
 
-  function staysOut({ id, category, mayBeWork }: Suspect, path: string): boolean {
+  function staysOut({ id, category, mayBeWork, mayBeMoved }: Suspect, path: string): boolean {
     if (accepts.includes(id) || named.some(selector([path]))) return false;
     const guardDecides = !discards && (requires05 || guard === "refuse" && !isSince05(category));
     if (guardDecides && isStaged(path)) return false;
     if (earlier.has(path)) return true;
     if (!cautious || category === "size") return false;
-    return !(guardDecides && (mayBeWork || guard === "off"));
+    if (!requires05 && !mayBeMoved && credentialKind(path) !== null) return true;
+    return !(guardDecides && (mayBeWork || mayBeMoved || guard === "off"));
   }
 
   const decided = suspects.map((suspect) => ({

@@ -32,3 +32,10 @@ scenario("the guard asks about a staged file, and about one that may be work", a
   await follow(ada, `${details.command} && ${details.allowCommand} -m "Add them after all"`);
   assert.deepEqual(files(), [".env.test", "demo/.env"]);
 });
+
+scenario("with the settings of 0.4, work lands without an untracked .env.test", async () => {
+  const { ada, files } = newWorld();
+  for (const path of [".env.test", "credentials.json", "work"]) write(ada.dir, path, "PORT=1\n");
+  await runJson(ada, ["submit", "-m", "Work"]);
+  assert.deepEqual(files(), ["work"]);
+});
