@@ -13,6 +13,34 @@ export const RELEASED_LABEL = "e5a1fca9";
 
 export const RELEASED: readonly (Instructions & { version: string; route: Route })[] = [
   {
+    version: "0.5",
+    route: "direct",
+    section: "63b5ff35 3c0c4f19 970eb50c 3d1d8cf9 10a1b6d8 42adb6e8 e769b4a1 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb fe53b15b 6ee80f1e d495cbdb a285cf46 514a4f0b 380fd3eb d2bf02c5 417620d4 59ce212e",
+  },
+  {
+    version: "0.5",
+    route: "github",
+    section: "63b5ff35 3c0c4f19 babc579d 3f473c43 beb598c6 4e711e25 e769b4a1 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb a9b8cab4 5d5ef9c0 3f473c43 0710e593 6ee80f1e d495cbdb a285cf46 514a4f0b 380fd3eb d2bf02c5 417620d4 59ce212e",
+  },
+  {
+    version: "0.5",
+    route: "gitlab",
+    section: "63b5ff35 3c0c4f19 babc579d 890a3861 beb598c6 4e711e25 e769b4a1 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb a9b8cab4 5d5ef9c0 890a3861 0710e593 6ee80f1e d495cbdb a285cf46 514a4f0b 380fd3eb d2bf02c5 417620d4 59ce212e",
+  },
+  {
+    version: "0.5",
+    route: "gitea",
+    section: "63b5ff35 3c0c4f19 babc579d 59083a5e beb598c6 4e711e25 e769b4a1 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb a9b8cab4 5d5ef9c0 59083a5e 0710e593 6ee80f1e d495cbdb a285cf46 514a4f0b 380fd3eb d2bf02c5 417620d4 59ce212e",
+  },
+  {
     version: "0.4",
     route: "direct",
     section: "63b5ff35 3c0c4f19 970eb50c 3d1d8cf9 10a1b6d8 42adb6e8 30fb236c",

@@ -21,10 +21,14 @@ const EARLIER_SIZES = { parallel: 4, batch: 8 };
 const HISTORY_NOTE =
   'A lander with a shallow clone now fetches only recent commits. If a check reads old commits or tags, add "fullHistory": true.';
 
+const GUARD_NOTE =
+  'The guard now refuses. With the new "requires", "warn" and "off" would publish a staged .env, or a secret in a title, ' +
+  'which your old settings kept out. List the paths that may hold test credentials in "secrets": { "allow": [] }.';
+
 /** @throws `pins-invalid` if the file is not valid, before or afterwards */
 export function upgradeSettings(text: string): Upgraded {
   const config = parseBranchConfig(Buffer.from(text));
-  if (requiresAtLeast(config, "0.5")) return { text, notes: [] };
+  if (requiresAtLeast(config, "0.6")) return { text, notes: [] };
   const root = parseTree(text, [], { allowTrailingComma: true })!;
   const own = new Map<string, Node>(
     root.children!.map(({ children }) => [children![0]!.value, children![1]!]),
@@ -33,9 +37,15 @@ export function upgradeSettings(text: string): Upgraded {
     own.get(key)?.value === value
   );
   const { verify: _, ...recommended } = initialSettings({ verify: [] }, null, false);
+  const notes: string[] = [];
   const edits: Edit[] = [];
   const replace = ({ offset, length }: Node, value: unknown) =>
     edits.push({ offset, length, content: oneLine(value) });
+  if (requiresAtLeast(config, "0.5")) {
+    // Whatever else differs from a new file is the owner's choice.
+    replace(own.get("requires")!, recommended.requires);
+    return { text: applyEdits(text, edits), notes };
+  }
   const added: string[] = [];
   const omitted: string[] = [];
   for (const [key, value] of Object.entries(recommended)) {
@@ -47,7 +57,11 @@ export function upgradeSettings(text: string): Upgraded {
     } else if (key === "requires" || hasEarlierSizes && key in EARLIER_SIZES) replace(node, value);
   }
   const secrets = own.get("secrets");
-  if (secrets && findNodeAtLocation(secrets, ["guard"]) === undefined) {
+  const guard = secrets && findNodeAtLocation(secrets, ["guard"]);
+  if (guard && guard.value !== recommended.secrets.guard) {
+    replace(guard, recommended.secrets.guard);
+    notes.push(GUARD_NOTE);
+  } else if (secrets && !guard) {
     edits.push(insertion(text, secrets, [`"guard": ${oneLine(recommended.secrets.guard)}`]));
   }
   if (!config.stopsOldLanders && own.has("verify")) {
@@ -58,13 +72,12 @@ export function upgradeSettings(text: string): Upgraded {
   if (added.length > 0) edits.push(insertion(text, root, added));
   const upgraded = applyEdits(text, edits);
   parseBranchConfig(Buffer.from(upgraded));
-  const note = `A new ${CONFIG_FILE} would also have ${
-    omitted.join(", ")
-  }. Add what you want of that.`;
-  return {
-    text: upgraded,
-    notes: [...omitted.length > 0 ? [note] : [], ...own.has("fullHistory") ? [] : [HISTORY_NOTE]],
-  };
+  if (omitted.length > 0) {
+    const settings = omitted.join(", ");
+    notes.push(`A new ${CONFIG_FILE} would also have ${settings}. Add what you want of that.`);
+  }
+  if (!own.has("fullHistory")) notes.push(HISTORY_NOTE);
+  return { text: upgraded, notes };
 }
 
 const oneLine = (value: unknown): string => JSON.stringify(value, null, 1).replace(/\n */g, " ");

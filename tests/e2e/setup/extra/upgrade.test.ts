@@ -15,19 +15,20 @@ import { git, write } from "../../../helpers/git.ts";
 import { releasedBinary, releasedFiles } from "../../../helpers/released.ts";
 import { run, runJson } from "../../harness/agent.ts";
 import { scenario } from "../../harness/scenario.ts";
+import { newWorld, refusal } from "../../secrets/world.ts";
 import { C_PROJECT, read, served } from "../project.ts";
 
 const SKILL_FILE = ".agents/skills/agentq/SKILL.md";
 const APPLY = ["init", "--upgrade", "--apply"];
 
-for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
+for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0"]) {
   scenario(`the files of ${version} become today's, and land`, async () => {
     const { agent } = await served(C_PROJECT);
     const old = { binary: releasedBinary(version) };
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    assert.match(stdout, /^\+ {2}"requires": "0.5",$[^]*run agentq init --upgrade --apply\n$/m);
+    assert.match(stdout, /^\+ {2}"requires": "0.6",$[^]*run agentq init --upgrade --apply\n$/m);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
     const expected = initialSettings({ verify: [{ run: "make test" }] }, null, false);
@@ -37,7 +38,9 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
     assert.equal((await run(agent, APPLY)).stdout, "There is nothing to upgrade.\n");
     assert.equal((await runJson(agent, ["submit", "-m", "Upgrade agentq"])).outcome, "landed");
   });
+}
 
+for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
   scenario(`edits of the instructions of ${version} stay, and so does their encoding`, async () => {
     const { agent } = await served(C_PROJECT);
     await runJson(agent, ["init"], 0, { binary: releasedBinary(version) });
@@ -69,31 +72,36 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
   });
 }
 
-scenario("the instructions for approvals and labels stay of their kind", async () => {
-  const folder = join(releasedFiles("0.4.0", ["src", "package.json"]), "src/landing/setup");
-  const old = {
-    ...await import(`${folder}/instructions.ts`),
-    ...await import(`${folder}/workflow.ts`),
-  };
-  for (const host of ["github", "gitlab", "gitea"]) {
-    const [before, now] = [old.approvalInstructions(host), approvalInstructions(host)];
-    assert.equal(upgradeInstructions("a", before.skill, "skill").text, now.skill);
-    assert.equal(
-      upgradeInstructions("a", before.section + old.LABEL_INSTRUCTIONS, "section").text,
-      now.section + LABEL_INSTRUCTIONS,
-    );
-  }
-  assert.equal(upgradeInstructions("a", "All mine.\n", "skill").text, "All mine.\n");
-});
+for (const version of ["0.4.0", "0.5.0"]) {
+  scenario(
+    `the instructions of ${version} for approvals and labels stay of their kind`,
+    async () => {
+      const folder = join(releasedFiles(version, ["src", "package.json"]), "src/landing/setup");
+      const old = {
+        ...await import(`${folder}/instructions.ts`),
+        ...await import(`${folder}/workflow.ts`),
+      };
+      for (const host of ["github", "gitlab", "gitea"]) {
+        const [before, now] = [old.approvalInstructions(host), approvalInstructions(host)];
+        assert.equal(upgradeInstructions("a", before.skill, "skill").text, now.skill);
+        assert.equal(
+          upgradeInstructions("a", before.section + old.LABEL_INSTRUCTIONS, "section").text,
+          now.section + LABEL_INSTRUCTIONS,
+        );
+      }
+      assert.equal(upgradeInstructions("a", "All mine.\n", "skill").text, "All mine.\n");
+    },
+  );
+}
 
 scenario("comments, chosen values and removed settings stay", () => {
   const own =
-    '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0, "secrets": { "guard": "warn" },\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
+    '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0, "secrets": { "guard": "refuse" },\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
   const withVersion = (version) => `{ // Ours.\r\n\t"requires": "${version}", // Why.\r\n${own}`;
-  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.5"));
+  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.6"));
   const { text } = upgradeSettings(`{ // Ours.\r\n${own}`);
-  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.5",\r\n') && text.endsWith(own), text);
-  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.5");
+  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.6",\r\n') && text.endsWith(own), text);
+  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.6");
   assert.deepEqual(JSON.parse(upgradeSettings('{"verify":"a"}').text).verify, { run: "a" });
 });
 
@@ -101,10 +109,41 @@ scenario("a guard that is not set comes to refuse", () => {
   for (const secrets of [undefined, {}, { allow: ["a"] }]) {
     const { text } = upgradeSettings(JSON.stringify({ requires: "0.4", secrets }, null, 2));
     assert.deepEqual(JSON.parse(text), {
-      requires: "0.5",
+      requires: "0.6",
       secrets: { ...secrets, guard: "refuse" },
     });
   }
+});
+
+scenario("in the settings of 0.5, only the version changes", () => {
+  const text = '{"requires": "0.5", "parallel": 4, "batch": 8, "secrets": {"guard": "warn"}}';
+  assert.deepEqual(upgradeSettings(text), { text: text.replace("0.5", "0.6"), notes: [] });
+});
+
+for (const guard of ["warn", "off"]) {
+  scenario(`a staged .env still stays out after an upgrade from "${guard}"`, async () => {
+    const { ada, files } = newWorld({ secrets: { guard } });
+    assert.match((await runJson(ada, APPLY)).upgrade.notes[0], /^The guard now refuses/);
+    await runJson(ada, ["submit", "-m", "Upgrade agentq"]);
+    write(ada.dir, ".env", "A=1\n");
+    git(ada.dir, "add", "-A");
+    await refusal(ada, ["submit", "-m", "Work"]);
+    assert.deepEqual(files(), []);
+  });
+}
+
+scenario("a ticket that 0.5 queued behind the upgrade still lands", async () => {
+  const { agent, newAgent, origin } = await served(C_PROJECT);
+  const old = { binary: releasedBinary("0.5.0") };
+  await runJson(agent, ["init"], 0, old);
+  await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
+  const colleague = newAgent();
+  await runJson(agent, APPLY);
+  await runJson(agent, ["submit", "-m", "Upgrade agentq", "--no-wait"]);
+  write(colleague.dir, "work", "w\n");
+  await runJson(colleague, ["submit", "-m", "Work", "--no-wait"], 0, old);
+  assert.equal((await runJson(colleague, ["wait", "2"])).outcome, "landed");
+  assert.equal(git(origin.dir, "log", "-2", "--format=%s", "main"), "Work\nUpgrade agentq");
 });
 
 scenario("bad input changes nothing", async () => {
