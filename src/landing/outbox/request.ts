@@ -2,7 +2,7 @@
 import type { Flags } from "../../advice/command.ts";
 import type { Oid } from "../../git/types.ts";
 import type { ReflogEntry } from "../../git/refs/reflog.ts";
-import type { Approval, Copy } from "../chain/message-schemas.ts";
+import type { After, Approval, Copy } from "../chain/message-schemas.ts";
 
 /** The options that have the same name in a request, a ticket and a document. */
 export interface TicketFlags {
