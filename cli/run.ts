@@ -8,7 +8,7 @@
  * finished its work reports its usual result and exit code.
  */
 import { queueFlagsOf } from "../src/landing/call/caller.ts";
-import { withCallerFlags } from "../src/advice/spell.ts";
+import { spell, withCallerFlags } from "../src/advice/spell.ts";
 import { AgentqError } from "../src/errors.ts";
 import { type GitConfig, openConfig } from "../src/git/config/config.ts";
 import { cloneOrConfig, repositoryOpener, submissionInDoubt } from "../src/landing/call/context.ts";
@@ -69,8 +69,9 @@ function cutOff(signal: string): AgentqError {
       "interrupted",
       `stopped by a second ${signal} while submission ${submission} was being pushed: it may be queued`,
       {
-        hint:
-          "Run agentq status to find out. Submitting the same commit again is safe: it gets only one ticket.",
+        hint: `Run ${
+          spell("status")
+        } to find out. Submitting the same commit again is safe: it gets only one ticket.`,
         retryable: false,
         details: { submission },
       },

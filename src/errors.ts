@@ -4,6 +4,8 @@
  * An error is raised where its cause is known, travels upward unchanged, and is printed once, in
  * `cli/`. Codes are stable: scripts match on them (`--json` prints `{"error":{"code",…}}`).
  */
+import { callerFlags } from "./advice/spell.ts";
+import { type Advice, spellAdvice } from "./advice/text.ts";
 import { GENERAL_ERRORS } from "./errors/general.ts";
 import { STORE_ERRORS } from "./errors/store.ts";
 import { REPOSITORY_ERRORS } from "./errors/repository.ts";
@@ -31,6 +33,8 @@ export type ErrorCode = keyof typeof ERROR_KINDS;
 export interface AgentqErrorOptions {
   /** Replaces the code's default hint. */
   hint?: string;
+  /** The commands in `hint` that are yet to be spelled with the flags of the call. */
+  commands?: Advice["commands"];
   retryable?: boolean;
   cause?: unknown;
   /** Facts for `--json`: errno, path, ref, commit. Never secrets. */
@@ -76,14 +80,23 @@ export class AgentqError extends Error {
   readonly hint: string;
   readonly retryable: boolean;
   readonly details: Record<string, unknown> | undefined;
+  readonly #advice: Advice;
 
   constructor(code: ErrorCode, message: string, options: AgentqErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     const kind: ErrorKind = ERROR_KINDS[code];
     this.code = code;
-    this.hint = options.hint ?? hintOfErrno(code, options) ?? kind.hint;
+    const text = options.hint ?? hintOfErrno(code, options);
+    const { commands = [] } = text === undefined ? kind : options;
+    this.#advice = { text: text ?? kind.hint, commands };
+    this.hint = spellAdvice(this.#advice, callerFlags());
     this.retryable = options.retryable ?? kind.retryable ?? false;
     this.details = options.details;
+  }
+
+  /** The hint for a reader other than the caller, such as the submitter of a ticket that failed here. */
+  get advice(): Advice {
+    return this.#advice;
   }
 
   /** The process exit code. For a signal it is 130, because only `cli/` knows which signal it was. */

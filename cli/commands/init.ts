@@ -1,4 +1,5 @@
 /** `agentq init` */
+import { spell } from "../../src/advice/spell.ts";
 import type { InitDocument } from "../../src/landing/client/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
@@ -42,7 +43,7 @@ function setupLines(
     ...origin
       ? [
         `This repository had no remote, so origin is now ${escapeLine(origin.path)}`,
-        `Work lands on its branch ${origin.branch}. agentq sync brings it into a worktree.`,
+        `Work lands on its branch ${origin.branch}. ${spell("sync")} brings it into a worktree.`,
       ]
       : [],
   ];
@@ -68,13 +69,15 @@ function trialLines({ trial, hosted }: InitDocument): string[] {
 
 function nextSteps({ files, checks, hosted, origin, hook, trial }: InitDocument): string[] {
   const land = hosted?.needsApproval
-    ? "land them as AGENTS.md says: open a pull request, have it approved, and run agentq submit --pr NUMBER"
-    : 'land them: agentq submit -m "Set up agentq"';
-  if (trial?.outcome === "failed") return ["Then run agentq init --try again."];
+    ? `land them as AGENTS.md says: open a pull request, have it approved, and run ${
+      spell("submit", { pr: "NUMBER" })
+    }`
+    : `land them: ${spell("submit")} -m "Set up agentq"`;
+  if (trial?.outcome === "failed") return [`Then run ${spell("init", { try: true })} again.`];
   if (trial?.outcome === "passed") return [`If the files are not on the branch yet, ${land}`];
   if (files.some(({ action }) => action !== "kept" && action !== "skipped")) {
     return checks.length > 0 && !trial
-      ? ["Review these files, and test the checks: agentq init --try", `Then ${land}`]
+      ? [`Review these files, and test the checks: ${spell("init", { try: true })}`, `Then ${land}`]
       : [`Review these files, then ${land}`];
   }
   return [origin || hook ? "The files were set up already." : "Nothing was changed."];
@@ -90,14 +93,16 @@ function upgradeLines(
     return [
       patch.replaceAll("\r\n", "\n"),
       ...remarks,
-      "Nothing was changed yet. To write these changes, run agentq init --upgrade --apply",
+      `Nothing was changed yet. To write these changes, run ${
+        spell("init", { upgrade: true, apply: true })
+      }`,
     ];
   }
   return [
     ...files.map(fileLine),
     ...remarks,
     "Older versions stop at these settings, so first upgrade agentq on every machine that submits or lands.",
-    'Then land the files: agentq submit -m "Upgrade agentq"',
+    `Then land the files: ${spell("submit")} -m "Upgrade agentq"`,
   ];
 }
 
@@ -114,6 +119,6 @@ function leftOutLines(leftOut: NonNullable<InitDocument["leftOut"]>): string[] {
   return [
     'Left out of the checks. Add what every lander can run to "verify" in agentq.json:',
     ...lines,
-    ...more > 0 ? [`  and ${more} more, which agentq init --json lists`] : [],
+    ...more > 0 ? [`  and ${more} more, which ${spell("init", { json: true })} lists`] : [],
   ];
 }

@@ -1,5 +1,6 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
-import { stateOption } from "../../src/landing/call/context.ts";
+import { spell } from "../../src/advice/spell.ts";
+import { stateFlags } from "../../src/landing/call/context.ts";
 import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
@@ -21,8 +22,8 @@ function waiting(
   return command(async ({ client, args, flags, options, print, describe }) => {
     const { outcome } = await call(client, {
       ...options,
-      onResult: (result, { summary, queueFlags }) =>
-        print(result, (room) => summary ?? describe(result, { room, queueFlags })),
+      onResult: (result, { summary }) =>
+        print(result, (room) => summary ?? describe(result, { room })),
     }, args[0]);
     return outcome === "queued" && flags["no-wait"] ? 0 : EXIT[outcome];
   }, "short");
@@ -42,10 +43,10 @@ export const land: CommandModule = command(async ({ client, options, print, desc
   let code = 0;
   await client.land({
     ...options,
-    onResult: (one, { queueFlags }) =>
+    onResult: (one) =>
       print(
         one,
-        (room) => one.schema === "agentq.result/1" ? describe(one, { room, queueFlags }) : "",
+        (room) => one.schema === "agentq.result/1" ? describe(one, { room }) : "",
       ),
     onEnd: ({ why }) => code = why === "paused" || why === "left" ? 3 : 0,
   });
@@ -59,7 +60,7 @@ export const flush: CommandModule = command(async ({ context, client, flags, opt
     ...options,
     ...Object.fromEntries(scope.map((name) => [name, flags[name]])),
     onResult: (document, { summary }) =>
-      print(document, () => summary ?? describeFlush(document, stateOption(context))),
+      print(document, () => summary ?? describeFlush(document, stateFlags(context))),
   });
   return kept.length + unusable.length === 0 ? 0 : 2;
 });
@@ -75,7 +76,9 @@ export const cancel: CommandModule = command(async ({ client, args, print, descr
     document,
     () =>
       cancelled
-        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them. To give up all unlanded work there, run agentq sync --discard`
+        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them. To give up all unlanded work there, run ${
+          spell("sync", { discard: true })
+        }`
         : `too late: ticket ${ticket} is already on the branch, or is being published. A lander will record its result.`,
   );
   return cancelled ? 0 : 1;
@@ -84,13 +87,13 @@ export const cancel: CommandModule = command(async ({ client, args, print, descr
 export const pause: CommandModule = command(async ({ client, options, print }) => {
   await client.pause({
     ...options,
-    onResult: (document, { queueFlags = "" }) =>
+    onResult: (document) =>
       print(
         document,
         () =>
           `landing on ${document.branch} is paused` +
           (document.paused?.allowUrgent ? ", except for urgent tickets" : "") +
-          `. To continue, run agentq resume${queueFlags}`,
+          `. To continue, run ${spell("resume")}`,
       ),
   });
   return 0;

@@ -10,13 +10,13 @@ export const { run }: CommandModule = command(
     await client.show(ticketOrCommit(args[0]), {
       ...options,
       onPatch: (bytes) => patch = bytes,
-      onResult: (document, { queueFlags }) =>
+      onResult: (document) =>
         print(
           document,
           () =>
             document.schema === "agentq.show-commit/1"
               ? describeCommit(document)
-              : (flags.log ? describeLog : describeTicket)(document, queueFlags),
+              : (flags.log ? describeLog : describeTicket)(document),
         ),
     });
     if (patch && !context.json) {

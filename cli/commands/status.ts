@@ -15,11 +15,11 @@ export const { run }: CommandModule = command(
     try {
       await client.status({
         ...options,
-        onResult(status, { queueFlags: at = "", summary: failure, ...details }) {
-          if (screen) return screen.show({ status, at, failure });
+        onResult(status, { summary: failure, ...details }) {
+          if (screen) return screen.show({ status, failure });
           if (failure) return context.progress.warn(`${failure}; retrying`);
           if (flags.watch) status.warnings?.forEach((text) => context.progress.warn(text));
-          print(status, () => separator + describeStatus(status, at));
+          print(status, () => separator + describeStatus(status));
           separator = "\n";
           inputs = details.inputs;
         },

@@ -2,6 +2,8 @@
  * The text output of the landing commands. Text from other people is escaped, so that it cannot pass for a line of
  * agentq's own.
  */
+import type { Flags } from "../../src/advice/command.ts";
+import { spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import type {
   DoctorDocument,
@@ -26,14 +28,12 @@ const REUSED_PASS = /(?<=^agentq: )reused the pass .*/m;
 export interface Layout {
   /** The most lines to print. */
   readonly room?: number;
-  /** The flags that a suggested command needs to find the queue. */
-  readonly queueFlags?: string | undefined;
 }
 
 /** One result, with everything its submitter needs. */
 export function describeResult(
   result: ResultDocument,
-  { room = Infinity, queueFlags = "" }: Layout = {},
+  { room = Infinity }: Layout = {},
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const notes = [
@@ -57,23 +57,22 @@ export function describeResult(
           ? "\n  The time ran out while this call was landing. If that repeats, use a longer --wait-timeout."
           : "") +
         (result.reason === "still queued"
-          ? `\n  To keep waiting, run agentq wait ${ticket}${queueFlags}`
+          ? `\n  To keep waiting, run ${spell("wait", ticket!)}`
           : "");
     case "landed":
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
         (result.tip === null ? "" : ` on ${short(result.tip)}`) +
         `${flagsNote(result)}\n${indent(fold([...contentsOf(result), ...notes], room - 1))}`;
     case "refused": {
-      const show = `agentq show ${ticket}`;
       const log = result.machine === undefined
         ? []
-        : [`For the whole output, run ${show} --log${queueFlags}`];
+        : [`For the whole output, run ${spell("show", ticket!, { log: true })}`];
       if (result.giveUp) log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
       const details = refusalDetails(
         result,
         notes,
         room - 1 - log.length,
-        `${show}${queueFlags} prints more`,
+        `${spell("show", ticket!)} prints more`,
       );
       return `ticket ${ticket}: refused ${short(candidate)}: ${escapeLine(result.reason)}\n` +
         indent([...details, ...log]);
@@ -124,7 +123,7 @@ export function refusalDetails(
 }
 
 /** @param state the flag that a suggested command needs to find the state directory */
-export function describeFlush(document: FlushDocument, state: string): string {
+export function describeFlush(document: FlushDocument, state: Flags): string {
   const lines = [
     ...document.delivered.map(({ candidate, ticket, branch }) =>
       `delivered ${candidate.slice(0, 12)} as ticket ${ticket} of ${branch}`
@@ -136,7 +135,7 @@ export function describeFlush(document: FlushDocument, state: string): string {
     ),
     ...(document.unusable ?? []).map((name) =>
       `not delivered: the record ${name} can't be used\n  Its name begins with the commit's id. ` +
-      `Drop the record, then submit that commit again: agentq flush --drop ${name}${state}`
+      `Drop the record, then submit that commit again: ${spell("flush", { drop: name }, state)}`
     ),
   ];
   return lines.length === 0 ? "nothing to deliver" : lines.join("\n");

@@ -1,4 +1,5 @@
 /** The text output of `log` and `show`. */
+import { spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import type {
   ResultDocument,
@@ -44,7 +45,7 @@ export function describeResults(
   );
 }
 
-export function describeTicket(shown: ShowDocument, queueFlags = ""): string {
+export function describeTicket(shown: ShowDocument): string {
   const time = (ms: number | null) => {
     const date = new Date(ms ?? NaN);
     return Number.isNaN(date.getTime()) ? null : date.toISOString();
@@ -76,7 +77,7 @@ export function describeTicket(shown: ShowDocument, queueFlags = ""): string {
     value === null ? [] : [`${name}: ${value.replace(/\n/g, "\n  ")}`]
   );
   return head.join("\n") +
-    (shown.result ? `\n${describeResult(shown.result, { queueFlags })}` : "");
+    (shown.result ? `\n${describeResult(shown.result)}` : "");
 }
 
 export function describeCommit(
@@ -92,18 +93,18 @@ export function describeCommit(
 }
 
 /** The output of `show --log`. */
-export function describeLog({ ticket, result, log }: ShowDocument, queueFlags = ""): string {
+export function describeLog({ ticket, result, log }: ShowDocument): string {
   if (typeof log === "string") return log;
-  if (!result) return `ticket ${ticket} has no result yet; run agentq wait ${ticket}${queueFlags}`;
+  if (!result) return `ticket ${ticket} has no result yet; run ${spell("wait", ticket)}`;
   if (result.machine === undefined) return `no check log was recorded for ticket ${ticket}`;
   if (result.machine === HOST) {
     return `the host has no log for ticket ${ticket}. Its result has the links to the jobs:\n` +
       result.report.replace(/^/gm, "  ");
   }
   return `the log of ticket ${ticket} is not in this state directory: its checks ran on ` +
-    `${
-      escapeLine(result.machine)
-    }. Run agentq show ${ticket} --log${queueFlags} there; old logs are deleted.` +
+    `${escapeLine(result.machine)}. Run ${
+      spell("show", ticket, { log: true })
+    } there; old logs are deleted.` +
     (result.outcome === "refused"
       ? `\nThe result has its last lines:\n${result.report.replace(/^/gm, "  ")}`
       : "");

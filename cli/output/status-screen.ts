@@ -8,8 +8,6 @@ import { writeOut } from "./write.ts";
 
 export interface View {
   readonly status: StatusDocument;
-  /** The flags that a suggested command needs to find the same queue. */
-  readonly at: string;
   /** Why the last read of the origin failed. */
   readonly failure: string | undefined;
 }
@@ -18,7 +16,7 @@ const STYLES = { bold: 1, dim: 2, red: 31, green: 32, yellow: 33 };
 
 /** The lines of one frame, at most `rows` of at most `columns`. Problems come first and are wrapped. */
 export function frame(
-  { status, at, failure }: View,
+  { status, failure }: View,
   { columns, rows, color }: { columns: number; rows: number; color: boolean },
   now: number,
 ): string[] {
@@ -33,7 +31,7 @@ export function frame(
     );
   const notices = [
     ...failure ? wrap(`problem: this view is out of date: ${escapeLine(failure)}`, "red") : [],
-    ...problemsOf(status, at, now).flatMap(({ what, hint }) => [
+    ...problemsOf(status, now).flatMap(({ what, hint }) => [
       ...wrap(`problem: ${what}`, "red"),
       ...wrap(`  ${hint}`),
     ]),

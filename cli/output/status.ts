@@ -1,4 +1,5 @@
 /** The text output of `status`. Times come from other machines' clocks, so they only inform people. */
+import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
@@ -11,10 +12,9 @@ export interface Problem {
   readonly hint: string;
 }
 
-/** @param at the flags that a suggested command needs to find the same queue */
-export function describeStatus(status: StatusDocument, at = "", now = Date.now()): string {
+export function describeStatus(status: StatusDocument, now = Date.now()): string {
   return paragraphs([
-    problemsOf(status, at, now).flatMap(({ what, hint }) => [`problem: ${what}`, `  ${hint}`]),
+    problemsOf(status, now).flatMap(({ what, hint }) => [`problem: ${what}`, `  ${hint}`]),
     describeQueue(status, now),
     describeTickets(status, now),
     status.submissions.length > 0 ? [describeSubmissions(status.submissions)] : [],
@@ -34,7 +34,7 @@ const liveRuns = ({ runs }: StatusDocument, now: number) =>
 const isStopped = ({ paused, rewound, configError }: StatusDocument): boolean =>
   paused !== null || rewound || configError !== null;
 
-export function problemsOf(status: StatusDocument, at: string, now: number): Problem[] {
+export function problemsOf(status: StatusDocument, now: number): Problem[] {
   const { paused, refused, unpublished, branchFailure, configError, lock, unacked } = status;
   const { tip } = status.snapshot;
   const problems: Problem[] = [];
@@ -42,13 +42,17 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
     problems.push({ what: escapeLine(what), hint: escapeLine(hint) });
   if (status.rewound && tip === null) {
     add(
-      "the branch is gone, and nothing lands until it is restored (agentq doctor says how)",
-      `To start over, push the branch at any commit and run agentq resume --accept-tip COMMIT${at}`,
+      `the branch is gone, and nothing lands until it is restored (${spell("doctor")} says how)`,
+      `To start over, push the branch at any commit and run ${
+        spell("resume", { acceptTip: "COMMIT" })
+      }`,
     );
   } else if (status.rewound) {
     add(
       "the branch no longer contains what the queue landed, so nothing lands",
-      `Restore it (agentq doctor says how), or accept it: agentq resume --accept-tip ${tip}${at}`,
+      `Restore it (${spell("doctor")} says how), or accept it: ${
+        spell("resume", { acceptTip: tip })
+      }`,
     );
   }
   if (configError !== null) {
@@ -59,7 +63,7 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
       `landing is paused${
         paused.allowUrgent ? ", except for urgent tickets," : ""
       } by ${paused.by}${paused.reason ? `: ${paused.reason}` : ""}`,
-      `To continue, run agentq resume${at}`,
+      `To continue, run ${spell("resume")}`,
     );
   }
   if (branchFailure) {
@@ -68,15 +72,17 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
       `the branch fails its own checks${command === null ? "" : `: ${command.slice(0, 200)}`}`,
       `Submit a commit that repairs it, with a message that starts with "Revert" if it undoes another. ` +
         (status.bypassed
-          ? `Read a commit below with agentq show COMMIT --patch${at}, and undo it with agentq revert COMMIT${at}. `
+          ? `Read a commit below with ${
+            spell("show", "COMMIT", { patch: true })
+          }, and undo it with ${spell("revert", "COMMIT")}. `
           : "") +
-        `To see the failure, run agentq show ${ticket}${at}`,
+        `To see the failure, run ${spell("show", ticket)}`,
     );
   }
   for (const { machine, ticket, why } of status.unfit ?? []) {
     add(
       `${machine} is unfit and leaves ticket ${ticket} to other machines: ${why}`,
-      `Repair that machine, or run agentq land${at} on another one.`,
+      `Repair that machine, or run ${spell("land")} on another one.`,
     );
   }
   if (refused) {
@@ -84,13 +90,15 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
     const times = count === 1 ? "once" : `${count} times`;
     add(
       `ticket ${ticket} could not be published, ${times} so far: ${why.replace(/\s+/g, " ")}`,
-      `It blocks the tickets behind it. If the origin will never accept it, run agentq cancel ${ticket}${at}`,
+      `It blocks the tickets behind it. If the origin will never accept it, run ${
+        spell("cancel", ticket)
+      }`,
     );
   }
   if (unpublished !== undefined) {
     add(
       `ticket ${unpublished} is recorded as landed, but the branch has not moved yet`,
-      `To finish the landing, run agentq land${at}`,
+      `To finish the landing, run ${spell("land")}`,
     );
   }
   const isChecking = lock?.claim && liveRuns(status, now).length > 0;
@@ -99,12 +107,12 @@ export function problemsOf(status: StatusDocument, at: string, now: number): Pro
     add(
       `no one is landing, and ${waiting}`,
       lock?.holder && !lock.claim
-        ? `${lock.holder} has been silent for ${
-          formatDuration(now - lock.at)
-        }. To take over, run agentq land${at}`
+        ? `${lock.holder} has been silent for ${formatDuration(now - lock.at)}. To take over, run ${
+          spell("land")
+        }`
         : status.finishedRuns
-        ? `A run has finished and waits for a caller. Run agentq wait ${status.next}${at}`
-        : `Run agentq land${at}, or keep a lander running with agentq land --watch${at}`,
+        ? `A run has finished and waits for a caller. Run ${spell("wait", status.next)}`
+        : `Run ${spell("land")}, or keep a lander running with ${spell("land", { watch: true })}`,
     );
   }
   if (status.weaveWarning !== null) {
@@ -238,11 +246,11 @@ export function describeTickets(
   ];
 }
 
-const EXPLAINED: Readonly<Record<string, string>> = {
-  lost: "lost: the origin no longer has this ticket; run agentq submit again",
-  recorded: "recorded, but not delivered: run agentq submit again, or agentq flush",
+const explanations = (): Readonly<Record<string, string>> => ({
+  lost: `lost: the origin no longer has this ticket; run ${spell("submit")} again`,
+  recorded: `recorded, but not delivered: run ${spell("submit")} again, or ${spell("flush")}`,
   unknown: "not known now: the origin cannot be reached",
-};
+});
 
 /** This machine's submissions, one a line below a heading. */
 export function describeSubmissions(
@@ -250,7 +258,7 @@ export function describeSubmissions(
 ): string {
   const lines = submissions.map(({ ticket, candidate, state }) =>
     `  ${ticket === null ? "no ticket yet" : `ticket ${ticket}`} ${short(candidate)} ${
-      EXPLAINED[state] ?? state
+      explanations()[state] ?? state
     }`
   );
   return ["from this machine:", ...lines].join("\n");

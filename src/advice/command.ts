@@ -72,13 +72,15 @@ export function command(name: CommandName, ...words: readonly Word[]): Command {
   return { name, args, flags: Object.fromEntries(flags) };
 }
 
+export const keptBy = (name: CommandName): string[] => [...KEPT_FLAGS[name], ...PLACE];
+
 /** Spells a command for a shell. Its own flags override those that it keeps from `caller`. */
 export function commandLine({ name, args, flags }: Command, caller: Flags = {}): string {
-  const kept: readonly string[] = [...KEPT_FLAGS[name], ...PLACE];
+  const kept = keptBy(name);
   const own = Object.keys(flags).filter((flag) => !kept.includes(flag));
   const values = { ...caller, ...flags };
   const words = [...own, ...kept].flatMap((flag) => flagWords(flag, values[flag]));
-  return ["agentq", name, ...args.map(shellWord), ...words].join(" ");
+  return ["agentq", name, ...args.map(quoted), ...words].join(" ");
 }
 
 function flagWords(name: string, value: FlagValue): string[] {
@@ -89,6 +91,15 @@ function flagWords(name: string, value: FlagValue): string[] {
   if (value === true) return [flag];
   const text = String(value);
   // As a word of its own, such a value would be read as a flag.
-  if (text.startsWith("-")) return [`${flag}=${shellWord(text)}`];
-  return [name === "message" ? "-m" : flag, shellWord(text)];
+  if (text.startsWith("-")) return [`${flag}=${quoted(text)}`];
+  return [name === "message" ? "-m" : flag, quoted(text)];
+}
+
+/** Output escapes control characters, so `printf` must make them. That keeps a command on one line, too. */
+function quoted(text: string): string {
+  if (!/\p{Cc}/u.test(text)) return shellWord(text);
+  const octal = (char: string): string =>
+    [...new TextEncoder().encode(char)].map((byte) => `\\${byte.toString(8).padStart(3, "0")}`)
+      .join("");
+  return `"$(printf '${text.replace(/^-|[\p{Cc}'\\%]/gu, octal)}')"`;
 }

@@ -6,6 +6,7 @@
  * Text that someone else will read, such as a lander's report, must not have these flags. It uses text.ts instead.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
+import { type Advice, spellAdvice } from "./text.ts";
 import { command, commandLine, type CommandName, type Flags, type Word } from "./command.ts";
 
 const caller = new AsyncLocalStorage<() => Flags>();
@@ -25,4 +26,14 @@ export function withCallerFlags<T>(flags: () => Flags, work: () => T): T {
 /** For example, `spell("wait", 3)` may give `agentq wait 3 --branch release --wait-timeout 60`. */
 export function spell(name: CommandName, ...words: readonly Word[]): string {
   return commandLine(command(name, ...words), callerFlags());
+}
+
+/** The report of a refusal that this call has made itself. */
+export function spellReport(
+  { report: text, commands = [] }: {
+    readonly report: string;
+    readonly commands?: Advice["commands"] | undefined;
+  },
+): string {
+  return spellAdvice({ text, commands }, callerFlags());
 }

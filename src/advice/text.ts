@@ -4,7 +4,7 @@
  * The writer records where each command stands, and the reader spells those again. Nothing searches the text, so
  * a commit's subject or a check's output is never taken for a command.
  */
-import { type Command, commandLine, type Flags } from "./command.ts";
+import { type Command, command, commandLine, type Flags, keptBy } from "./command.ts";
 
 export interface PlacedCommand extends Command {
   /** Where it starts in the text, in UTF-16 code units. */
@@ -40,17 +40,29 @@ function adviceOf(part: Part): Advice {
   return "text" in part ? part : { text: commandLine(part), commands: [{ ...part, at: 0 }] };
 }
 
-/** The text, with the reader's flags in its commands. A command that is not where it was recorded is left alone. */
-export function spellAdvice({ text, commands }: Advice, reader: Flags): string {
-  let spelled = "";
+/** Gives each command those of `flags` that it keeps. One that is not where it was recorded is left as text. */
+export function keepFlags({ text, commands }: Advice, flags: Flags): Advice {
+  const parts: Part[] = [];
   let end = 0;
   for (const one of commands) {
     const written = commandLine(one);
     if (one.at < end || !text.startsWith(written, one.at)) continue;
-    spelled += text.slice(end, one.at) + commandLine(one, reader);
+    const kept = Object.fromEntries(keptBy(one.name).map((name) => [name, flags[name]]));
+    parts.push(text.slice(end, one.at), command(one.name, ...one.args, kept, one.flags));
     end = one.at + written.length;
   }
-  return spelled + text.slice(end);
+  return joinAdvice([...parts, text.slice(end)]);
+}
+
+/** The text, with the reader's flags in its commands. */
+export const spellAdvice = (written: Advice, reader: Flags): string =>
+  keepFlags(written, reader).text;
+
+/** The options of an error that a lander may publish, or of an error code, whose hint suggests commands. */
+export function hintOf(
+  { text, commands }: Advice,
+): { hint: string; commands: readonly PlacedCommand[] } {
+  return { hint: text, commands };
 }
 
 /** The fields of a refusal whose report suggests commands. */

@@ -1,4 +1,6 @@
 /** Error codes of the command line and the platform layer. */
+import { advice, hintOf } from "../advice/text.ts";
+import { command } from "../advice/command.ts";
 import type { ErrorKind } from "./kind.ts";
 
 export const GENERAL_ERRORS = {
@@ -12,7 +14,11 @@ export const GENERAL_ERRORS = {
     exit: "signal",
   },
   "config-invalid": { hint: "Correct the setting that the message names." },
-  "nothing-to-revert": { hint: "Run agentq log --long to find the ticket that landed the change." },
+  "nothing-to-revert": {
+    ...hintOf(
+      advice`Run ${command("log", { long: true })} to find the ticket that landed the change.`,
+    ),
+  },
 
   "current-directory-gone": {
     hint: "Change to a directory that exists, or use absolute paths (--repo DIR, --remote URL).",

@@ -1,4 +1,6 @@
 /** Error codes of the landing queue. */
+import { advice, hintOf } from "../advice/text.ts";
+import { command } from "../advice/command.ts";
 import type { ErrorKind } from "./kind.ts";
 
 export const LANDING_ERRORS = {
@@ -14,8 +16,11 @@ export const LANDING_ERRORS = {
   },
   "chain-unsupported": { hint: "Upgrade agentq. A newer version wrote to this queue." },
   "needs-choice": {
-    hint:
-      "Land the listed commits with agentq submit --restore, or give them up with agentq sync --set-aside COMMIT.",
+    ...hintOf(
+      advice`Land the listed commits with ${
+        command("submit", { restore: true })
+      }, or give them up with ${command("sync", { setAside: "COMMIT" })}.`,
+    ),
     exit: 1,
   },
   "resolution-refused": {
@@ -24,16 +29,27 @@ export const LANDING_ERRORS = {
     exit: 1,
   },
   "needs-sync": {
-    hint: "Run agentq sync, which rebuilds your own commits on the branch. Then submit again.",
+    ...hintOf(
+      advice`Run ${
+        command("sync")
+      }, which rebuilds your own commits on the branch. Then submit again.`,
+    ),
     exit: 1,
   },
   "earlier-work": {
-    hint:
-      "Set the earlier work aside with agentq sync --set-aside COMMIT, or land it too with agentq submit --include COMMIT.",
+    ...hintOf(
+      advice`Land the earlier work too with ${
+        command("submit", { include: "COMMIT" })
+      }, or set it aside with ${command("sync", { setAside: "COMMIT" })}.`,
+    ),
     exit: 1,
   },
   "secret-found": {
-    hint: "Run agentq scrub, which takes it out of your unlanded commits. Then submit again.",
+    ...hintOf(
+      advice`Run ${
+        command("scrub")
+      }, which takes it out of your unlanded commits. Then submit again.`,
+    ),
     exit: 1,
   },
   "purge-refused": {
@@ -41,7 +57,9 @@ export const LANDING_ERRORS = {
       "Nothing was changed. purge needs a paused queue, and an origin that lets refs be rewritten.",
   },
   "depends-on-waiting-ticket": {
-    hint: "Run agentq submit without --urgent to queue the change behind that ticket.",
+    ...hintOf(
+      advice`Run ${command("submit")} without --urgent to queue the change behind that ticket.`,
+    ),
     exit: 1,
   },
   "lfs-upload-failed": {
@@ -82,9 +100,17 @@ export const LANDING_ERRORS = {
     retryable: true,
   },
   "branch-rewound": {
-    hint: "Restore the branch. If it was rewound on purpose, run agentq resume --accept-tip OID.",
+    ...hintOf(
+      advice`Restore the branch. If it was rewound on purpose, run ${
+        command("resume", { acceptTip: "OID" })
+      }.`,
+    ),
   },
-  "tip-moved": { hint: "Run agentq status, then pass the branch's current tip to --accept-tip." },
+  "tip-moved": {
+    ...hintOf(
+      advice`Run ${command("status")}, then pass the branch's current tip to --accept-tip.`,
+    ),
+  },
   "pins-invalid": {
     hint:
       "Push a valid agentq.json to the branch, or upgrade agentq if the file is for a newer version. Nothing lands until then.",
@@ -97,15 +123,23 @@ export const LANDING_ERRORS = {
     hint: "Choose a writable directory with --state DIR or AGENTQ_STATE.",
   },
   "work-tree-dirty": {
-    hint:
-      "Commit them with agentq commit -m MSG, or submit only what is committed with --candidate REV.",
+    ...hintOf(
+      advice`Commit them with ${
+        command("commit", { message: "MSG" })
+      }, or submit only what is committed with --candidate REV.`,
+    ),
   },
   "operation-in-progress": {
     hint: "Finish or abort it first, or choose the commit to submit with --candidate REV.",
   },
-  "ticket-unknown": { hint: "Run agentq status or agentq log to list the tickets." },
+  "ticket-unknown": {
+    ...hintOf(advice`Run ${command("status")} or ${command("log")} to list the tickets.`),
+  },
   "signing-failed": {
-    hint:
-      "Set user.signingKey (and gpg.format=ssh for an ssh key) in git's config, or run agentq land on a machine that has a key.",
+    ...hintOf(
+      advice`Set user.signingKey (and gpg.format=ssh for an ssh key) in git's config, or run ${
+        command("land")
+      } on a machine that has a key.`,
+    ),
   },
 } as const satisfies Record<string, ErrorKind>;

@@ -1,4 +1,6 @@
 /** Error codes of origins and their transports. */
+import { advice, hintOf } from "../advice/text.ts";
+import { command } from "../advice/command.ts";
 import type { ErrorKind } from "./kind.ts";
 
 export const ORIGIN_ERRORS = {
@@ -47,13 +49,20 @@ export const ORIGIN_ERRORS = {
     hint: "The server limits the size of a request. Ask its operator to raise the limit.",
   },
   "host-unsupported": { hint: "Use a remote on GitHub, GitLab or Gitea." },
-  "host-error": { hint: "Run agentq doctor to check the host's API and the token." },
+  "host-error": {
+    ...hintOf(advice`Run ${command("doctor")} to check the host's API and the token.`),
+  },
   "host-settings": {
-    hint:
-      "Change that setting on the host, then run agentq land. See docs/guides/protected-branches.md.",
+    ...hintOf(
+      advice`Change that setting on the host, then run ${
+        command("land")
+      }. See docs/guides/protected-branches.md.`,
+    ),
   },
   "approval-needed": {
-    hint: "When the pull request is approved, run agentq submit --pr NUMBER.",
+    ...hintOf(
+      advice`When the pull request is approved, run ${command("submit", { pr: "NUMBER" })}.`,
+    ),
     exit: 1,
   },
   "pull-request-unusable": {

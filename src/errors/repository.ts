@@ -1,4 +1,6 @@
 /** Error codes of repositories, work trees and merges. */
+import { advice, hintOf } from "../advice/text.ts";
+import { command } from "../advice/command.ts";
 import type { ErrorKind } from "./kind.ts";
 
 export const REPOSITORY_ERRORS = {
@@ -59,24 +61,34 @@ export const REPOSITORY_ERRORS = {
 
   "destination-exists": { hint: "Name a directory that is empty or does not exist yet." },
   "nothing-to-commit": {
-    hint: "Edit a file first. agentq diff shows what would be committed.",
+    ...hintOf(advice`Edit a file first. ${command("diff")} shows what would be committed.`),
     exit: 1,
   },
   "path-not-found": {
-    hint: "Check the spelling and .gitignore. agentq diff --stat lists the changed files.",
+    ...hintOf(
+      advice`Check the spelling and .gitignore. ${
+        command("diff", { stat: true })
+      } lists the changed files.`,
+    ),
   },
   "identity-unknown": {
     hint:
       'Set it with: export GIT_AUTHOR_NAME="Your Name" GIT_AUTHOR_EMAIL=you@example.com. Or put name and email in the [user] section of ~/.gitconfig.',
   },
   "conflict-markers": {
-    hint:
-      "Edit those files to keep both sides' changes and remove the markers, or run agentq sync --abort.",
+    ...hintOf(
+      advice`Edit those files to keep both sides' changes and remove the markers, then run ${
+        command("commit")
+      }. To abandon the merge, run ${command("sync", { abort: true })}.`,
+    ),
     exit: 1,
   },
   "conflict-unresolved": {
-    hint:
-      "Put the right version of each file in place, or regenerate it. Then run agentq commit and agentq submit.",
+    ...hintOf(
+      advice`Put the right version of each file in place, or regenerate it. Then run ${
+        command("commit")
+      } and ${command("submit")}.`,
+    ),
     exit: 1,
   },
   "hook-failed": {
@@ -84,12 +96,17 @@ export const REPOSITORY_ERRORS = {
     exit: 1,
   },
   "filter-unavailable": {
-    hint:
-      "Use git for that file, with the filter's program installed. To commit only other files, name them: agentq commit -m MSG PATH...",
+    ...hintOf(
+      advice`Use git for that file, with the filter's program installed. To commit only other files, name them: ${
+        command("commit", { message: "MSG" })
+      } PATH...`,
+    ),
   },
   "encoding-invalid": { hint: "Save the file in that encoding, or correct .gitattributes." },
   "no-merge-in-progress": {
-    hint: "There is nothing to abort. agentq diff shows your uncommitted changes.",
+    ...hintOf(
+      advice`There is nothing to abort. ${command("diff")} shows your uncommitted changes.`,
+    ),
   },
 
   "unrelated-histories": {

@@ -1,4 +1,6 @@
 /** Converts chain entries to `--json` documents. It imports only types from schemas.ts, to avoid loading it. */
+import { callerFlags } from "../advice/spell.ts";
+import { reportFor } from "./chain/report-commands.ts";
 import type { Oid } from "../git/types.ts";
 import { numberOf, type ResultEntry, type TicketEntry } from "./chain/chain.ts";
 import type { Control } from "./lease/control.ts";
@@ -24,7 +26,7 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     tip: tipOfResult(message),
     files: message.files ?? [],
     regions: message.regions ?? [],
-    report: message.report ?? "",
+    report: reportFor(message, callerFlags()),
     lander: message.lander,
     drops: message.agentq?.drops ?? [],
     ...(warnings && { warnings }),

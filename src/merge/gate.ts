@@ -13,6 +13,7 @@
  * the submitter confirms it. The verdict depends only on the commits and the request. docs/reference/conflicts.md
  * describes the rules and their limits.
  */
+import { type Advice, reportOf } from "../advice/text.ts";
 import { type CommitReader, commitsBetween } from "../git/history/history.ts";
 import { attributeLookup } from "../git/paths/attributes.ts";
 import { shellPath } from "../git/paths/path-quote.ts";
@@ -24,7 +25,7 @@ import { needObjects, openFiles } from "./gate/files.ts";
 import type { Finding, GateContext } from "./gate/finding.ts";
 import { findMarkers } from "./gate/markers.ts";
 import { remerge, type Review, reviewMerge, reviewMergeCommit } from "./gate/merges.ts";
-import { conflictReport, findingsReport, findingWarnings, type Flags } from "./gate/report.ts";
+import { describeConflicts, describeFindings, findingWarnings, type Flags } from "./gate/report.ts";
 import { findRewoundSubmodules } from "./gate/submodules.ts";
 import { findUndone, type RecordedLanding } from "./gate/undone.ts";
 import { commitGraph, isAncestor, mergeBases } from "./graph.ts";
@@ -55,7 +56,7 @@ export interface GateRequest {
   /** The ids of findings that are intended. */
   readonly accepts?: readonly string[];
   /** Replaces the advice on how to resolve a conflict. */
-  readonly conflictAdvice?: string | undefined;
+  readonly conflictAdvice?: string | Advice | undefined;
   /** Other flags of the ticket, which the suggested command repeats. */
   readonly keptFlags?: readonly string[];
   /** A refused commit that the candidate rewrites. The candidate is judged as a merge of it and the branch. */
@@ -82,6 +83,8 @@ export type GateVerdict = {
   readonly regions: readonly string[];
   /** What is wrong and what to do next. */
   readonly report: string;
+  /** The commands that the report suggests. */
+  readonly commands?: Advice["commands"];
 };
 
 /** The names of the sides in a landing's merge. The reader of a report did not make that merge. */
@@ -161,10 +164,10 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
       reason: isCandidates ? "a merge on the branch was refused" : "merge refused",
       files: [...new Set(refused.flatMap(({ paths }) => paths))].sort().map(pathText),
       regions: [...new Set(regions)],
-      report: findingsReport(db, refused, {
+      ...reportOf(describeFindings(db, refused, {
         ...flags,
         used: [...request.keptFlags ?? [], ...flags.used],
-      }),
+      })),
     };
   }
   if (!merge.clean) return refuseConflicts(merge, context, request);
@@ -280,6 +283,6 @@ function refuseConflicts(
     regions: merge.conflicts.flatMap(({ path, regions }) =>
       regions.map((region) => `${pathText(path)}:${region}`)
     ),
-    report: conflictReport(merge, generatorOf, conflictAdvice),
+    ...reportOf(describeConflicts(merge, generatorOf, conflictAdvice)),
   };
 }

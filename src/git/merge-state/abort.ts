@@ -3,6 +3,7 @@
  * interrupted abort can simply be run again.
  */
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { mkdirSync } from "node:fs";
@@ -70,7 +71,7 @@ export async function abortMerge(repository: Repository, workTree: string): Prom
     if (blocked !== undefined) {
       const message = `Cannot abort the merge: ${quotePath(blocked.path)} is in the way.`;
       throw new AgentqError("work-tree-dirty", message, {
-        hint: "Move it elsewhere, then run agentq sync --abort again.",
+        hint: `Move it elsewhere, then run ${spell("sync", { abort: true })} again.`,
       });
     }
     refuseMissing(repository, changes.flatMap(({ after }) => after ?? []), objects);

@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { parseCommit } from "../objects/commit.ts";
 import { type FileWriter, undoChanges, UNFINISHED } from "./in-progress-apply.ts";
@@ -185,7 +186,7 @@ export function refuseCommittedHalf(repository: Repository): void {
     {
       hint:
         "Undo that commit with git reset --soft HEAD^, and submit again. That removes those files and keeps your own changes. " +
-        "To submit them on purpose, run agentq submit --candidate HEAD.",
+        `To submit them on purpose, run ${spell("submit", { candidate: "HEAD" })}.`,
     },
   );
 }

@@ -1,6 +1,7 @@
 /** Detects which git operation is in progress, from the same state files that git checks. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { readRefUncached, type RefDirectories } from "../refs/refs.ts";
 
 /** The git command that is in progress. */
@@ -14,8 +15,7 @@ export interface OperationInProgress {
   readonly abort: string;
 }
 
-const ABORT: Record<Operation, string> = {
-  merge: "agentq sync --abort",
+const ABORT: Record<Exclude<Operation, "merge">, string> = {
   rebase: "git rebase --abort",
   am: "git am --abort",
   "cherry-pick": "git cherry-pick --abort",
@@ -33,7 +33,7 @@ export function operationInProgress(
   const found = (operation: Operation) => ({
     operation,
     named: operation === "am" ? "a git am" : `a ${operation}`,
-    abort: ABORT[operation],
+    abort: operation === "merge" ? spell("sync", { abort: true }) : ABORT[operation],
   });
   if (has("rebase-merge")) return found("rebase");
   if (has("rebase-apply")) return found(has("rebase-apply", "applying") ? "am" : "rebase");

@@ -1,6 +1,7 @@
 /** Resolves a remote's name or URL to a location that a transport can open, and redacts URLs. */
 import { existsSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { nodeUrl } from "../../platform/builtins.ts";
 import { homeOfUser } from "../../platform/process/users.ts";
@@ -60,7 +61,9 @@ export function resolveRemote(
     throw new AgentqError("remote-unknown", `There is no remote ${JSON.stringify(nameOrUrl)}.`, {
       hint: known.length > 0
         ? `Remotes here: ${known.map((name) => JSON.stringify(name)).join(", ")}. A url works too.`
-        : "This clone has no remotes: pass --remote URL, add one with git remote add, or run agentq init to create a local one.",
+        : `This clone has no remotes: pass --remote URL, add one with git remote add, or run ${
+          spell("init")
+        } to create a local one.`,
       details: { remote: nameOrUrl },
     });
   }

@@ -1,4 +1,5 @@
 /** Finds renames that change only case, on a disk where the old name still opens the file. */
+import { spell } from "../../advice/spell.ts";
 import type { GitConfig } from "../config/config.ts";
 import { compareEntries, type IndexEntry } from "../index/index-format.ts";
 import { isGitlinkMode } from "../objects/tree.ts";
@@ -39,7 +40,9 @@ export function withCaseRenames(
     `the directory ${quotePath(path)} is named ${
       quotePath(renamed)
     } on disk, which is not recorded. ` +
-    "To record it, move it to a third name, run agentq commit -m MSG, and move it back."
+    `To record it, move it to a third name, run ${
+      spell("commit", { message: "MSG" })
+    }, and move it back.`
   );
   const renamed = entries.map((entry) => {
     const path = renames.get(entry.path);

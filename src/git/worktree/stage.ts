@@ -1,5 +1,6 @@
 /** Computes the index that `git add -A` would produce, and stores the new blobs. */
 import type { BigIntStats } from "node:fs";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { releaseBuffers } from "../../platform/memory.ts";
 import { newEntry } from "../checkout/checkout-plan.ts";
@@ -93,7 +94,7 @@ export function stageWorkTree(
     if (old !== null && old.stage > 0) {
       const message = `${quotePath(path)} has a conflict, but cannot be read as a file.`;
       throw new AgentqError("conflict-unresolved", message, {
-        hint: "Resolve it where the file is readable, or run agentq sync --abort.",
+        hint: `Resolve it where the file is readable, or run ${spell("sync", { abort: true })}.`,
       });
     }
     unreadable.push(path);

@@ -8,6 +8,7 @@
  * expanded only if it differs from HEAD or unexpectedly has files.
  */
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import type { AttributeLookup } from "../paths/attributes.ts";
 import { cleanFilter } from "../paths/clean-filter.ts";
@@ -106,7 +107,7 @@ export function filterDoubt([first]: readonly Change[]): { message: string; hint
   return {
     message:
       `can't tell whether ${path} has changed: its filter ${filter} has no clean command that works here`,
-    hint: "If git status shows no changes, run agentq submit --candidate HEAD.",
+    hint: `If git status shows no changes, run ${spell("submit", { candidate: "HEAD" })}.`,
   };
 }
 

@@ -1,5 +1,6 @@
 /** The settings of one client call, and the repository and origin that they name. Both open on first use. */
 import { isAbsolute, join } from "node:path";
+import type { Flags } from "../../advice/command.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { GitConfig } from "../../git/config/config.ts";
 import { refuseForeign } from "../../git/repository/ownership.ts";
@@ -256,6 +257,11 @@ export function stateOption({ stateDirectory }: { readonly stateDirectory: strin
     // There is no default.
   }
   return ` --state ${shellWord(stateDirectory)}`;
+}
+
+/** The same for `spell`. */
+export function stateFlags(context: { readonly stateDirectory: string }): Flags {
+  return stateOption(context) === "" ? {} : { state: context.stateDirectory };
 }
 
 /** Any thrown value as an {@link AgentqError}: system errors keep their errno, the rest is `internal`. */

@@ -1,6 +1,7 @@
 /** What the client's methods share: the queue that the settings name, the outbox, and a repository to work in. */
 import { existsSync, realpathSync } from "node:fs";
 import { basename, join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { GitConfig } from "../../git/config/config.ts";
 import type { Repository } from "../../git/repository/repository.ts";
@@ -110,7 +111,7 @@ export async function afterInterruptedRun(
   warn(
     `the checks of ticket ${killed.subject.last} were killed and must start again. If a sandbox ends ` +
       "background processes with each call, pass a --wait-timeout longer than the checks take, use the " +
-      "MCP server (agentq mcp), or ask the user to keep agentq land --watch running.",
+      `MCP server (agentq mcp), or ask the user to keep ${spell("land", { watch: true })} running.`,
   );
   return { deferRuns: true };
 }
@@ -199,7 +200,7 @@ export async function outboxOrNull(
     const isFault = isAgentqError(error, "io-error", "state-unavailable") && error.details?.errno;
     if (isFault && !isPathError(error)) throw error;
     const reason = error instanceof AgentqError ? error.message : String(error);
-    const what = `the outbox can't be read: ${reason}. Run agentq doctor for advice.`;
+    const what = `the outbox can't be read: ${reason}. Run ${spell("doctor")} for advice.`;
     context.progress.warn(what);
     onUnreadable(what);
     return null;

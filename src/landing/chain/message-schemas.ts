@@ -121,6 +121,8 @@ export const resultSchema = z.looseObject({
     /** How the candidate was added, unless it was merged: "squash" or "rebase". */
     method: z.optional(text),
     warnings: optionalTexts,
+    /** The commands that the report suggests. See report-commands.ts. */
+    commands: z.optional(z.unknown()),
     /** Who is at fault for a failed check: "ticket" or "branch". */
     blame: z.optional(text),
     /** The run that decided this result. In a batch it verified a later commit than `landed`. */

@@ -2,6 +2,7 @@
  * The queue at one moment: one ref advertisement and the messages of its heads. Every decision is made from a
  * single snapshot, never from a mix of two.
  */
+import { spell } from "../../advice/spell.ts";
 import type { Flags } from "../../advice/command.ts";
 import { AgentqError } from "../../errors.ts";
 import type { ObjectFormat, Oid, Origin } from "../../git/types.ts";
@@ -298,7 +299,9 @@ function assertConfirmed(
  */
 export function lockLost({ names }: Queue, { done, lockHead }: Snapshot): string | null {
   if (!done?.message.agentq || lockHead !== null) return null;
-  return `${names.lock} was deleted, so any pause or cancellation was lost; run agentq pause or agentq cancel again if needed`;
+  return `${names.lock} was deleted, so any pause or cancellation was lost; run ${
+    spell("pause")
+  } or ${spell("cancel")} again if needed`;
 }
 
 /** The error for a number that no ticket has. */

@@ -1,5 +1,6 @@
 /** `flush`: delivers the submissions in the outbox, or drops one. */
 import * as z from "zod/mini";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { originUrl } from "../../git/transport/origin.ts";
 import { resolveRemote } from "../../git/transport/remote.ts";
@@ -103,7 +104,7 @@ async function drop(
       const doubt = await doubtAbout(context, held, records);
       if (doubt !== null && !force) {
         throw new AgentqError("push-unknown", `the submission can't be withdrawn: ${doubt}`, {
-          hint: "Run agentq flush to get its ticket, then agentq cancel TICKET. " +
+          hint: `Run ${spell("flush")} to get its ticket, then ${spell("cancel", "TICKET")}. ` +
             `To delete only the local record, although the commit may land, run ${
               dropCommand(context, held)
             } --force`,
@@ -121,8 +122,12 @@ async function drop(
       `another process is delivering the submission ${id}`,
       {
         hint:
-          "When agentq status shows its ticket, run agentq cancel TICKET. If no ticket appears, the process may have " +
-          "been killed in another container: try again after a minute. agentq pause stops it from landing meanwhile.",
+          `When ${spell("status")} shows its ticket, run ${
+            spell("cancel", "TICKET")
+          }. If no ticket appears, the process may have ` +
+          `been killed in another container: try again after a minute. ${
+            spell("pause")
+          } stops it from landing meanwhile.`,
         retryable: false,
       },
     );
@@ -175,7 +180,7 @@ function hasTicket({ submission, branch }: SubmissionRecord, ticket: number): Ag
     "submission-busy",
     `the submission ${submission} is ticket ${ticket} of ${branch ?? "the origin's HEAD"}`,
     {
-      hint: "To stop it, run agentq cancel TICKET for that branch.",
+      hint: `To stop it, run ${spell("cancel", "TICKET")} for that branch.`,
       retryable: false,
       details: { submission, ticket },
     },

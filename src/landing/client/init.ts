@@ -3,6 +3,9 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { command, commandLine } from "../../advice/command.ts";
+import { queueFlagsOf } from "../call/caller.ts";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { NAMESPACE } from "../chain/snapshot.ts";
 import { CONFIG_FILE, configProblem, parseBranchConfig } from "../checks/branch-config.ts";
@@ -35,7 +38,6 @@ import {
   settingsForWorkflow,
   type Workflow,
 } from "../setup/workflow.ts";
-import { commandFor } from "../call/commands.ts";
 import { type Context, createContext, repositoryOpener } from "../call/context.ts";
 import { openSession, printableRemote, stateOrNull } from "../call/session.ts";
 import { type Call, text } from "../call/options.ts";
@@ -62,7 +64,7 @@ export async function run(
   const top = context.repository().workTree;
   if (top === null) {
     throw new AgentqError("usage", "this repository has no work tree to set up", {
-      hint: "Run agentq init in a clone. agentq clone URL makes one.",
+      hint: `Run ${spell("init")} in a clone. agentq clone URL makes one.`,
     });
   }
   if (options.upgrade ? options.workflow || options.hook || options.try : options.apply) {
@@ -72,7 +74,9 @@ export async function run(
         ? "--upgrade cannot be combined with --workflow, --hook or --try"
         : "--apply needs --upgrade",
       {
-        hint: "Run agentq init --upgrade for a preview, and then agentq init --upgrade --apply.",
+        hint: `Run ${spell("init", { upgrade: true })} for a preview, and then ${
+          spell("init", { upgrade: true, apply: true })
+        }.`,
       },
     );
   }
@@ -84,7 +88,8 @@ export async function run(
   if (options.hook) {
     const { queue } = await openSession(current);
     const remote = printableRemote(context);
-    const submit = commandFor(context, queue, "submit");
+    // The hook outlasts this call, so it keeps only the queue.
+    const submit = commandLine(command("submit", queueFlagsOf(context)));
     document.hook = installPushHook(context.repository(), top, {
       remote,
       branch: queue.names.branchName,
@@ -230,7 +235,9 @@ async function ensureOrigin(
   } catch (error) {
     if (!isAgentqError(error) || error.code === "usage" || context.signal.aborted) throw error;
     warnings.push(
-      `This repository has no remote. Fix this error and run agentq init again to create one: ${error.message}`,
+      `This repository has no remote. Fix this error and run ${
+        spell("init")
+      } again to create one: ${error.message}`,
     );
     return null;
   }
@@ -286,7 +293,9 @@ function requiredChecks(
       warnings.push(`${why} Add ${JSON.stringify(wantedHosted)} to "verify" in ${CONFIG_FILE}.`);
     } else if (verify.length === 0 && wanted.verify.length === 0) {
       warnings.push(
-        "No test command was found, so changes will land unchecked. To add one, run: agentq init --verify-cmd COMMAND",
+        `No test command was found, so changes will land unchecked. To add one, run: ${
+          spell("init", { verifyCmd: "COMMAND" })
+        }`,
       );
     } else if (verify.length === 0) {
       warnings.push(

@@ -1,5 +1,6 @@
 /** `purge`: makes the queue's refs stop reaching old candidates and reports. */
 import * as z from "zod/mini";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { commitInfo, type CommitReader } from "../../git/history/history.ts";
 import type { Oid } from "../../git/types.ts";
@@ -24,7 +25,6 @@ import { participantId } from "../submit/participant.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, flag } from "../call/options.ts";
 import { type LandingSession, openSession, workingRepository } from "../call/session.ts";
-import { commandFor } from "../call/commands.ts";
 
 export const OPTIONS = z.object({ apply: flag });
 
@@ -51,7 +51,7 @@ export async function run(
   if (repository.shallow.size > 0) {
     throw refused(
       "only the branch's whole history shows which commits it lost, and it is not available here",
-      "Run agentq purge in a clone that is not shallow.",
+      `Run ${spell("purge")} in a clone that is not shallow.`,
     );
   }
   const objects = createWorkingObjects(origin, repository.objects);
@@ -70,14 +70,13 @@ async function applyPurge(
   objects: WorkingObjects,
 ): Promise<PurgeDocument> {
   const { signal } = context;
-  const flags = flagsOf(context, queue);
   const start = snapshot.queueHead;
   const retry = createRetry(systemClock, { what: "purge", start, patience: PATIENCE_MS });
   for (;;) {
     const { plan, document } = await survey(context, queue, snapshot, objects);
     if (plan.updates.length === 0) return document;
     if (!document.paused) {
-      throw refused("the queue is not paused", `Run agentq pause${flags} first.`);
+      throw refused("the queue is not paused", `Run ${spell("pause")} first.`);
     }
     const lost = await unrecordedLosses(queue, snapshot, plan, objects, signal);
     const barred = { ...lost, purged: new Set(plan.squashed.slice(-MAX_RECORDED)) };
@@ -91,10 +90,10 @@ async function applyPurge(
         throw refused(
           `the origin does not allow the queue's refs to be rewritten (${error.message})`,
           `Ask its administrator to allow forced updates below ${queue.names.namespace}/, and run this command again. ` +
-            `To go on without purging, run agentq resume${flags}`,
+            `To go on without purging, run ${spell("resume")}`,
         );
       });
-    const command = nextCommand({ ...document, refs: [] }, flags);
+    const command = nextCommand({ ...document, refs: [] });
     if (pushed.status === "won") return { ...document, applied: true, command };
     snapshot = await readSnapshot(queue, signal).catch((error) => {
       throw afterPush("purge", pushed, error);
@@ -188,17 +187,17 @@ async function survey(
   };
   return {
     plan,
-    document: { ...document, command: nextCommand(document, flagsOf(context, queue)) },
+    document: { ...document, command: nextCommand(document) },
   };
 }
 
-function nextCommand({ refs, paused, blocking }: PurgeDocument, flags: string): string | null {
-  const steps = refs.length === 0 && blocking.length === 0 ? paused ? ["resume"] : [] : [
-    ...paused ? [] : ["pause"],
-    ...blocking.map((ticket) => `cancel ${ticket}`),
-    "purge --apply",
+function nextCommand({ refs, paused, blocking }: PurgeDocument): string | null {
+  const steps = refs.length === 0 && blocking.length === 0 ? paused ? [spell("resume")] : [] : [
+    ...paused ? [] : [spell("pause")],
+    ...blocking.map((ticket) => spell("cancel", ticket)),
+    spell("purge", { apply: true }),
   ];
-  return steps.map((step) => `agentq ${step}${flags}`).join(" && ") || null;
+  return steps.join(" && ") || null;
 }
 
 /** The commits that `head` reaches without passing through `known`. */
@@ -220,15 +219,16 @@ async function assertSettled(
   history: ReadonlySet<Oid>,
   signal: AbortSignal,
 ): Promise<void> {
-  const flags = queue.options ?? "";
   const isAnnounced = control.announced?.some(({ results }) =>
     results.some(({ ticket }) => !hasResult(snapshot, ticket))
   );
   if (isAnnounced || unfinishedPublication(snapshot, control) !== null) {
     throw refused(
       "a landing has not finished",
-      `Run agentq land${flags}, and then this command again. ` +
-        `If you removed that landing from the branch, run agentq resume --accept-tip ${snapshot.tip}${flags} instead.`,
+      `Run ${spell("land")}, and then this command again. ` +
+        `If you removed that landing from the branch, run ${
+          spell("resume", { acceptTip: snapshot.tip })
+        } instead.`,
     );
   }
   const landed = await lastLanded(queue.chains, newestResult(snapshot), signal);
@@ -249,10 +249,6 @@ async function oldLanderWarnings(
     '"requires": "0.4" in agentq.json, and write a check as an object, such as "verify": [{"run": "npm test"}].',
   ];
 }
-
-/** The flags that select this call's remote and queue. */
-const flagsOf = (context: Context, queue: Queue): string =>
-  commandFor(context, queue, "").slice("agentq ".length);
 
 const refused = (why: string, hint: string): AgentqError =>
   new AgentqError("purge-refused", `nothing was changed, because ${why}`, { hint });

@@ -1,6 +1,7 @@
 /** `report`: writes an HTML page about the newest tickets. */
 import { writeFileSync } from "node:fs";
 import * as z from "zod/mini";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
@@ -35,12 +36,12 @@ export async function run(
 ): Promise<ReportDocument> {
   if (out === undefined) {
     throw new AgentqError("usage", "report needs a file to write", {
-      hint: "Run agentq report --out report.html.",
+      hint: `Run ${spell("report", { out: "report.html" })}.`,
     });
   }
   if (last > MAX_TICKETS) {
     throw new AgentqError("usage", `a report covers at most ${MAX_TICKETS} tickets`, {
-      hint: `Pass a smaller --last, or run agentq stats --last ${last} for the figures alone.`,
+      hint: `Pass a smaller --last, or run ${spell("stats", { last })} for the figures alone.`,
     });
   }
   const path = absolutePath(out);

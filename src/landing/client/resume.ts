@@ -1,5 +1,6 @@
 /** `resume`: lifts a pause, or accepts a branch that was rewound. */
 import * as z from "zod/mini";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { isOid } from "../../git/objects/oid.ts";
 import { resolveCommit } from "../../git/refs/revision.ts";
@@ -13,7 +14,6 @@ import { participantId } from "../submit/participant.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, text } from "../call/options.ts";
 import { type LandingSession, openSession, warnInto, workingRepository } from "../call/session.ts";
-import { commandFor } from "../call/commands.ts";
 
 export const OPTIONS = z.object({ acceptTip: z.optional(text) });
 
@@ -83,7 +83,7 @@ async function barRemovedCommits(
   context.progress.line(`recorded ${count}, which landers refuse from now on`);
   context.progress.line(
     "The queue's refs still reach what was removed. If that includes a secret, rotate it, " +
-      `then run ${commandFor(context, queue, "purge")}`,
+      `then run ${spell("purge")}`,
   );
 }
 
@@ -98,7 +98,9 @@ function tipOf(context: Context, given: string): string {
       "usage",
       `--accept-tip: ${JSON.stringify(given)} is not a commit in this clone`,
       {
-        hint: "Pass the full commit id. agentq status --json shows it as snapshot.tip.",
+        hint: `Pass the full commit id. ${
+          spell("status", { json: true })
+        } shows it as snapshot.tip.`,
       },
     );
   }

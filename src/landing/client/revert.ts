@@ -1,5 +1,7 @@
 /** `revert`: queues a commit that undoes a landed ticket or one commit, then goes on like `submit`. Where approvals are required, it opens a pull request. */
 import * as z from "zod/mini";
+import { spellAdvice } from "../../advice/text.ts";
+import { callerFlags, spell } from "../../advice/spell.ts";
 import { REVERT_ADVICE } from "../integrate/revert-merge.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
@@ -15,7 +17,6 @@ import { OPTIONS as SUBMIT_OPTIONS } from "./submit.ts";
 import { assertBranchIsClear, ownBranches, whichBranch } from "../call/branch.ts";
 import { nameOf, revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
-import { commandFor } from "../call/commands.ts";
 import { findCommit, ticketOrCommit } from "./commits/find.ts";
 
 export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
@@ -54,16 +55,14 @@ export async function run(
   }
   const conflictAdvice =
     `later changes conflict with the revert of ${nameOf(ticket)}, and no merge was started here. ` +
-    REVERT_ADVICE;
+    spellAdvice(REVERT_ADVICE, callerFlags());
   if (settings !== null) {
     const first = await queueSettings(context, options, session, settings, conflictAdvice);
     warnInto(context, warnings)(
       `${
         nameOf(ticket)
       } added a check, so it is reverted in two steps. Ticket ${first} restores agentq.json first. ` +
-        `If only that step lands, agentq revert ${first}${
-          queue.options ?? ""
-        } brings the check back.`,
+        `If only that step lands, ${spell("revert", first!)} brings the check back.`,
     );
     session = await openSession(context);
   }
@@ -94,7 +93,7 @@ async function changeOf(
   session: LandingSession,
   id: string,
 ): Promise<Reverted> {
-  const { origin, queue, snapshot: { tip } } = session;
+  const { origin, snapshot: { tip } } = session;
   const { commit, parents, message, result } = await findCommit(context, session, id);
   const short = commit.slice(0, 12);
   if (result?.landed === commit && parents.includes(result.tip)) {
@@ -104,7 +103,7 @@ async function changeOf(
     throw new AgentqError("nothing-to-revert", `commit ${short} is not on the branch`, {
       hint: result?.landed
         ? `It was submitted as ticket ${result.ticket}. To undo that, run ${
-          commandFor(context, queue, `revert ${result.ticket}`)
+          spell("revert", result.ticket)
         }`
         : undefined,
     });
@@ -119,7 +118,7 @@ async function changeOf(
       `commit ${short} is a merge, and nothing records which side was the branch`,
       {
         hint: `Revert the commits that it brought, newest first. To list the recent ones, run ${
-          commandFor(context, queue, "status")
+          spell("status")
         }`,
       },
     );
@@ -154,7 +153,7 @@ async function landingOf(
   const result = await findResult(queue, snapshot, ticket, signal);
   if (result === null) {
     throw new AgentqError("nothing-to-revert", `ticket ${ticket} has not landed yet`, {
-      hint: `To keep it from landing, run agentq cancel ${ticket}${queue.options ?? ""}.`,
+      hint: `To keep it from landing, run ${spell("cancel", ticket)}.`,
     });
   }
   const { landed, tip, reason, agentq } = result.message;

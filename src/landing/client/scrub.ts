@@ -1,13 +1,12 @@
 /** `scrub`: takes credentials and dependency folders out of the unlanded commits. */
 import * as z from "zod/mini";
+import { spell } from "../../advice/spell.ts";
 import { resolveCommit } from "../../git/refs/revision.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
 import type { ScrubDocument } from "../secrets/schemas.ts";
 import { scrub } from "../working-copy/scrub.ts";
 import { type Call, text } from "../call/options.ts";
 import { isUnreachable } from "../submission/deliver/offline.ts";
 import { openSession } from "../call/session.ts";
-import { commandFor } from "../call/commands.ts";
 import { destinationOf } from "../submission/admit/guard.ts";
 
 export const OPTIONS = z.object({
@@ -27,12 +26,8 @@ export async function run(
     isUnreachable(error) ? null : Promise.reject(error)
   );
   const scrubbed = await scrub(repository, commit, destinationOf(context, session), accept);
-  const submit = [
-    "submit",
-    ...scrubbed.commit === scrubbed.head ? [] : [`--candidate ${scrubbed.commit.slice(0, 12)}`],
-    ...accept.map((id) => `--accept ${shellWord(id)}`),
-  ].join(" ");
-  const document = { ...scrubbed, command: commandFor(context, session?.queue ?? {}, submit) };
+  const candidate = scrubbed.commit !== scrubbed.head && scrubbed.commit.slice(0, 12);
+  const document = { ...scrubbed, command: spell("submit", { candidate, accept }) };
   for (const warning of document.warnings) context.progress.warn(warning);
   await context.report(document);
   return document;

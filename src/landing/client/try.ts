@@ -1,5 +1,6 @@
 /** `try`: merges, gates and checks a commit as a lander would, without writing to the origin. */
 import * as z from "zod/mini";
+import { spellReport } from "../../advice/spell.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { recordsOf } from "../integrate/provenance/queue.ts";
@@ -84,7 +85,7 @@ export async function run(
       checks: [],
       files: [...refusal?.files ?? []],
       regions: [...refusal?.regions ?? []],
-      report: end.verdict === "left" ? end.why : end.report,
+      report: end.verdict === "left" ? end.why : spellReport(end),
       warnings,
       ...facts,
     };

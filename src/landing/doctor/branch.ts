@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { ERROR_KINDS, isAgentqError } from "../../errors.ts";
 import { openConfig } from "../../git/config/config.ts";
 import { mergeBases } from "../../git/history/history.ts";
@@ -121,7 +122,7 @@ async function rewoundCheck(
           "rewound",
           "warn",
           message,
-          `Run agentq land${queue.options ?? ""} to finish it.`,
+          `Run ${spell("land", queue.flags)} to finish it.`,
         );
       }
       if (!await isRewound(snapshot, control, landed, contains)) {
@@ -180,7 +181,9 @@ async function pinsChecks(
     message,
     isSetUpHere
       ? `Changes land unchecked until you submit ${CONFIG_FILE}.`
-      : "Changes land unchecked. Run agentq init, or agentq init --verify-cmd COMMAND, and submit its files.",
+      : `Changes land unchecked. Run ${spell("init")}, or ${
+        spell("init", { verifyCmd: "COMMAND" })
+      }, and submit its files.`,
   );
   const said = unknown.length === 0 ? counted : check(
     "pins",
@@ -208,7 +211,7 @@ function needsChecks(config: BranchConfig, clone: Repository | null): Check[] {
       "programs",
       "warn",
       `${CONFIG_FILE} runs ${program}, which is not installed here`,
-      "Install it. To test the checks on this machine, run agentq init --try.",
+      `Install it. To test the checks on this machine, run ${spell("init", { try: true })}.`,
     )
   );
   const files = findLocalFiles(clone, config.localFiles ?? []).warnings.map((text) =>

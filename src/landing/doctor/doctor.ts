@@ -2,6 +2,7 @@
  * The checks behind `agentq doctor`. This file tests whether an origin can host a landing queue.
  * `client/doctor/` checks the local side.
  */
+import { spell } from "../../advice/spell.ts";
 import { isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
 import { systemClock } from "../../platform/clock.ts";
@@ -102,8 +103,8 @@ function holderCheck(queue: Queue, { lock }: Snapshot, { signs }: OriginDoctorOp
     `the lock's holder ${holder} ran on this machine and ${
       life === "gone" ? "is dead" : "could not release it"
     }`,
-    `The next agentq land${
-      queue.options ?? ""
+    `The next ${
+      spell("land", queue.flags)
     } or submit on this machine takes it over at once, unless a ref's lock file is in the way. Other machines wait for the lease to expire.`,
   )];
 }
@@ -193,18 +194,19 @@ async function queueCheck(queue: Queue, snapshot: Snapshot, signal?: AbortSignal
         "queue",
         "warn",
         `paused by ${control.paused.by}${why}`,
-        `To continue, run agentq resume${queue.options ?? ""}.`,
+        `To continue, run ${spell("resume", queue.flags)}.`,
       );
     }
     const refused = refusedOf(control, snapshot);
     if (refused !== null) {
       const { ticket, why } = refused;
-      const at = queue.options ?? "";
       return check(
         "queue",
         "warn",
         `ticket ${ticket} could not be published and blocks the queue: ${why}`,
-        `Fix the cause and run agentq land${at}, or run agentq cancel ${ticket}${at} to skip the ticket.`,
+        `Fix the cause and run ${spell("land", queue.flags)}, or run ${
+          spell("cancel", ticket, queue.flags)
+        } to skip the ticket.`,
       );
     }
     const lost = lockLost(queue, snapshot);

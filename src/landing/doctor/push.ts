@@ -1,4 +1,5 @@
 /** Tests write access to the origin with a harmless push: another "free" entry on a free lock. */
+import { spell } from "../../advice/spell.ts";
 import type { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { type Clock, systemClock } from "../../platform/clock.ts";
@@ -35,7 +36,7 @@ export async function pushCheck(
           "push",
           "skip",
           `not tried: ${holderOf(snapshot.lock)} holds the lock`,
-          "Run agentq doctor again when the lock is free.",
+          `Run ${spell("doctor")} again when the lock is free.`,
         );
       }
       const old = snapshot.lockHead;
@@ -108,13 +109,13 @@ function tookEffect({ names, origin }: Queue, fault: AgentqError | undefined): C
       "push",
       "warn",
       `a push to ${names.lock} took effect, but then reported an error${because(fault)}`,
-      "Check the origin's disk, then run agentq doctor again.",
+      `Check the origin's disk, then run ${spell("doctor")} again.`,
     )
     : check(
       "push",
       "warn",
       `a push to ${names.lock} took effect, but the response was lost`,
-      "Check the connection, then run agentq doctor again.",
+      `Check the connection, then run ${spell("doctor")} again.`,
     );
 }
 

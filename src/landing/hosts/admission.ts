@@ -1,4 +1,6 @@
 /** Applies the host's rules to tickets, and chooses how each ticket's pull request becomes "merged". */
+import { type Advice, advice, reportOf } from "../../advice/text.ts";
+import { command } from "../../advice/command.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { hasLabel, oneLine, type PullRequest, takesOnlyApproved } from "./host.ts";
@@ -21,12 +23,12 @@ export interface Admission {
   expire(): void;
 }
 
-const refusal = (report: string): Refusal => ({
+const refusal = (report: string | Advice): Refusal => ({
   verdict: "refused",
   reason: PULL_REFUSED,
   files: [],
   regions: [],
-  report,
+  ...reportOf(advice`${report}`),
 });
 
 /** Why a pull request cannot land on `branch`, whatever its commits and reviews are. */
@@ -48,8 +50,9 @@ export function createAdmission(target: Target): Admission {
     if (config.hosted === null || !await isBlocked(fresh)) return null;
     if (!fresh && !await isBlocked(true)) return null;
     return refusal(
-      `${branch} takes only approved pull requests. Push your branch, open a pull request, and ` +
-        "run agentq submit --pr NUMBER once it is approved.",
+      advice`${branch} takes only approved pull requests. Push your branch, open a pull request, and run ${
+        command("submit", { pr: "NUMBER" })
+      } once it is approved.`,
     );
   }
 
@@ -67,22 +70,21 @@ export function createAdmission(target: Target): Admission {
         `${WITHDRAWN}: pull request ${number} no longer has the label "${oneLine(label)}".`,
       );
     }
-    const refuse = (text: string): Refusal =>
-      refusal(`Pull request ${number} ${text}\n${oneLine(pull.url)}`);
-    const again = `run agentq submit --pr ${number} again.`;
+    const refuse = (text: string | Advice): Refusal =>
+      refusal(advice`Pull request ${number} ${text}\n${oneLine(pull.url)}`);
+    const again = advice`run ${command("submit", { pr: number })} again.`;
     const { required, missing } = await host.review(number, signal);
     const { head, authored } = await readHeads(queue, pull, signal);
     if (authored !== candidate) {
-      return refuse(`has changed since it was submitted. To land its new head, ${again}`);
+      return refuse(advice`has changed since it was submitted. To land its new head, ${again}`);
     }
     if (missing !== null && head !== candidate) {
-      return refuse(
+      const why =
         `${missing}. agentq updated it to the commit that would land, and a push can dismiss an approval. ` +
-          `That commit, ${head!.slice(0, 12)}, now lands unchanged unless ${branch} moves first. ` +
-          `When it is approved, ${again}`,
-      );
+        `That commit, ${head!.slice(0, 12)}, now lands unchanged unless ${branch} moves first.`;
+      return refuse(advice`${why} When it is approved, ${again}`);
     }
-    if (missing !== null) return refuse(`${missing}. When it is approved, ${again}`);
+    if (missing !== null) return refuse(advice`${missing}. When it is approved, ${again}`);
     if (config.hosted === null) return null;
 
     const { canPush, marksMerged } = await target.rules(signal);

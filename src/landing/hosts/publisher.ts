@@ -2,6 +2,8 @@
  * Asks the host to fast-forward the branch to an announced commit. The branch decides the outcome, not the
  * host's response, which may be lost or may concern an earlier holder's request.
  */
+import { advice, hintOf } from "../../advice/text.ts";
+import { command } from "../../advice/command.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import type { Publisher, PublishOutcome, Staging } from "../workspace/hosted.ts";
@@ -103,7 +105,11 @@ export function createPublisher(target: Target): Publisher<Staging> {
         return { status: "pending", why };
       }
       const error = new AgentqError("push-refused", `the host refused the merge: ${why}`, {
-        hint: `Check the rules of ${branchName} on ${HOST_NAMES[host.kind]}, then run agentq land.`,
+        ...hintOf(
+          advice`Check the rules of ${branchName} on ${HOST_NAMES[host.kind]}, then run ${
+            command("land")
+          }.`,
+        ),
         details: { refs: [{ ref: branch, reason: why }], remoteOutput: why },
       });
       return { status: "rejected", error };

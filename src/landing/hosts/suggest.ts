@@ -1,4 +1,5 @@
 /** Derives settings for `agentq.json` from the branch's rules on its host. */
+import { spell } from "../../advice/spell.ts";
 import { isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
 import { type Caller, findHost } from "./connect.ts";
@@ -43,7 +44,11 @@ export async function hostedSettings(
       ...rules.obstacles.map((text) => `Nothing can land on ${branch} while ${text}.`),
       ...rules.warnings,
       ...rules.needsApproval
-        ? [`${branch} requires approvals. Open pull requests and run agentq submit --pr NUMBER.`]
+        ? [
+          `${branch} requires approvals. Open pull requests and run ${
+            spell("submit", { pr: "NUMBER" })
+          }.`,
+        ]
         : [],
     ];
     const check = { host: host.kind, checks: [...rules.checks] };

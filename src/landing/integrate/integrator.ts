@@ -7,6 +7,8 @@
  * Every method starts with the same gated merge and ends with its tree. The methods differ only in
  * the commits that lead to that tree.
  */
+import { advice, joinAdvice, type Part, reportOf } from "../../advice/text.ts";
+import { command } from "../../advice/command.ts";
 import { enumerate } from "../../git/history/enumerate.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
@@ -168,13 +170,19 @@ function withSubjectOf(
 }
 
 function refusalFor({ reason, sentences }: Objection): Refusal {
-  const advice = reason === REASONS.waiting
-    ? "Run agentq submit --urgent with agentq 0.4 or later, which leaves those commits out."
-    : "Run agentq sync (0.4 or later), which rebuilds your own commits on the branch. Then submit again.";
-  const lines = sentences.map((text) => `${text[0]!.toUpperCase()}${text.slice(1)}.`);
+  const remedy = reason === REASONS.waiting
+    ? advice`Run ${
+      command("submit", { urgent: true })
+    } with agentq 0.4 or later, which leaves those commits out.`
+    : advice`Run ${
+      command("sync")
+    } (0.4 or later), which rebuilds your own commits on the branch. Then submit again.`;
+  const lines: Part[] = sentences.map((text) => `${text[0]!.toUpperCase()}${text.slice(1)}.`);
   if (reason === REASONS.removed) {
     lines.push(
-      "This ticket put the removed commits into the queue's refs again. If they hold a secret, tell the owner to run agentq purge.",
+      advice`This ticket put the removed commits into the queue's refs again. If they hold a secret, tell the owner to run ${
+        command("purge")
+      }.`,
     );
   }
   return {
@@ -182,6 +190,6 @@ function refusalFor({ reason, sentences }: Objection): Refusal {
     reason,
     files: [],
     regions: [],
-    report: [...lines, advice].join("\n"),
+    ...reportOf(joinAdvice([...lines, remedy], "\n")),
   };
 }

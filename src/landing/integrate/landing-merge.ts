@@ -1,4 +1,6 @@
 /** Merges a ticket's candidate with the tip of the branch, and refuses what must not be published. */
+import { type Advice, advice, reportOf } from "../../advice/text.ts";
+import { command } from "../../advice/command.ts";
 import { isAgentqError } from "../../errors.ts";
 import { commitInfo, commitsBetween, mergeBases } from "../../git/history/history.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
@@ -105,7 +107,7 @@ export function* landingMerge(
     drops: agentq?.drops,
     accepts: agentq?.accepts,
     conflictAdvice: isRevert
-      ? `Later tickets changed what this one undoes. ${REVERT_ADVICE}`
+      ? advice`Later tickets changed what this one undoes. ${REVERT_ADVICE}`
       : undefined,
     keptFlags: [
       ...agentq?.urgent ? ["--urgent"] : [],
@@ -200,10 +202,11 @@ function guarded(objects: ObjectReader, ready: ReadyMerge, tip: Oid | null): Rea
   if (repeated.length === 0) return ready;
   return refusal(
     REASONS.failed,
-    `After the merge, agentq.json has ${
+    advice`After the merge, agentq.json has ${
       repeated.slice(0, 5).join(", ")
-    } more than once, and only ` +
-      "the last would count. Run agentq sync, combine the values under one key, and submit again.",
+    } more than once, and only the last would count. Run ${
+      command("sync")
+    }, combine the values under one key, and submit again.`,
     ["agentq.json"],
   );
 }
@@ -219,10 +222,10 @@ function unsafeInCommit(objects: ObjectReader, commit: Oid): UnsafePath | null {
   return found;
 }
 
-function unwritable({ path, reason }: UnsafePath, advice: string): Refusal {
+function unwritable({ path, reason }: UnsafePath, remedy: string): Refusal {
   const report = `The path ${
     quotePath(path)
-  } has ${reason}, so it cannot be checked out. ${advice}`;
+  } has ${reason}, so it cannot be checked out. ${remedy}`;
   return refusal(REASONS.failed, report, [pathText(path)]);
 }
 
@@ -239,6 +242,10 @@ function nothingToLand(candidate: Oid, tip: Oid): Refusal {
   );
 }
 
-function refusal(reason: Refusal["reason"], report: string, files: string[] = []): Refusal {
-  return { verdict: "refused", reason, files, regions: [], report };
+function refusal(
+  reason: Refusal["reason"],
+  report: string | Advice,
+  files: string[] = [],
+): Refusal {
+  return { verdict: "refused", reason, files, regions: [], ...reportOf(advice`${report}`) };
 }

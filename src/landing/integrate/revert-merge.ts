@@ -3,6 +3,8 @@
  * line next to it, so the entry of a reverted ticket would stay in a changelog. A revert merges such files line by line.
  */
 import { Buffer } from "node:buffer";
+import { advice } from "../../advice/text.ts";
+import { command } from "../../advice/command.ts";
 import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { type Change, diffLines } from "../../merge/text/diff.ts";
@@ -15,8 +17,9 @@ const REVERT_LINE =
   /^Revert (?:ticket \d+|commit [0-9a-f]{12}), which landed as [0-9a-f]{12}\.\.([0-9a-f]{12})\.$/m;
 
 /** No clone has the revert checked out, so its conflicts cannot be resolved in place. */
-export const REVERT_ADVICE =
-  "Revert those tickets first, or run agentq sync, undo the change by hand and submit that.";
+export const REVERT_ADVICE = advice`Revert those tickets first, or run ${
+  command("sync")
+}, undo the change by hand and submit that.`;
 
 /** Whether `revert` made the commit. Its message names its only parent. */
 export function isRevertCommit(objects: ObjectReader, oid: Oid): boolean {

@@ -68,7 +68,11 @@ export function fitted(results: readonly Result[]): Result[] {
       flaky: few(flaky),
     };
     const shortened = { files: few(files), regions: [], report: report?.slice(-share / 4) };
-    return { ...result, ...shortened, agentq: { ...agentq!, ...lists, verify: null } };
+    return {
+      ...result,
+      ...shortened,
+      agentq: { ...agentq!, ...lists, verify: null, commands: undefined },
+    };
   });
 }
 

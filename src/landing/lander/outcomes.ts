@@ -1,5 +1,6 @@
 /** Turns the decided places of a train into the verdicts that the lander publishes. */
-import { shellWord } from "../../platform/process/shell-word.ts";
+import { command } from "../../advice/command.ts";
+import { type Advice, advice, reportOf } from "../../advice/text.ts";
 import { numberOf } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
@@ -39,10 +40,10 @@ export async function outcomesOf(
 
   async function failure(car: Car, finding: Finding): Promise<Verdict> {
     const { verify, failed } = finding.failure.verdict!;
-    const report = `${await board.report(finding.failure, signal)}\n${explain(car, finding)}`;
+    const report = advice`${await board.report(finding.failure, signal)}\n${explain(car, finding)}`;
     const reason = failed!.timedOut ? REASONS.timeout : REASONS.verify;
     const refusal = workspace.refusalOf?.(finding.failure.id) ??
-      { verdict: "refused", reason, files: [], regions: [], report, verify };
+      { verdict: "refused", reason, files: [], regions: [], ...reportOf(report), verify };
     const blame = finding.on === "branch" ? "branch" : "ticket";
     return { kind: "refused", refusal, tree: car.merge.tree, base: car.merge.base, blame };
   }
@@ -127,8 +128,8 @@ function unfitMachines(runs: readonly Fact[]): string[] {
 
 function explain(
   { base, ticket }: Car,
-  { failure: { machine, subject }, check, on }: Finding,
-): string {
+  { failure: { machine, subject }, on }: Finding,
+): string | Advice {
   const short = (oid: string) => oid.slice(0, 12);
   const where = `It ran on ${machine}, on commit ${short(subject.commit)}.`;
   if (on === "branch") {
@@ -137,8 +138,6 @@ function explain(
       'commit, start its message with "Revert". A repair on top of this ticket\'s commits lands them too.';
   }
   if (machine === HOST) return where;
-  const own = check.by === "ticket" ? ` --verify-cmd ${shellWord(check.command)}` : "";
-  return `${where} To reproduce it: agentq try --candidate ${
-    short(ticket.message.candidate)
-  }${own}`;
+  const reproduce = command("try", { candidate: short(ticket.message.candidate) });
+  return advice`${where} To reproduce it: ${reproduce}`;
 }

@@ -17,6 +17,7 @@
  * If nothing behind it is accepted either, the ticket stays queued. Nothing good is thrown away in a
  * freeze, and `agentq cancel` removes a ticket that the origin will never accept.
  */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Queue } from "../chain/snapshot.ts";
 import { decided, isOpen, type Place, type Train } from "../train/train.ts";
@@ -90,7 +91,7 @@ export function stuck(queue: Queue, refusal: {
         `${
           error.details?.ruleHint ? `${error.hint} ` : ""
         }The ticket stays queued${waits}, until the origin accepts a lander's push. ${tried} ` +
-        `To remove it, run agentq cancel ${ticket}${queue.options ?? ""}.`,
+        `To remove it, run ${spell("cancel", ticket, queue.flags)}.`,
       details: { ...error.details, refused: { ticket, count, behind } },
     },
   );

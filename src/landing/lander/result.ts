@@ -1,9 +1,11 @@
 /** The verdict on a ticket, and the message that records it in `done`. */
+import { storedReport } from "../chain/report-commands.ts";
+import { type Advice, advice, reportOf } from "../../advice/text.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Lists } from "../chain/lists.ts";
-import { boundedList, NO_TIP, reportTail, type Result } from "../chain/messages.ts";
+import { boundedList, NO_TIP, type Result } from "../chain/messages.ts";
 import type { ReadyMerge, Refusal, Verified } from "../workspace/workspace.ts";
 import { REASONS } from "../chain/reasons.ts";
 
@@ -91,6 +93,10 @@ export function resultMessage(facts: ResultFacts): Result {
     : verdict.kind === "recovered"
     ? verdict.by?.merge
     : null;
+  const report = storedReport(
+    { text: outcome.report, commands: outcome.commands ?? [] },
+    ticket.message,
+  );
   const label = merge?.title || title || subject;
   return {
     kind: "result",
@@ -103,7 +109,7 @@ export function resultMessage(facts: ResultFacts): Result {
     reason: outcome.reason,
     files: boundedList(outcome.files),
     regions: boundedList(outcome.regions),
-    report: reportTail(outcome.report),
+    report: report.text,
     agentq: {
       v: 1,
       startedAt: facts.startedAt,
@@ -111,6 +117,7 @@ export function resultMessage(facts: ResultFacts): Result {
       tree: outcome.tree,
       mergedFrom: outcome.base,
       verify: outcome.verify,
+      ...(report.commands.length > 0 && { commands: report.commands }),
       ...(drops.length > 0 && { drops: boundedList(drops) }),
       ...(accepts.length > 0 && { accepts: boundedList(accepts) }),
       ...(merge?.method && { method: merge.method }),
@@ -141,6 +148,7 @@ interface Outcome {
   files: readonly string[];
   regions: readonly string[];
   report: string;
+  commands?: Refusal["commands"];
   tree: Oid | null;
   base: Oid | null;
   verify: Verified["verify"];
@@ -182,6 +190,7 @@ function outcomeOf(verdict: Exclude<Verdict, { kind: "copy" }>): Outcome {
         files: refusal.files,
         regions: refusal.regions,
         report: refusal.report,
+        commands: refusal.commands,
         tree: verdict.tree ?? null,
         base: verdict.base ?? null,
         verify: refusal.verify ?? null,
@@ -190,7 +199,7 @@ function outcomeOf(verdict: Exclude<Verdict, { kind: "copy" }>): Outcome {
     case "cancelled":
       return { ...NOTHING, reason: REASONS.cancelled, report: "Cancelled before it was landed." };
     case "failed":
-      return { ...NOTHING, reason: REASONS.failed, report: failureReport(verdict.error) };
+      return { ...NOTHING, reason: REASONS.failed, ...reportOf(failureReport(verdict.error)) };
   }
 }
 
@@ -201,11 +210,11 @@ const WHAT_FAILED: Partial<Record<AgentqError["code"], string>> = {
   "overtaken": "The ticket was checked repeatedly, but could not be published",
 };
 
-function failureReport(error: unknown): string {
+function failureReport(error: unknown): Advice {
   if (error instanceof AgentqError) {
-    return `${WHAT_FAILED[error.code] ?? COULD_NOT_RUN}: ${error.message}\n${error.hint}`;
+    return advice`${WHAT_FAILED[error.code] ?? COULD_NOT_RUN}: ${error.message}\n${error.advice}`;
   }
-  return `${COULD_NOT_RUN}: ${(error as Error)?.message ?? String(error)}`;
+  return advice`${COULD_NOT_RUN}: ${(error as Error)?.message ?? String(error)}`;
 }
 
 /** The tip of a result, or null where the branch did not exist before. */

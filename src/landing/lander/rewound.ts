@@ -1,4 +1,5 @@
 /** The error for a branch that lost a landed commit. Nothing lands until an operator decides. */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
@@ -18,7 +19,7 @@ export function branchRewound(queue: Queue, snapshot: Snapshot, lacking: Lacking
   const branch = JSON.stringify(queue.names.branchName);
   const what = anchor === landed ? "which the queue landed" : "which was accepted as its tip";
   const restore = restoreCommands(queue, snapshot, lacking);
-  const accept = (oid: string) => `agentq resume --accept-tip ${oid}${queue.options ?? ""}`;
+  const accept = (oid: string) => spell("resume", { acceptTip: oid }, queue.flags);
   return new AgentqError(
     "branch-rewound",
     tip === null

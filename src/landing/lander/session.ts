@@ -1,4 +1,5 @@
 /** What one call holds between its steps. Safety depends on none of it: any call can continue where another died. */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { createRetry, type Retry } from "../chain/push-retry.ts";
@@ -149,7 +150,7 @@ function noHost(): AgentqError {
     "config-invalid",
     "this workspace cannot reach the host's CI or pull requests",
     {
-      hint: "Land with agentq land, or with client.land() from openClient().",
+      hint: `Land with ${spell("land")}, or with client.land() from openClient().`,
     },
   );
 }

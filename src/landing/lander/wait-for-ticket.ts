@@ -1,4 +1,5 @@
 /** Waits for one ticket's result, and lands the tickets ahead of it. */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
@@ -104,8 +105,8 @@ export async function waitForTicket(
 
 function refusal(queue: Queue, { message: { ticket, candidate, reason } }: ResultEntry): string {
   return `ticket ${ticket}: refused ${candidate.slice(0, 12)}: ${reason} ` +
-    `(agentq show ${ticket}${
-      queue.options ?? ""
+    `(${
+      spell("show", ticket, queue.flags)
     }); a later ticket that contains the commit can still land it`;
 }
 
@@ -128,7 +129,6 @@ function lostTicket(ticket: number, gone = false): AgentqError {
 
 /** The error for a ticket number that was reused after the origin was restored from a backup. */
 export function anothersTicket(queue: Queue, ticket: number, candidate: Oid): AgentqError {
-  const at = queue.options ?? "";
   return new AgentqError(
     "ticket-unknown",
     `ticket ${ticket} now belongs to another submission: ${
@@ -136,8 +136,9 @@ export function anothersTicket(queue: Queue, ticket: number, candidate: Oid): Ag
     }, which this machine submitted under that number, ` +
       "is not in the queue any more",
     {
-      hint:
-        `Submit ${candidate} again (agentq submit --candidate ${candidate}${at}). To see the other submission, run agentq show ${ticket}${at}.`,
+      hint: `Submit ${candidate} again (${
+        spell("submit", { candidate }, queue.flags)
+      }). To see the other submission, run ${spell("show", ticket, queue.flags)}.`,
       details: { ticket, candidate, lost: true },
     },
   );

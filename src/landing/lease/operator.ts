@@ -1,5 +1,6 @@
 /** Cancel, pause and resume. Each appends an entry to the `lock` chain. */
 import { Buffer } from "node:buffer";
+import { spell } from "../../advice/spell.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { AgentqError } from "../../errors.ts";
 import { parseCommitLinks } from "../../git/objects/commit.ts";
@@ -88,7 +89,7 @@ export async function cancelTicket(
     "usage",
     `it is too late to cancel ticket ${ticket}: the host is landing it`,
     {
-      hint: `Once it has landed, undo it with agentq revert ${ticket}${queue.options ?? ""}.`,
+      hint: `Once it has landed, undo it with ${spell("revert", ticket, queue.flags)}.`,
     },
   );
 }
@@ -189,7 +190,9 @@ export async function resumeQueue(
           } is at ${now.tip}, not at ${acceptTip}`,
         {
           ...(now.tip === null && {
-            hint: "Push the branch first, then run agentq resume --accept-tip with its commit id.",
+            hint: `Push the branch first, then run ${
+              spell("resume", { acceptTip: "OID" }, queue.flags)
+            } with its commit id.`,
           }),
           details: { tip: now.tip, acceptTip },
         },

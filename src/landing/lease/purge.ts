@@ -12,6 +12,8 @@
  * Any mix of old and new refs is a valid queue, in case an origin crashes in the middle of the push.
  * The next purge then replaces the rest.
  */
+import { advice } from "../../advice/text.ts";
+import { command } from "../../advice/command.ts";
 import type { Oid, RefUpdate } from "../../git/types.ts";
 import type { Entry, NumberedChain } from "../chain/chain.ts";
 import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
@@ -208,6 +210,10 @@ const isOwnReport = (report: string): boolean =>
 
 function purgedResult(result: Result, isLost: boolean): Result {
   const { report, landed, agentq } = result;
+  const lost = advice`${LOST}${landed ?? ""}, which was later removed from the branch. Run ${
+    command("sync")
+  }, and check whether the branch still has your change.`;
+  const kept = report?.startsWith(LOST) && isOwnReport(report) ? agentq?.commands : undefined;
   return {
     ...result,
     regions: [],
@@ -215,8 +221,7 @@ function purgedResult(result: Result, isLost: boolean): Result {
     ...(isLost && {
       landed: null,
       reason: REASONS.lost,
-      report: `${LOST}${landed}, which was later removed from the branch. ` +
-        "Run agentq sync, and check whether the branch still has your change.",
+      report: lost.text,
     }),
     agentq: agentq && {
       ...agentq,
@@ -224,6 +229,7 @@ function purgedResult(result: Result, isLost: boolean): Result {
       subject: landed && !isLost ? redacted(agentq.subject) : undefined,
       warnings: undefined,
       flaky: undefined,
+      commands: isLost ? lost.commands : kept,
     },
   };
 }

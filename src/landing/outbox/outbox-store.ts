@@ -1,4 +1,5 @@
 /** The outbox's operations, implemented on the durable store. */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Claim, Json, MessageInfo, Receipt, Store } from "../../store/types.ts";
@@ -248,7 +249,7 @@ function skipUnusable(claim: Claim, stateDirectory: string, isNeeded: boolean): 
   const { receipt: { id }, unreadable: cause } = claim;
   const problem = unusable(claim);
   const isFault = cause?.code === "io-error";
-  const drop = `agentq flush --drop ${id}`;
+  const drop = spell("flush", { drop: id });
   if (!isFault && !isNeeded) {
     const remedy = problem === NEWER ? "" : `. To set it aside, run ${drop}`;
     return `skipped the submission ${id} in the outbox: ${problem}${remedy}`;

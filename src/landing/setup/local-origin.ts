@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { quoteConfig } from "../../git/config/config-file.ts";
 import { isRefName } from "../../git/refs/ref-name.ts";
@@ -128,7 +129,7 @@ export function assertNotCheckedOut(repository: Repository, ref: string): void {
       "so nothing can land on that branch",
     {
       hint: "Worktrees need a separate origin. Leave out --remote. " +
-        "If the repository has no remote, agentq init creates one.",
+        `If the repository has no remote, ${spell("init")} creates one.`,
     },
   );
 }

@@ -1,6 +1,7 @@
 /** Keeps a missing or damaged repository on the lander from being blamed on a ticket. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { markDamaged, repositoryId } from "./private-repository.ts";
@@ -18,7 +19,7 @@ export interface RepositoryStamp {
 }
 
 const rebuildHint = (commonDir: string): string =>
-  `Run agentq land again: it rebuilds ${commonDir}, which is only a cache.`;
+  `Run ${spell("land")} again: it rebuilds ${commonDir}, which is only a cache.`;
 
 /** @throws `io-error` if the repository was removed or replaced */
 export function assertIntact({ commonDir, gitDir, isPrivate, id }: RepositoryStamp): void {

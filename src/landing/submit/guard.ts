@@ -1,4 +1,6 @@
 /** The guard that keeps secrets and stray files out of the origin. All unlanded commits are pushed with a ticket, so all are examined. */
+import { submitFlags } from "../outbox/request.ts";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
@@ -16,8 +18,6 @@ import { type Destination, examineUnlanded } from "./unlanded-secrets.ts";
 export interface GuardOptions {
   /** The command to repeat with `--accept`. */
   readonly command: "submit" | "try";
-  /** Spells out `agentq WORDS` for this queue. */
-  readonly commandFor: (words: string) => string;
   readonly onWarning: (text: string) => void;
 }
 
@@ -30,7 +30,7 @@ export async function guard(
   clone: Repository,
   request: SubmitRequest,
   destination: Destination,
-  { command, commandFor, onWarning }: GuardOptions,
+  { command, onWarning }: GuardOptions,
 ): Promise<void> {
   const { candidate, accepts = [], pr } = request;
   const examined = await examineUnlanded(clone, candidate, destination, {
@@ -58,13 +58,9 @@ export async function guard(
     );
     return;
   }
-  const revision = clone.head().oid === candidate ? null : candidate.slice(0, 12);
-  const scrub = commandFor(scrubWords(clone, candidate, accepts));
-  const allow = commandFor(words(
-    command,
-    ...requestFlags(request, revision),
-    ...acceptFlags([...accepts, ...listed.map(({ id }) => id)]),
-  ));
+  const scrub = scrubCommand(clone, candidate, accepts);
+  const accept = [...accepts, ...listed.map(({ id }) => id)];
+  const allow = spell(command, submitFlags(request, clone.head().oid), { accept });
   const rotate = hasSecret ? ", and rotate any real credential" : "";
   const remedy = pr === undefined
     ? `To take this out of your unlanded commits and keep your files, run: ${scrub}`
@@ -86,15 +82,13 @@ export async function guard(
   );
 }
 
-/** The arguments of the `scrub` that takes out all findings but `accepts`. */
-export function scrubWords(clone: Repository, candidate: Oid, accepts: readonly string[]): string {
-  const revision = clone.head().oid !== candidate && candidate.slice(0, 12);
-  return words("scrub", revision, ...acceptFlags(accepts));
+/** The command that takes out all findings but those in `accept`. */
+export function scrubCommand(clone: Repository, candidate: Oid, accept: readonly string[]): string {
+  const revision = clone.head().oid === candidate ? undefined : candidate.slice(0, 12);
+  return spell("scrub", revision, { accept });
 }
 
 type Word = string | false | null | undefined;
-
-const words = (...all: Word[]): string => all.filter(Boolean).join(" ");
 
 export const acceptFlags = (ids: readonly string[]): string[] =>
   [...new Set(ids)].map((id) => `--accept ${shellWord(id)}`);

@@ -2,6 +2,7 @@
  * Continues a submission that was recorded earlier: by a process that died, by one that is still running, or
  * offline. It gets exactly one ticket, whichever process delivers it.
  */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
@@ -93,8 +94,8 @@ function answers(request: SubmitRequest, record: SubmissionRecord, reason: strin
 /** Adds the recorded submission (`details.submission`) to an error, with the commands that deliver or withdraw it. */
 export function withRecordHint(error: unknown, { submission }: SubmissionRecord): unknown {
   if (!isAgentqError(error) || error.code === "interrupted") return error;
-  const deliver = "submit the same commit again or run agentq flush; it gets only one ticket";
-  const drop = `To withdraw it, run agentq flush --drop ${submission}`;
+  const deliver = `submit the same commit again or run ${spell("flush")}; it gets only one ticket`;
+  const drop = `To withdraw it, run ${spell("flush", { drop: submission })}`;
   // Sending the same push again is pointless until the size limit is raised.
   const ways = error.code === "push-too-large"
     ? `${drop}. If the limit is raised, ${deliver}`

@@ -1,4 +1,5 @@
 /** Names the state of a ticket and what it waits for. `status` and progress lines share these words. */
+import { spell } from "../../advice/spell.ts";
 import { type Control, isAnnounced } from "../lease/control.ts";
 import type { Fact } from "./facts.ts";
 import type { Open, Train } from "./train.ts";
@@ -50,7 +51,10 @@ export function stageOf(
   if (isAnnounced(control, ticket)) return is("announced", "the host to move the branch");
   if (control.cancelled.includes(ticket)) return is("cancelled", turn);
   if (control.paused && !(isUrgent && control.paused.allowUrgent)) {
-    return is("blocked", isUrgent ? "agentq pause --allow-urgent, or resume" : "agentq resume");
+    return is(
+      "blocked",
+      isUrgent ? `${spell("pause", { allowUrgent: true })}, or resume` : spell("resume"),
+    );
   }
   const place = train.places.find((one) => one.ticket.message.ticket === ticket);
   const running = train.facts.filter(({ verdict }) => verdict === null);

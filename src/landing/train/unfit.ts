@@ -4,6 +4,9 @@
  * where a program is missing, so that the queue moves on. The checks are run again by each new call and at the end
  * of that wait, in case the machine has been repaired.
  */
+import { command } from "../../advice/command.ts";
+import { advice, hintOf } from "../../advice/text.ts";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Control } from "../lease/control.ts";
@@ -55,16 +58,17 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   if (!isOver) {
     return {
       state: "waiting",
-      why: `${why}. To see its output here, run agentq try --candidate ${
-        car.ticket.message.candidate.slice(0, 12)
+      why: `${why}. To see its output here, run ${
+        spell("try", { candidate: car.ticket.message.candidate.slice(0, 12) })
       }`,
     };
   }
   if (!lacksProgram(found.failure)) return { state: "broken", finding: { ...found, on: "branch" } };
-  const hint =
-    "Install what the check needs on a lander, or run agentq land on a machine that has it. Then submit again.";
+  const hint = advice`Install what the check needs on a lander, or run ${
+    command("land")
+  } on a machine that has it. Then submit again.`;
   const message = `${why}, and no other machine has run the checks\n${report}`;
-  return { state: "expired", error: new AgentqError("command-not-started", message, { hint }) };
+  return { state: "expired", error: new AgentqError("command-not-started", message, hintOf(hint)) };
 }
 
 export function whyUnfit({ failure, check }: Failure, report: string): string {

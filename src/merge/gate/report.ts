@@ -1,5 +1,7 @@
 /** The text of refusals and warnings. A refusal has at most 12 lines besides its diffs. */
 import { Buffer } from "node:buffer";
+import { type Advice, advice, joinAdvice, type Part } from "../../advice/text.ts";
+import { command, commandLine } from "../../advice/command.ts";
 import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
 import { shownPath, shownSentence } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
@@ -18,11 +20,11 @@ const CHANGELOG =
   /(?:^|\/)(?:change_?log|changes|history|news|release[-_]?notes)(?:\.(?:md|rst|txt|adoc))?$/i;
 
 /** The merge of the candidate with the branch has conflicts. */
-export function conflictReport(
+export function describeConflicts(
   { conflicts, messages, ours, theirs }: MergeResult,
   generatorOf?: GeneratorLookup,
-  otherAdvice?: string,
-): string {
+  otherAdvice?: string | Advice,
+): Advice {
   const paths = conflicts.map(({ path }) => path);
   // A directory that was renamed to two places is a conflict without an unmerged file.
   const items = conflicts.length === 0
@@ -34,7 +36,7 @@ export function conflictReport(
       return `${shown(path)} (${type}${lines})${detail}`;
     });
   const more = Math.max(conflicts.length, items.length) - MAX_CONFLICTS;
-  const advice = regenerationAdvice(paths, generatorOf);
+  const generated = regenerationAdvice(paths, generatorOf);
   const resolve = conflicts.length === 0
     ? "Move the new files to where they belong"
     : paths.every((path) => generatorOf?.(path))
@@ -49,8 +51,10 @@ export function conflictReport(
     ...items.slice(0, MAX_CONFLICTS).map((item) => `  ${item}`),
     ...more > 0 ? [`  and ${more} more`] : [],
     ...otherAdvice ? [otherAdvice] : [
-      "Run `agentq sync`, unless the merge is already in progress in your clone.",
-      `${resolve}, then run \`agentq commit\` and \`agentq submit\`.${advice ? ` ${advice}` : ""}`,
+      advice`Run \`${command("sync")}\`, unless the merge is already in progress in your clone.`,
+      advice`${resolve}, then run \`${command("commit")}\` and \`${command("submit")}\`.${
+        generated ? ` ${generated}` : ""
+      }`,
     ],
     ...unionHint(conflicts.filter(({ type }) => type === "content").map(({ path }) => path)),
   ]);
@@ -70,7 +74,9 @@ export function regenerationAdvice(
       'manager. The setting "regenerate" in agentq.json automates that.';
   }
   const quoted = commands.map((run) => `\`${printable(Buffer.from(run!).toString("latin1"))}\``);
-  return `Do not edit ${files}: \`agentq commit\` regenerates it with ${abridged(quoted)}.`;
+  return `Do not edit ${files}: \`${commandLine(command("commit"))}\` regenerates it with ${
+    abridged(quoted)
+  }.`;
 }
 
 /** The flags of the refused ticket. */
@@ -80,11 +86,11 @@ export interface Flags {
   readonly unused: readonly string[];
 }
 
-export function findingsReport(
+export function describeFindings(
   db: ObjectReader,
   findings: readonly Finding[],
   flags: Flags,
-): string {
+): Advice {
   const listed = findings.slice(0, MAX_FINDINGS);
   const rest = findings.slice(MAX_FINDINGS);
   const hasMarkers = listed.some(({ rule }) => rule === 1);
@@ -106,10 +112,10 @@ export function findingsReport(
         abridged([...new Set(rest.flatMap(({ paths }) => paths))].map(shown))
       }. --drop PATH covers a whole file or directory.`,
     ],
-    `To fix this, ${
-      repair.filter(Boolean).join(" and ")
-    }, then run \`agentq commit\` and \`agentq submit\`.${commands.length > 0 ? ` ${pick}` : ""}`,
-    `If this is intended, run: agentq submit ${[...flags.used, ...accepts].join(" ")}`,
+    advice`To fix this, ${repair.filter(Boolean).join(" and ")}, then run \`${
+      command("commit")
+    }\` and \`${command("submit")}\`.${commands.length > 0 ? ` ${pick}` : ""}`,
+    advice`If this is intended, run: ${command("submit")} ${[...flags.used, ...accepts].join(" ")}`,
     ...flags.unused.length === 0 ? [] : [
       `No finding matches ${abridged(flags.unused)}. An id changes with its lines, and a path ` +
       "starts at the top of the repository.",
@@ -190,4 +196,12 @@ const abridged = (items: readonly string[]): string =>
   items.slice(0, 3).join(", ") + (items.length > 3 ? ` and ${items.length - 3} more` : "");
 const shown = (path: string): string => shownPath(pathText(path));
 const short = (oid: Oid): string => oid.slice(0, 12);
-const text = (lines: readonly string[]): string => lines.join("\n") + "\n";
+const text = (lines: readonly Part[]): Advice => joinAdvice([...lines, ""], "\n");
+
+/** The text of {@link describeConflicts}. */
+export const conflictReport = (...args: Parameters<typeof describeConflicts>): string =>
+  describeConflicts(...args).text;
+
+/** The text of {@link describeFindings}. */
+export const findingsReport = (...args: Parameters<typeof describeFindings>): string =>
+  describeFindings(...args).text;

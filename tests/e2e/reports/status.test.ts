@@ -127,7 +127,7 @@ async function busyQueue() {
 scenario("estimates count batches and the running check; a silent lander gets none", async () => {
   const status = await busyQueue();
   const rows = (now) =>
-    describeStatus(status, "", now).split("\n").filter((line) => /^[2-7] /.test(line))
+    describeStatus(status, now).split("\n").filter((line) => /^[2-7] /.test(line))
       .map((line) => line.split(/ {2,}/).slice(2, 6).join(", "));
   assert.deepEqual(rows(NOW), [
     "running, 1m 30s, 20s, ~40s",
@@ -137,8 +137,8 @@ scenario("estimates count batches and the running check; a silent lander gets no
     "waiting, 1m 30s, -, ~1m 40s",
     "waiting, 1m 30s, -, ~2m 40s",
   ]);
-  assert.match(describeStatus(status, "", NOW), /^running: tickets 2 to 3 on m1 for 20s$/m);
-  const later = describeStatus(status, "", NOW + 31_000);
+  assert.match(describeStatus(status, NOW), /^running: tickets 2 to 3 on m1 for 20s$/m);
+  const later = describeStatus(status, NOW + 31_000);
   assert.match(later, /^problem: no one is landing.*\n +lander-1 has been silent for 31s/);
   assert.doesNotMatch(later, /running|~|\x1b/);
 });
@@ -146,7 +146,7 @@ scenario("estimates count batches and the running check; a silent lander gets no
 scenario("the live view fits any terminal and keeps the problem on it", async () => {
   const status = await busyQueue();
   for (const [columns, rows] of [[200, 60], [80, 24], [40, 12], [10, 3]]) {
-    const lines = frame({ status, at: "" }, { columns, rows, color: false }, NOW + 31_000);
+    const lines = frame({ status }, { columns, rows, color: false }, NOW + 31_000);
     assert.ok(lines.length <= rows && lines.every((line) => [...line].length <= columns));
     assert.match(lines[0], /^problem:/);
     if (rows >= 24) assert.match(lines.at(-1), /Ctrl-C/);

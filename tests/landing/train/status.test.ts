@@ -43,8 +43,8 @@ test("a machine that runs checks counts as the lock's holder until its claim exp
   const status = await fleet.status();
   const { holder, claim, at, expiresAt } = status.lock;
   assert.deepEqual([holder, claim, expiresAt], ["a", true, status.runs[0].expiresAt]);
-  assert.deepEqual(problemsOf(status, "", at), []);
-  assert.match(problemsOf(status, "", expiresAt + 1)[0].what, /no one is landing/);
+  assert.deepEqual(problemsOf(status, at), []);
+  assert.match(problemsOf(status, expiresAt + 1)[0].what, /no one is landing/);
 });
 
 test("an unfit machine is named", async () => {

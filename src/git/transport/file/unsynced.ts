@@ -1,5 +1,7 @@
 /** Handles ref updates that are visible but may not survive a power failure. */
 import { dirname, join } from "node:path";
+import { advice, hintOf } from "../../../advice/text.ts";
+import { command } from "../../../advice/command.ts";
 import { AgentqError } from "../../../errors.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
@@ -18,7 +20,11 @@ export function throwIfUnsynced(commonDir: string, cause: unknown): void {
     `the refs of ${commonDir} can't be synced (${errno}): what was pushed may not survive a power cut`,
     {
       cause,
-      hint: "Check the origin's disk, then run `agentq status` to see the current state.",
+      ...hintOf(
+        advice`Check the origin's disk, then run \`${
+          command("status")
+        }\` to see the current state.`,
+      ),
       details: { path: commonDir, errno },
     },
   );

@@ -14,11 +14,13 @@
  * the ref or gives up, so the refs are read up to three times. If it holds the lock for longer (a slow hook),
  * only the server's text distinguishes it from a refusal (contention.ts). The text decides nothing else.
  */
+import { command } from "../../../advice/command.ts";
+import { advice, hintOf } from "../../../advice/text.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import type { Oid, PushOutcome, RefSnapshot, RefUpdate } from "../../types.ts";
 import { contentionOf } from "./contention.ts";
-import { type PushReport } from "./receive-pack.ts";
+import type { PushReport } from "./receive-pack.ts";
 
 /** The part of a `PushWire` that is needed after the push. */
 interface Wire {
@@ -137,8 +139,11 @@ export async function refusedOrLost(
       "ref-locked",
       `${what} is locked by another push, says ${wire.name}: ${contention.words}`,
       {
-        hint:
-          "Try again. If the ref stays locked, ask the server's administrator to remove the stale lock file. If a killed agentq left it, run `agentq doctor --remote PATH` on that machine.",
+        ...hintOf(
+          advice`Try again. If the ref stays locked, ask the server's administrator to remove the stale lock file. If a killed agentq left it, run \`${
+            command("doctor", { remote: "PATH" })
+          }\` on that machine.`,
+        ),
         details: { ref: contention.ref, remoteOutput },
       },
     );

@@ -5,6 +5,8 @@
  *   ◀ side band 1: unpack ok │ ok ref … or ng ref reason … │ flush     (band 2: text for the user)
  */
 import { Buffer } from "node:buffer";
+import { advice, hintOf } from "../../../advice/text.ts";
+import { command } from "../../../advice/command.ts";
 import { AgentqError } from "../../../errors.ts";
 import { redact } from "../redaction.ts";
 import {
@@ -66,8 +68,11 @@ export function assertNoneSkipped(report: PushReport, from: string): void {
       "atomic-unsupported",
       `${from} refused ${ref} (${reason}), and moved ${ok.join(", ")} without it.`,
       {
-        hint:
-          `Allow this user to push to ${ref}, or switch to a user who can. Then run agentq land to complete the landing.`,
+        ...hintOf(
+          advice`Allow this user to push to ${ref}, or switch to a user who can. Then run ${
+            command("land")
+          } to complete the landing.`,
+        ),
         details: { ref, remoteOutput },
       },
     );
@@ -76,9 +81,11 @@ export function assertNoneSkipped(report: PushReport, from: string): void {
     "atomic-unsupported",
     `${from} hides ${hidden.ref} from pushes, and moved ${ok.join(", ")} without it.`,
     {
-      hint:
-        "Remove the ref from receive.hideRefs or transfer.hideRefs on the server, then run agentq land to complete the landing. " +
-        "If a ref of the queue has to stay hidden, use another --namespace.",
+      ...hintOf(
+        advice`Remove the ref from receive.hideRefs or transfer.hideRefs on the server, then run ${
+          command("land")
+        } to complete the landing. If a ref of the queue has to stay hidden, use another --namespace.`,
+      ),
     },
   );
 }

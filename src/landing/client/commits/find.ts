@@ -1,11 +1,11 @@
 /** Finds the commit that the argument of `show` or `revert` names. */
 import { Buffer } from "node:buffer";
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { commandFor } from "../../call/commands.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, workingRepository } from "../../call/session.ts";
 import { numberOf } from "../../chain/chain.ts";
@@ -82,9 +82,7 @@ export async function findCommit(
     if (!isAgentqError(error, "revision-unknown", "object-missing")) throw error;
     if (/^\d{1,15}$/.test(id)) throw unknownTicket(Number(id), snapshot);
     throw new AgentqError("revision-unknown", `${queue.names.branchName} has no commit ${id}`, {
-      hint: `To see the commits that bypassed the queue, run ${
-        commandFor(context, queue, "status")
-      }`,
+      hint: `To see the commits that bypassed the queue, run ${spell("status")}`,
     });
   }
 }

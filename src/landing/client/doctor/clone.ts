@@ -1,6 +1,7 @@
 /** Doctor's checks of the clone: whether it is readable, can submit, and lacks anything that checks need. */
 import { existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { spell } from "../../../advice/spell.ts";
 import { ERROR_KINDS, isAgentqError } from "../../../errors.ts";
 import { enumerate } from "../../../git/history/enumerate.ts";
 import { readSparseIndex } from "../../../git/index/index-file.ts";
@@ -97,7 +98,9 @@ function workTreeCheck(repository: Repository): Check[] {
           name,
           "warn",
           "a merge is half written: a submit or sync was killed, or is still running",
-          "Run agentq submit without --candidate: it repairs the work tree first. Do not commit the half-written merge.",
+          `Run ${
+            spell("submit")
+          } without --candidate: it repairs the work tree first. Do not commit the half-written merge.`,
         ),
       ];
     }
@@ -119,8 +122,9 @@ function workTreeCheck(repository: Repository): Check[] {
     }
     const head = repository.head();
     if (head.oid === null) {
-      const hint =
-        "Commit, check out a branch, or name a commit with agentq submit --candidate REV.";
+      const hint = `Commit, check out a branch, or name a commit with ${
+        spell("submit", { candidate: "REV" })
+      }.`;
       return [check(name, "warn", "HEAD has no commit yet: there is nothing to submit", hint)];
     }
     const [first] = checkedOutChanges(repository, 1);
@@ -144,7 +148,9 @@ function workTreeCheck(repository: Repository): Check[] {
           name,
           "warn",
           "the work tree can't be compared with HEAD: this partial clone lacks the objects",
-          "Name the commit with agentq submit --candidate REV, or run git checkout first.",
+          `Name the commit with ${
+            spell("submit", { candidate: "REV" })
+          }, or run git checkout first.`,
         ),
       ];
     }

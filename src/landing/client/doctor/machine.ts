@@ -1,4 +1,5 @@
 /** Doctor's checks of the runtime, the shell and the state directory. */
+import { spell } from "../../../advice/spell.ts";
 import manifest from "../../../../package.json" with { type: "json" };
 import { isAgentqError } from "../../../errors.ts";
 import { probeDirectory, runtimeName } from "../../../platform/fs/probe.ts";
@@ -127,7 +128,7 @@ async function outboxCheck(
       name,
       "warn",
       remarks.join("; "),
-      "Follow the advice for each record. agentq flush delivers the outbox.",
+      `Follow the advice for each record. ${spell("flush")} delivers the outbox.`,
     );
   } catch (error) {
     // The next submit creates a missing store, or recreates an incomplete one, which holds no records.

@@ -1,8 +1,8 @@
 /** Opens a pull request for a revert, on a branch where only approved pull requests land. */
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
 import type { Oid } from "../../../git/types.ts";
-import { shellWord } from "../../../platform/process/shell-word.ts";
 import { connectHost } from "../../hosts/connect.ts";
 import { type Host, oneLine, type PullRequest, takesOnlyApproved } from "../../hosts/host.ts";
 import { branchRef } from "../../hosts/stage-refs.ts";
@@ -11,7 +11,6 @@ import type { SubmitRequest } from "../../submit/submit-request.ts";
 import type { Context } from "../../call/context.ts";
 import { guardRequest } from "../../submission/admit/guard.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { commandFor } from "../../call/commands.ts";
 import { movedToTip, nameOf, type Reverted } from "../../submission/prepare/revert-commit.ts";
 import { configOfBranch } from "./checks.ts";
 
@@ -60,12 +59,13 @@ export async function proposeRevert(
     (await host.openPulls(context.signal)).find(({ source }) => source?.startsWith(prefix)) ??
       await open(context, session, host, prefix, { ...request, candidate: moved ?? original });
 
-  const command = commandFor(context, queue, `submit --pr ${pull.number}${flagsOf(request)}`);
+  const { urgent, allowProtected, drops: drop, accepts: accept } = request;
+  const command = spell("submit", { pr: pull.number, urgent, allowProtected, drop, accept });
   const hint = [
     moved === null && `Later changes conflict with it, so first resolve that on ${pull.source}.`,
     `When it is approved, run ${command}`,
     settings !== null &&
-    `and then ${commandFor(context, queue, `revert ${ticket}`)}, which reverts the rest.`,
+    `and then ${spell("revert", ticket)}, which reverts the rest.`,
   ].filter(Boolean).join(" ");
   const what = settings ? `the checks that ${nameOf(ticket)} added` : nameOf(ticket);
   const url = oneLine(pull.url);
@@ -98,17 +98,4 @@ async function open(
   // Hosts limit titles to 255 characters.
   const title = [...oneLine(request.title ?? subject!)].slice(0, 200).join("");
   return await host.openPull(source, title, body, signal);
-}
-
-/** The flags of this call that the later `submit` needs too. */
-function flagsOf(
-  { urgent, allowProtected, verifyCmd, drops = [], accepts = [] }: SubmitRequest,
-): string {
-  return [
-    ...urgent ? ["--urgent"] : [],
-    ...allowProtected ? ["--allow-protected"] : [],
-    ...verifyCmd ? ["--verify-cmd", verifyCmd] : [],
-    ...drops.flatMap((path) => ["--drop", path]),
-    ...accepts.flatMap((id) => ["--accept", id]),
-  ].map((word) => ` ${shellWord(word)}`).join("");
 }

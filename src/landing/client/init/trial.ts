@@ -1,6 +1,7 @@
 /** `init --try`: runs every check of the work tree's `agentq.json` as a lander would, without caches and without a merge. */
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { readIndex } from "../../../git/index/index-file.ts";
 import { expandTree } from "../../../git/index/tree-leaves.ts";
@@ -116,7 +117,7 @@ function configIn({ objects }: Repository, tree: Oid): BranchConfig {
   } catch (error) {
     if (!isAgentqError(error, "pins-invalid")) throw error;
     throw new AgentqError("pins-invalid", configProblem(error), {
-      hint: `Correct ${CONFIG_FILE}, and run agentq init --try again.`,
+      hint: `Correct ${CONFIG_FILE}, and run ${spell("init", { try: true })} again.`,
     });
   }
 }

@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { hashObject } from "../../../git/objects/oid.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
@@ -25,7 +26,7 @@ export function upgrade(top: string, apply: boolean): InitDocument {
   const has = (path: string) => fs.existsSync(join(top, path));
   if (!has(CONFIG_FILE)) {
     throw new AgentqError("usage", `there is no ${CONFIG_FILE} to upgrade`, {
-      hint: "Run agentq init.",
+      hint: `Run ${spell("init")}.`,
     });
   }
   const files: InitDocument["files"] = [];
@@ -59,11 +60,13 @@ export function upgrade(top: string, apply: boolean): InitDocument {
   if (patch !== "") {
     for (const path of WORKFLOWS.filter(has)) {
       warnings.push(
-        `${path} is not upgraded. Delete it, run agentq init --workflow, and repeat any edits of yours.`,
+        `${path} is not upgraded. Delete it, run ${
+          spell("init", { workflow: true })
+        }, and repeat any edits of yours.`,
       );
     }
     if (SECTIONS.filter(has).length < 2 || !SKILLS.some(has)) {
-      notes.push("Some files with instructions are missing. agentq init adds them.");
+      notes.push(`Some files with instructions are missing. ${spell("init")} adds them.`);
     }
   }
   return {
@@ -85,7 +88,7 @@ function upgradeFile(path: string, text: string): Upgraded {
   } catch (error) {
     if (!isAgentqError(error, "pins-invalid")) throw error;
     throw new AgentqError("pins-invalid", configProblem(error), {
-      hint: "Nothing was changed. Correct that, and run agentq init --upgrade again.",
+      hint: `Nothing was changed. Correct that, and run ${spell("init", { upgrade: true })} again.`,
     });
   }
 }

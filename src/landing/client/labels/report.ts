@@ -1,4 +1,5 @@
 /** Comments on a labelled pull request when its ticket has a result, whichever lander decided it. */
+import { reportFor } from "../../chain/report-commands.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { findResult } from "../../chain/early.ts";
@@ -41,7 +42,11 @@ export async function settle(
   }
   const entry = await findResult(queue, snapshot, record.ticket, signal);
   if (entry === null) return;
-  const result = documentOfResult(entry);
+  // The readers of a comment share only the branch with this lander.
+  const result = {
+    ...documentOfResult(entry),
+    report: reportFor(entry.message, queue.flags ?? {}),
+  };
   // The queue was deleted and started again, or `purge` has replaced the ticket.
   if (result.candidate !== record.candidate) return void await records.write(record, null);
   const step = await nextStep(route, record, result);

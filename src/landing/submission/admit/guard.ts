@@ -96,7 +96,6 @@ export async function guardRequest(
   const destination = destinationOf(context, target);
   await guard(clone, request, destination, {
     command,
-    commandFor: (words) => commandFor(context, target?.queue ?? {}, words),
     onWarning,
   });
 }

@@ -2,6 +2,7 @@
  * Finds submissions that contain a cancelled or dropped commit and would still land it. Nothing is fetched,
  * and a failure to read is ignored.
  */
+import { spell } from "../../../advice/spell.ts";
 import { isAncestor } from "../../../git/history/history.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -33,7 +34,7 @@ export async function dependentsOfCancelled(
       if (other.ticket === ticket || cancelled.includes(other.ticket)) continue;
       if (hasResult(snapshot, other.ticket)) continue;
       if (!contains(context.repositoryOrNull(), other.candidate, candidate)) continue;
-      const cancel = `agentq cancel ${other.ticket}${queue.options ?? ""}`;
+      const cancel = spell("cancel", other.ticket, queue.flags);
       warnings.push(
         warningFor(candidate, `ticket ${other.ticket}`, `To cancel that too, run ${cancel}`),
       );
@@ -69,7 +70,7 @@ function among(context: Context, records: readonly SubmissionRecord[], commit: O
       ]
       : [
         `ticket ${record.ticket} of ${branch}`,
-        "If it is still waiting, run agentq cancel for that branch.",
+        `If it is still waiting, run ${spell("cancel")} for that branch.`,
       ];
     return warningFor(commit, what, remedy);
   });

@@ -1,7 +1,7 @@
 /** Gives an admitted request its ticket, or saves it for later. submit/ makes sure that it gets exactly one. */
+import { spell } from "../../../advice/spell.ts";
 import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
-import { commandFor } from "../../call/commands.ts";
 import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import { hasResult } from "../../chain/early.ts";
 import type { LockReservation } from "../../lease/reservation.ts";
@@ -48,7 +48,7 @@ export async function deliver(
     if (options.noWait) await pruneOutbox(context, outbox, session, [record]);
     // An earlier call may have marked the record as one whose result nobody waits for.
     else if (!fresh || record.kept) outbox.setReported(record, false);
-    const conflictAdvice = admitted.isCopy ? adviceForCopy(admitted) : prepared.conflictAdvice;
+    const conflictAdvice = admitted.isCopy ? adviceForCopy() : prepared.conflictAdvice;
     const submitted = { ...prepared, request, conflictAdvice };
     return { session, ticket, outbox, records: [record], submitted };
   } catch (error) {
@@ -108,10 +108,9 @@ async function push(
   return submitted;
 }
 
-function adviceForCopy({ admission: { context, session } }: Admitted): string {
-  const command = (words: string): string => commandFor(context, session!.queue, words);
-  return `no merge was started here. Run ${command("sync")}, resolve the conflicts, ` +
-    `run agentq commit, then ${command("submit --urgent")}`;
+function adviceForCopy(): string {
+  return `no merge was started here. Run ${spell("sync")}, resolve the conflicts, ` +
+    `run ${spell("commit")}, then ${spell("submit", { urgent: true })}`;
 }
 
 /** Saves the request in the outbox, and reports that. It is admitted again when it is delivered. */

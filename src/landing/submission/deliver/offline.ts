@@ -1,4 +1,5 @@
 /** Saves a submission in the outbox while its origin is unreachable. */
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { queueNames } from "../../chain/names.ts";
@@ -11,7 +12,7 @@ import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { ignoredOptionsOf } from "../../submit/resubmit.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";
-import { type Context, stateOption } from "../../call/context.ts";
+import { type Context, stateFlags } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { callerOf, outboxOrNull, placeOf, warnInto, warnOfDamaged } from "../../call/session.ts";
 import { dropCommand } from "./record-clone.ts";
@@ -125,7 +126,7 @@ export async function saveOffline(
     document = withWarnings(documentOfQueued(record, null, "offline"), warnings);
     summary =
       `${commit} is ${fresh || place ? "" : "already "}saved in the outbox for ${branch}. ` +
-      `To deliver it, run agentq flush${stateOption(context)}. The next submit, wait or land ` +
+      `To deliver it, run ${spell("flush", stateFlags(context))}. The next submit, wait or land ` +
       "for this queue also delivers it.";
   }
   if (await context.report(document, { summary })) submissions.setReported(record, noWait);

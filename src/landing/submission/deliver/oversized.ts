@@ -2,12 +2,11 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import { pathText } from "../../../merge/state.ts";
-import { commandFor } from "../../call/commands.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { documentOfFinding, type Finding } from "../../secrets/findings.ts";
-import { scrubWords } from "../../submit/guard.ts";
+import { scrubCommand } from "../../submit/guard.ts";
 import { examineUnlanded } from "../../submit/unlanded-secrets.ts";
 import { noteLeftOut } from "../../working-copy/left-out.ts";
 import { destinationOf } from "../admit/guard.ts";
@@ -44,7 +43,7 @@ export async function withScrubHint(
   }
   if (rejected.length === 0) return error;
   const kept = accepts.filter((id) => !rejected.some((finding) => finding.id === id));
-  const command = commandFor(context, session.queue, scrubWords(clone, candidate, kept));
+  const command = scrubCommand(clone, candidate, kept);
   const files = listPaths(rejected.map(({ path }) => path!));
   const otherwise = code === "push-too-large"
     ? error.hint

@@ -1,5 +1,6 @@
 /** Finds the clone that holds a submission's commit. */
 import { existsSync } from "node:fs";
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import {
   holdsCommit,
@@ -9,7 +10,7 @@ import {
 import type { Oid } from "../../../git/types.ts";
 import { isInView, isUrlKnown } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/submissions.ts";
-import { type Context, stateOption } from "../../call/context.ts";
+import { type Context, stateFlags } from "../../call/context.ts";
 import { cloneHere } from "../../call/session.ts";
 
 /** The command that withdraws a submission. */
@@ -17,7 +18,7 @@ export function dropCommand(
   context: Context,
   { submission }: Pick<SubmissionRecord, "submission">,
 ): string {
-  return `agentq flush --drop ${submission}${stateOption(context)}`;
+  return spell("flush", { drop: submission }, stateFlags(context));
 }
 
 /**
@@ -50,8 +51,10 @@ export function cloneOf(
       `the clone that ${commit} was submitted from is not accessible from here (it may be in another container or on an unmounted disk): ${path}`,
       {
         hint: mayGo
-          ? "Run agentq flush where that clone is, or in another clone that has the commit."
-          : `Run agentq flush where that clone is: ${record.url} may be a different repository here.`,
+          ? `Run ${spell("flush")} where that clone is, or in another clone that has the commit.`
+          : `Run ${
+            spell("flush")
+          } where that clone is: ${record.url} may be a different repository here.`,
         details: { path, submission },
       },
     );
@@ -62,8 +65,9 @@ export function cloneOf(
       "object-missing",
       `the commit ${commit} is no longer in ${path}, where it was submitted. It was pruned, or the clone was replaced.`,
       {
-        hint:
-          `Fetch the commit into that clone, run agentq flush in a clone that has it, ${takeBack}`,
+        hint: `Fetch the commit into that clone, run ${
+          spell("flush")
+        } in a clone that has it, ${takeBack}`,
         details: { path, submission, oid: candidate },
       },
     );
@@ -72,7 +76,7 @@ export function cloneOf(
     "not-a-repository",
     `the clone that ${commit} was submitted from is gone: ${path}`,
     {
-      hint: `Run agentq flush in a clone that has the commit, ${takeBack}`,
+      hint: `Run ${spell("flush")} in a clone that has the commit, ${takeBack}`,
       details: { path, submission },
     },
   );

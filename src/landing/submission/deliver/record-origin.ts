@@ -2,11 +2,11 @@
  * Opens the origin and the queue that an outbox record is for. Clones of different servers can share a
  * state directory, so `AGENTQ_TOKEN` is sent only to the server that this call names.
  */
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { type OriginOptions, serverOf } from "../../../git/transport/origin.ts";
 import type { Origin } from "../../../git/types.ts";
-import { shellWord } from "../../../platform/process/shell-word.ts";
 import { openQueue } from "../../chain/snapshot.ts";
 import { isOwn, isSameOrigin } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/submissions.ts";
@@ -14,7 +14,7 @@ import {
   type Context,
   openReportingOrigin,
   originUrlOrNull,
-  stateOption,
+  stateFlags,
 } from "../../call/context.ts";
 import { cloneHere, type LandingSession } from "../../call/session.ts";
 import { cloneOf, dropCommand } from "./record-clone.ts";
@@ -170,7 +170,7 @@ function withTokenHint(context: Context, url: string, error: unknown): unknown {
   return new AgentqError(code, `${message} ${why}`, {
     cause: error,
     hint: "With that server's token in AGENTQ_TOKEN, run: " +
-      `agentq flush --remote ${shellWord(url)}${stateOption(context)}`,
+      spell("flush", { remote: url }, stateFlags(context)),
     retryable,
     ...(details && { details }),
   });

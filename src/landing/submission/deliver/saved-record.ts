@@ -1,8 +1,9 @@
 /** Admits and delivers one submission from the outbox. One that is not admitted stays there. */
+import { submitFlags } from "../../outbox/request.ts";
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import { systemClock } from "../../../platform/clock.ts";
-import { shellWord } from "../../../platform/process/shell-word.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, warnOnceInto } from "../../call/session.ts";
 import { numberOf, type TicketEntry } from "../../chain/chain.ts";
@@ -177,14 +178,14 @@ function goneBranch(
   record: SubmissionRecord,
   { message, details }: AgentqError,
 ): AgentqError {
-  const { candidate, branch } = record;
-  const again = `agentq submit --candidate ${candidate}`;
-  const named = branch === null ? "" : ` --branch ${shellWord(branch)}`;
+  const { branch } = record;
+  const again = submitFlags(record, null);
   return new AgentqError("branch-unknown", message, {
-    hint:
-      `Submit the commit for another branch (${again} --branch BRANCH) and withdraw this submission (${
-        dropCommand(context, record)
-      }), or create the branch from it: ${again}${named} --create-branch`,
+    hint: `Submit the commit for another branch (${
+      spell("submit", again, { branch: "BRANCH" })
+    }) and withdraw this submission (${
+      dropCommand(context, record)
+    }), or create the branch from it: ${spell("submit", again, { branch, createBranch: true })}`,
     ...(details && { details }),
   });
 }

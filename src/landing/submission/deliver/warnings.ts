@@ -1,4 +1,5 @@
 /** Warnings and hints about outbox records that a call leaves undelivered. */
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { isForQueue, isOwn, mayShareOrder, type SubmitPlace } from "../../outbox/matching.ts";
 import { isFree, isOurs } from "../../outbox/record.ts";
@@ -10,7 +11,7 @@ import {
 } from "../../outbox/submissions.ts";
 import { differsFromRequest } from "../../submit/resubmit.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";
-import { type Context, stateOption } from "../../call/context.ts";
+import { type Context, stateFlags } from "../../call/context.ts";
 import { outboxOrNull } from "../../call/session.ts";
 import { placeAsSet } from "./offline.ts";
 import { dropCommand } from "./record-clone.ts";
@@ -33,7 +34,7 @@ export async function warnOfUnfinished(
       `a submit of ${
         candidate.slice(0, 12)
       }${from} failed or was interrupted before it got a ticket. ` +
-        `To finish it, run agentq flush${stateOption(context)}. ` +
+        `To finish it, run ${spell("flush", stateFlags(context))}. ` +
         `To withdraw it, run ${dropCommand(context, { submission })}`,
     );
   }
@@ -85,7 +86,7 @@ export function describeUndelivered(context: Context, record: SubmissionRecord):
   const { candidate, branch, url, namespace, submission } = record;
   return `${candidate.slice(0, 12)} is in the outbox for ${
     branch ?? "HEAD"
-  } of ${url}, in ${namespace}. ` + `To deliver it, run agentq flush${stateOption(context)} ` +
+  } of ${url}, in ${namespace}. ` + `To deliver it, run ${spell("flush", stateFlags(context))} ` +
     `(submission ${submission})`;
 }
 

@@ -1,4 +1,5 @@
 /** Withdraws the submissions that a candidate replaces. */
+import { spell } from "../../../advice/spell.ts";
 import type { Oid } from "../../../git/types.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import type { LandingSession } from "../../call/session.ts";
@@ -14,8 +15,6 @@ import type { Admission, Admitted, Replacing, Superseded } from "../admit/types.
 import { dropCommand } from "./record-clone.ts";
 
 const REPLACED = "this commit replaces it";
-const HAS_LANDED = "but that has already landed. Its changes stay on the branch. " +
-  "To undo any of them, run agentq sync and submit a new commit.";
 
 /** Withdraws what a request replaces. A ticket may land before it is cancelled, so the request is then admitted again. */
 export async function withdrawReplaced(checked: Admitted | Replacing): Promise<Admitted> {
@@ -98,7 +97,7 @@ async function cancelAll(
     for (const ticket of tickets.keys()) {
       warn(
         `this commit replaces ticket ${ticket}, which can still land. ` +
-          `The delivery of this commit cancels it, as does agentq cancel ${ticket}`,
+          `The delivery of this commit cancels it, as does ${spell("cancel", ticket)}`,
       );
     }
     return null;
@@ -112,7 +111,10 @@ async function cancelAll(
       cancelled.push(ticket);
       warn(`cancelled ticket ${ticket}, because ${why}`);
     } else if (outcome === "on-branch" || outcome.message.landed) {
-      warn(`this commit replaces ticket ${ticket}, ${HAS_LANDED}`);
+      warn(
+        `this commit replaces ticket ${ticket}, but that has already landed. Its changes stay on the branch. ` +
+          `To undo any of them, run ${spell("sync")} and submit a new commit.`,
+      );
     }
     session = { ...session, snapshot: await readSnapshot(session.queue, context.signal) };
   }
