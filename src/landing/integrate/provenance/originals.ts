@@ -80,7 +80,10 @@ export function lineagesOf(
       const source = isAmend ? rewrite.old : sourceOf(objects, made, replaced);
       if (source === undefined || source === made) continue;
       replaced = replaced.filter((oid) => oid !== source);
-      if (isAmend) lineage.amends.push({ old: source, new: made });
+      // A rebase that leaves a commit on its parent, such as one that folds in a fixup, amends it.
+      const isInPlace = isAmend ||
+        parentsOf(objects, source).join() === parentsOf(objects, made).join();
+      if (isInPlace) lineage.amends.push({ old: source, new: made });
       link(lineage, made, [source]);
     }
   }

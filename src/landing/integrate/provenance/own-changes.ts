@@ -6,8 +6,9 @@ import type { Version } from "../../../merge/entry.ts";
 import { mergeCommits } from "../../../merge/merge-commits.ts";
 import { mergeTrees, type TreeMerge } from "../../../merge/merge-trees.ts";
 import type { Overlay } from "../../../merge/overlay.ts";
+import { mergeTexts } from "../../../merge/text/merge3.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
-import type { MergeOptions } from "../../../merge/types.ts";
+import type { ConflictResolver, MergeOptions } from "../../../merge/types.ts";
 import { changedPaths, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import type { Amend } from "./originals.ts";
 import type { Classified } from "./survey.ts";
@@ -113,5 +114,20 @@ export function ownChanges(
     return amends.map((amend) => [treeOf(amend.old), treeOf(amend.new)]);
   }
   const conflicted = new Set(stages.map(({ path }) => path));
-  return [[withPathsOf(objects, tree, isCombined ? before : after, conflicted), after]];
+  if (isCombined || conflicted.size === 0) {
+    return [[withPathsOf(objects, tree, before, conflicted), after]];
+  }
+  // In a file with a conflict, the edits outside the conflict are still new work.
+  const settling = { ...options, resolveConflict: takeOurs };
+  const settled = rebased(objects, original, oid, settling);
+  const edited = mergeTrees(objects, tree, settled.tree, after, settling);
+  const unsettled = new Set([...settled.stages, ...edited.stages].map(({ path }) => path));
+  const texts = new Set([...conflicted].filter((path) => !unsettled.has(path)));
+  return [[
+    withPathsOf(objects, withPathsOf(objects, tree, after, conflicted), settled.tree, texts),
+    withPathsOf(objects, after, edited.tree, texts),
+  ]];
 }
+
+const takeOurs: ConflictResolver = (_path, versions) =>
+  mergeTexts(...versions, { labels: { ours: "", base: "", theirs: "" }, favor: "ours" }).data;
