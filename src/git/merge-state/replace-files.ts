@@ -20,6 +20,8 @@ export interface Replacement {
   readonly current: IndexFile;
   readonly wanted: readonly TreeLeaf[];
   readonly sparse: SparseMatcher | null;
+  /** Names the temporary files, so that a recovery can remove them. */
+  readonly nonce?: string;
   /** Called once nothing is in the way, before the first file changes. */
   readonly beforeWriting?: () => void;
 }
@@ -32,7 +34,7 @@ export interface Replacement {
 export async function replaceFiles(
   repository: Repository,
   workTree: string,
-  { current, wanted, sparse, beforeWriting }: Replacement,
+  { current, wanted, sparse, nonce = randomBytes(8).toString("hex"), beforeWriting }: Replacement,
 ): Promise<IndexEntry[]> {
   const plan = planMerge(current.entries, wanted, [], sparse);
   const written = plan.changes.flatMap(({ after }) => after ?? []);
@@ -45,7 +47,6 @@ export async function replaceFiles(
   const losses = findLosses(context, plan.changes);
   if (losses.length > 0) throw inTheWay(losses.map(({ path }) => path));
   refuseMissing(repository, written, repository.objects);
-  const nonce = randomBytes(8).toString("hex");
   const writers = makeWriters(repository, workTree, nonce, current.entries, wanted);
   const unwritable = unwritableFiles(repository.config, writers.after, plan.changes);
   if (unwritable !== null) {

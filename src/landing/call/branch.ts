@@ -7,6 +7,7 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { hash } from "../../platform/hash.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
@@ -166,6 +167,8 @@ export function offlineBranchWarnings(context: Context): string[] {
   const head = context.repository().refs.read(`${prefix}HEAD`)?.target;
   return !head || head === prefix + upstream ? [] : [
     `HEAD tracks ${upstream}, but this submission is for the default branch. If that is wrong, ` +
-    `withdraw it with agentq flush --drop ID and submit with --branch ${shellWord(upstream)}.`,
+    `withdraw it with ${spell("flush", { drop: "ID" })} and submit with --branch ${
+      shellWord(upstream)
+    }.`,
   ];
 }

@@ -1,5 +1,6 @@
 /** `wait`: waits for one ticket, landing meanwhile. */
 import type * as z from "zod/mini";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { numberOf } from "../chain/chain.ts";
 import { hasResult } from "../chain/early.ts";
@@ -42,8 +43,9 @@ export async function run(
       "branch-unknown",
       `ticket ${ticket} cannot land, because its branch ${queue.names.branchName} was renamed or deleted`,
       {
-        hint:
-          `To queue it for the new default branch, run agentq submit --candidate ${own.candidate}.`,
+        hint: `To queue it for the new default branch, run ${
+          spell("submit", { candidate: own.candidate, branch: null })
+        }.`,
         details: { ticket, candidate: own.candidate },
       },
     );

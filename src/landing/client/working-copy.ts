@@ -101,12 +101,10 @@ export const sync = method(
     }
     const repository = context.repository();
     if (abort) return await workingCopy.abortSync(repository);
-    const { commandFor } = await import("../call/commands.ts");
     const options = {
       ...upstreamOptions(context),
       discard,
       setAside,
-      commandFor: commandFor.bind(null, context),
       onNote: context.progress.line,
     };
     return await workingCopy.sync(repository, await context.origin(), options);

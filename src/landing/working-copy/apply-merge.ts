@@ -1,4 +1,5 @@
 /** Writes the result of a merge into the working copy, or says what is in the way. */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, type ErrorCode } from "../../errors.ts";
 import {
   leaveMergeInProgress,
@@ -9,21 +10,24 @@ import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { pathText } from "../../merge/state.ts";
 
-const REFUSALS: Readonly<Record<string, readonly [code: ErrorCode, hint: string]>> = {
-  "uncommitted changes": ["work-tree-dirty", "Run agentq commit -m MSG, then agentq sync again."],
+const refusals = (): Record<string, readonly [code: ErrorCode, hint: string]> => ({
+  "uncommitted changes": [
+    "work-tree-dirty",
+    `Run ${spell("commit", { message: "MSG" })}, then ${spell("sync")} again.`,
+  ],
   "untracked files": [
     "work-tree-dirty",
-    "Commit them or move them elsewhere, then run agentq sync again.",
+    `Commit them or move them elsewhere, then run ${spell("sync")} again.`,
   ],
   "content filters": [
     "filter-unavailable",
-    "Install the filter's program and give it access, then run agentq sync again. " +
-    "To get Git LFS files as pointers instead, run GIT_LFS_SKIP_SMUDGE=1 agentq sync.",
+    `Install the filter's program and give it access, then run ${spell("sync")} again. ` +
+    `To get Git LFS files as pointers instead, run GIT_LFS_SKIP_SMUDGE=1 ${spell("sync")}.`,
   ],
   "encodings": ["encoding-invalid", "Run git pull --no-rebase instead."],
-  "HEAD moved": ["ref-moved", "Run agentq sync again."],
-  "operation in progress": ["operation-in-progress", "Finish it, then run agentq sync again."],
-};
+  "HEAD moved": ["ref-moved", `Run ${spell("sync")} again.`],
+  "operation in progress": ["operation-in-progress", `Finish it, then run ${spell("sync")} again.`],
+});
 
 /** Writes the merge into the working copy and returns warnings. */
 export async function applyMerge(
@@ -39,7 +43,7 @@ export async function applyMerge(
       : [`content filters were not run on ${listPaths(unfiltered)}`];
   }
   if (outcome.cause) throw outcome.cause;
-  const [code, hint] = REFUSALS[outcome.reason]!;
+  const [code, hint] = refusals()[outcome.reason]!;
   throw new AgentqError(code, `${outcome.message} Nothing was merged.`, {
     hint,
     details: { paths: outcome.paths.map(pathText) },

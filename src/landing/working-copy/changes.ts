@@ -4,8 +4,10 @@
  *
  *   a path that cannot be read               keeps its committed version
  *   a submodule that a merge left behind     keeps its committed version, unless it is named
+ *   a file that only another task ignored    stays out, unless it is named or staged
  *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
+import { spell } from "../../advice/spell.ts";
 import { isAgentqError } from "../../errors.ts";
 import { newEntry } from "../../git/checkout/checkout-plan.ts";
 import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
@@ -14,13 +16,14 @@ import { compareEntries } from "../../git/index/index-format.ts";
 import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
 import { changedLeaves } from "../../git/index/write-tree.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
-import { quotePath, shellPath } from "../../git/paths/path-quote.ts";
+import { listPaths, quotePath, shellPath } from "../../git/paths/path-quote.ts";
 import { readReflog } from "../../git/refs/reflog.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { type Staged, type StageOptions, stageWorkTree } from "../../git/worktree/stage.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import { type AccidentOptions, findAccidents } from "./accidents.ts";
+import { readUnignored } from "./left-out.ts";
 import { selector } from "./named-paths.ts";
 import type { WorkingCopy } from "./state.ts";
 
@@ -63,21 +66,40 @@ export function collectChanges(
       : !/^commit(?: \(amend\))?:/.test(move.message);
   }
 
+  const unignored = readUnignored(repository.gitDir);
+  if (unignored.size > 0) { for (const { path } of index.entries) unignored.delete(path); }
+  const isNamed = selector(named);
+  const passedOver = new Set<string>();
+  function isWork(path: string): boolean {
+    if (selects?.(path) === false) return false;
+    if (!unignored.has(path) || isNamed(path)) return true;
+    passedOver.add(path);
+    return false;
+  }
+
   const staged = stageWorkTree(repository, workTree, index, {
     objects,
-    selects,
+    selects: unignored.size > 0 ? isWork : selects,
     onBlob,
     takesSubmodule(checkedOut) {
       const { path } = checkedOut;
       if (named.includes(path) || !isLeftBehind(checkedOut)) return true;
       warnings.push(
         `the submodule ${quotePath(path)} is still at an earlier commit, which is not recorded. ` +
-          `Run git submodule update, or record it with agentq commit -m MSG -- ${shellPath(path)}`,
+          `Run git submodule update, or record it with ${spell("commit", { message: "MSG" })} -- ${
+            shellPath(path)
+          }`,
       );
       return false;
     },
   });
   warnings.push(...staged.warnings);
+  if (passedOver.size > 0) {
+    warnings.push(
+      `left out ${listPaths([...passedOver].sort())} (ignored by a task that is no longer here). ` +
+        `If it is part of your change, run ${spell("commit", "PATH", { message: "MSG" })}`,
+    );
+  }
 
   const changes = changedLeaves(committed, staged.entries);
   const deleted = changes.flatMap(({ before, after }) => after ? [] : before!);

@@ -6,6 +6,7 @@
  * No file of the work tree is written. After a kill before HEAD has moved, the same command starts again from the files.
  */
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { isAncestor } from "../../git/history/history.ts";
 import { lockIndex, readIndex } from "../../git/index/index-file.ts";
@@ -72,7 +73,9 @@ export async function commit(
   if (merging.length > 0 && (amend || paths.length > 0)) {
     const what = amend ? "amend a commit" : "commit single paths";
     throw new AgentqError("operation-in-progress", `Cannot ${what} while a merge is in progress.`, {
-      hint: "Conclude the merge with agentq commit, or abandon it with agentq sync --abort.",
+      hint: `Conclude the merge with ${spell("commit")}, or abandon it with ${
+        spell("sync", { abort: true })
+      }.`,
     });
   }
   const files = openWorkTree(workTree);
@@ -85,7 +88,7 @@ export async function commit(
     const last = head === null ? null : parseCommit(objects.read(head).data, head);
     if (amend && (head === null || repository.shallow.has(head))) {
       throw new AgentqError("usage", "There is no commit of your own to amend.", {
-        hint: "Run agentq commit without --amend.",
+        hint: `Run ${spell("commit")} without --amend.`,
       });
     }
     if (amend) refuseLanded(repository, head!, options);
@@ -209,7 +212,7 @@ export function isOnBranch(
 function refuseLanded(repository: Repository, head: Oid, options: CommitOptions): void {
   if (!isOnBranch(repository, head, options)) return;
   throw new AgentqError("usage", `Cannot amend ${head.slice(0, 12)}: it has already landed.`, {
-    hint: "Make a new commit instead: agentq commit -m MSG",
+    hint: `Make a new commit instead: ${spell("commit", { message: "MSG" })}`,
   });
 }
 
@@ -220,6 +223,6 @@ function cleanMessage(text: string): string {
   if (message !== "\n" && !message.includes("\0")) return message;
   const problem = message === "\n" ? "is empty" : "contains a NUL character";
   throw new AgentqError("usage", `The commit message ${problem}.`, {
-    hint: 'Describe the change: agentq commit -m "Fix the parser"',
+    hint: `Describe the change: ${spell("commit", { message: "Fix the parser" })}`,
   });
 }

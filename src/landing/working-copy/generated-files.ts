@@ -9,6 +9,7 @@
  * the commit. A marker file tells the next command that this one was killed.
  */
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { type IndexFile, readIndex } from "../../git/index/index-file.ts";
 import { compareEntries, type IndexEntry } from "../../git/index/index-format.ts";
@@ -244,8 +245,9 @@ async function runCommands(
     const output = new TextDecoder().decode(tail).slice(-OUTPUT_CHARACTERS).trim();
     const message = `\`${command}\` ${how}${output && `: ${output}`}`;
     const error = new AgentqError("conflict-unresolved", message, {
-      hint:
-        "Fix the cause, or put the right version of each file in place. Then run agentq commit.",
+      hint: `Fix the cause, or put the right version of each file in place. Then run ${
+        spell("commit")
+      }.`,
       details: { paths: paths.map(pathText) },
     });
     if (timedOut) throw error;
@@ -261,7 +263,7 @@ function lossError(losses: readonly Loss[]): AgentqError {
     ...restored.map((line) => `  restored: ${printable(line.trim())}`),
   ]);
   const more = lines.length > SHOWN_LINES ? [`  and ${lines.length - SHOWN_LINES} more lines`] : [];
-  const command = `agentq commit ${paths.map(dropFlag).join(" ")}`;
+  const command = `${spell("commit")} ${paths.map(dropFlag).join(" ")}`;
   const title = `regenerating ${listPaths(paths)} would undo a change that you made there:`;
   return new AgentqError(
     "conflict-unresolved",

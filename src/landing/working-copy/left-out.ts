@@ -1,32 +1,66 @@
 /**
- * Remembers the paths that `submit -m` left out, that `scrub` took out, or that the origin rejected for their size.
- * Many hints say "run agentq commit", and that must not add them.
+ * Remembers the files that stay out of a commit unless they are named. Many hints say to commit, and that must not add them.
+ *
+ *   left out     `submit -m` left it out, `scrub` took it out, or the origin rejected it for its size
+ *   unignored    it was ignored until agentq took the task with that rule out of the worktree
  */
 import fs from "node:fs";
 import { join } from "node:path";
+import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
+import { changedLeaves } from "../../git/index/write-tree.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import { untrackedPaths } from "../../git/worktree/untracked.ts";
+import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 
-/** Holds byte strings, each followed by NUL. */
-const fileIn = (gitDir: string): string => join(gitDir, "AGENTQ_LEFT_OUT");
+const LEFT_OUT = "AGENTQ_LEFT_OUT";
+const UNIGNORED = "AGENTQ_UNIGNORED";
 
 /** @throws `io-error` */
-export function readLeftOut(gitDir: string): Set<string> {
+export const readLeftOut = (gitDir: string): Set<string> => readPaths(join(gitDir, LEFT_OUT));
+
+/** @throws `io-error` */
+export const noteLeftOut = (gitDir: string, paths: readonly string[]): void =>
+  addPaths(join(gitDir, LEFT_OUT), paths);
+
+/** @throws `io-error` */
+export const readUnignored = (gitDir: string): Set<string> => readPaths(join(gitDir, UNIGNORED));
+
+/** @throws `io-error` */
+export const noteUnignored = (gitDir: string, paths: readonly string[]): void =>
+  addPaths(join(gitDir, UNIGNORED), paths);
+
+/** Call it before the files change from `before` to `after`. Afterwards, its result lists those that are no longer ignored. */
+export function watchIgnored(
+  repository: Repository,
+  before: readonly TreeLeaf[],
+  after: readonly TreeLeaf[],
+): () => string[] {
+  const changes = changedLeaves(before, after);
+  if (!changes.some(({ path }) => /(^|\/)\.gitignore$/.test(path))) return () => [];
+  const untracked = (tracked: readonly TreeLeaf[]): string[] =>
+    untrackedPaths(repository, openWorkTree(repository.workTree!), tracked);
+  const visible = new Set(untracked(before));
+  return () => untracked(after).filter((path) => !visible.has(path));
+}
+
+/** The file holds byte strings, each followed by NUL. */
+function readPaths(file: string): Set<string> {
   try {
-    return new Set(fs.readFileSync(fileIn(gitDir), "latin1").split("\0").slice(0, -1));
+    return new Set(fs.readFileSync(file, "latin1").split("\0").slice(0, -1));
   } catch (error) {
     if (errnoOf(error) === "ENOENT") return new Set();
-    throw ioError("read", fileIn(gitDir), error);
+    throw ioError("read", file, error);
   }
 }
 
-/** @throws `io-error` */
-export function noteLeftOut(gitDir: string, paths: readonly string[]): void {
+function addPaths(file: string, paths: readonly string[]): void {
   if (paths.length === 0) return;
-  const known = readLeftOut(gitDir);
+  const known = readPaths(file);
   const added = paths.filter((path) => !known.has(path)).map((path) => `${path}\0`);
   try {
-    fs.appendFileSync(fileIn(gitDir), added.join(""), "latin1");
+    fs.appendFileSync(file, added.join(""), "latin1");
   } catch (error) {
-    throw ioError("write", fileIn(gitDir), error);
+    throw ioError("write", file, error);
   }
 }

@@ -1,4 +1,5 @@
 /** Finds the conflicts that are left in a merge. */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { mergeBases } from "../../git/history/history.ts";
 import type { IndexEntry } from "../../git/index/index-format.ts";
@@ -36,7 +37,8 @@ export function refuseUntouchedConflicts(
   const paths = [...unmerged.keys()].filter((path) => wasInterrupted || !touched.has(path));
   if (paths.length === 0) return;
   throw new AgentqError("conflict-unresolved", `Conflicts remain in ${listPaths(paths)}.`, {
-    ...(wasInterrupted && { hint: "Regenerating was interrupted. Run agentq sync to repeat it." }),
+    ...(wasInterrupted &&
+      { hint: `Regenerating was interrupted. Run ${spell("sync")} to repeat it.` }),
     details: { paths: paths.map(pathText) },
   });
 }

@@ -1,4 +1,5 @@
 /** Shows the commits that have not landed, and their changes. */
+import { spell } from "../../advice/spell.ts";
 import { commitInfo } from "../../git/history/history.ts";
 import { expandTree } from "../../git/index/tree-leaves.ts";
 import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
@@ -54,7 +55,7 @@ export async function diffOutgoing(
       const replayed = await objects.withLazyFetch(() => replay(objects, provenance), signal);
       [scratch, base, own] = [replayed.objects, summaryOf(objects, tip).tree, replayed.tree];
       warnings.push(
-        `${describeCommits(all, FOREIGN).join("; ")}. Run agentq sync before you submit.`,
+        `${describeCommits(all, FOREIGN).join("; ")}. Run ${spell("sync")} before you submit.`,
       );
     } else {
       scratch = overlay(found.history);

@@ -6,6 +6,7 @@
  * No file of the work tree is written. After a kill before HEAD has moved, the same command finishes the job.
  */
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { newEntry } from "../../git/checkout/checkout-plan.ts";
 import { isAncestor } from "../../git/history/history.ts";
@@ -74,7 +75,9 @@ function assertIdle(repository: Repository): string[] {
   refuseGitOperation(repository);
   if (merging.length === 0) return warnings;
   throw new AgentqError("operation-in-progress", "Cannot scrub while a merge is in progress.", {
-    hint: "Conclude the merge with agentq commit, or abandon it with agentq sync --abort.",
+    hint: `Conclude the merge with ${spell("commit")}, or abandon it with ${
+      spell("sync", { abort: true })
+    }.`,
   });
 }
 

@@ -11,6 +11,7 @@ import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { pathText } from "../../merge/state.ts";
 import { isReadOnly } from "../../platform/fs/read-only.ts";
+import { recoverSwitch } from "./switch/journal.ts";
 
 export interface WorkingCopy {
   readonly workTree: string;
@@ -20,7 +21,7 @@ export interface WorkingCopy {
 }
 
 /**
- * Finishes or undoes what a killed `sync`, `commit` or `submit` left half done.
+ * Finishes or undoes what a killed command left half done.
  * @throws `not-a-repository` for a bare repository, `index-locked`
  */
 export function openWorkingCopy(repository: Repository): WorkingCopy {
@@ -30,7 +31,7 @@ export function openWorkingCopy(repository: Repository): WorkingCopy {
       hint: "Make a working copy with agentq clone.",
     });
   }
-  const { paths } = recoverMerge(repository);
+  const paths = [...recoverSwitch(repository), ...recoverMerge(repository).paths];
   const warnings = paths.length === 0 ? [] : [
     `an interrupted merge was undone, except in files that you have edited since: ${
       listPaths(paths)

@@ -5,6 +5,7 @@
  * work of one that was killed.
  */
 import { join } from "node:path";
+import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { type CommitReader, isAncestor } from "../../git/history/history.ts";
 import { readIndex } from "../../git/index/index-file.ts";
@@ -43,15 +44,17 @@ export interface SyncOptions extends UpstreamOptions, RegenerateOptions {
 
 type Result = Pick<SyncDocument, "outcome"> & Partial<SyncDocument>;
 
-const RESOLVE =
+const howToResolve = (): string =>
   "Edit the conflicted files to keep both sides' changes. If one side deleted a file, " +
-  "keep it or delete it. Then run agentq commit. To abandon the merge, run agentq sync --abort.";
+  `keep it or delete it. Then run ${spell("commit")}. To abandon the merge, run ${
+    spell("sync", { abort: true })
+  }.`;
 
 function conflictHint(repository: Repository): string {
   const isRebuild = readMergeHeads(repository.gitDir).some((oid) => isRebuilding(repository, oid));
   return isRebuild
-    ? `Your side still has lines of the commits that are left out: delete those. ${RESOLVE}`
-    : RESOLVE;
+    ? `Your side still has lines of the commits that are left out: delete those. ${howToResolve()}`
+    : howToResolve();
 }
 
 /**
@@ -95,7 +98,7 @@ export async function sync(
   const { branch, upstream, tip, fetch } = await fetchUpstream(repository, origin, options);
   if (tip === null && (discard || named.length > 0)) {
     throw new AgentqError("branch-unknown", `${upstream} has no commit to start again from.`, {
-      hint: "Nothing was discarded. Submit the first commit with agentq submit.",
+      hint: `Nothing was discarded. Submit the first commit with ${spell("submit")}.`,
     });
   }
   if (discard && tip !== null) {
@@ -143,7 +146,7 @@ interface RebuildRequest extends Pick<Target, "upstream" | "signal"> {
 /** Null if the clone's commits can be merged as they are. @throws `needs-choice` */
 async function rebuildIfNeeded(
   repository: Repository,
-  { objects, provenance, spell, waiting }: SurveyedClone,
+  { objects, provenance, waiting }: SurveyedClone,
   { named, upstream, signal, isMerging }: RebuildRequest,
 ): Promise<Result | null> {
   const { needsRebuild, rebuild } = await import("./rebuild/rebuild.ts");
@@ -151,7 +154,7 @@ async function rebuildIfNeeded(
   if (isManagedByJj(repository)) throw cannotRebuildJj(provenance.tip);
   const { choiceIn } = await import("./rebuild/choice.ts");
   const lazily = <T>(work: () => T | Promise<T>): Promise<T> => objects.withLazyFetch(work, signal);
-  const choice = await lazily(() => choiceIn(repository, objects, provenance, { spell, named }));
+  const choice = await lazily(() => choiceIn(repository, objects, provenance, { named }));
   if (choice !== null) {
     const { message, hint, details } = choice;
     throw new AgentqError("needs-choice", `nothing was changed: ${message}`, { hint, details });
@@ -163,7 +166,7 @@ async function rebuildIfNeeded(
     objects.has(candidate) && givenUp.some((oid) => isAncestor(objects, oid, candidate))
   ).map(({ ticket }) =>
     `ticket ${ticket} still holds work that you set aside. To withdraw it, run ${
-      spell(`cancel ${ticket}`)
+      spell("cancel", ticket!)
     }`
   );
   if (isMerging) warnings.push(...(await abortSync(repository)).warnings);
@@ -178,13 +181,13 @@ async function unlandedIn(
   if (found === null) return { unlanded: [] };
   const { parentsOf, summaryOf } = await import("../integrate/provenance/commits.ts");
   const { newCommits } = await import("../integrate/provenance/landed.ts");
-  const { history, provenance: { tip }, spell } = found;
+  const { history, provenance: { tip } } = found;
   const unlanded = newCommits(history, tip, repository.head().oid!).reverse()
     .filter((commit) => parentsOf(history, commit).length < 2)
     .map((commit) => ({ commit, subject: summaryOf(history, commit).subject }));
   return unlanded.length === 0
     ? { unlanded }
-    : { unlanded, setAside: spell("sync --set-aside COMMIT") };
+    : { unlanded, setAside: spell("sync", { setAside: "COMMIT" }) };
 }
 
 function cannotRebuildJj(tip: Oid): AgentqError {
@@ -259,7 +262,7 @@ function syncDocument(
   };
 }
 
-function unmergedPaths({ gitDir, objects }: Repository): string[] {
+export function unmergedPaths({ gitDir, objects }: Repository): string[] {
   const { entries } = readIndex(join(gitDir, "index"), objects);
   return [...new Set(entries.filter(({ stage }) => stage > 0).map(({ path }) => pathText(path)))];
 }
@@ -340,5 +343,5 @@ async function integrate(repository: Repository, target: Target): Promise<Result
     ...describeByName(byName),
     ...await applyMerge(repository, merge, { objects: scratch, message }),
   ];
-  return { outcome: "conflict", merging: true, conflicts, hint: RESOLVE, warnings };
+  return { outcome: "conflict", merging: true, conflicts, hint: howToResolve(), warnings };
 }

@@ -18,10 +18,6 @@ export interface UpstreamOptions {
   readonly namespace?: string | undefined;
   /** May refuse the chosen branch by throwing, before anything is fetched. */
   readonly checkBranch?: ((branch: string) => Promise<void>) | undefined;
-  /** Spells out a suggested command for the queue of this branch. */
-  readonly commandFor?:
-    | ((queue: { readonly options?: string }, words: string) => string)
-    | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
@@ -84,8 +80,6 @@ export interface SurveyedClone {
   readonly objects: WorkingObjects;
   /** The clone's history, in which commits that landed by squash or rebase count as merged. */
   readonly history: CommitReader;
-  /** Spells out `agentq WORDS` with the flags that select this queue. */
-  readonly spell: (words: string) => string;
   /** Reads the ordinary tickets that have no result yet. */
   waiting(): Promise<WaitingTicket[]>;
 }
@@ -94,7 +88,7 @@ export interface SurveyedClone {
 export async function surveyClone(
   repository: Repository,
   origin: Origin,
-  { namespace = "refs/weave", remote = "origin", branch, signal, commandFor }: UpstreamOptions & {
+  { namespace = "refs/weave", remote = "origin", branch, signal }: UpstreamOptions & {
     branch: string;
   },
   head: Oid,
@@ -124,7 +118,6 @@ export async function surveyClone(
     provenance,
     objects,
     history: withRewrites<CommitReader>(store, provenance.rewrites),
-    spell: (words) => commandFor?.(queue, words) ?? `agentq ${words}${queue.options ?? ""}`,
     waiting: () => overtakenBy(queue, snapshot, (snapshot.queue?.message.ticket ?? -1) + 1, signal),
   };
 }

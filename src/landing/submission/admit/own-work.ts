@@ -3,6 +3,7 @@
  * too, but only the clone's reflog knows of amends, and a removed commit must not be pushed to the origin again.
  */
 import { join } from "node:path";
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/history.ts";
 import type { Oid, Origin } from "../../../git/types.ts";
@@ -20,7 +21,7 @@ import { trackedTip } from "../../storage/tracked-tip.ts";
 import { trackingRefOf } from "../../working-copy/tracking.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
-import { commandFor, submitCommand } from "../../call/commands.ts";
+import { submitCommand } from "../../call/commands.ts";
 
 /**
  * Returns the request, with what a lander needs to know of the clone.
@@ -80,9 +81,8 @@ async function assertNeedsNoSync(
   const { choiceIn } = await import("../../working-copy/rebuild/choice.ts");
   const clone = context.repository();
   const head = clone.head().oid!;
-  const spell = (words: string): string => commandFor(context, session.queue, words);
   const submit = submitCommand(context, session.queue, { ...request, candidate: head });
-  const choice = await lazily(() => choiceIn(clone, objects, provenance, { spell, submit }));
+  const choice = await lazily(() => choiceIn(clone, objects, provenance, { submit }));
   const command = spell("sync");
   const checkout = head === request.candidate
     ? ""

@@ -1,4 +1,5 @@
 /** The commits that only the user may drop, and the answer that `sync --set-aside` gives. */
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { type CommitReader, isAncestor } from "../../../git/history/history.ts";
 import { parseIdentity } from "../../../git/objects/identity.ts";
@@ -21,9 +22,6 @@ import { asksFirst, type Classified, type Provenance } from "../../integrate/pro
 import { identityLine } from "../identity.ts";
 import { BACKUP_REFS } from "./rebuild.ts";
 
-/** Spells out `agentq WORDS` with the flags that select the caller's queue. */
-export type Speller = (words: string) => string;
-
 export interface Choice {
   readonly message: string;
   readonly hint: string;
@@ -36,7 +34,6 @@ export interface Choice {
 }
 
 export interface ChoiceOptions {
-  readonly spell: Speller;
   /** The commits that the user has set aside already. */
   readonly named?: readonly Oid[];
   /** The `submit` that is being stopped, if any. */
@@ -52,7 +49,7 @@ export function choiceIn(
   repository: Repository,
   objects: CommitReader,
   { tip, commits }: Provenance,
-  { spell, named = [], submit }: ChoiceOptions,
+  { named = [], submit }: ChoiceOptions,
 ): Choice | null {
   const { committed, isComplete } = cloneHistory(repository, null);
   /** Agents often share an email address, so that counts only if the reflog cannot tell. */
@@ -83,8 +80,8 @@ export function choiceIn(
     open.includes(oid) || parentsOf(objects, oid).length < 2
   );
   const paths = [...new Set(changes.flatMap((oid) => changedPaths(objects, oid)))].sort();
-  const flags = [...new Set([...named, ...open])].map((oid) => `--set-aside ${oid.slice(0, 12)}`);
-  const setAside = [spell(`sync ${flags.join(" ")}`), ...submit ? [submit] : []].join(" && ");
+  const ids = [...new Set([...named, ...open])].map((oid) => oid.slice(0, 12));
+  const setAside = [spell("sync", { setAside: ids }), ...submit ? [submit] : []].join(" && ");
   const include = `${submit ?? spell("submit")} --restore`;
   // Agents follow hints, and the owner may have removed a leak.
   const otherwise = foreign.some(({ isRemovalAccepted }) => isRemovalAccepted)
@@ -94,7 +91,8 @@ export function choiceIn(
     message: `${describeCommits(foreign, FOREIGN).join("; ")}. That work changes ${
       listPaths(paths)
     }.`,
-    hint: `To go on without that work, which a backup ref keeps, run ${setAside}. ${otherwise}`,
+    hint: `To review your commits, run ${spell("diff", { outgoing: true })}. ` +
+      `To go on without that work, which a backup ref keeps, run ${setAside}. ${otherwise}`,
     details: { commits: open, paths: paths.map(pathText), include, setAside },
   };
 }
@@ -134,10 +132,10 @@ export function withSetAside(
     const later = commits.find(({ versions }) => versions?.includes(id));
     const refuse = (why: string, hint: string) =>
       new AgentqError("usage", `Cannot set ${id.slice(0, 12)} aside: ${why}.`, { hint });
-    const list = "List your unlanded commits with agentq diff --outgoing.";
+    const list = `List your unlanded commits with ${spell("diff", { outgoing: true })}.`;
     if (later !== undefined) throw refuse(`it was rewritten as ${later.oid.slice(0, 12)}`, list);
     if (isAncestor(history, id, tip)) {
-      throw refuse("it has landed", "To undo a landing, run agentq revert TICKET.");
+      throw refuse("it has landed", `To undo a landing, run ${spell("revert", "TICKET")}.`);
     }
     const isSaved = repository.refs.list(BACKUP_REFS).some(({ oid }) =>
       isAncestor(history, id, oid)

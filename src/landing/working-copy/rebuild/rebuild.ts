@@ -3,6 +3,7 @@
  * A ref keeps the old HEAD. After a conflict, HEAD stays where it is: see conflict.ts.
  */
 import type { CommitReader } from "../../../git/history/history.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
 import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
 import { storeTree } from "../../../git/objects/tree-store.ts";
 import { updateRef } from "../../../git/refs/ref-update.ts";
@@ -19,6 +20,7 @@ import { type Replay, replay, type Step } from "../../integrate/provenance/repla
 import type { Classified, Provenance } from "../../integrate/provenance/survey.ts";
 import { applyMerge } from "../apply-merge.ts";
 import { identityLine, signIfConfigured } from "../identity.ts";
+import { noteUnignored, watchIgnored } from "../left-out.ts";
 import type { SyncDocument } from "../schemas.ts";
 import { leaveConflict } from "./conflict.ts";
 
@@ -49,6 +51,11 @@ export async function rebuild(
 
   const saved = BACKUP_REFS + head.slice(0, 12);
   updateRef(repository, { ref: saved, new: head });
+  const findUnignored = watchIgnored(
+    repository,
+    expandTree(objects, summaryOf(objects, head).tree).leaves,
+    expandTree(replayed.objects, replayed.tree).leaves,
+  );
   const notes = clean
     ? await moveHead(repository, head, commit, REFLOG_PREFIX + upstream)
     : await leaveConflict(repository, replayed, {
@@ -58,6 +65,7 @@ export async function rebuild(
       message: messageOf(objects, steps.at(-1)!),
       sources: wholeSources(steps.at(-1)!),
     });
+  noteUnignored(repository.gitDir, findUnignored());
   const listed = commits.flatMap((one) =>
     one.parts?.dropped.map((oid) => ({ ...one, oid, subject: summaryOf(objects, oid).subject })) ??
       one

@@ -1,0 +1,76 @@
+/** What a worktree remembers between commands: the branch that its commits are for, and where `reopen` took it from. */
+import fs from "node:fs";
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { AgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { errnoOf, ioError, replaceFileDurable } from "../../../platform/fs/durable.ts";
+import { oid } from "../../chain/message-schemas.ts";
+
+/** A line of commits that is meant for another branch than the usual one. */
+const lineSchema = z.object({
+  /** The ref that HEAD points to on this line. Null if HEAD is detached. */
+  local: z.nullable(z.string()),
+  remote: z.string(),
+  branch: z.string(),
+  /** A commit of that branch which the line contains. */
+  fork: oid,
+});
+
+/** Where a worktree was. */
+export const positionSchema = z.object({
+  head: oid,
+  local: z.nullable(z.string()),
+  /** The branch that its work was for. */
+  branch: z.string(),
+  /** The topmost task in `head`, and the commit of that task. */
+  task: z.nullable(z.string()),
+  base: z.nullable(oid),
+});
+
+export const notesSchema = z.object({
+  lines: z.array(lineSchema),
+  /** The local branch that was left for a detached HEAD, and its commit at that time. */
+  home: z.optional(z.object({ local: z.string(), head: oid })),
+  /** After the repair of `task`, the worktree returns to `from`, and gets the draft back. */
+  detour: z.optional(
+    z.object({ task: z.string(), from: positionSchema, draft: z.nullable(z.string()) }),
+  ),
+  /** A submit with this message has brought a draft back on `head`. Repeating that submit must not queue it. */
+  restored: z.optional(z.object({ head: oid, task: z.string(), message: z.nullable(z.string()) })),
+});
+
+export type Line = z.infer<typeof lineSchema>;
+export type Position = z.infer<typeof positionSchema>;
+export type WorktreeNotes = z.infer<typeof notesSchema>;
+
+const NOTES = "agentq-worktree";
+
+/** @throws `io-error` */
+export function readNotes({ gitDir }: Repository): WorktreeNotes {
+  return readJson(join(gitDir, NOTES), notesSchema) ?? { lines: [] };
+}
+
+/** @throws `io-error` */
+export function writeNotes(repository: Repository, notes: WorktreeNotes): void {
+  const text = JSON.stringify(notes);
+  if (text === JSON.stringify(readNotes(repository))) return;
+  replaceFileDurable(join(repository.gitDir, NOTES), text, { mode: 0o644 });
+}
+
+/** Null if the file does not exist. @throws `io-error` */
+export function readJson<T>(path: string, schema: z.ZodMiniType<T>): T | null {
+  if (!fs.existsSync(path)) return null;
+  try {
+    return schema.parse(JSON.parse(fs.readFileSync(path, "utf8")));
+  } catch (cause) {
+    if (errnoOf(cause) === "ENOENT") return null;
+    if (errnoOf(cause) !== null) throw ioError("read", path, cause);
+    throw new AgentqError("io-error", `${path} is damaged`, {
+      cause,
+      hint:
+        "Delete it. Before you submit, review your changes, and name their branch with --branch.",
+      details: { path },
+    });
+  }
+}
