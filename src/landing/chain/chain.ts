@@ -39,8 +39,12 @@ export interface ChainReader {
     signal?: AbortSignal,
     generations?: number,
   ): Promise<(Entry<C> | null)[]>;
-  /** Reads the heads of several chains in one round trip. */
-  readHeads(heads: Partial<Record<ChainName, Oid>>, signal?: AbortSignal): Promise<Heads>;
+  /** Reads the heads of several chains in one round trip, which also brings the result `early` into the cache. */
+  readHeads(
+    heads: Partial<Record<ChainName, Oid>>,
+    signal?: AbortSignal,
+    early?: Oid,
+  ): Promise<Heads>;
   /** The previous entry, or null at the start. A cache miss fetches at least `generations` entries. */
   before<C extends ChainName>(
     chain: C,
@@ -143,10 +147,11 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
       await load(oids.map((oid) => ({ chain, oid })), signal, generations);
       return oids.map((oid) => entryAt(chain, oid));
     },
-    async readHeads(heads, signal) {
+    async readHeads(heads, signal, early) {
       const given = (Object.entries(heads) as [ChainName, Oid | undefined][])
         .filter((one): one is [ChainName, Oid] => one[1] !== undefined)
         .map(([chain, oid]) => ({ chain, oid }));
+      if (early) given.push({ chain: "done", oid: early });
       cache.trim(RETAINED_BYTES);
       // Each head will be checked against its parent.
       await load(given, signal, 2);

@@ -1,5 +1,5 @@
 /**
- * Reads results that may be out of order. `done` is in ticket order, so the result of an urgent ticket
+ * Reads results that may be out of order. `done` is in ticket order, so the result of an urgent or doomed ticket
  * goes to the ref `early` first, and `done` copies it when its number comes.
  *
  *     done    3 ──────── 4 ── 5 ── 6 (a copy)
@@ -35,12 +35,14 @@ export async function findResult(
   return await standingResult(chains, snapshot.earlyHead, entry, signal);
 }
 
-/** The results that were published since `done` last moved, oldest first. */
+/** The results of urgent tickets that were published since `done` last moved, oldest first. */
 export function overtakes({ done, early = [] }: Pick<Snapshot, "done" | "early">): ResultEntry[] {
-  return early.filter(({ message }) => message.agentq?.overtook === numberOf(done) + 1);
+  return early.filter(({ message: { landed, agentq } }) =>
+    agentq?.overtook === numberOf(done) + 1 && (landed || agentq.urgent)
+  );
 }
 
-/** The entry that was written last, to either ref. */
+/** The entry that was written last, to either ref, apart from early refusals of ordinary tickets. */
 export function newestResult(snapshot: Pick<Snapshot, "done" | "early">): ResultEntry | null {
   return overtakes(snapshot).at(-1) ?? snapshot.done;
 }

@@ -179,6 +179,7 @@ export const lockSchema = z.looseObject({
     v: version,
     paused: z.nullable(pausedSchema),
     cancelled: z.array(count),
+    refused: z.optional(z.array(count)),
     acceptedTip: nullableOid,
     /** The newest ticket whose result and branch update were both seen on the origin. */
     confirmed: z.optional(z.nullable(count)),

@@ -15,6 +15,8 @@ export async function standingResult(
   const { ticket, candidate, submitter, landed, agentq } = entry.message;
   // A newer client copies `urgent` to the result, and an older one cannot run the checks of such a branch.
   if (earlyHead === undefined || agentq?.urgent || landed && agentq?.run) return entry;
+  // Since 0.5, every entry has this field.
+  if (agentq?.recent) return entry;
   const read = async (oid?: Oid) => oid ? (await chains.read("done", [oid], signal))[0] : null;
 
   // The last entry that was written while the ticket waited lists all early results of that time.

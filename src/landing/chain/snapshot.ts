@@ -185,11 +185,16 @@ async function interpret(
   const queueHead = refs.get(names.queue) ?? null;
   const doneHead = refs.get(names.done) ?? null;
   const lockHead = refs.get(names.lock) ?? null;
-  const heads = await chains.readHeads({
-    ...(queueHead && { queue: queueHead }),
-    ...(doneHead && { done: doneHead }),
-    ...(lockHead && { lock: lockHead }),
-  }, signal);
+  const earlyHead = refs.get(earlyRef(names));
+  const heads = await chains.readHeads(
+    {
+      ...(queueHead && { queue: queueHead }),
+      ...(doneHead && { done: doneHead }),
+      ...(lockHead && { lock: lockHead }),
+    },
+    signal,
+    earlyHead,
+  );
   // Reject a head that does not continue its chain. The cache makes this a one-time read.
   const checkDone = () => heads.done && chains.before("done", heads.done, signal);
   try {
@@ -215,7 +220,6 @@ async function interpret(
   }
   assertConfirmed(queue, heads);
   const lanes = names.lanes.map((ref) => refs.get(ref) ?? null);
-  const earlyHead = refs.get(earlyRef(names));
   const removedHead = refs.get(removedRef(names));
   const decisionsHead = refs.get(decisionsRef(names));
   return {

@@ -12,7 +12,7 @@ import { lastLanded } from "../lease/branch-state.ts";
 import { recentAfter, recentAt } from "../train/recent.ts";
 import { type Evaluated, resultMessage } from "./result.ts";
 import type { Session } from "./session.ts";
-import type { View } from "./view.ts";
+import type { Work } from "./view.ts";
 
 /** What the results of one announcement may take up in a lock entry, in bytes. */
 const ANNOUNCED_BYTES = 128 * 1024;
@@ -23,7 +23,7 @@ export const isCopy = ({ agentq }: Result): boolean => agentq?.overtook !== unde
 /** Each result records its own step. `sealed` has the commit of each ticket that lands now. */
 export async function messagesOf(
   { queue, options: { clock, me, signal } }: Session,
-  { snapshot, work }: View,
+  { snapshot, work }: { snapshot: Snapshot; work: Pick<Work, "config"> | null },
   line: readonly Evaluated[],
   sealed: readonly Oid[],
 ): Promise<Result[]> {

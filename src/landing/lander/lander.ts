@@ -20,6 +20,7 @@ import { perform } from "./perform.ts";
 import * as polling from "./polling.ts";
 import { describeTurn } from "./progress.ts";
 import { ordersOf } from "./publish.ts";
+import { refuseEarly } from "./early/refuse.ts";
 import { createSession, release, type Session } from "./session.ts";
 import type { Action, Next, Turn, Work } from "./view.ts";
 
@@ -67,11 +68,17 @@ export async function runLander(
   );
   const pace = polling.createPace(queue, options);
   let snapshot = first;
+  let resultsSeen = 0;
   try {
     for (let isFirst = true;; isFirst = false) {
       const now = clock.wall();
       if (!isFirst || snapshot === null) snapshot = await read();
       try {
+        // Whoever publishes a result answers the tickets that it dooms.
+        if (session.results > resultsSeen && options.max === undefined) {
+          resultsSeen = session.results;
+          snapshot = await refuseEarly(session, snapshot);
+        }
         const next = await caller.onSnapshot(snapshot) ? await step(session, snapshot, now) : null;
         if (next === "read") continue;
         if (next && caller.endsAt(next.turn)) return { turn: next.turn, snapshot };

@@ -61,8 +61,9 @@ async function asHolder(
     : { status: "pending", why: "the origin did not answer" };
 }
 
-/** A value that changes with each pause, resumption and cancellation. */
-export const ordersOf = ({ paused, cancelled }: Control): string => digest(paused, cancelled);
+/** A value that changes with each pause, resumption, cancellation and early refusal. */
+export const ordersOf = ({ paused, cancelled, refused = [] }: Control): string =>
+  digest(paused, cancelled, refused);
 
 /** Moves the branch to where the newest result says it is. */
 export async function rollForward(

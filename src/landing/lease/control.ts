@@ -17,6 +17,8 @@ export interface Control {
   readonly paused: Paused | null;
   /** Tickets to cancel when they reach the front, ascending. */
   readonly cancelled: readonly number[];
+  /** Tickets that were refused before their turn. A holder that has not read those results must not land them. */
+  readonly refused?: readonly number[];
   /** A tip the operator accepted although it lacks the last landed commit. */
   readonly acceptedTip: Oid | null;
   /** The newest ticket whose result and branch update were both seen. */
@@ -88,6 +90,7 @@ export async function readControl(
       return {
         paused: ours.paused,
         cancelled: ours.cancelled,
+        ...(ours.refused && { refused: ours.refused }),
         acceptedTip: ours.acceptedTip,
         confirmed: ours.confirmed ?? null,
         published: published.landed === NO_TIP ? null : published,
@@ -121,6 +124,7 @@ export function lockCommit(
       v: 1,
       paused: entry.control.paused,
       cancelled: [...entry.control.cancelled],
+      ...(entry.control.refused?.length && { refused: [...entry.control.refused] }),
       acceptedTip: entry.control.acceptedTip,
       confirmed: entry.control.confirmed,
       published: announced?.length
@@ -142,6 +146,7 @@ export function settled(control: Control, done: number): Control {
   return {
     ...control,
     cancelled: control.cancelled.filter((ticket) => ticket > done),
+    ...(control.refused && { refused: control.refused.filter((ticket) => ticket > done) }),
     failures: control.failures && control.failures.ticket > done ? control.failures : null,
     refusals: control.refusals && control.refusals.ticket > done ? control.refusals : null,
     deaths: control.deaths && control.deaths.ticket > done ? control.deaths : null,

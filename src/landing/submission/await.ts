@@ -8,6 +8,7 @@ import { findResult } from "../chain/early.ts";
 import type { DutyOptions } from "../lander/lander-options.ts";
 import { createLockReservation, type LockReservation } from "../lease/reservation.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
+import { answerPromptly } from "./feedback/prompt-answer.ts";
 import type { Pipeline, Queued } from "./types.ts";
 
 export type Waiter = DutyOptions & { readonly reservation?: LockReservation | undefined };
@@ -16,6 +17,8 @@ export interface Awaited {
   /** Null if the time is up. */
   readonly result: ResultEntry | null;
   readonly waitsFor: string;
+  /** This call refused the ticket without waiting. */
+  readonly isPrompt?: boolean;
 }
 
 const willLand = ({ options, budget }: Pipeline): boolean =>
@@ -42,7 +45,13 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
   const { session, ticket, records, submitted } = queued;
   const { queue, snapshot } = session;
   const candidate = submitted?.request.candidate;
-  if (!submitted?.isRepair && !submitted?.conflictAdvice) {
+  const isAboutToMerge = willLand(pipeline) && ticket === snapshot.next;
+  const answer = isAboutToMerge ? null : await answerPromptly(context, queued, waiter);
+  if (answer !== null && answer !== "mergeable") {
+    await waiter.reservation?.cancel();
+    return { result: answer, waitsFor: "", isPrompt: true };
+  }
+  if (answer === null && !submitted?.isRepair && !submitted?.conflictAdvice) {
     const { warnOfConflict } = await import("./conclude/conflicts.ts");
     const regenerates = submitted ? !options.noWait : records.length > 0 && budget.left > 0;
     const waiting = { ticket, candidate, willLand: willLand(pipeline), regenerates };

@@ -2,6 +2,7 @@
 import type * as z from "zod/mini";
 import type { Call, waitOptions } from "../call/options.ts";
 import type { LandingSession } from "../call/session.ts";
+import type { TicketEntry } from "../chain/chain.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { WaitBudget } from "../outbox/wait-for-holder.ts";
@@ -48,6 +49,8 @@ export interface Prepared {
 export interface Queued {
   readonly session: LandingSession;
   readonly ticket: number;
+  /** Set by a submit, whose snapshot is older than its ticket. */
+  readonly entry?: TicketEntry;
   readonly outbox: Outbox | null;
   /** This machine's records of the ticket. Empty if it is somebody else's. */
   readonly records: readonly SubmissionRecord[];

@@ -5,6 +5,7 @@ import type { Oid } from "../../git/types.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { earlyResult, landingsOf } from "../chain/early.ts";
+import { REASONS } from "../chain/reasons.ts";
 import { readRemoved } from "../chain/removed.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
@@ -37,6 +38,16 @@ export interface Assembler {
   /** The tree of the tip or of a car. */
   treeOf(commit: Oid, signal: AbortSignal): Promise<Oid>;
 }
+
+/** For a ticket that the lock lists as refused, although the snapshot lacks its result and it merges now. */
+const REFUSED_BEFORE: Refusal = {
+  verdict: "refused",
+  reason: REASONS.failed,
+  files: [],
+  regions: [],
+  report:
+    "The ticket was refused before its turn, for a cause that has since gone. Submit it again.",
+};
 
 export function createAssembler(
   queue: Queue,
@@ -98,6 +109,7 @@ export function createAssembler(
       const admitted = isPromised ? null : await host?.admit(ticket, false, signal) ?? null;
       const car = admitted === null || admitted === "alone" ? await merge(ticket, ahead) : admitted;
       if ("verdict" in car) return { state: "refused", refusal: car };
+      if (control.refused?.includes(number)) return { state: "refused", refusal: REFUSED_BEFORE };
       // A ticket that turns on signing or a hosted check has to meet that setting itself.
       const isAlone = admitted === "alone" || car.proposed?.sign && !config.sign ||
         car.proposed?.hosted && !config.hosted;

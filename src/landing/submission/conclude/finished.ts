@@ -21,12 +21,14 @@ export async function repairOrReport(
   pipeline: Pipeline,
   queued: Queued,
   result: ResultEntry,
+  isPrompt = false,
 ): Promise<Conclusion> {
   const { context, warnings, warn } = pipeline;
   const { session, submitted } = queued;
   const document = await remember(context, queued, result);
   if (document.reason === REASONS.merge) {
-    const repair = await repairOf(pipeline, queued, document);
+    const mayRepair = isPrompt || !pipeline.options.noWait;
+    const repair = mayRepair && await repairOf(pipeline, queued, document);
     if (repair) return { repair };
     if (submitted?.conflictAdvice) warn(submitted.conflictAdvice);
     if (!submitted) suggestMerge(context, session, document);
@@ -77,7 +79,7 @@ async function repairOf(
   document: ResultDocument,
 ): Promise<Prepared | null> {
   const { session, submitted, records: [record] } = queued;
-  if (options.noWait || record === undefined || !submitted && budget.left <= 0) return null;
+  if (record === undefined || !submitted && budget.left <= 0) return null;
   const { requestAfterRefusal } = await import("./repair.ts");
   const conflictAdvice = submitted?.conflictAdvice;
   const request = await requestAfterRefusal(context, session, document, {

@@ -10,10 +10,10 @@ import type { Conclusion } from "./finished.ts";
 export async function conclude(
   pipeline: Pipeline,
   queued: Queued,
-  { result, waitsFor }: Awaited,
+  { result, waitsFor, isPrompt }: Awaited,
 ): Promise<Conclusion> {
   if (result === null) return { document: await reportPending(pipeline, queued, waitsFor) };
-  return await (await import("./finished.ts")).repairOrReport(pipeline, queued, result);
+  return await (await import("./finished.ts")).repairOrReport(pipeline, queued, result, isPrompt);
 }
 
 async function reportPending(

@@ -50,7 +50,7 @@ export async function deliver(
     else if (!fresh || record.kept) outbox.setReported(record, false);
     const conflictAdvice = admitted.isCopy ? adviceForCopy() : prepared.conflictAdvice;
     const submitted = { ...prepared, request, conflictAdvice };
-    return { session, ticket, outbox, records: [record], submitted };
+    return { session, ticket, entry, outbox, records: [record], submitted };
   } catch (error) {
     const isBlocked = error === earlier?.obstacle;
     if (options.offline && !context.signal.aborted && (isBlocked || isConnectionLost(error))) {

@@ -52,7 +52,7 @@ export function untrackedWarnings(repository: Repository, isQuick: boolean): str
 }
 
 /** Null if the commit has no `agentq.json` that can be read. The lander reports an invalid one. */
-async function configAt(objects: ObjectReader, commit: Oid): Promise<BranchConfig | null> {
+export async function configAt(objects: ObjectReader, commit: Oid): Promise<BranchConfig | null> {
   try {
     const { tree } = parseCommit(objects.read(commit).data, commit);
     // The parser is loaded only if there is a file.

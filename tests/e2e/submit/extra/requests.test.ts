@@ -21,6 +21,37 @@ async function requestsOf({ ada, ben, server }) {
   };
 }
 
+/** The queue has had a conflict, so it may have an early result that Ada has not read. */
+async function requestsToEmptyQueue({ ada, ben, server }) {
+  async function count(script) {
+    const before = server.log.length;
+    await ada(`${script} --poll 100 --lease-ttl 1000`);
+    const requests = server.log.length - before;
+    await ada("agentq land; agentq sync");
+    return requests;
+  }
+  await ben("save One one; agentq submit; save Two two; agentq submit --no-wait");
+  await ben(
+    "git checkout -qb other origin/main~; save Clash one; agentq submit --no-wait || agentq sync --abort",
+  );
+  await ben("agentq land || true; git checkout -q main; agentq sync");
+  const behind = await count("save A a; agentq submit");
+  await ben("save Three three; agentq submit");
+  return {
+    behind,
+    behindWithoutWaiting: await count("save B b; agentq submit --no-wait"),
+    current: await count("save C c; agentq submit"),
+    sameFileWithoutWaiting: await count("save D c; save E e; agentq submit --no-wait"),
+  };
+}
+
+test("a submit to an empty queue makes no more requests than in 0.5", async () => {
+  const before = await withWorld(requestsToEmptyQueue, releasedBinary("0.5.0"));
+  const now = await withWorld(requestsToEmptyQueue);
+  const worse = Object.keys(now).filter((kind) => now[kind] > before[kind]);
+  assert.deepEqual(worse, [], JSON.stringify({ before, now }));
+});
+
 test("an ordinary submit makes no more requests than in 0.4", async () => {
   const before = await withWorld(requestsOf, releasedBinary("0.4.0"));
   const now = await withWorld(requestsOf);

@@ -1,0 +1,76 @@
+/**
+ * Finds the waiting tickets that need no check to be refused. The lander's assembler has to refuse such a ticket in
+ * two trains:
+ *
+ *     tip ── the waiting tickets that it contains ── ticket     nobody else's unchecked work is the cause
+ *     tip ── all tickets ahead ───────────────────── ticket     no revert or new setting is about to save it
+ */
+import { numberOf, type TicketEntry } from "../../chain/chain.ts";
+import { hasResult } from "../../chain/early.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import type { Snapshot } from "../../chain/snapshot.ts";
+import type { BranchConfig } from "../../checks/branch-config.ts";
+import type { Control } from "../../lease/control.ts";
+import { type Assembler, createAssembler } from "../../train/assembler.ts";
+import type { Refusal } from "../../workspace/workspace.ts";
+import { waitingTickets } from "../observe-tickets.ts";
+import { openTools, type Session } from "../session.ts";
+
+export interface Doomed {
+  readonly ticket: TicketEntry;
+  readonly refusal: Refusal;
+}
+
+export interface QueueState {
+  readonly snapshot: Snapshot;
+  readonly control: Control;
+  /** The configuration at the tip. */
+  readonly config: BranchConfig;
+}
+
+const isUrgent = ({ message }: TicketEntry): boolean => message.agentq?.urgent === true;
+
+/** The doomed tickets among those that fit into the longest train, oldest first. It changes nothing. */
+export async function findDoomed(session: Session, state: QueueState): Promise<Doomed[]> {
+  const { queue, options: { signal } } = session;
+  const { workspace, assembler } = await openTools(session);
+  const waiting = (await waitingTickets(session, state.snapshot, signal))
+    .filter((ticket) => !hasResult(state.snapshot, numberOf(ticket)));
+  const order = [...waiting.filter(isUrgent), ...waiting.filter((ticket) => !isUrgent(ticket))];
+
+  async function stackOf(ticket: TicketEntry): Promise<TicketEntry[]> {
+    const below: TicketEntry[] = [];
+    for (const other of order.slice(0, order.indexOf(ticket))) {
+      const commit = other.message.candidate;
+      if (await workspace.contains(ticket.message.candidate, commit, signal)) below.push(other);
+    }
+    return [...below, ticket];
+  }
+
+  // An assembler forgets the merges that its last train did not use, and the lander still needs its own.
+  const spare = createAssembler(queue, workspace);
+  const doomed: Doomed[] = [];
+  for (const { ticket } of await refusalsIn(assembler, state, order, signal)) {
+    // The host's rules come first for a pull request, and only the lock holder talks to the host.
+    if (ticket.message.agentq?.pr !== undefined) continue;
+    const refused = await refusalsIn(spare, state, await stackOf(ticket), signal);
+    // A ticket below it that may still land is no cause.
+    const [first] = refused.filter((one) => !doomed.some((other) => other.ticket === one.ticket));
+    if (first?.ticket === ticket) doomed.push(first);
+  }
+  return doomed.sort((a, b) => numberOf(a.ticket) - numberOf(b.ticket));
+}
+
+/** "Nothing to land" is left out, because it may be a publication that was not recorded. */
+async function refusalsIn(
+  assembler: Assembler,
+  state: QueueState,
+  tickets: readonly TicketEntry[],
+  signal: AbortSignal,
+): Promise<Doomed[]> {
+  const withoutRuns = { facts: [], staged: [], rejected: new Map(), host: null, isHosted: false };
+  const { places } = await assembler.assemble({ ...state, ...withoutRuns, tickets }, signal);
+  return places.flatMap((place) =>
+    place.state === "refused" && place.refusal.reason !== REASONS.nothing ? [place] : []
+  );
+}
