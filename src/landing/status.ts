@@ -1,10 +1,11 @@
 /** Builds the status of the queue from one snapshot. */
+import { stateOf } from "./outbox/state.ts";
+import { sentTicket, ticketOf } from "./submit/find-ticket.ts";
 import type { Oid } from "../git/types.ts";
 import { numberOf, type TicketEntry } from "./chain/chain.ts";
 import { type Control, readControl } from "./lease/control.ts";
 import { isRewound, lastLanded, unfinishedPublication } from "./lease/branch-state.ts";
 import { stateOfTicket } from "./documents.ts";
-import { findSubmission } from "./submit/enqueue.ts";
 import { holderOf } from "./lease/held-lock.ts";
 import { weaveWarning } from "./lease/weave.ts";
 import { ticketsFrom } from "./chain/read-ahead.ts";
@@ -20,9 +21,8 @@ import {
 } from "./reports/activity.ts";
 import { type Gap, gapAtTip } from "./reports/gaps.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
-import { ticketOf } from "./submit/resume.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./chain/snapshot.ts";
-import { isBeingSent, isDue, type SubmissionRecord } from "./outbox/submissions.ts";
+import type { SubmissionRecord } from "./outbox/submissions.ts";
 import { earlyResult, findResult, newestResult } from "./chain/early.ts";
 import type { Fact } from "./train/facts.ts";
 import { stageOf } from "./train/states.ts";
@@ -259,8 +259,9 @@ export function oldestTickets(
 
 /** The state of a submission that has no ticket. */
 export function stateWithoutTicket(record: SubmissionRecord): "offline" | "sending" | "recorded" {
-  if (isDue(record)) return "offline";
-  return isBeingSent(record) ? "sending" : "recorded";
+  const state = stateOf(record);
+  if (state === "saved") return "offline";
+  return state === "sending" || state === "resending" ? "sending" : "recorded";
 }
 
 async function submissionState(
@@ -270,11 +271,11 @@ async function submissionState(
   record: SubmissionRecord,
   signal?: AbortSignal,
 ): Promise<StatusDocument["submissions"][number]> {
-  const { submission, candidate, since } = record;
+  const { submission, candidate } = record;
   let { ticket } = record;
-  if (ticket === null && since !== undefined) {
+  if (ticket === null) {
     // Its process may have ended after the push and before it recorded the ticket.
-    const found = await findSubmission(queue, snapshot, submission, since, signal);
+    const found = await sentTicket(queue, snapshot, record, signal);
     ticket = found ? numberOf(found) : null;
   }
   if (ticket === null) {

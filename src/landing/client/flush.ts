@@ -1,14 +1,14 @@
 /** `flush`: delivers the submissions in the outbox, or drops one. */
 import * as z from "zod/mini";
+import { stateOf } from "../outbox/state.ts";
+import { unnotedTicket } from "../submit/find-ticket.ts";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { originUrl } from "../../git/transport/origin.ts";
 import { resolveRemote } from "../../git/transport/remote.ts";
 import { queueNames } from "../chain/names.ts";
 import { isSameOrigin, mayBeSame } from "../outbox/matching.ts";
-import { unnotedTicket } from "../submit/resume.ts";
 import {
-  isBeingSubmitted,
   openOutbox,
   type Outbox,
   type SubmissionRecord,
@@ -97,7 +97,7 @@ async function drop(
   if (!record) return await setAside(context, submissions, id);
   warnOfDamaged(context, submissions);
   if (record.ticket !== null) throw hasTicket(record, record.ticket);
-  const doubts = isBeingSubmitted(record)
+  const doubts = stateOf(record) === "sending"
     ? null
     : await submissions!.exclusively(record, async (held, learn) => {
       if (held.ticket !== null) throw hasTicket(held, held.ticket);

@@ -1,9 +1,10 @@
 /** `land`: lands the queued tickets, then stops, or keeps going with `watch`. */
 import * as z from "zod/mini";
+import { stateOf } from "../outbox/state.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { documentOfResult } from "../documents.ts";
 import { type LandEnd, landQueue } from "../lander/land-queue.ts";
-import { isDue, openOutbox } from "../outbox/submissions.ts";
+import { openOutbox } from "../outbox/submissions.ts";
 import type { FlushDocument, ResultDocument } from "../schemas.ts";
 import { type Context, toAgentqError } from "../call/context.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
@@ -91,7 +92,9 @@ function keepDelivering(context: Context, session: LandingSession): () => Promis
     try {
       const submissions = await openOutbox(context.stateDirectory, callerOf(context));
       if (submissions === null) return;
-      const due = (await submissions.list({ undelivered: true })).filter(isDue).map((
+      const due = (await submissions.list({ undelivered: true })).filter((one) =>
+        stateOf(one) === "saved"
+      ).map((
         { submission },
       ) => submission);
       if (due.every((id) => tried.has(id) && now < retryAt)) return;

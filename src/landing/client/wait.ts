@@ -7,7 +7,7 @@ import { hasResult } from "../chain/early.ts";
 import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { anothersTicket } from "../lander/wait-for-ticket.ts";
 import { isForQueue } from "../outbox/matching.ts";
-import { ticketOf } from "../submit/resume.ts";
+import { ticketOf } from "../submit/find-ticket.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
 import type { Context } from "../call/context.ts";

@@ -1,8 +1,16 @@
-/** Derives the state of a submission from its record and the queue. */
+/**
+ * Derives the state of a submission from its record and the queue.
+ *
+ *     sending ──its process ends──▶ unconfirmed ◀──▶ resending
+ *      │   └──── with --offline ──▶ saved                │
+ *      ▼                              │                  │
+ *     queued ◀────────────────────────┴──────────────────┘
+ *      └──▶ finished
+ */
 import { hasResult } from "../chain/early.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import { isOwn, type SubmitPlace } from "./matching.ts";
-import { isBeingSubmitted, isDue, type SubmissionRecord } from "./record.ts";
+import { isBeingSent, isBeingSubmitted, isDue, type SubmissionRecord } from "./record.ts";
 
 export type SubmissionState =
   /** Any command may deliver it. */
@@ -11,6 +19,8 @@ export type SubmissionState =
   | "sending"
   /** That process has ended without a ticket. Its push may have succeeded. */
   | "unconfirmed"
+  /** Another process has claimed an unconfirmed submission, to deliver it. */
+  | "resending"
   | "queued"
   | "finished";
 
@@ -22,8 +32,12 @@ export function stateOf(record: SubmissionRecord, results?: Results): Submission
     return results && hasResult(results, record.ticket) ? "finished" : "queued";
   }
   if (isDue(record)) return "saved";
-  return isBeingSubmitted(record) ? "sending" : "unconfirmed";
+  if (isBeingSubmitted(record)) return "sending";
+  return isBeingSent(record) ? "resending" : "unconfirmed";
 }
+
+/** Whether a push was begun, so that the queue may have a ticket that the record does not know of. */
+export const wasSent = ({ since }: SubmissionRecord): boolean => since !== undefined;
 
 /**
  * The order in which a submit tries to continue its commit's records: saved ones, then outstanding ones (oldest first),
@@ -40,7 +54,7 @@ export function resumeOrder(
       records.filter((one) => isOwn(one, place) === own && wanted.includes(states.get(one)!));
     return [
       ...having("saved"),
-      ...having("sending", "unconfirmed", "queued"),
+      ...having("sending", "unconfirmed", "resending", "queued"),
       ...having("finished").reverse(),
     ];
   });

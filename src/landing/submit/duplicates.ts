@@ -8,17 +8,17 @@
  *
  * After a crash between these steps, the remaining records still hold the latest options, so merging again is safe.
  */
-import type { Oid } from "../../git/types.ts";
+import { sentTicket } from "./find-ticket.ts";
+import { stateOf, wasSent } from "../outbox/state.ts";
 import { numberOf } from "../chain/chain.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import { findSubmission } from "./enqueue.ts";
 import { submissionId } from "../outbox/ids.ts";
 import { warnOfLostCheck, withRequest } from "./resubmit.ts";
 import type { SubmitRequest } from "./submit-request.ts";
 import type { SubmitOptions } from "./submit-types.ts";
 import { isSame } from "../outbox/matching.ts";
 import { withdraw } from "./resume.ts";
-import { isBeingSubmitted, type SubmissionRecord } from "../outbox/submissions.ts";
+import type { SubmissionRecord } from "../outbox/submissions.ts";
 
 type MergeOptions = Pick<SubmitOptions, "submissions" | "signal" | "onWarning">;
 
@@ -49,7 +49,7 @@ export async function mergeDuplicates(
   request?: SubmitRequest,
 ): Promise<SubmissionRecord | null> {
   if (kept.length === 1) return await afterAttempt(queue, snapshot, kept[0]!, options);
-  if (kept.some(isBeingSubmitted)) return null;
+  if (kept.some((one) => stateOf(one) === "sending")) return null;
   const last = kept.reduce((a, b) => (b.submittedAt >= a.submittedAt ? b : a));
   const left = await mayBePushed(queue, snapshot, kept, options) ?? last;
   const joined = await options.submissions.exclusively(left, async (record, learn) => {
@@ -88,8 +88,8 @@ async function afterAttempt(
   if (!wanted.again) return wanted;
   return await submissions.exclusively(wanted, async ({ again, ...record }, learn) => {
     if (!again || record.ticket !== null) return null;
-    const { since = null, by: _by, ...untried } = record;
-    const got = await findSubmission(queue, snapshot, record.submission, since, signal);
+    const { since: _since, by: _by, ...untried } = record;
+    const got = await sentTicket(queue, snapshot, record, signal);
     if (!got) {
       await learn.change(record);
       return record;
@@ -109,10 +109,9 @@ async function mayBePushed(
   kept: readonly SubmissionRecord[],
   { signal }: MergeOptions,
 ): Promise<SubmissionRecord | undefined> {
-  const tried = kept.filter(({ since }) => since !== undefined);
+  const tried = kept.filter(wasSent);
   for (const record of tried) {
-    const since = record.since as Oid | null;
-    if (await findSubmission(queue, snapshot, record.submission, since, signal)) return record;
+    if (await sentTicket(queue, snapshot, record, signal)) return record;
   }
   return tried[0];
 }

@@ -2,17 +2,16 @@
  * Continues a submission that was recorded earlier: by a process that died, by one that is still running, or
  * offline. It gets exactly one ticket, whichever process delivers it.
  */
+import { wasSent } from "../outbox/state.ts";
+import { sentTicket, ticketOf, unnotedTicket } from "./find-ticket.ts";
+import { pushTicket } from "./push.ts";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { findResult } from "../chain/early.ts";
-import { isBehindGap } from "../chain/messages.ts";
-import { isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { readControl } from "../lease/control.ts";
-import { enqueue, findSubmission } from "./enqueue.ts";
 import { delivering } from "../outbox/in-flight.ts";
 import { differsFromRequest, warnOfLostCheck, withRequest } from "./resubmit.ts";
 import type { SubmitRequest } from "./submit-request.ts";
@@ -108,22 +107,6 @@ export function withRecordHint(error: unknown, { submission }: SubmissionRecord)
   });
 }
 
-/**
- * The ticket with this number, or null if it does not belong to the submission. An origin that was restored from a
- * backup reuses numbers.
- */
-export async function ticketOf(
-  queue: Queue,
-  head: TicketEntry | null,
-  { submission }: Pick<SubmissionRecord, "submission">,
-  ticket: number,
-  signal?: AbortSignal,
-): Promise<TicketEntry | null> {
-  if (ticket > numberOf(head)) return null;
-  const found = await queue.chains.find("queue", head!, ticket, signal);
-  return found.message.agentq?.submission === submission ? found : null;
-}
-
 /** Delivers a submission that has no ticket yet. Returns null if another process is delivering it or has done so. */
 export async function deliver(
   queue: Queue,
@@ -147,56 +130,37 @@ export async function deliver(
         ? await queue.chains.find("queue", snapshot.queue!, record.ticket, options.signal)
         : null;
     }
-    const since = record.since === undefined ? snapshot.queueHead : record.since as Oid | null;
-    if (record.since === undefined) {
-      const known = await recentTicket(queue, snapshot, record, options.signal);
-      if (known) {
-        await learn.ticket(numberOf(known));
-        return known;
-      }
-    } else {
-      // An earlier attempt may have moved the ref without syncing it to disk.
-      await queue.origin.sync?.(queue.names.queue);
+    const { clock, objects, signal } = options;
+    const isFirst = !wasSent(record);
+    // An earlier attempt may have moved the ref without syncing it to disk.
+    if (!isFirst) await queue.origin.sync?.(queue.names.queue);
+    // If an earlier push succeeded unnoticed, its ticket stands with the old options.
+    const known = await unnotedTicket(queue, snapshot, record, signal);
+    if (known) {
+      await learn.ticket(numberOf(known));
+      return known;
     }
     if (request && (options.again || differsFromRequest(record, request))) {
-      // If an earlier push succeeded unnoticed, its ticket stands with the old options. Otherwise the record keeps its
-      // id, so that only one of this push and an earlier one still in flight can create a ticket.
-      const got = record.since === undefined
-        ? null
-        : await findSubmission(queue, snapshot, record.submission, since, options.signal);
-      if (got) {
-        await learn.ticket(numberOf(got));
-        return got;
-      }
+      // The record keeps its id, so that only one of this push and an earlier one still in flight can create a ticket.
       warnOfLostCheck([record], request, options);
-      record = withRequest(record, request, { at: options.clock.wall(), me: options.me });
+      record = withRequest(record, request, { at: clock.wall(), me: options.me });
     }
     if (options.kept && !record.kept) record = { ...record, kept: true };
-    let isUntried = record.since === undefined;
-    if (isUntried) {
-      if (options.history) record = { ...record, ...historyOf(options.history) };
-      // A refusal must leave the record untried, so that it can be withdrawn.
-      await options.guard?.(record, snapshot);
+    if (isFirst && options.history) record = { ...record, ...historyOf(options.history) };
+    // A refusal must leave the record as it was, so that one which was never sent can be withdrawn.
+    await options.guard?.(record, snapshot);
+    if (isFirst) {
       // Bind the record to this branch even if the origin's HEAD changes, because only this queue can show the push.
       const { names: { branchName: branch }, isDefault = false } = queue;
-      await learn.change({ ...record, branch, isDefault, since, kept: true });
+      await learn.change({ ...record, branch, isDefault, since: snapshot.queueHead, kept: true });
     } else if (record !== recorded) await learn.change(record);
-    const isGuarded = isUntried;
     delivering.add(record.submission);
-    const ticket = await enqueue(queue, snapshot, draftOf(record), {
-      clock: options.clock,
-      objects: options.objects,
-      async beforePush(...args) {
-        if (!isGuarded) await options.guard?.(record, snapshot);
-        await options.beforePush?.(...args);
-      },
-      since,
-      onUnknown: () => isUntried = false,
-      ...(options.signal && { signal: options.signal }),
-    }).catch(async (error) => {
-      // No push is in flight, so reset the record to its never-pushed state.
-      if (isUntried && isRefusedForGood(error)) await learn.change(record);
-      throw error;
+    const ticket = await pushTicket(queue, snapshot, draftOf(record), {
+      clock,
+      objects,
+      signal,
+      beforePush: options.beforePush,
+      undo: isFirst ? () => learn.change(record) : undefined,
     }).finally(() => delivering.delete(record.submission));
     await learn.ticket(numberOf(ticket));
     return ticket;
@@ -216,44 +180,6 @@ function assertForBranch({ names }: Queue, { branch, submission }: SubmissionRec
   );
 }
 
-/** The ticket of a record that does not know of one. */
-export function unnotedTicket(
-  queue: Queue,
-  snapshot: Snapshot,
-  record: SubmissionRecord,
-  signal?: AbortSignal,
-): Promise<TicketEntry | null> {
-  return record.since === undefined
-    ? recentTicket(queue, snapshot, record, signal)
-    : findSubmission(queue, snapshot, record.submission, record.since, signal);
-}
-
-/** How far back to search for the ticket of a submission whose record says that it was never pushed. */
-const RECENT = { tickets: 256, ms: 3_600_000 };
-
-/**
- * Finds the ticket of a submission that seems never to have been pushed, as happens after the state directory is
- * restored from a backup. The search stops at tickets that are an hour older than the submission.
- */
-export async function recentTicket(
-  queue: Queue,
-  snapshot: Snapshot,
-  { submission, submittedAt }: SubmissionRecord,
-  signal?: AbortSignal,
-): Promise<TicketEntry | null> {
-  let at = snapshot.queue;
-  for (let n = 0; at !== null && n < RECENT.tickets; n++) {
-    const its = at.message.agentq;
-    if (its?.submission === submission) return at;
-    if (its && (its.submittedAt ?? Infinity) < submittedAt - RECENT.ms) return null;
-    at = await queue.chains.before("queue", at, signal).catch((error) => {
-      if (isBehindGap(error)) return null;
-      throw error;
-    });
-  }
-  return null;
-}
-
 /**
  * Deletes a submission that has no ticket. Returns false if it has one, or if another process holds it. `queue` is
  * needed for a submission that may have been pushed.
@@ -266,12 +192,11 @@ export async function withdraw(
   if (isBeingSubmitted(wanted)) return false;
   const gone = await submissions.exclusively(wanted, async (record, learn) => {
     if (record.ticket !== null) return false;
-    if (record.since !== undefined) {
+    if (wasSent(record)) {
       if (queue === null) return false;
       assertForBranch(queue, record);
       const now = await readSnapshot(queue, signal);
-      const since = record.since as Oid | null;
-      if (await findSubmission(queue, now, record.submission, since, signal)) return false;
+      if (await sentTicket(queue, now, record, signal)) return false;
     }
     await learn.nothing();
     return true;

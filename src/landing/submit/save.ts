@@ -1,10 +1,11 @@
 /** Saves a submission in the outbox without pushing it. */
+import { stateOf, wasSent } from "../outbox/state.ts";
 import { differsFromRequest, warnOfLostCheck, withRequest } from "./resubmit.ts";
 import type { SubmitRequest } from "./submit-request.ts";
 import type { SubmitOptions, Submitted } from "./submit-types.ts";
 import { isSame, newRecord, type SubmitPlace } from "../outbox/matching.ts";
 import { withdraw } from "./resume.ts";
-import { isBeingSubmitted, isDue, type SubmissionRecord } from "../outbox/submissions.ts";
+import type { SubmissionRecord } from "../outbox/submissions.ts";
 import { waitForHolder } from "../outbox/wait-for-holder.ts";
 
 type SaveOptions =
@@ -28,9 +29,9 @@ export async function save(
     record.candidate === request.candidate && isSame(record, place);
   if (!options.again) {
     const all = await submissions.list({ candidate: request.candidate });
-    const queued = all.find((record) => record.ticket !== null && mine(record));
+    const queued = all.find((record) => stateOf(record) === "queued" && mine(record));
     // If `--again` also saved an undelivered record, that one is the latest request and is updated below.
-    if (queued && !all.some((record) => isDue(record) && mine(record))) {
+    if (queued && !all.some((record) => stateOf(record) === "saved" && mine(record))) {
       return { record: queued, fresh: false };
     }
   }
@@ -80,11 +81,11 @@ async function updateSaved(
   const { submissions, me, again } = options;
   const { candidate, submission } = record;
   for (const pause = waitForHolder(options);;) {
-    const now = isBeingSubmitted(record)
+    const now = stateOf(record) === "sending"
       ? null
       : await submissions.exclusively(record, async (recorded, learn) => {
         if (recorded.ticket !== null) return recorded;
-        const isSecond = again && recorded.since !== undefined && recorded.submitter !== me;
+        const isSecond = again && wasSent(recorded) && recorded.submitter !== me;
         if (
           recorded.kept && isOnly && !isSecond && !differsFromRequest(recorded, request)
         ) return recorded;

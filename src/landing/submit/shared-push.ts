@@ -19,12 +19,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { stateOf } from "../outbox/state.ts";
 import { hashObject } from "../../git/objects/oid.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
 import { lockOpen } from "../../platform/fs/flock.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { isForQueue, isInView } from "../outbox/matching.ts";
-import { draftOf, isBeingSubmitted, type SubmissionRecord } from "../outbox/submissions.ts";
+import { draftOf, type SubmissionRecord } from "../outbox/submissions.ts";
 import type { OtherSubmission } from "./enqueue.ts";
 import type { SubmitOptions } from "./submit-types.ts";
 
@@ -103,7 +104,7 @@ export function createPushTurn(
   }
 
   const mayCarry = (other: SubmissionRecord): boolean =>
-    isBeingSubmitted(other) && isInView(other) && isForQueue(other, record);
+    stateOf(other) === "sending" && isInView(other) && isForQueue(other, record);
 
   const turn: PushTurn = {
     needsSnapshot: false,
@@ -121,7 +122,7 @@ export function createPushTurn(
     },
     others: () =>
       accepted.flatMap(({ record, clone }) =>
-        clone && existsSync(pathOf(record.submission, ACCEPTED)) && isBeingSubmitted(record)
+        clone && existsSync(pathOf(record.submission, ACCEPTED)) && stateOf(record) === "sending"
           ? [{ draft: draftOf(record), since: record.since ?? null, objects: clone.objects }]
           : []
       ),

@@ -2,22 +2,18 @@
  * Submits a commit exactly once. The submission is recorded durably before the push, and its ticket is
  * noted afterwards. A rerun after a crash finds its ticket by that note or by the submission's id.
  */
-import { isAgentqError } from "../../errors.ts";
-import type { Origin } from "../../git/types.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { foundAfterStop, isRefusedForGood } from "../chain/push.ts";
+import { pushTicket } from "./push.ts";
+import { numberOf } from "../chain/chain.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { mergeDuplicates } from "./duplicates.ts";
 import { isSame, newRecord, type SubmitPlace } from "../outbox/matching.ts";
 import { owner } from "../outbox/record.ts";
 import { resume, withdraw, withRecordHint } from "./resume.ts";
 import { draftOf, isBeingSubmitted, type SubmissionRecord } from "../outbox/submissions.ts";
-import { enqueue, findSubmission } from "./enqueue.ts";
 import { pushing } from "../outbox/in-flight.ts";
-import type { PushTurn } from "./shared-push.ts";
 import type { SubmitRequest } from "./submit-request.ts";
 import type { SubmitOptions, Submitted } from "./submit-types.ts";
-import { resumeOrder } from "../outbox/state.ts";
+import { resumeOrder, stateOf } from "../outbox/state.ts";
 
 export type { SubmitOptions, Submitted };
 
@@ -62,7 +58,7 @@ export async function submit(
   if (options.again) {
     // This submission replaces earlier undelivered records of the commit, so that they are not queued after it.
     const left = (await submissions.list({ candidate: request.candidate, undelivered: true }))
-      .filter((record) => mine(record) && !isBeingSubmitted(record));
+      .filter((record) => mine(record) && stateOf(record) !== "sending");
     const one = left.length > 0 && await mergeDuplicates(queue, snapshot, left, options, request);
     let taken: Submitted | null = null;
     for (const record of one ? [one] : left) {
@@ -124,40 +120,28 @@ async function pushNew(
   place: SubmitPlace,
   options: SubmitOptions,
 ): Promise<Submitted> {
-  const { submissions, signal } = options;
+  const { submissions, clock, objects, reservation, signal } = options;
   // The record is durable, and known to be the first for this commit, before the push starts.
   await submissions.record(record);
   const shared = options.again ? null : await joinOlder(queue, snapshot, record, place, options);
   if (shared) return shared;
-  let begun = false;
-  const push: Origin["push"] = (...args) => {
-    signal?.throwIfAborted();
-    begun = true;
-    return queue.origin.push(...args);
-  };
-  const watched = { ...queue, origin: { ...queue.origin, push } };
   const turn = options.stateDirectory === undefined || queue.origin.kind === "file"
     ? null
     : (await import("./shared-push.ts")).createPushTurn(options.stateDirectory, record, options);
-  const ticket = await enqueueInTurn(watched, snapshot, record, turn, options)
-    .catch(async (error) => {
-      // If the push was rejected for good or never started, there is nothing to resume.
-      const carried = turn?.carried ?? "no";
-      const isRejected = isRefusedForGood(error) && carried !== "in doubt";
-      if (isRejected || (signal?.aborted && !begun && carried === "no")) {
-        await submissions.forget([record]);
-        throw error;
-      }
-      if (!signal?.aborted || isAgentqError(error, "push-unknown")) {
-        throw withRecordHint(error, record);
-      }
-      return await foundAfterStop("submit", async (asking) => {
-        const now = await readSnapshot(queue, asking);
-        return await findSubmission(queue, now, record.submission, record.since!, asking);
-      }).catch((unknown) => {
-        throw withRecordHint(unknown, record);
-      });
-    });
+  let isRecorded = true;
+  const ticket = await pushTicket(queue, snapshot, draftOf(record), {
+    clock,
+    objects,
+    reservation,
+    signal,
+    turn,
+    async undo() {
+      await submissions.forget([record]);
+      isRecorded = false;
+    },
+  }).catch((error) => {
+    throw isRecorded ? withRecordHint(error, record) : error;
+  });
   const known = { ...record, ticket: numberOf(ticket) };
   // If this note is not written, the ticket is found by its submission id, as it would be after a crash here.
   try {
@@ -166,31 +150,6 @@ async function pushNew(
     options.onNote?.(noteOf(error));
   }
   return { ticket, record: known, fresh: true };
-}
-
-async function enqueueInTurn(
-  queue: Queue,
-  snapshot: Snapshot,
-  record: SubmissionRecord,
-  turn: PushTurn | null,
-  { clock, objects, reservation, signal }: SubmitOptions,
-): Promise<TicketEntry> {
-  let isInDoubt = false;
-  try {
-    await turn?.wait();
-    const now = turn?.needsSnapshot ? await readSnapshot(queue, signal) : snapshot;
-    return await enqueue(queue, now, draftOf(record), {
-      clock,
-      objects,
-      reservation,
-      since: record.since!,
-      others: turn?.others,
-      onUnknown: () => isInDoubt = true,
-      ...(signal && { signal }),
-    });
-  } finally {
-    turn?.end(isInDoubt || signal?.aborted === true);
-  }
 }
 
 /**

@@ -1,1 +1,2 @@
 export * from "../../../landing/submit/resume.ts";
+export { recentTicket, ticketOf, unnotedTicket } from "../../../landing/submit/find-ticket.ts";

@@ -1,7 +1,7 @@
 /** Deletes finished submissions from the outbox. */
+import { ticketOf } from "../../submit/find-ticket.ts";
 import { AgentqError } from "../../../errors.ts";
 import { isForQueue, isSame } from "../../outbox/matching.ts";
-import { ticketOf } from "../../submit/resume.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";

@@ -1,4 +1,5 @@
 /** Gives an admitted request its ticket, or saves it for later. submit/ makes sure that it gets exactly one. */
+import { type PushOptions, pushTicket } from "../../submit/push.ts";
 import { spell } from "../../../advice/spell.ts";
 import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
@@ -9,7 +10,6 @@ import type { Draft } from "../../outbox/request.ts";
 import { recordTask } from "../../outbox/tasks.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { beforePush } from "../../submit/before-push.ts";
-import { enqueue, type EnqueueOptions } from "../../submit/enqueue.ts";
 import { ignoredOptions } from "../../submit/resubmit.ts";
 import { submit, type Submitted } from "../../submit/submit.ts";
 import type { Admitted } from "../admit/types.ts";
@@ -133,10 +133,10 @@ export async function saveForLater(
 export async function deliverWithoutRecord(
   { admission: { context, session }, request }: Admitted,
   sender: Pick<Draft, "submission" | "submitter" | "label">,
-  options: Pick<EnqueueOptions, "since" | "alongside">,
+  options: Pick<PushOptions, "since" | "alongside">,
 ): Promise<TicketEntry> {
   const draft = { ...request, ...sender, submittedAt: systemClock.wall() };
-  return await enqueue(session!.queue, session!.snapshot, draft, {
+  return await pushTicket(session!.queue, session!.snapshot, draft, {
     ...options,
     clock: systemClock,
     objects: context.repository().objects,

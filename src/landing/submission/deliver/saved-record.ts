@@ -1,6 +1,8 @@
 /** Admits and delivers one submission from the outbox. One that is not admitted stays there. */
+import { unnotedTicket } from "../../submit/find-ticket.ts";
+import { queueFlagsOf } from "../../call/caller.ts";
 import { submitFlags } from "../../outbox/request.ts";
-import { spell } from "../../../advice/spell.ts";
+import { spell, withCallerFlags } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import { systemClock } from "../../../platform/clock.ts";
@@ -15,7 +17,7 @@ import type { FlushDocument } from "../../schemas.ts";
 import { beforePush } from "../../submit/before-push.ts";
 import { findDuplicates, mergeDuplicates } from "../../submit/duplicates.ts";
 import { ignoredOptions } from "../../submit/resubmit.ts";
-import { deliver, unnotedTicket, withdraw } from "../../submit/resume.ts";
+import { deliver, withdraw } from "../../submit/resume.ts";
 import { save } from "../../submit/save.ts";
 import { admit } from "../admit/mod.ts";
 import type { Admitted } from "../admit/types.ts";
@@ -39,8 +41,17 @@ export async function deliverOne(
 ): Promise<Delivered | null> {
   const { repository: clone, close } = cloneOf(context, wanted);
   const warn = warnOnceInto(context, warnings);
-  return await deliverRecord({ context, session, outbox: submissions, clone, warn }, wanted)
-    .finally(close);
+  // Hints are for the submitter, whose queue and check may not be those of this call.
+  const { verifyCmd, verifyTimeout, isDefault, branch } = wanted;
+  return await withCallerFlags(
+    () => ({
+      ...queueFlagsOf(wanted),
+      branch: isDefault ? null : branch,
+      verifyCmd,
+      verifyTimeout,
+    }),
+    () => deliverRecord({ context, session, outbox: submissions, clone, warn }, wanted),
+  ).finally(close);
 }
 
 async function deliverRecord(

@@ -1,11 +1,12 @@
 /** Delivers the submissions that wait in the outbox. */
+import { stateOf } from "../../outbox/state.ts";
 import type { AgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
 import type { Order } from "../../outbox/in-order.ts";
 import { isForQueue, isFromHere } from "../../outbox/matching.ts";
-import { isDue, type Outbox, type SubmissionRecord } from "../../outbox/submissions.ts";
+import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
 import type { FlushDocument } from "../../schemas.ts";
 import { type Context, toAgentqError } from "../../call/context.ts";
@@ -43,8 +44,8 @@ export async function deliverOutbox(
   warnOfDamaged(context, submissions);
   const isCallers = (one: SubmissionRecord) => one.candidate === except && isFromHere(one, place);
   const waiting = all.filter((one) => isForQueue(one, place));
-  const due = waiting.filter(isDue);
-  const others = waiting.filter((one) => !one.kept && !isDue(one) && !isCallers(one));
+  const due = waiting.filter((one) => stateOf(one) === "saved");
+  const others = waiting.filter((one) => stateOf(one) === "unconfirmed" && !isCallers(one));
   await warnOfUnfinished(context, submissions, others);
   if (due.length === 0) return { snapshot: session.snapshot, failed: [], obstacle: null };
   const at = due.findIndex(isCallers);

@@ -1,14 +1,10 @@
 /** Warnings and hints about outbox records that a call leaves undelivered. */
+import { stateOf } from "../../outbox/state.ts";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { isForQueue, isOwn, mayShareOrder, type SubmitPlace } from "../../outbox/matching.ts";
 import { isFree, isOurs } from "../../outbox/record.ts";
-import {
-  isBeingSent,
-  isDue,
-  type Outbox,
-  type SubmissionRecord,
-} from "../../outbox/submissions.ts";
+import { isBeingSent, type Outbox, type SubmissionRecord } from "../../outbox/submissions.ts";
 import { differsFromRequest } from "../../submit/resubmit.ts";
 import type { SubmitRequest } from "../../submit/submit-request.ts";
 import { type Context, stateFlags } from "../../call/context.ts";
@@ -26,7 +22,9 @@ export async function warnOfUnfinished(
     if (by !== undefined && !isOurs(by) && !isFree(by)) continue;
     // The submit may have succeeded since the record was listed.
     const now = await submissions.list({ undelivered: true });
-    if (!now.some((one) => one.submission === submission && !isBeingSent(one))) continue;
+    if (!now.some((one) => one.submission === submission && stateOf(one) === "unconfirmed")) {
+      continue;
+    }
     // Clones may share a state directory, so say when the record belongs to another clone.
     const isOwn = context.repositoryOrNull()?.commonDir === repository;
     const from = isOwn ? "" : ` from another clone, ${repository},`;
@@ -69,7 +67,7 @@ async function newestSaved(context: Context, { candidate }: SubmitRequest) {
   const place = await placeAsSet(context);
   const submissions = await outboxOrNull(context);
   return (await submissions?.list({ candidate, undelivered: true }))
-    ?.filter((one) => isDue(one) && mayShareOrder(one, place))
+    ?.filter((one) => stateOf(one) === "saved" && mayShareOrder(one, place))
     .sort((a, b) => b.submittedAt - a.submittedAt)[0];
 }
 

@@ -1,4 +1,5 @@
 /** Withdraws the submissions that a candidate replaces. */
+import { ticketOf } from "../../submit/find-ticket.ts";
 import { spell } from "../../../advice/spell.ts";
 import type { Oid } from "../../../git/types.ts";
 import { systemClock } from "../../../platform/clock.ts";
@@ -8,7 +9,7 @@ import { readSnapshot } from "../../chain/snapshot.ts";
 import type { SubmissionRecord } from "../../outbox/submissions.ts";
 import { readTasks, recordTask } from "../../outbox/tasks.ts";
 import { findSubmission } from "../../submit/enqueue.ts";
-import { ticketOf, withdraw } from "../../submit/resume.ts";
+import { withdraw } from "../../submit/resume.ts";
 import { save } from "../../submit/save.ts";
 import { admit } from "../admit/mod.ts";
 import type { Admission, Admitted, Replacing, Superseded } from "../admit/types.ts";
