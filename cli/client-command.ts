@@ -7,7 +7,7 @@ import { whenWaiting } from "../src/platform/waiting.ts";
 import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";
 import type { Context } from "./context.ts";
 import { describeResult, type Layout } from "./output/landing.ts";
-import { createShortOutput, excerpt, MAX_LINES } from "./output/short.ts";
+import { createShortOutput, failureExcerpt, MAX_LINES } from "./output/short.ts";
 import { isOutputComplete } from "./output/write.ts";
 
 interface Run {
@@ -77,7 +77,7 @@ export function command(
         if (room && isAgentqError(error, "hook-failed")) {
           // The hook's output was not streamed. The error and its hint take two more lines.
           const output = String(error.details?.output ?? "").trimEnd();
-          progress.stream(excerpt(output, room - 2, "--progress prints more").join("\n"));
+          progress.stream(failureExcerpt(output, room - 2, "--progress prints more").join("\n"));
         }
         throw error;
       }

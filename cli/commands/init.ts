@@ -4,7 +4,7 @@ import type { InitDocument } from "../../src/landing/client/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
-import { excerpt } from "../output/short.ts";
+import { failureExcerpt } from "../output/short.ts";
 
 const EXIT = { passed: 0, failed: 1, unchecked: 3 } as const;
 const MAX_REPORT_LINES = 30;
@@ -60,7 +60,7 @@ function trialLines({ trial, hosted }: InitDocument): string[] {
   }
   return [
     "The checks fail in a clean checkout:",
-    ...excerpt(report.trimEnd(), MAX_REPORT_LINES, "--progress prints more").map((line) =>
+    ...failureExcerpt(report.trimEnd(), MAX_REPORT_LINES, "--progress prints more").map((line) =>
       `  ${line}`
     ),
     ...advice.map(escapeLine),

@@ -3,11 +3,14 @@
  * so a limit in bytes holds for every tokenizer and language.
  */
 import { Buffer } from "node:buffer";
+import { shortenLog } from "../../src/landing/runs/excerpt.ts";
 
 export const MAX_DOCUMENT_BYTES = 18_000;
 export const MAX_NOTICE_BYTES = 1_800;
 /** The part of a document that a page of a long text can always use. */
 const MIN_PAGE_BYTES = 10_000;
+/** An excerpt consists of whole lines, and needs room for the longest. */
+const MIN_EXCERPT_BYTES = 4096;
 
 type Document = Record<string, unknown>;
 
@@ -25,6 +28,9 @@ export function fit(document: Document, bytes: number = MAX_DOCUMENT_BYTES): Doc
     const shorten = (name: string, value: unknown): unknown => {
       if (typeof value === "string" && value.length > length) {
         truncated.add(name);
+        if (name.endsWith("report") && length >= MIN_EXCERPT_BYTES) {
+          return shortenLog(value, { bytes: length });
+        }
         return `${value.slice(0, length / 2)}\n[…]\n${value.slice(-length / 2)}`.toWellFormed();
       }
       if (Array.isArray(value)) {

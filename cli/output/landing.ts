@@ -5,13 +5,14 @@
 import type { Flags } from "../../src/advice/command.ts";
 import { spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
+import { REASONS } from "../../src/landing/chain/reasons.ts";
 import type {
   DoctorDocument,
   FlushDocument,
   ResultDocument,
 } from "../../src/landing/client/schemas.ts";
 import { escapeLine } from "./escape.ts";
-import { excerpt, fold } from "./short.ts";
+import { excerpt, failureExcerpt, fold } from "./short.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
 const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
@@ -106,7 +107,7 @@ const LISTED = 50;
 
 /** The paths, report and notes of a refusal in `room` lines. The report gets about half of them or more. */
 export function refusalDetails(
-  { files, regions, report }: Pick<ResultDocument, "files" | "regions" | "report">,
+  { reason, files, regions, report }: Pick<ResultDocument, "reason" | "files" | "regions" | "report">,
   notes: readonly string[],
   room: number,
   more: string,
@@ -119,7 +120,8 @@ export function refusalDetails(
   ];
   const before = [...firstOf(files, shownPath), ...firstOf(regions, shownRegion)];
   const after = fold(notes, share);
-  return [...before, ...excerpt(report, room - before.length - after.length, more), ...after];
+  const shorten = reason === REASONS.verify || reason === REASONS.timeout ? failureExcerpt : excerpt;
+  return [...before, ...shorten(report, room - before.length - after.length, more), ...after];
 }
 
 /** @param state the flag that a suggested command needs to find the state directory */

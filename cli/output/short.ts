@@ -5,6 +5,7 @@
  * are held until the result shows how many lines are left.
  */
 import type { ProgressEvent } from "../../src/landing/client/mod.ts";
+import { shortenLog } from "../../src/landing/runs/excerpt.ts";
 import type { Progress } from "./progress.ts";
 
 export const MAX_LINES = { success: 10, failure: 60 } as const;
@@ -83,4 +84,11 @@ export function excerpt(report: string, room: number, more: string): string[] {
     `… shortened; ${more}`,
     ...lines.slice(head + omitted),
   ].map(clip);
+}
+
+/** Like {@link excerpt}, for the output of a command that failed. It keeps the failure, wherever that is. */
+export function failureExcerpt(output: string, room: number, more: string): string[] {
+  const lines = excerpt(output, Infinity, more);
+  if (lines.length <= room) return excerpt(output, room, more);
+  return [...shortenLog(lines.join("\n"), { lines: room - 1 }).split("\n"), `… shortened; ${more}`];
 }

@@ -3,6 +3,7 @@
  * inside a secret, so no cut can leave a part of a secret that redaction would miss.
  */
 import { Buffer } from "node:buffer";
+import { chooseLines, clip, createFailureFinder, isNearStart, type Line } from "./excerpt.ts";
 
 export type Redact = (text: string) => string;
 
@@ -70,34 +71,21 @@ export function splitBlocks(
 export const MAX_REPORT_LINES = 190;
 export const MAX_REPORT_SIZE = 48 * 1024;
 
-/** What each part of a report may take once the output has to be cut. The end gets the rest. */
-const START = { lines: 20, bytes: 6 * 1024 };
-const FAILURES = { lines: 80, bytes: 14 * 1024 };
-const CLOSING = { lines: 12, bytes: 6 * 1024 };
-const MAX_LINE_BYTES = 2048;
-/** Lines kept after one that looks like a failure, because they usually explain it. */
-const CONTEXT_LINES = 2;
-/** The space reserved for one "omitted" marker. */
-const MARK_BYTES = 48;
+/** Limits of the lines with which agentq ends a report. */
+const CLOSING = { lines: 12, lineBytes: 2048 };
+/** Small blocks are joined up to this length, so that the lines before a failure are at most one block away. */
+const MIN_BLOCK = 4096;
 
-const FAILURE =
-  /\bnot ok\b|\bfail(?:ed|ures?|ing)?\b|\berrors?\b|[a-z](?:error|exception):|\bpanic(?:ked)?\b|\bfatal\b|\btraceback\b|segmentation fault|[✗✘✖×]|^E {3}/im;
-const SUCCESS = /^\W*(?:ok|pass(?:ed)?)\b|^\s*[✓✔]|\.\.\. ok$|\bPASSED\b/i;
-const NO_FAILURES = /\b(?:0|no) (?:fail\w*|errors?)\b|\b(?:fail\w*|errors?):? 0\b/gi;
 /** Control sequences (colours and cursor movement), hyperlinks, and the character set reset of `tput sgr0`. */
 const COLOUR = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\(B)/g;
 
 /** Redact afterwards: a colour code may have split a secret. */
 export const stripColour = (text: string): string => text.replace(COLOUR, "");
 
-function looksLikeFailure(line: string): boolean {
-  const plain = line.slice(0, MAX_LINE_BYTES);
-  return FAILURE.test(plain.replace(NO_FAILURES, "")) && !SUCCESS.test(plain);
-}
-
-interface Line {
-  readonly number: number;
-  readonly text: string;
+interface Block {
+  text: string;
+  /** It came from a check that passed. */
+  hasPassed: boolean;
 }
 
 export interface Excerpt {
@@ -111,113 +99,60 @@ export interface Excerpt {
 /** Collects a report in bounded memory. Only what may be reported is redacted, since that is slow. */
 export function createExcerpt(redact: Redact): Excerpt {
   const start: Line[] = [];
-  let failures: Line[] = [];
-  let recent: string[] = [];
+  let finder = createFailureFinder();
+  let recent: Block[] = [];
   let recentSize = 0;
   /** Lines before `recent`. */
   let count = 0;
-  let context = 0;
-  /** Blocks that were added, that have left `recent`, and that came from checks that passed. */
-  const blocks = { added: 0, scanned: 0, passed: 0 };
 
-  function scan(block: string): Line[] {
-    const isSuspect = blocks.scanned++ >= blocks.passed;
-    const lines = linesOf(redact(block)).map((text) => ({ number: count++, text }));
-    for (const { number, text } of lines) {
-      if (number < START.lines) start.push({ number, text: clip(text) });
-      if (!isSuspect || failures.length >= FAILURES.lines) continue;
-      context = looksLikeFailure(text) ? CONTEXT_LINES + 1 : context;
-      if (context-- > 0) failures.push({ number, text: clip(text) });
-    }
+  function scan({ text, hasPassed }: Block): Line[] {
+    const lines = linesOf(redact(text)).map((text) => ({ number: count++, text }));
+    start.push(...lines.filter(({ number }) => isNearStart(number)));
+    if (!hasPassed) lines.forEach(finder.add);
     return lines;
   }
 
-  function skip(block: string): void {
-    const isWanted = count < START.lines ||
-      failures.length < FAILURES.lines &&
-        (context > 0 || FAILURE.test(block));
-    if (isWanted) return void scan(block);
-    blocks.scanned++;
-    count += linesOf(block).length;
+  function dropOldest(): void {
+    const block = recent.shift()!;
+    recentSize -= block.text.length;
+    const isWanted = isNearStart(count) || finder.wants(block.text) ||
+      finder.wants(recent[0]!.text.slice(0, MIN_BLOCK));
+    if (isWanted) scan(block);
+    else count += linesOf(block.text).length;
   }
 
   return {
     add(coloured) {
-      const block = stripColour(coloured);
-      blocks.added++;
-      recent.push(block);
-      recentSize += block.length;
-      while (recentSize - recent[0]!.length > MAX_REPORT_SIZE) {
-        recentSize -= recent[0]!.length;
-        skip(recent.shift()!);
-      }
+      const text = stripColour(coloured) + (coloured.endsWith("\n") ? "" : "\n");
+      const last = recent.at(-1);
+      if (last && !last.hasPassed && last.text.length < MIN_BLOCK) last.text += text;
+      else recent.push({ text, hasPassed: false });
+      recentSize += text.length;
+      while (recentSize - recent[0]!.text.length > MAX_REPORT_SIZE) dropOldest();
     },
     passed() {
-      blocks.passed = blocks.added;
-      failures = [];
+      for (const block of recent) block.hasPassed = true;
+      finder = createFailureFinder();
     },
     report(closing = []) {
       const isComplete = count === 0;
       const end = recent.flatMap(scan);
-      recent = [];
+      [recent, recentSize] = [[], 0];
       while (end.at(-1)?.text === "") count = end.pop()!.number;
-      const last = closing.map((text) => clip(text.replaceAll("\n", " "), CLOSING.bytes / 3));
-      const tail = take(last.map((text) => ({ number: 0, text })), CLOSING).map(({ text }) => text);
+      const tail = closing.slice(0, CLOSING.lines)
+        .map((text) => clip(text.replaceAll("\n", " "), CLOSING.lineBytes));
       const whole = [...end.map(({ text }) => text), ...tail];
       if (isComplete && whole.length <= MAX_REPORT_LINES) {
         const text = whole.join("\n");
         if (Buffer.byteLength(text) <= MAX_REPORT_SIZE) return text;
       }
-      const early = [...take(start, START), ...take(failures, FAILURES)];
-      const used = [...render(early, count), ...tail];
-      const late = take(end.reverse().slice(0, MAX_REPORT_LINES).map(clipLine), {
-        lines: MAX_REPORT_LINES - used.length,
-        bytes: MAX_REPORT_SIZE - Buffer.byteLength(used.join("\n")),
+      const chosen = chooseLines({ start, failures: finder.found, end, total: count }, {
+        lines: MAX_REPORT_LINES - tail.length,
+        bytes: MAX_REPORT_SIZE - Buffer.byteLength(tail.join("\n")),
       });
-      return [...render([...early, ...late], count), ...tail].join("\n");
+      return [...chosen, ...tail].join("\n");
     },
   };
 }
 
 const linesOf = (block: string): string[] => block.replace(/\n$/, "").split("\n");
-
-/** As many of `lines` as fit, with a mark for each gap between them. */
-function take(lines: readonly Line[], limit: { lines: number; bytes: number }): Line[] {
-  let [count, bytes] = [0, 0];
-  const end = lines.findIndex(({ number, text }, i) => {
-    const marks = Math.abs(number - (lines[i - 1]?.number ?? number)) > 1 ? 1 : 0;
-    count += 1 + marks;
-    bytes += Buffer.byteLength(text) + 1 + marks * MARK_BYTES;
-    return count > limit.lines || bytes > limit.bytes;
-  });
-  return lines.slice(0, end < 0 ? undefined : end);
-}
-
-/** The chosen lines of `total`, in order, with each cut marked. */
-function render(chosen: readonly Line[], total: number): string[] {
-  const lines: string[] = [];
-  let next = 0;
-  const markCut = (until: number) => {
-    const cut = until - next;
-    if (cut > 0) lines.push(`[agentq: ${cut} ${cut === 1 ? "line" : "lines"} omitted]`);
-  };
-  for (const { number, text } of chosen.toSorted((a, b) => a.number - b.number)) {
-    if (number < next || number >= total) continue;
-    markCut(number);
-    lines.push(text);
-    next = number + 1;
-  }
-  markCut(total);
-  return lines;
-}
-
-const clipLine = ({ number, text }: Line): Line => ({ number, text: clip(text) });
-
-/** Cuts the middle out of a long line. */
-function clip(text: string, limit = MAX_LINE_BYTES): string {
-  const bytes = Buffer.from(text);
-  if (bytes.length <= limit) return text;
-  const half = (limit - MARK_BYTES) >> 1;
-  return bytes.toString("utf8", 0, half) + `[agentq: ${bytes.length - 2 * half} bytes omitted]` +
-    bytes.toString("utf8", bytes.length - half);
-}

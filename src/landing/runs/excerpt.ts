@@ -1,0 +1,179 @@
+/**
+ * Chooses the lines of a log that show a failure, by one rule for all tools: keep the lines that are nearest to the
+ * start, to the end, or to a mark of failure such as "not ok". Each repetition of a mark counts as further away, so
+ * that a flood of one mark cannot hide another.
+ */
+import { Buffer } from "node:buffer";
+
+export interface Line {
+  /** The position in the whole log, from 0. */
+  readonly number: number;
+  readonly text: string;
+}
+
+export interface RankedLine extends Line {
+  /** The lines with the smallest distances are kept. */
+  readonly distance: number;
+}
+
+export interface Limit {
+  readonly lines: number;
+  readonly bytes: number;
+}
+
+/** The names of passing tests often have these words too, so they count for less than the other marks. */
+const WORD = /\b(?:fail(?:ed|ures?|ing)?|errors?|fatal|panic)\b/i;
+const MARKS: readonly RegExp[] = [
+  /\bnot ok\b|[✗✘✖✕×] /,
+  /\bFAIL(?:ED|URES?)?\b|\*\*\*[A-Z]/,
+  /● (?!Console)|^E {3}/m,
+  /\b[1-9]\d* fail/,
+  /\b[aA]ssertion(?:Error|Failed| failed| `)|\bpanic(?::|ked\b)|Segmentation fault/,
+  /\berror(?: ?\[?[A-Z]+\d+\]?)?:|\bfatal:/,
+  /(?:Error|Exception)(?: \[\w+\])?:|\bERROR\b|\bTraceback\b/,
+  WORD,
+];
+/** A passing test is no mark, and ends the explanation of a failure. */
+const PASS = /^\W*(?:ok|PASS)\b|^\s*[✓✔]|\.\.\. +(?:ok|Passed)\b|\bPASSED\b/;
+const NO_FAILURES = /\b(?:0|no) (?:fail\w*|errors?)\b|\b(?:fail\w*|errors?):? 0\b/gi;
+
+/** The distance that each line or repetition adds. Most tools explain a failure after its mark. */
+const STEP = { after: 1, before: 2, fromEnd: 2, fromStart: 6, repetition: 4, word: 20 } as const;
+/** How many lines and repetitions are considered at all. */
+const REACH = { after: 30, before: 8, fromStart: 20, repetitions: 25 } as const;
+/** Tools sum up at the end, and so does agentq. This many lines from there come first. */
+const SUMMARY_LINES = 5;
+
+const MAX_LINE_BYTES = 2048;
+/** The space reserved for one note about omitted lines or bytes. */
+const NOTE_BYTES = 48;
+const OMITTED = /^\[agentq: (\d{1,15}) lines? omitted\]$/;
+
+export interface FailureFinder {
+  /** The lines around the marks so far. A line may be listed more than once. */
+  readonly found: readonly RankedLine[];
+  add(line: Line): void;
+  /** False if `add` would keep nothing because of this text, so that it can be skipped. */
+  wants(text: string): boolean;
+}
+
+/** Finds the lines around the marks of a log in bounded memory. */
+export function createFailureFinder(): FailureFinder {
+  const found: RankedLine[] = [];
+  const marks = MARKS.map((pattern) => ({ pattern, count: 0 }));
+  let previous: Line[] = [];
+  let following: { distance: number; left: number } | null = null;
+
+  function distanceOfMark(text: string): number | null {
+    const plain = text.slice(0, MAX_LINE_BYTES).replace(NO_FAILURES, "");
+    const mark = marks.find(({ pattern }) => pattern.test(plain));
+    if (mark === undefined || mark.count >= REACH.repetitions) return null;
+    mark.count++;
+    return mark.pattern === WORD ? mark.count * STEP.word : (mark.count - 1) * STEP.repetition;
+  }
+
+  function add(line: Line): void {
+    const isPass = PASS.test(line.text.slice(0, MAX_LINE_BYTES));
+    if (isPass || previous.at(-1)?.number !== line.number - 1) [previous, following] = [[], null];
+    if (isPass) return;
+    const distance = distanceOfMark(line.text);
+    if (distance !== null) {
+      for (const earlier of previous) {
+        found.push(ranked(earlier, distance + (line.number - earlier.number) * STEP.before));
+      }
+      following = { distance: Math.min(distance, following?.distance ?? Infinity), left: REACH.after };
+    }
+    if (following !== null) {
+      found.push(ranked(line, following.distance));
+      following.distance += STEP.after;
+      if (following.left-- === 0) following = null;
+    }
+    if (previous.push(line) > REACH.before) previous.shift();
+  }
+
+  const wants = (text: string): boolean =>
+    following !== null ||
+    marks.some(({ pattern, count }) => count < REACH.repetitions && pattern.test(text));
+  return { found, add, wants };
+}
+
+export const isNearStart = (number: number): boolean => number < REACH.fromStart;
+
+const ranked = ({ number, text }: Line, distance: number): RankedLine => ({
+  number,
+  text: clip(text),
+  distance,
+});
+
+export interface Candidates {
+  readonly start: readonly Line[];
+  readonly failures: readonly RankedLine[];
+  readonly end: readonly Line[];
+  /** How many lines the log has. */
+  readonly total: number;
+}
+
+/** The nearest lines that fit, in order, with a note in the place of each omission. */
+export function chooseLines({ start, failures, end, total }: Candidates, limit: Limit): string[] {
+  const nearestFirst = [
+    ...end.slice(-limit.lines).reverse().map((line, i) =>
+      ranked(line, i < SUMMARY_LINES ? 0 : i * STEP.fromEnd)
+    ),
+    ...failures,
+    ...start.map((line) => ranked(line, line.number * STEP.fromStart)),
+  ].filter(({ number }) => number < total).sort((a, b) => a.distance - b.distance);
+  const chosen = new Map<number, string>();
+  const isOmitted = (number: number) => number >= 0 && number < total && !chosen.has(number);
+  const used = { lines: 1, bytes: NOTE_BYTES };
+  for (const { number, text } of nearestFirst) {
+    if (chosen.has(number)) continue;
+    // The line splits an omission, shortens it, or takes the place of its note.
+    const notes = [number - 1, number + 1].filter(isOmitted).length - 1;
+    const lines = used.lines + 1 + notes;
+    const bytes = used.bytes + Buffer.byteLength(text) + 1 + notes * NOTE_BYTES;
+    if (bytes > limit.bytes) break;
+    if (lines > limit.lines) continue;
+    chosen.set(number, text);
+    Object.assign(used, { lines, bytes });
+  }
+  return render(chosen, total);
+}
+
+function render(chosen: ReadonlyMap<number, string>, total: number): string[] {
+  const lines: string[] = [];
+  let next = 0;
+  for (const number of [...chosen.keys(), total].sort((a, b) => a - b)) {
+    const cut = number - next;
+    if (cut > 0) lines.push(`[agentq: ${cut} ${cut === 1 ? "line" : "lines"} omitted]`);
+    if (number < total) lines.push(chosen.get(number)!);
+    next = number + 1;
+  }
+  return lines;
+}
+
+/** Shortens a log, or a report that is already an excerpt of one. */
+export function shortenLog(log: string, { lines = Infinity, bytes = Infinity }: Partial<Limit>): string {
+  const texts = log.split("\n");
+  if (texts.length <= lines && Buffer.byteLength(log) <= bytes) return log;
+  const all: Line[] = [];
+  let number = 0;
+  for (const text of texts) {
+    const omitted = OMITTED.exec(text);
+    if (omitted) number += Number(omitted[1]);
+    else all.push({ number: number++, text });
+  }
+  const finder = createFailureFinder();
+  all.forEach(finder.add);
+  const start = all.filter(({ number }) => isNearStart(number));
+  const candidates = { start, failures: finder.found, end: all, total: number };
+  return chooseLines(candidates, { lines, bytes }).join("\n");
+}
+
+/** Cuts the middle out of a long line. */
+export function clip(text: string, limit: number = MAX_LINE_BYTES): string {
+  const bytes = Buffer.from(text);
+  if (bytes.length <= limit) return text;
+  const half = (limit - NOTE_BYTES) >> 1;
+  return bytes.toString("utf8", 0, half) + `[agentq: ${bytes.length - 2 * half} bytes omitted]` +
+    bytes.toString("utf8", bytes.length - half);
+}

@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { test } from "node:test";
+import { fit } from "../../../cli/mcp/size.ts";
+import { refusalDetails } from "../../../cli/output/landing.ts";
+import { REASONS } from "../../../src/landing/chain/reasons.ts";
+import { shortenLog } from "../../../src/landing/runs/excerpt.ts";
+import { createExcerpt } from "../../../src/landing/runs/output.ts";
+
+const MESSAGE = "the total is off by one";
+const CLOSING = "a required check in agentq.json exited 1: make test";
+
+/** The name and the message of the failure in each log. logs/record.sh made them with the real tools. */
+const FAILURES = {
+  "node-tap": ["not ok 101 - reports error 100", `error: '${MESSAGE}'`],
+  "node-spec": ["✖ reports error 100", `]: ${MESSAGE}`],
+  "jest": ["● reports error 100", `  ${MESSAGE}`],
+  "vitest": ["> reports error 100", `AssertionError: ${MESSAGE}`],
+  "mocha": ["1) reports error 100", `]: ${MESSAGE}`],
+  "pytest": ["test_reports_error_100", `AssertionError: ${MESSAGE}`],
+  "pytest-verbose": ["test_reports_error_100", `AssertionError: ${MESSAGE}`],
+  "go": ["FAIL: TestReportsError100", MESSAGE],
+  "go-verbose": ["FAIL: TestReportsError100", MESSAGE],
+  "cargo": ["reports_error_100 ... FAILED", MESSAGE],
+  "ctest": ["reports-error-100", MESSAGE],
+  "tsc": ["error-100.ts(1,14)", "Type 'string' is not assignable"],
+  "cc": ["error-100.c:1:22", "'total' undeclared"],
+};
+
+const logOf = (tool) => fs.readFileSync(new URL(`logs/${tool}.txt`, import.meta.url), "utf8");
+const repeat = (count, line) => Array.from({ length: count }, (_, i) => `${line(i)}\n`).join("");
+
+function reportOf(log) {
+  const excerpt = createExcerpt((text) => text);
+  for (const line of log.split(/(?<=\n)/)) excerpt.add(line);
+  return excerpt.report([CLOSING]);
+}
+
+function printed(report) {
+  const lines = refusalDetails({ reason: REASONS.verify, files: [], regions: [], report }, [], 50, "");
+  assert.ok(lines.length <= 50);
+  return lines.join("\n");
+}
+
+function assertShows(text, parts) {
+  for (const part of [...parts, CLOSING]) assert.ok(text.includes(part), `${part} is not in:\n${text}`);
+}
+
+for (const [tool, parts] of Object.entries(FAILURES)) {
+  test(`a refusal shows the failure of ${tool}`, () => {
+    assertShows(printed(reportOf(logOf(tool))), parts);
+  });
+
+  test(`the failure of ${tool} is found between logged errors and a coverage table`, () => {
+    const before = repeat(300, (i) => `Error: connection ${i} was refused\n  at connect\n✓ retries`);
+    const after = repeat(400, (i) => `src/errors/${i}.js | 100 | ${"1-2, ".repeat(40)}`);
+    const report = reportOf(before + logOf(tool) + after);
+    assertShows(printed(report), parts);
+    assertShows(fit({ report }, 9000).report, parts);
+  });
+}
+
+test("a long list of failed tests leaves room for the first message", () => {
+  const log = logOf("cargo").replaceAll("... ok", "... FAILED") + repeat(300, (i) => `    test_${i}`);
+  assertShows(printed(reportOf(log)), ["reports_error_000 ... FAILED", MESSAGE]);
+});
+
+test("the line before a mark is kept wherever the output was split", () => {
+  for (let count = 80; count < 125; count++) {
+    const filler = (lines) => repeat(lines, () => "x".repeat(99));
+    const log = `${filler(count)}${MESSAGE.padEnd(99)}\n--- FAIL: TestTotal\n${filler(600)}`;
+    assertShows(reportOf(log), [MESSAGE]);
+  }
+});
+
+test("an excerpt of an excerpt counts the omitted lines of the whole log", () => {
+  const log = repeat(1000, (i) => i === 500 ? "not ok 500\n  got 5" : `ok ${i}`);
+  assert.deepEqual(shortenLog(reportOf(log), { lines: 10 }).split("\n"), [
+    "ok 0",
+    "[agentq: 499 lines omitted]",
+    "not ok 500",
+    "  got 5",
+    "[agentq: 495 lines omitted]",
+    "ok 996",
+    "ok 997",
+    "ok 998",
+    "ok 999",
+    CLOSING,
+  ]);
+});
