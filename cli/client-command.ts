@@ -50,7 +50,8 @@ export function command(
           const { kind, text } = event;
           if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
           if (short) short.onProgress(event);
-          else if (isFull || kind !== "stream") progress[kind](text);
+          else if (kind !== "stream") progress[kind](text);
+          else if (isFull) progress.stream(text, event.label);
         },
       }, context.repositoryOrNull);
       const options = Object.fromEntries(

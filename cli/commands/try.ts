@@ -24,7 +24,7 @@ function describe(document: Awaited<ReturnType<Client["try"]>>, room: number): s
     unchecked: "cannot be checked on this machine",
   }[outcome];
   const notes = warnings.map((text) => `warning: ${escapeLine(text)}`);
-  const refusal = { files, regions: [], report: report.trimEnd() };
+  const refusal = { reason, files, regions: [], report: report.trimEnd() };
   const details = outcome === "passed"
     ? fold(notes, room - 1)
     : refusalDetails(refusal, notes, room - 2, "--progress prints more");

@@ -11,6 +11,7 @@ import type {
   FlushDocument,
   ResultDocument,
 } from "../../src/landing/client/schemas.ts";
+import { describeUnconfirmed, type UnconfirmedFailure } from "../../src/landing/runs/labels.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
 
@@ -53,6 +54,9 @@ export function describeResult(
     case "queued":
       return `ticket ${ticket}: ${short(candidate)} is ${result.reason}` +
         (result.report === "" ? "" : ` (${escapeLine(result.report)})`) +
+        (result.unconfirmedFailure
+          ? `\n${indent(unconfirmedLines(result.unconfirmedFailure)).trimEnd()}`
+          : "") +
         // Unlike a check, a merge does not go on between calls.
         (result.report.endsWith(": merging")
           ? "\n  The time ran out while this call was landing. If that repeats, use a longer --wait-timeout."
@@ -81,6 +85,11 @@ export function describeResult(
   }
 }
 
+export function unconfirmedLines(failure: UnconfirmedFailure): string[] {
+  const output = failure.report === "" ? [] : failure.report.split("\n");
+  return [escapeLine(describeUnconfirmed(failure)), ...output.map((line) => `  ${line}`)];
+}
+
 /** How many of a landing's files are named. */
 const NAMED_FILES = 8;
 
@@ -107,7 +116,10 @@ const LISTED = 50;
 
 /** The paths, report and notes of a refusal in `room` lines. The report gets about half of them or more. */
 export function refusalDetails(
-  { reason, files, regions, report }: Pick<ResultDocument, "reason" | "files" | "regions" | "report">,
+  { reason, files, regions, report }: Pick<
+    ResultDocument,
+    "reason" | "files" | "regions" | "report"
+  >,
   notes: readonly string[],
   room: number,
   more: string,
@@ -120,7 +132,9 @@ export function refusalDetails(
   ];
   const before = [...firstOf(files, shownPath), ...firstOf(regions, shownRegion)];
   const after = fold(notes, share);
-  const shorten = reason === REASONS.verify || reason === REASONS.timeout ? failureExcerpt : excerpt;
+  const shorten = reason === REASONS.verify || reason === REASONS.timeout
+    ? failureExcerpt
+    : excerpt;
   return [...before, ...shorten(report, room - before.length - after.length, more), ...after];
 }
 

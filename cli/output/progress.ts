@@ -16,8 +16,8 @@ export interface Progress {
   warn(text: string): void;
   /** A hint for the preceding warning. It is printed even when quiet. */
   remedy(text: string): void;
-  /** Forwards another program's output, such as a check's, with control characters escaped. */
-  stream(text: string): void;
+  /** Forwards another program's output, such as a check's, with control characters escaped. A terminal gets `label` before each line. */
+  stream(text: string, label?: string): void;
   /** Removes the updating line, before something else is printed. */
   clear(): void;
 }
@@ -94,10 +94,12 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
     line,
     remedy: line,
     warn: (text) => line(`warning: ${text}`),
-    stream(text) {
+    stream(text, label) {
       if (text === "") return;
       if (shown) clear();
-      writeErr(escape(text));
+      const prefix = label && knowsTerminal() ? `[${label}] ` : "";
+      const lines = prefix ? escape(text).replace(/\n(?!$)/g, `\n${prefix}`) : escape(text);
+      writeErr(open ? lines : prefix + lines);
       open = !text.endsWith("\n");
     },
     clear,

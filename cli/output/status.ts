@@ -3,7 +3,7 @@ import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
-import { short } from "./landing.ts";
+import { short, unconfirmedLines } from "./landing.ts";
 import { table } from "./table.ts";
 
 /** What is wrong, and what to run. Both are escaped. */
@@ -17,6 +17,7 @@ export function describeStatus(status: StatusDocument, now = Date.now()): string
     problemsOf(status, now).flatMap(({ what, hint }) => [`problem: ${what}`, `  ${hint}`]),
     describeQueue(status, now),
     describeTickets(status, now),
+    ...(status.unconfirmedFailures ?? []).map(unconfirmedLines),
     status.submissions.length > 0 ? [describeSubmissions(status.submissions)] : [],
   ]).join("\n");
 }

@@ -23,6 +23,15 @@ export const undone = z.object({
 });
 export type Undone = z.infer<typeof undone>;
 
+/** A failed run whose cause is not settled. The tickets from `first` to `last` may have caused it. */
+export const unconfirmedFailure = z.object({
+  first: count,
+  last: count,
+  machine: z.string(),
+  /** An excerpt of the output. */
+  report: z.string(),
+});
+
 /** A ticket's result, or `queued` if it has none yet. */
 export const resultDocument = z.object({
   schema: z.literal("agentq.result/1"),
@@ -56,6 +65,8 @@ export const resultDocument = z.object({
   accepts: z.optional(z.array(z.string())),
   /** Who is at fault for a failed check: "ticket" or "branch". */
   blame: z.optional(z.string()),
+  /** While queued: a check has failed, but the ticket may still land. */
+  unconfirmedFailure: z.optional(unconfirmedFailure),
   /** Commands that failed and then passed on a retry. */
   flaky: z.optional(z.array(z.string())),
   /** Required checks that did not run, because their `paths` do not apply to the ticket. */

@@ -142,6 +142,15 @@ export async function statusOf(
     ? { train: { places: [], facts: [] }, unfit: [], finishedRuns: [] }
     : await (await import("./reports/train-report.ts"))
       .reportTrain(queue, snapshot, { control, known, retries: config?.retries ?? 0 }, signal);
+  const submitted = options.submissions.flatMap(({ ticket }) => ticket ?? []);
+  const unconfirmedFailures = hasFailure
+    ? await (await import("./reports/unconfirmed.ts")).unconfirmedFailures(
+      queue,
+      train,
+      submitted,
+      signal,
+    )
+    : [];
   const parallel = snapshot.lanes ? config?.parallel ?? null : 1;
   const situation = { next: snapshot.next, control, parallel, train };
   const stageOfTicket = ({ ticket, agentq }: TicketEntry["message"]) => {
@@ -201,6 +210,7 @@ export async function statusOf(
     weaveWarning: await weaveWarning(queue, snapshot, signal),
     runs,
     ...(finishedRuns.length > 0 && { finishedRuns }),
+    ...(unconfirmedFailures.length > 0 && { unconfirmedFailures }),
     ...(unfit.length > 0 && { unfit }),
     typicalDurationMs: duration,
     tickets: tickets.map(({ message }) => ({

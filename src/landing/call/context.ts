@@ -35,7 +35,7 @@ export interface Progress {
   /** What to do about the previous warning. */
   remedy(text: string): void;
   /** A piece of a check's output. */
-  stream(text: string): void;
+  stream(text: string, label?: string): void;
 }
 
 /** Selects the clone, the queue and the state directory. */

@@ -73,7 +73,8 @@ async function openWorkspace(
     jobs: options.jobs,
     detach: !options.noDetach,
     queue: session.queue.names.lock,
-    onOutput: (chunk) => context.progress.stream(decoder.decode(chunk, { stream: true })),
+    onOutput: (chunk, label) =>
+      context.progress.stream(decoder.decode(chunk, { stream: true }), label),
     onNote: (text) => context.progress.line(text),
     onWarning: (text) => context.progress.warn(text),
     isSubmittedHere: (ticket) => isSubmittedHere(context, ticket),

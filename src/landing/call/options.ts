@@ -11,6 +11,8 @@ export interface ProgressEvent {
   readonly text: string;
   /** True for a notice about another ticket than the one that the call waits for. */
   readonly minor?: boolean;
+  /** For the output of a run in the queue: its tickets, such as "tickets 3 to 5". */
+  readonly label?: string;
 }
 
 /** Options of `openClient()`. Every method takes them too, for that call only. */

@@ -245,9 +245,14 @@ function interruption(cause: unknown): AgentqError {
 }
 
 function progressTo({ onProgress }: ClientOptions): Progress & { aside(text: string): void } {
-  const to = (kind: keyof Progress, minor = false) => (text: string) => {
+  const to = (kind: keyof Progress, minor = false) => (text: string, label?: string) => {
     try {
-      onProgress?.({ kind, text, ...(minor && { minor }) });
+      onProgress?.({
+        kind,
+        text,
+        ...(minor && { minor }),
+        ...(kind === "stream" && label && { label }),
+      });
     } catch {
       // A faulty listener must not interrupt a push or fail somebody's check.
     }

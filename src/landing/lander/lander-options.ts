@@ -3,6 +3,7 @@ import type { Clock } from "../../platform/clock.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import type { LanderLiveness } from "../lease/lander-liveness.ts";
 import type { LockReservation } from "../lease/reservation.ts";
+import type { FailureWatch } from "../train/watch-failure.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 
 export interface CommonOptions {
@@ -37,6 +38,8 @@ export interface ElectionOptions extends CommonOptions {
   readonly reservation?: LockReservation;
   /** Runs do not survive here, so other machines get some time to take each run first. */
   readonly deferRuns?: boolean;
+  /** Sees each train that this process assembles. */
+  readonly onTrain?: FailureWatch["see"];
   /** Default: `onProgress`. */
   readonly onWarning?: (text: string) => void;
 }

@@ -113,7 +113,10 @@ async function step(
     const lock = await session.seat.look(snapshot);
     const next = await whileValid(session, async (signal) => {
       const view = await observe(session, snapshot, lock, now, signal);
-      if (view.work) rememberFront(session, view.work);
+      if (view.work) {
+        rememberFront(session, view.work);
+        await session.options.onTrain?.(view.work.train, session.tools!.board);
+      }
       let next: Next = snapshot;
       for (const action of decide(view)) {
         next = await perform(session, { ...view, snapshot: next }, action, signal);

@@ -1,6 +1,13 @@
 /** The `--json` documents of the commands that read the landing queue. */
 import * as z from "zod/mini";
-import { count, nullableOid, oid, paused, resultDocument } from "../result-schema.ts";
+import {
+  count,
+  nullableOid,
+  oid,
+  paused,
+  resultDocument,
+  unconfirmedFailure,
+} from "../result-schema.ts";
 import { STAGES } from "../train/states.ts";
 
 const ticketState = z.enum(["pending", "processing", "cancelled"]);
@@ -63,6 +70,8 @@ export const statusDocument = z.object({
     /** The run is probably gone after this time. Null for a run on this machine, known to be alive. */
     expiresAt: z.nullable(z.number()),
   })),
+  /** Up to three failed runs whose tickets have no result yet, first those of this machine's tickets. */
+  unconfirmedFailures: z.optional(z.array(unconfirmedFailure)),
   /** Runs that have ended. Their tickets move on when a `submit`, `wait` or `land` acts on them. */
   finishedRuns: z.optional(z.array(z.object({
     first: count,

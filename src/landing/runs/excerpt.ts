@@ -81,7 +81,10 @@ export function createFailureFinder(): FailureFinder {
       for (const earlier of previous) {
         found.push(ranked(earlier, distance + (line.number - earlier.number) * STEP.before));
       }
-      following = { distance: Math.min(distance, following?.distance ?? Infinity), left: REACH.after };
+      following = {
+        distance: Math.min(distance, following?.distance ?? Infinity),
+        left: REACH.after,
+      };
     }
     if (following !== null) {
       found.push(ranked(line, following.distance));
@@ -152,7 +155,10 @@ function render(chosen: ReadonlyMap<number, string>, total: number): string[] {
 }
 
 /** Shortens a log, or a report that is already an excerpt of one. */
-export function shortenLog(log: string, { lines = Infinity, bytes = Infinity }: Partial<Limit>): string {
+export function shortenLog(
+  log: string,
+  { lines = Infinity, bytes = Infinity }: Partial<Limit>,
+): string {
   const texts = log.split("\n");
   if (texts.length <= lines && Buffer.byteLength(log) <= bytes) return log;
   const all: Line[] = [];
@@ -167,6 +173,13 @@ export function shortenLog(log: string, { lines = Infinity, bytes = Infinity }: 
   const start = all.filter(({ number }) => isNearStart(number));
   const candidates = { start, failures: finder.found, end: all, total: number };
   return chooseLines(candidates, { lines, bytes }).join("\n");
+}
+
+/** The one line that shows the failure best, if any has a mark. */
+export function firstMark(log: string): string | undefined {
+  const finder = createFailureFinder();
+  log.split("\n").forEach((text, number) => finder.add({ number, text }));
+  return finder.found.toSorted((a, b) => a.distance - b.distance)[0]?.text.trim();
 }
 
 /** Cuts the middle out of a long line. */

@@ -13,6 +13,7 @@ import { GRACE_MS } from "../../platform/process/process.ts";
 import type { Job } from "./execute.ts";
 import { detach } from "./detach.ts";
 import { execute } from "./execute.ts";
+import { labelOf } from "./labels.ts";
 import { type Lock, quietly } from "./locks.ts";
 import { newRunId, readLogFrom } from "./logs.ts";
 import { openRunStore, type Reservation, type RunRecord, type RunStore } from "./run-store.ts";
@@ -39,7 +40,8 @@ export interface RunnerOptions
   /** The path of the lander's clone; null without one. */
   readonly clone: string | null;
   readonly prepare: (request: CheckoutRequest, signal: AbortSignal) => Promise<PreparedRun>;
-  readonly onOutput: ((chunk: Uint8Array) => void) | undefined;
+  /** `label` names the tickets of the run. The output of `tryOut` has none. */
+  readonly onOutput: ((chunk: Uint8Array, label?: string) => void) | undefined;
   readonly onWarning: ((text: string) => void) | undefined;
 }
 
@@ -89,7 +91,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
   /** The detached runs that this process started, until their processes exit. */
   const children = new Map<string, Promise<void>>();
   /** How much of each followed log was passed to `onOutput`. */
-  const offsets = new Map<string, number>();
+  const followed = new Map<string, { offset: number; readonly label: string }>();
 
   function hasFreeSlot(isUrgent = false): boolean {
     if (!isUrgent && claims?.isClaimed()) return false;
@@ -98,12 +100,12 @@ export function createRunner(options: RunnerOptions): LocalRunner {
   }
 
   function relayOutput(id: string): void {
-    let offset = offsets.get(id);
-    while (offset !== undefined && onOutput) {
-      const chunk = readLogFrom(store()!.logOf(id), offset);
+    const log = followed.get(id);
+    while (log && onOutput) {
+      const chunk = readLogFrom(store()!.logOf(id), log.offset);
       if (chunk.length === 0) return;
-      offsets.set(id, offset += chunk.length);
-      onOutput(chunk);
+      log.offset += chunk.length;
+      onOutput(chunk, log.label);
     }
   }
 
@@ -111,7 +113,8 @@ export function createRunner(options: RunnerOptions): LocalRunner {
     const stop = new AbortController();
     const { job, locks: worktreeLocks } = run;
     const onPass = ({ id }: { id: string }) => passed.add(id);
-    const given = { signal: stop.signal, onOutput, onWarning, onPass };
+    const labelled = onOutput && ((chunk: Uint8Array) => onOutput(chunk, labelOf(record.subject)));
+    const given = { signal: stop.signal, onOutput: labelled, onWarning, onPass };
     const running: Promise<{ outcome: Outcome | null; isStored?: boolean }> = reservation
       ? supervise({ job, files: reservation.files, worktreeLocks }, given)
       : settle(job, given).then((outcome) => ({ outcome }));
@@ -125,11 +128,15 @@ export function createRunner(options: RunnerOptions): LocalRunner {
     tied.set(record.id, { record, hasSlot: reservation !== null, stop, ended });
   }
 
-  async function startDetached(id: string, run: PreparedRun, reservation: Reservation) {
+  async function startDetached(
+    { id, subject }: RunRecord,
+    run: PreparedRun,
+    reservation: Reservation,
+  ) {
     const assignment = { job: run.job, files: reservation.files, worktreeLocks: run.locks };
     const child = await detach(assignment, () => releaseHandedOver(run, reservation));
     if (child === null) return false;
-    offsets.set(id, 0);
+    followed.set(id, { offset: 0, label: labelOf(subject) });
     const onExit = (code: number | null) => {
       children.delete(id);
       // The child crashed or could not store its outcome. Another would fail too, so stop detaching.
@@ -153,7 +160,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       await systemClock.sleep(STOP_POLL_MS);
     }
     relayOutput(id);
-    offsets.delete(id);
+    followed.delete(id);
     unstored.delete(id);
   }
 
@@ -213,10 +220,10 @@ export function createRunner(options: RunnerOptions): LocalRunner {
         ...[...tied.values()].map(({ record }) => ({ ...record, outcome: null })),
       ].map((run) => [run.id, run]));
       // Forward a finished run's remaining output before the caller reports its outcome.
-      for (const id of offsets.keys()) {
+      for (const id of followed.keys()) {
         if (runs.get(id)?.outcome === null) continue;
         relayOutput(id);
-        offsets.delete(id);
+        followed.delete(id);
       }
       return [...runs.values()].sort((a, b) => a.startedAt - b.startedAt);
     },
@@ -243,7 +250,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       if (reservation === undefined || !quietly(reservation.announce)) {
         reservation?.release();
         startTied(record, run, null);
-      } else if (!canDetach || !await startDetached(record.id, run, reservation)) {
+      } else if (!canDetach || !await startDetached(record, run, reservation)) {
         startTied(record, run, reservation);
       }
       return true;
@@ -251,8 +258,10 @@ export function createRunner(options: RunnerOptions): LocalRunner {
     async untilEnd(ids, signal) {
       for (const id of ids) {
         // Output from before this call was shown by the call that started the run.
-        if (tied.has(id) || offsets.has(id) || !isRunning(id)) continue;
-        offsets.set(id, fs.statSync(store()!.logOf(id), { throwIfNoEntry: false })?.size ?? 0);
+        const run = tied.has(id) || followed.has(id) ? null : store()?.read(id);
+        if (run?.outcome !== null) continue;
+        const offset = fs.statSync(store()!.logOf(id), { throwIfNoEntry: false })?.size ?? 0;
+        followed.set(id, { offset, label: labelOf(run.subject) });
       }
       let pause = new AbortController();
       const wake = () => pause.abort();

@@ -9,6 +9,7 @@ import type { DutyOptions } from "../lander/lander-options.ts";
 import { createLockReservation, type LockReservation } from "../lease/reservation.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
+import type { UnconfirmedFailure } from "../runs/labels.ts";
 import type { Pipeline, Queued } from "./types.ts";
 
 export type Waiter = DutyOptions & { readonly reservation?: LockReservation | undefined };
@@ -19,6 +20,7 @@ export interface Awaited {
   readonly waitsFor: string;
   /** This call refused the ticket without waiting. */
   readonly isPrompt?: boolean;
+  readonly unconfirmedFailure?: UnconfirmedFailure | undefined;
 }
 
 const willLand = ({ options, budget }: Pipeline): boolean =>
@@ -64,6 +66,8 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
   }
   const { waitForTicket } = await import("../lander/wait-for-ticket.ts");
   const lander = { ...waiter, ...await afterInterruptedRun(context, session, warn) };
+  const { watchFailure } = await import("../train/watch-failure.ts");
+  const failure = watchFailure(ticket, context.signal, context.progress.line);
   // The snapshot of a submit is older than its ticket.
   const result = await charge(
     budget,
@@ -73,10 +77,11 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
         timeout: budget.left,
         ...(candidate && { candidate }),
         onWaiting: (text) => waitsFor = text,
+        onTrain: failure.see,
         onNote: context.aside ?? context.progress.line,
       }),
   );
-  return { result, waitsFor };
+  return { result, waitsFor, unconfirmedFailure: result ? undefined : await failure.current() };
 }
 
 /** A handler for the errors that come after a submit has its ticket. */

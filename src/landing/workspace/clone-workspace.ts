@@ -28,8 +28,8 @@ import type { Workspace } from "./workspace.ts";
 export interface CloneWorkspaceOptions {
   /** Leave tickets that bring a command of their own to other landers. */
   readonly noTicketCommands: boolean;
-  /** Receives the checks' output. */
-  readonly onOutput?: (chunk: Uint8Array) => void;
+  /** Receives the checks' output, with a label that names the tickets of the run. */
+  readonly onOutput?: (chunk: Uint8Array, label?: string) => void;
   readonly onNote?: (text: string) => void;
   /** Receives warnings, such as that checks see less here than in a full checkout. Default: `onNote`. */
   readonly onWarning?: (text: string) => void;

@@ -10,16 +10,16 @@ import type { Conclusion } from "./finished.ts";
 export async function conclude(
   pipeline: Pipeline,
   queued: Queued,
-  { result, waitsFor, isPrompt }: Awaited,
+  { result, isPrompt, ...progress }: Awaited,
 ): Promise<Conclusion> {
-  if (result === null) return { document: await reportPending(pipeline, queued, waitsFor) };
+  if (result === null) return { document: await reportPending(pipeline, queued, progress) };
   return await (await import("./finished.ts")).repairOrReport(pipeline, queued, result, isPrompt);
 }
 
 async function reportPending(
   { context, options: { noWait }, warnings }: Pipeline,
   { session, ticket, outbox, records: [record], submitted }: Queued,
-  waitsFor: string,
+  { waitsFor, unconfirmedFailure }: Omit<Awaited, "result">,
 ): Promise<ResultDocument> {
   const { queue, snapshot } = session;
   async function fromQueue(): Promise<Pick<ResultDocument, "candidate" | "drops">> {
@@ -28,6 +28,7 @@ async function reportPending(
   }
   const what = record ?? await fromQueue();
   let pending = documentOfQueued(what, ticket, noWait ? "queued" : "still queued", waitsFor);
+  if (unconfirmedFailure) pending = { ...pending, unconfirmedFailure };
   if (!noWait && await isToBeCancelled(context, queue, ticket)) {
     const { stopRuns } = await import("./results.ts");
     await stopRuns(context, session, ({ last }) => last === ticket);

@@ -1,0 +1,24 @@
+/** How messages name the tickets of a run. */
+import type { RunSubject } from "./types.ts";
+
+export function labelOf(
+  { first, last, control }: Pick<RunSubject, "first" | "last"> & { readonly control?: boolean },
+): string {
+  const tickets = first === last ? `ticket ${last}` : `tickets ${first} to ${last}`;
+  return control ? `without ${tickets}` : tickets;
+}
+
+/** A failed run whose cause is not settled. The tickets from `first` to `last` may have caused it. */
+export interface UnconfirmedFailure {
+  readonly first: number;
+  readonly last: number;
+  readonly machine: string;
+  readonly report: string;
+}
+
+export function describeUnconfirmed(failure: UnconfirmedFailure): string {
+  const doubt = failure.first === failure.last
+    ? "it may still land"
+    : "any of them may be the cause";
+  return `unconfirmed failure of ${labelOf(failure)} on ${failure.machine} (${doubt})`;
+}

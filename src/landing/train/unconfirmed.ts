@@ -1,0 +1,40 @@
+/** The failure of a ticket that has no result yet. Confirming it takes further runs, and an agent can use that time. */
+import { numberOf } from "../chain/chain.ts";
+import type { UnconfirmedFailure } from "../runs/labels.ts";
+import { shortenLog } from "../runs/excerpt.ts";
+import { covers, type Fact, hasFailed } from "./facts.ts";
+import { findingsAt, type Train, waitingCars } from "./train.ts";
+
+const REPORT_LIMIT = { lines: 40, bytes: 8192 };
+
+export interface Suspicion {
+  readonly run: Fact;
+  /** The first ticket that may have caused the failure. The last is that of the run. */
+  readonly first: number;
+}
+
+/** Null if no run of the ticket has failed, or if a ticket ahead or an unfit machine explains the failure. */
+export function suspicionOf(train: Train, ticket: number): Suspicion | null {
+  const place = train.places.find((one) => numberOf(one.ticket) === ticket);
+  if (place?.state === "failed") return { run: place.finding.failure, first: ticket };
+  const excused = train.places.flatMap(findingsAt)
+    .filter(({ on }) => on === "machine" || on === "cache").map(({ failure }) => failure.machine);
+  const failureEndingAt = (last: number) =>
+    train.facts.find((fact) =>
+      hasFailed(fact) && !fact.subject.control && fact.subject.last === last &&
+      !excused.includes(fact.machine)
+    );
+  if (place?.state === "suspect") {
+    const run = place.failedAlone ?? failureEndingAt(ticket);
+    return run ? { run, first: ticket } : null;
+  }
+  if (place?.state !== "waiting") return null;
+  const unverified = waitingCars(train).map(({ number }) => number);
+  const run = unverified.map(failureEndingAt).find(Boolean);
+  return run && covers(run, ticket) ? { run, first: unverified[0]! } : null;
+}
+
+export function unconfirmedFailure({ run, first }: Suspicion, report: string): UnconfirmedFailure {
+  const { subject: { last }, machine } = run;
+  return { first, last, machine, report: shortenLog(report, REPORT_LIMIT) };
+}
