@@ -8,6 +8,8 @@ import { failureExcerpt } from "../output/short.ts";
 
 const EXIT = { passed: 0, failed: 1, unchecked: 3 } as const;
 const MAX_REPORT_LINES = 30;
+const JOBS_NOTE =
+  'A machine runs one check at a time. If the checks can run side by side, set "jobs" in agentq.json; "parallel" limits all machines together.';
 
 export const init: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.init(options);
@@ -32,6 +34,7 @@ function setupLines(
     ...files.filter(({ action }) => !trial || action !== "kept").map(fileLine),
     ...hook ? [fileLine(hook)] : [],
     ...checks.map((check) => `Required check: ${escapeLine(check)}`),
+    ...checks.length > 0 && files[0]?.action === "created" ? [JOBS_NOTE] : [],
     ...hosted
       ? [
         `Required on ${hosted.host}: ${

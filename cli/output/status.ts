@@ -102,7 +102,7 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
       `To finish the landing, run ${spell("land")}`,
     );
   }
-  const isChecking = lock?.claim && liveRuns(status, now).length > 0;
+  const isChecking = lock?.claim && liveRuns(status, now).length > 0 || status.jobSlots?.awaited;
   if (unacked > 0 && !isStopped(status) && !isLanding(status, now) && !isChecking) {
     const waiting = unacked === 1 ? "1 ticket is waiting" : `${unacked} tickets are waiting`;
     add(
@@ -147,6 +147,10 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
         expiresAt === null ? " (this machine)" : ""
       } for ${formatDuration(now - startedAt)}`,
     );
+  }
+  const holders = status.jobSlots?.holders ?? [];
+  if (holders.length > status.runs.filter(({ expiresAt }) => expiresAt === null).length) {
+    lines.push(`job slots on this machine: held by ${holders.join(" and ")}`);
   }
   for (const { first, last, control, machine, endedAt, passed } of status.finishedRuns ?? []) {
     const subject = describeSubject(Math.max(first, next), last, control);

@@ -37,9 +37,9 @@ export const LANDER_FLAGS: readonly FlagSpec[] = [
     name: "jobs",
     kind: "integer",
     value: "N",
-    default: "1",
     min: 0,
-    description: "run at most N checks at once for this state directory; 0 runs none",
+    description:
+      'allow N runs at once on this machine; 0 runs none (default: "jobs" in agentq.json, or 1)',
   },
   {
     name: "no-ticket-commands",

@@ -44,7 +44,6 @@ export const DEFAULTS: Flags = {
   namespace: "refs/weave",
   verifyTimeout: 1800,
   waitTimeout: 3600,
-  jobs: 1,
 };
 
 export type CommandName = keyof typeof KEPT_FLAGS;

@@ -46,6 +46,8 @@ export interface StatusOptions {
   readonly endedRuns?: readonly Omit<RunInProgress, "expiresAt">[];
   /** How many job slots are taken in this state directory, by any queue. */
   readonly busySlots?: number;
+  /** Who has them. It makes `busySlots` unnecessary. */
+  readonly jobSlots?: StatusDocument["jobSlots"];
   /** What `agentq.json` at the tip says. Null if it is not worth reading. */
   readonly config?: (snapshot: Snapshot, control: Control) => Promise<TipConfig | null>;
   readonly onWarning?: (text: string) => void;
@@ -56,6 +58,7 @@ export type TipConfig = {
   readonly batch: number;
   readonly parallel?: number;
   readonly retries?: number;
+  readonly jobs?: number | undefined;
   readonly error: string | null;
 };
 
@@ -127,7 +130,9 @@ export async function statusOf(
   );
   const local = (options.localFacts ?? []).filter(({ subject }) => subject.last >= snapshot.next);
   const hasFailure = [...posted, ...local].some(({ verdict }) => verdict?.failed);
-  const needsConfig = !isTipValid || tickets.length > covered + 1 || hasFailure;
+  const { jobSlots, busySlots = jobSlots?.holders.length ?? 0 } = options;
+  const needsConfig = !isTipValid || tickets.length > covered + (busySlots > 0 ? 0 : 1) ||
+    hasFailure;
   const config = needsConfig ? await options.config?.(snapshot, control) : null;
   const waitOf = (ticket: number) => {
     if (duration === null || control.cancelled.includes(ticket)) return null;
@@ -152,7 +157,14 @@ export async function statusOf(
     )
     : [];
   const parallel = snapshot.lanes ? config?.parallel ?? null : 1;
-  const situation = { next: snapshot.next, control, parallel, train };
+  const situation = {
+    next: snapshot.next,
+    control,
+    parallel,
+    train,
+    slotHolders: jobSlots?.holders,
+  };
+  const lacksSlot = jobSlots?.awaited || busySlots >= (config?.jobs ?? 1);
   const stageOfTicket = ({ ticket, agentq }: TicketEntry["message"]) => {
     const early = earlyResult(snapshot, ticket)?.message;
     if (early) {
@@ -160,7 +172,7 @@ export async function statusOf(
     }
     // A waiter on this machine would have started the run of its ticket if it had a free slot.
     const isHere = options.submissions.some((record) => record.ticket === ticket);
-    const jobLimit = isHere && options.busySlots || null;
+    const jobLimit = isHere && lacksSlot ? busySlots : null;
     const { stage, waitsFor } = stageOf(ticket, agentq?.urgent === true, {
       ...situation,
       jobLimit,
@@ -211,6 +223,7 @@ export async function statusOf(
     runs,
     ...(finishedRuns.length > 0 && { finishedRuns }),
     ...(unconfirmedFailures.length > 0 && { unconfirmedFailures }),
+    ...(jobSlots && { jobSlots }),
     ...(unfit.length > 0 && { unfit }),
     typicalDurationMs: duration,
     tickets: tickets.map(({ message }) => ({

@@ -48,6 +48,7 @@ const FOUR = cars.map(({ number }) => place(number));
 const FREE = { lock: { state: "free" } };
 const TAKEN = { lock: { state: "taken", holder: "other" } };
 const SOUND = { state: "sound", announced: [], unrecorded: [] };
+const SLOT = 'a job slot on this machine (--jobs or "jobs" in agentq.json adds slots)';
 const NO_SLOT = { machine: { hasFreeSlot: false } };
 const unstartable = new AgentqError("command-not-started", "no sandbox");
 
@@ -116,8 +117,8 @@ const TABLE = [
   ["waiting tickets share a run", {}, { places: FOUR }, "start 0-3"],
   ["a failed batch is halved", {}, { places: FOUR, facts: [fact(0, 3, "here", FAIL)] }, "start 0-1"],
   ["a holder keeps the lock during its run", {}, { facts: [running] }, "sleep running"],
-  ["a holder without a slot releases the lock", {}, NO_SLOT, "release, sleep waiting for a job slot (--jobs 1)"],
-  ["a waiter without a slot leaves the lock free", FREE, NO_SLOT, "sleep waiting for a job slot (--jobs 1)"],
+  ["a holder without a slot releases the lock", {}, NO_SLOT, `release, sleep waiting for ${SLOT}`],
+  ["a waiter without a slot leaves the lock free", FREE, NO_SLOT, `sleep waiting for ${SLOT}`],
   ["a run on another base is stopped", {}, { others: [running] }, "stop"],
   ["a pass is published", {}, passed("here"), "publish, read"],
   ["the host's rules are read again before a hosted pass is announced", {}, { ...passed("here"), mode: "hosted", isMovedByHost: true }, "confirm, announce, read"],
@@ -144,7 +145,7 @@ const TABLE = [
   ["a ticket that turns on signing waits for a key", {}, { ...passed("here"), machine: { cannotPublish: "no key" } }, "release, sleep no key"],
   ["and is given up after a ttl", {}, { ...passed("here"), machine: { cannotPublish: "no key" }, quietMs: 120_000 }, "record failed"],
   ["an urgent ticket takes the slot", {}, { places: [place(3)], isUrgent: true, others: [running] }, "claim-slot, stop"],
-  ["or claims the next one", FREE, { places: [place(3)], isUrgent: true, ...NO_SLOT }, "claim-slot, sleep waiting for a job slot (--jobs 1)"],
+  ["or claims the next one", FREE, { places: [place(3)], isUrgent: true, ...NO_SLOT }, `claim-slot, sleep waiting for ${SLOT}`],
   ["but stops no run if there is another", {}, { places: [place(3)], isUrgent: true, others: [running], machine: { hasFreeSlot: true } }, "start 3-3"],
   ["a hosted run needs no slot", {}, { mode: "hosted", places: FOUR, ...NO_SLOT }, "stage 0-3"],
   ["an obsolete staging branch is removed", { end: { why: "idle" } }, { mode: "hosted", places: [], staged: [{ commit: "old" }] }, "unstage, release, sleep idle"],

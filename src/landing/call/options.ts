@@ -74,7 +74,7 @@ export const landerOptions = z.object({
   leaseTtl: z._default(seconds(0.1), 120),
   poll: z.optional(seconds(0.01)),
   noTicketCommands: flag,
-  jobs: z._default(integer(0), 1),
+  jobs: z.optional(integer(0)),
 });
 
 /** Options of the methods that wait for a ticket. */

@@ -95,6 +95,8 @@ export interface BranchConfig {
   readonly retries: number;
   /** Seconds between SIGTERM and SIGKILL when a check is stopped. */
   readonly stopTimeout?: number;
+  /** How many runs may share a machine, unless `--jobs` says otherwise. */
+  readonly jobs?: number;
   readonly mergeByName?: boolean;
   /** Whether checks need all commits and tags. Absent if `requires` decides. */
   readonly fullHistory?: boolean;
@@ -240,6 +242,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     retries: data.retries ?? defaults.retries,
     ...(data.mergeByName && { mergeByName: true }),
     ...(data.fullHistory !== undefined && { fullHistory: data.fullHistory }),
+    ...(data.jobs && { jobs: data.jobs }),
     ...(data.stopTimeout && { stopTimeout: data.stopTimeout }),
     gate: data.gate ?? defaults.gate,
     method: data.method ?? defaults.method,

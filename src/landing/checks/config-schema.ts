@@ -194,6 +194,10 @@ export const branchConfigSchema = z.looseObject({
     z.boolean("is not true or false"),
     'Checks need all commits and tags, so a lander with a shallow clone downloads them. Default: false with "requires": "0.5", else true.',
   ),
+  jobs: described(
+    integer(1, 64),
+    "How many runs may share one machine, unless --jobs says otherwise. Default: 1.",
+  ),
   review: described(patterns, "Paths whose changes land only after agentq approve."),
   localFiles: described(
     z.array(filePath, "is not a list of paths").check(z.maxLength(100, "has more than 100 paths")),

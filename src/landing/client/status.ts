@@ -13,6 +13,7 @@ import { ttlOfHolder } from "../reports/activity.ts";
 import {
   configAtTip,
   idleInput,
+  jobSlots,
   localRuns,
   recordedRuns,
   recordsInput,
@@ -139,7 +140,7 @@ export function statusReader(
       localRuns: runs ?? [],
       localFacts: recorded?.facts,
       endedRuns: recorded?.ended,
-      busySlots: runs === null ? 0 : Math.max(1, runs.length),
+      jobSlots: state === null || runs === null ? undefined : await jobSlots(state, queue),
       async contains(commit, ancestor) {
         repeatable = false;
         const question = `${commit} ${ancestor}`;

@@ -204,6 +204,7 @@ function wait(view: View, work: Work, { left }: Front, lacksSlot: boolean): Acti
     turn: isLeft
       ? { why: "left", ticket: first, because: left }
       : describeWait(view, work, here, lacksSlot),
+    lacksSlot,
     isCalm: mode === "shared" && own !== undefined && isMoving &&
       !train.facts.some((fact) => !isRunning(fact) && covers(fact, own)),
     ...(work.isUrgent && lacksSlot && { atMostMs: URGENT_POLL_MS }),
@@ -267,6 +268,7 @@ function describeWait(view: View, work: Work, here: readonly Fact[], lacksSlot: 
     train: work.train,
     parallel: work.config.parallel,
     jobLimit: lacksSlot ? work.machine.jobs : null,
+    slotHolders: work.machine.slotHolders,
   });
   return {
     why: "not-now",

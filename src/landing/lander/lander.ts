@@ -181,6 +181,7 @@ async function sleep(
   const { turn, isCalm, yieldMs = 0, atMostMs = Infinity } = asked ?? {};
   const yields = turn?.why === "failed" ? poll * (2 + clock.random() * 2) : yieldMs;
   if (yields > 0) session.yieldUntil = clock.monotonic() + yields;
+  tools?.workspace.runner.setWaiting?.(asked?.lacksSlot === true);
   const hasNews = tools?.local.hasChanged();
   await tools?.local.poll(signal);
   if (turn?.why === "idle") {

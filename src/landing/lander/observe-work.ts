@@ -50,6 +50,7 @@ export async function observeWork(
   const { runner } = workspace;
   const { kept: runs, spent: spentRuns } = await observeRuns(session, snapshot, signal);
   const config = await workspace.config(snapshot.tip, signal);
+  runner.setDefaultJobs?.(config.jobs);
   const { tickets, isUrgent } = await nextTickets(session, view, config, signal);
   const [first] = tickets;
   const usesHost = config.hosted !== null ||
@@ -143,6 +144,7 @@ export async function observeWork(
       ...{ name: runner.machine, jobs: runner.jobs, detached: runner.detached },
       hasNeighbours: local.hasNeighbours(),
       hasFreeSlot: runner.hasFreeSlot(isUrgent),
+      slotHolders: runner.slotHolders?.() ?? [],
       defers: clock.monotonic() < session.deferUntil,
       cannotPublish: lock.state === "taken"
         ? null

@@ -102,6 +102,7 @@ export interface Work extends Known {
     readonly name: string;
     readonly jobs: number;
     readonly hasFreeSlot: boolean;
+    readonly slotHolders: readonly string[];
     /** Other processes compete for the same slots. */
     readonly hasNeighbours: boolean;
     readonly detached: boolean;
@@ -169,6 +170,8 @@ export type Action =
     /** The next news that matters here is a whole run away. */
     readonly isCalm?: boolean;
     readonly atMostMs?: number;
+    /** It has a run to start, and queues for a job slot. */
+    readonly lacksSlot?: boolean;
     /** How long to leave the lock and the runs to others. */
     readonly yieldMs?: number;
   };

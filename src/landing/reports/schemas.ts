@@ -70,6 +70,8 @@ export const statusDocument = z.object({
     /** The run is probably gone after this time. Null for a run on this machine, known to be alive. */
     expiresAt: z.nullable(z.number()),
   })),
+  /** The runs of any project that have this machine's job slots, and whether a lander of this queue waits for one. */
+  jobSlots: z.optional(z.object({ holders: z.array(z.string()), awaited: z.boolean() })),
   /** Up to three failed runs whose tickets have no result yet, first those of this machine's tickets. */
   unconfirmedFailures: z.optional(z.array(unconfirmedFailure)),
   /** Runs that have ended. Their tickets move on when a `submit`, `wait` or `land` acts on them. */

@@ -14,6 +14,7 @@ import { queueKey, runsDirectory } from "../runs/run-paths.ts";
 import type { Fact } from "../train/facts.ts";
 import type { TipConfig } from "../status.ts";
 import type { RunInProgress } from "./activity.ts";
+import type { StatusDocument } from "./schemas.ts";
 
 /** Null if the tip's files are not on this machine and `mayFetch` is false, or if they cannot be read. */
 export async function configAtTip(
@@ -29,8 +30,8 @@ export async function configAtTip(
     if (mentioned === null && !options.mayFetch) return null;
     const { branchConfigAt } = await import("../checks/branch-config.ts");
     const read = (objects: ObjectReader) => {
-      const { batch, parallel, retries } = branchConfigAt(objects, tip);
-      return { batch, parallel, retries, error: null };
+      const { batch, parallel, retries, jobs } = branchConfigAt(objects, tip);
+      return { batch, parallel, retries, jobs, error: null };
     };
     if (origin.objects() || !options.mayFetch) return read(here);
     const { readingTip } = await import("../workspace/read-tip.ts");
@@ -76,6 +77,15 @@ export async function localRuns(state: string, queue: Queue): Promise<RunInProgr
 }
 
 const keyOf = ({ origin, names }: Queue): string => queueKey(origin.url, names.lock);
+
+/** Undefined if all job slots are free. */
+export async function jobSlots(state: string, queue: Queue): Promise<StatusDocument["jobSlots"]> {
+  const { describeHolders } = await import("../runs/slot-holders.ts");
+  const { openSlotQueue } = await import("../runs/slot-queue.ts");
+  const holders = describeHolders(state, keyOf(queue));
+  if (holders.length === 0) return undefined;
+  return { holders, awaited: openSlotQueue(state, keyOf(queue)).isWaiting() };
+}
 
 /** While this input is unchanged, the state directory has recorded no further run of the queue. */
 export const recordsInput = (

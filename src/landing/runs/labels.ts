@@ -1,4 +1,4 @@
-/** How messages name the tickets of a run. */
+/** How messages name runs, and the waits for them. */
 import type { RunSubject } from "./types.ts";
 
 export function labelOf(
@@ -21,4 +21,10 @@ export function describeUnconfirmed(failure: UnconfirmedFailure): string {
     ? "it may still land"
     : "any of them may be the cause";
   return `unconfirmed failure of ${labelOf(failure)} on ${failure.machine} (${doubt})`;
+}
+
+/** What a run waits for when the machine's job slots are taken. */
+export function describeSlotWait(holders: readonly string[] = []): string {
+  const held = holders.length > 0 ? `, held by ${holders.join(" and ")}` : "";
+  return `a job slot on this machine${held} (--jobs or "jobs" in agentq.json adds slots)`;
 }

@@ -18,6 +18,8 @@ import { hash, randomBytes } from "../../platform/hash.ts";
 import { isHeld, livesIn, type Lock, pruneLives, quietly, takeLock } from "./locks.ts";
 import { isRunId, logDirectory, logPath, pruneLogs } from "./logs.ts";
 import { queueKey, runsDirectory } from "./run-paths.ts";
+import { takenSlots } from "./slot-holders.ts";
+import { namesIn, readJson } from "./state-files.ts";
 import { type Outcome, revive, type RunFiles } from "./supervise.ts";
 import type { LocalRun } from "./types.ts";
 
@@ -119,9 +121,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
   const passedPrefix = (machine: string) => join(passed, `${digest(machine)}-`);
   const ids = () =>
     namesIn(directory).map((name) => basename(name, ".json")).filter(isRunId).sort();
-  const busySlots = () =>
-    namesIn(slots).filter((name) => /^\d+\.lock$/.test(name) && isHeld(join(slots, name), lives))
-      .length;
+  const busySlots = () => takenSlots(state).length;
   /** Finished runs never change, so each is parsed once. */
   let finished = new Map<string, LocalRun>();
 
@@ -246,22 +246,6 @@ const digest = (text: string): string => hash("sha256", text).slice(0, 16);
 
 const ageOf = (path: string): number =>
   Date.now() - (fs.lstatSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Date.now());
-
-function namesIn(directory: string): string[] {
-  try {
-    return fs.readdirSync(directory);
-  } catch {
-    return [];
-  }
-}
-
-function readJson<T>(path: string, schema: z.ZodMiniType<T>): T | null {
-  try {
-    return schema.parse(JSON.parse(fs.readFileSync(path, "utf8")));
-  } catch {
-    return null;
-  }
-}
 
 /** A symbolic link, because that is created with its content in one step. */
 function identityIn(root: string): string {

@@ -17,6 +17,8 @@ import { labelOf } from "./labels.ts";
 import { type Lock, quietly } from "./locks.ts";
 import { newRunId, readLogFrom } from "./logs.ts";
 import { openRunStore, type Reservation, type RunRecord, type RunStore } from "./run-store.ts";
+import { describeHolders, forgetHolder, nameHolder } from "./slot-holders.ts";
+import { openSlotQueue } from "./slot-queue.ts";
 import { type Outcome, settle, supervise } from "./supervise.ts";
 import { triedPasses } from "./tried.ts";
 import type { LocalRun, Runner, RunRequest } from "./types.ts";
@@ -31,8 +33,11 @@ export interface PreparedRun {
   release(): void;
 }
 
-export interface RunnerOptions
-  extends Pick<Runner, "jobs" | "checksOf" | "skippedOf" | "isSubmittedHere"> {
+export interface RunnerOptions extends Pick<Runner, "checksOf" | "skippedOf" | "isSubmittedHere"> {
+  /** Default: what `setDefaultJobs` says, or 1. */
+  readonly jobs?: number | undefined;
+  /** How the waiters of other queues name this one. */
+  readonly project?: string;
   readonly detach: boolean;
   readonly state: string | null;
   /** Identifies the queue among those that share the state directory. */
@@ -71,7 +76,8 @@ const STOP_POLL_MS = 20;
 const STOP_MS = GRACE_MS + 5000;
 
 export function createRunner(options: RunnerOptions): LocalRunner {
-  const { jobs, state, onOutput, onWarning } = options;
+  const { state, queue, project = "another project", onOutput, onWarning } = options;
+  let jobs = options.jobs ?? 1;
   let opened: RunStore | null | undefined;
   const store = () =>
     opened === undefined
@@ -81,6 +87,8 @@ export function createRunner(options: RunnerOptions): LocalRunner {
   const machine = () => name ??= machineName([state, store()?.identity, options.clone]);
   const tried = () => state === null ? null : triedPasses(state, machine() + options.queue);
   const claims = state === null ? null : urgentClaims(state);
+  const slotQueue = state === null ? null : openSlotQueue(state, queue);
+  let isWaiting = false;
   let canDetach = options.detach;
   /** Keys of runs that are being prepared without a reservation. */
   const preparing = new Set<string>();
@@ -94,9 +102,15 @@ export function createRunner(options: RunnerOptions): LocalRunner {
   const followed = new Map<string, { offset: number; readonly label: string }>();
 
   function hasFreeSlot(isUrgent = false): boolean {
-    if (!isUrgent && claims?.isClaimed()) return false;
+    if (!isUrgent && (claims?.isClaimed() || slotQueue?.isFirst() === false)) return false;
     const withoutSlot = [...tied.values()].filter(({ hasSlot }) => !hasSlot).length;
     return preparing.size + withoutSlot + (store()?.busySlots() ?? 0) < jobs;
+  }
+
+  function setWaiting(waits: boolean): void {
+    if (waits) slotQueue?.wait();
+    else if (isWaiting) slotQueue?.stepAside();
+    isWaiting = waits;
   }
 
   function relayOutput(id: string): void {
@@ -166,18 +180,25 @@ export function createRunner(options: RunnerOptions): LocalRunner {
 
   /** Returns no lock where the state directory cannot be written. */
   async function waitForSlot(signal: AbortSignal, onWait: () => void): Promise<Lock | undefined> {
-    for (let polls = 0;; polls++) {
-      let slot: Lock | null | undefined;
-      if (claims?.isClaimed()) slot = null;
-      else quietly(() => slot = store()?.takeSlot(Math.max(jobs, 1)));
-      if (slot !== null) return slot;
-      if (polls === 0) onWait();
-      await systemClock.sleep(POLL_MS, signal);
+    const place = state === null ? null : openSlotQueue(state, newRunId());
+    try {
+      for (let polls = 0;; polls++) {
+        let slot: Lock | null | undefined;
+        if (claims?.isClaimed() || place?.isFirst() === false) slot = null;
+        else quietly(() => slot = store()?.takeSlot(Math.max(jobs, 1)));
+        if (slot !== null) return slot;
+        place?.wait();
+        if (polls === 0) onWait();
+        await systemClock.sleep(POLL_MS, signal);
+      }
+    } finally {
+      place?.served();
     }
   }
 
   const tryOut: LocalRunner["tryOut"] = async (request, signal, onWait) => {
     const slot = await waitForSlot(signal, onWait);
+    if (slot) nameHolder(slot.path, { queue, project, run: "a trial run" });
     try {
       tried()?.remove(request);
       const { job, release } = await options.prepare(request, signal);
@@ -187,6 +208,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       }
       return outcome;
     } finally {
+      if (slot) forgetHolder(slot.path);
       quietly(() => slot?.release());
     }
   };
@@ -194,7 +216,9 @@ export function createRunner(options: RunnerOptions): LocalRunner {
   const isRunning = (id: string) => tied.has(id) || store()?.read(id)?.outcome === null;
 
   return {
-    jobs,
+    get jobs() {
+      return jobs;
+    },
     get machine() {
       return machine();
     },
@@ -209,6 +233,11 @@ export function createRunner(options: RunnerOptions): LocalRunner {
     tryOut,
     isSubmittedHere: options.isSubmittedHere,
     hasFreeSlot,
+    setDefaultJobs(configured) {
+      jobs = options.jobs ?? configured ?? 1;
+    },
+    setWaiting,
+    slotHolders: () => state === null ? [] : describeHolders(state, queue),
     claimNextSlot: () => claims?.claim(),
     forget,
     hasPassed: (check, on = machine()) =>
@@ -236,7 +265,11 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       quietly(() => reservation = store()?.reserve(record, jobs));
       if (reservation === null) return false;
       claims?.withdraw();
+      slotQueue?.served();
+      isWaiting = false;
+      const holder = { queue, project, run: labelOf({ ...subject, control: false }) };
       if (reservation === undefined) preparing.add(key);
+      else nameHolder(reservation.files.slotLock, holder);
       let run: PreparedRun;
       try {
         const wasTried = !subject.control && !request.fresh && tried()?.covers(request) === true;
@@ -271,11 +304,15 @@ export function createRunner(options: RunnerOptions): LocalRunner {
         ids.forEach(relayOutput);
         pause = new AbortController();
         await systemClock.sleep(POLL_MS, pause.signal).catch(() => {});
+        if (!isWaiting || signal.aborted) continue;
+        slotQueue?.wait();
+        if (hasFreeSlot()) break;
       }
       signal.removeEventListener("abort", wake);
       ids.forEach(relayOutput);
     },
     async leave(reason) {
+      setWaiting(false);
       if (reason !== undefined) claims?.withdraw();
       const isCtrlC = isAgentqError(reason, "interrupted") && reason.details?.signal === "SIGINT";
       const detached = isCtrlC ? [...children.keys()].filter(isRunning) : [];

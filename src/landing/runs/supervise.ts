@@ -7,6 +7,7 @@ import { systemError } from "../../platform/system-error.ts";
 import { redactorFor } from "../secrets/redactor.ts";
 import { execute, type ExecuteOptions, type Job } from "./execute.ts";
 import { adopt, quietly } from "./locks.ts";
+import { forgetHolder } from "./slot-holders.ts";
 import type { LocalRun, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
 
 export type Outcome = NonNullable<LocalRun["outcome"]>;
@@ -61,6 +62,7 @@ export async function supervise(
     });
     // Release these first, because a process that sees the outcome may start the next run immediately.
     endUse(job.gitDir);
+    forgetHolder(files.slotLock);
     [...worktreeLocks, files.slotLock].forEach(locks.release);
     const isStored = outcome !== null && quietly(() => {
       fs.writeFileSync(`${files.outcome}.new`, serialize(outcome, job), { mode: 0o600 });

@@ -132,6 +132,12 @@ export interface Runner {
   list(): LocalRun[];
   /** True if `start` would find a free job slot now. */
   hasFreeSlot(isUrgent?: boolean): boolean;
+  /** Sets `jobs` to that of `agentq.json`, unless the caller has chosen a number. */
+  setDefaultJobs?(jobs: number | undefined): void;
+  /** Describes the runs that have the job slots, of any queue. */
+  slotHolders?(): string[];
+  /** Says whether this process waits for a job slot. If so, `untilEnd` also resolves when its turn has come. */
+  setWaiting?(isWaiting: boolean): void;
   /** Keeps the next free slot for an urgent run, for some seconds or until this runner starts a run. */
   claimNextSlot?(): void;
   /**

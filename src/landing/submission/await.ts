@@ -24,7 +24,7 @@ export interface Awaited {
 }
 
 const willLand = ({ options, budget }: Pipeline): boolean =>
-  !options.noWait && budget.left > 0 && options.jobs > 0;
+  !options.noWait && budget.left > 0 && options.jobs !== 0;
 
 /** Runs `work` with this call's lander. One that is going to land takes a free lock together with its ticket. */
 export async function withWaiter<T>(

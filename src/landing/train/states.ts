@@ -1,6 +1,7 @@
 /** Names the state of a ticket and what it waits for. `status` and progress lines share these words. */
 import { spell } from "../../advice/spell.ts";
 import { type Control, isAnnounced } from "../lease/control.ts";
+import { describeSlotWait } from "../runs/labels.ts";
 import type { Fact } from "./facts.ts";
 import type { Open, Train } from "./train.ts";
 
@@ -36,12 +37,13 @@ export interface Situation {
   readonly parallel: number | null;
   /** The `--jobs` limit, if this machine has reached it. */
   readonly jobLimit: number | null;
+  readonly slotHolders?: readonly string[] | undefined;
 }
 
 export function stageOf(
   ticket: number,
   isUrgent: boolean,
-  { next, control, train, parallel, jobLimit }: Situation,
+  { next, control, train, parallel, jobLimit, slotHolders }: Situation,
 ): { stage: Stage; waitsFor: string } {
   const turn = ticket > next && !isUrgent ? "the tickets ahead" : "a lander";
   const is = (stage: Stage, waitsFor: string) => ({ stage, waitsFor });
@@ -70,7 +72,7 @@ export function stageOf(
   if (parallel !== null && busy >= parallel) {
     return is("waiting", `a run to end (parallel is ${parallel})`);
   }
-  return is("waiting", jobLimit === null ? turn : `a job slot (--jobs ${jobLimit})`);
+  return is("waiting", jobLimit === null ? turn : describeSlotWait(slotHolders));
 }
 
 function suspectWaitsFor({ isRetryDue }: Open, running: readonly Fact[]): string {

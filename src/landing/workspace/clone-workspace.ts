@@ -14,6 +14,7 @@ import { poolOf } from "../checks/shared-pool.ts";
 import { changedPatternWarnings, matchablePath } from "../checks/unmatched-patterns.ts";
 import { createIntegrator } from "../integrate/integrator.ts";
 import { REASONS } from "../chain/reasons.ts";
+import { describeSlotWait } from "../runs/labels.ts";
 import { queueKey } from "../runs/run-store.ts";
 import { createRunner } from "../runs/runner.ts";
 import type { Runner } from "../runs/types.ts";
@@ -39,8 +40,8 @@ export interface CloneWorkspaceOptions {
   readonly state?: string | null;
   /** The lander's clone and branch. Without it, checks see the refs of the repository as they are. */
   readonly place?: LanderPlace;
-  /** How many runs may be in progress in the state directory. Default: 1. */
-  readonly jobs?: number;
+  /** How many runs may be in progress in the state directory. Default: `jobs` in `agentq.json`, or 1. */
+  readonly jobs?: number | undefined;
   /** Whether runs outlive this process. This needs `state`. Default: false. */
   readonly detach?: boolean;
   /** The queue's lock ref, which tells queues of one origin apart. Default: the branch of `place`. */
@@ -74,7 +75,7 @@ export function createCloneWorkspace(
   repository: Repository,
   options: CloneWorkspaceOptions,
 ): Workspace {
-  const { place, jobs = 1, openHost } = options;
+  const { place, jobs, openHost } = options;
   const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
   const nearby = isPrivate ? place.clone?.objects : undefined;
   const objects = createWorkingObjects(origin, repository.objects, nearby);
@@ -90,7 +91,9 @@ export function createCloneWorkspace(
   const prepare = createPreparer({
     ...{ origin, repository, stamp, objects, place, state, findCheckouts, isSubmittedHere },
     detach: options.detach,
-    worktrees: jobs + SPARE_WORKTREES,
+    get worktrees(): number {
+      return runner.jobs + SPARE_WORKTREES;
+    },
     warn: (text) => warn?.(text),
   });
   /** The last positive answer of `contains`, which is asked again for every refused ticket. */
@@ -153,11 +156,12 @@ export function createCloneWorkspace(
     const checks = await checksOf(ticket, base, tree, signal);
     if (checks.length === 0) return { verdict: "verified", report: "", verify: null };
     begin?.();
-    const { retries, stopTimeout } = await config(base, signal);
+    const { retries, stopTimeout, jobs } = await config(base, signal);
+    runner.setDefaultJobs?.(jobs);
     preparePipes();
     const request = { commit, tree, base, tickets: [ticket], checks, retries, stopTimeout };
     const onWait = () =>
-      options.onNote?.("waiting for another run on this machine to end (--jobs)");
+      options.onNote?.(`waiting for ${describeSlotWait(runner.slotHolders?.())}`);
     // Wait for the pipes: a process that exits while they are being created would leave their files behind.
     const outcome = await runner.tryOut(request, signal, onWait).finally(pipesPrepared);
     assertIntact(stamp);
@@ -173,6 +177,7 @@ export function createCloneWorkspace(
     detach: options.detach ?? false,
     state,
     queue: queueKey(origin.url, options.queue ?? place?.branch),
+    project: [origin.url, place?.branch].filter(Boolean).join(" "),
     clone: clone?.commonDir ?? null,
     prepare: guard(prepare),
     checksOf: guard(checksOf),
