@@ -3,6 +3,7 @@ import { numberOf } from "../chain/chain.ts";
 import { isEnabled } from "../checks/requires.ts";
 import type { Span } from "../train/cars.ts";
 import { type Choice, chooseRun } from "../train/choose.ts";
+import { fromTip } from "../train/coverage.ts";
 import {
   covers,
   type Fact,
@@ -15,10 +16,11 @@ import {
 import { obstaclesIn } from "../train/obstacles.ts";
 import { type Plan, planRuns } from "../train/plan.ts";
 import { stageOf } from "../train/states.ts";
-import { findingsAt, waitingCars } from "../train/train.ts";
+import { carsOf, findingsAt, waitingCars } from "../train/train.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import type { Action, Turn, View, Work } from "./view.ts";
 import { waitForLock, withLock } from "./with-lock.ts";
+import { isControl, isScreening, isWarmRetry, kindOf } from "../train/run-kind.ts";
 
 export interface Front {
   /** Why this machine cannot bring the first ticket any further. */
@@ -71,12 +73,12 @@ export function cleanUp({ now, branch, control }: View, work: Work, { horizon }:
   const obsolete = work.facts.filter((fact) =>
     fact.local && isRunning(fact) && fact.startedAt <= now &&
     (train.facts.includes(fact)
-      ? fact.machine === machine.name && !fact.subject.control &&
+      ? fact.machine === machine.name && !isControl(fact) &&
         (fact.subject.last > horizon && !work.crowd || isClaimedElsewhere(fact))
       : control.cancelled.includes(fact.subject.last) ||
         train.places.some(({ ticket, state }) =>
           numberOf(ticket) === fact.subject.last &&
-          !(fact.subject.alone && state !== "passed" && work.mode === "shared")
+          !(isScreening(fact) && state !== "passed" && work.mode === "shared")
         ))
   );
   const needed = [
@@ -121,7 +123,7 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
     return [{ do: "claim-slot" }, { do: "stop", runs: [overtaken] }];
   }
   const { span, fresh, isUncontested } = choice;
-  const start: Action = { do: "start", span, fresh };
+  const start: Action = { do: "start", span: fresh ? span : widened(work, span), fresh };
   if (mode !== "shared") return withLock(view, [start]) ?? waitForLock(view);
   // Among neighbours, the job slot settles who runs it, which is cheaper than a race for the claim.
   const actions: Action[] = isUncontested || machine.hasNeighbours
@@ -131,6 +133,12 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
   const isRisky = !machine.detached && !front.left &&
     span.cars[0]!.ticket === train.places[0]!.ticket;
   return isRisky && withLock(view, actions) || actions;
+}
+
+/** Lets an ordinary run cover the cars ahead, unless `batch` asks for a run on every commit. */
+function widened({ config, train }: Work, span: Span): Span {
+  const mayCover = isEnabled(config, "coveringPass") && config.batch > 1;
+  return mayCover && kindOf(span) === "ordinary" ? fromTip(span, carsOf(train)) : span;
 }
 
 /** The host tests a whole commit, so the staging names the passed tickets ahead of the span too. */
@@ -162,7 +170,7 @@ function choose(view: View, work: Work, plan: Plan, { retry }: Front): Choice | 
     parallel: work.config.parallel,
     mayRetryOwn: (failure) => retryDelay(view, work, failure) <= 0,
     canRun: ({ cars, subject }) =>
-      (!defers || subject.control) && cars.every(({ left }) => left === null) &&
+      (!defers || isControl({ subject })) && cars.every(({ left }) => left === null) &&
       !obstacles.some((obstacle) => obstacle.subject.key === subject.key),
   });
 }
@@ -174,7 +182,7 @@ function news({ now, ttl }: View, work: Work): Action & { do: "post" } {
     (verdict ? now - at >= work.graceMs * 2 : now - startedAt >= ttl / 4);
   const add = work.unposted.filter((fact) =>
     isDue(fact) &&
-    (isRunning(fact) ? !work.isClaimImplied : fact.subject.alone || work.train.facts.includes(fact))
+    (isRunning(fact) ? !work.isClaimImplied : isScreening(fact) || work.train.facts.includes(fact))
   );
   return { do: "post", add, remove: work.abandoned };
 }
@@ -183,7 +191,7 @@ function news({ now, ttl }: View, work: Work): Action & { do: "post" } {
 function claimOf(view: View, work: Work, { subject }: Span): Action {
   const post = news(view, work);
   const passes = work.facts.filter((fact) =>
-    subject.retry && fact.local && fact.subject.alone && hasPassed(fact)
+    isWarmRetry({ subject }) && fact.local && isScreening(fact) && hasPassed(fact)
   );
   return { ...post, add: [...new Set([...post.add, ...passes])], claim: subject };
 }
@@ -253,7 +261,7 @@ function noteRun(
 
 function describeWait(view: View, work: Work, here: readonly Fact[], lacksSlot: boolean): Turn {
   const { own, control, snapshot: { next }, lock } = view;
-  const screening = work.facts.filter((fact) => fact.subject.alone && isRunning(fact));
+  const screening = work.facts.filter((fact) => isScreening(fact) && isRunning(fact));
   const run = [...here, ...screening]
     .find((fact) => own === undefined || work.mode !== "shared" || covers(fact, own));
   if (run) return { why: "running", subject: run.subject };

@@ -6,13 +6,14 @@ import { REASONS } from "../chain/reasons.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
 import type { Car } from "../train/cars.ts";
 import { type Fact, hasFailed, hasPassed, HOST, isRunning, lacksProgram } from "../train/facts.ts";
-import { decidingRuns, type Passed, type Place } from "../train/train.ts";
+import { assertChecked, decidingRuns, type Passed, type Place } from "../train/train.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { landedBefore } from "./landed-before.ts";
 import { skipped } from "./rejected.ts";
 import type { Evaluated, Verdict } from "./result.ts";
 import { openTools, type Session } from "./session.ts";
 import type { View } from "./view.ts";
+import { isControl } from "../train/run-kind.ts";
 
 export async function outcomesOf(
   session: Session,
@@ -20,14 +21,15 @@ export async function outcomesOf(
   line: readonly Place[],
   signal: AbortSignal,
 ): Promise<Evaluated[]> {
+  assertChecked(line);
   const { board, workspace } = await openTools(session);
 
   async function landing({ car, by }: Passed): Promise<Verdict> {
     const reports = await Promise.all(by.map((fact) => {
-      const { first, last, commit } = fact.subject;
+      const { first, coversFrom = first, last, commit } = fact.subject;
       return last === car.number || fact.machine === HOST
         ? board.report(fact, signal)
-        : `Verified in one run with tickets ${first} to ${last}, on commit ${commit}.`;
+        : `Verified in one run with tickets ${coversFrom} to ${last}, on commit ${commit}.`;
     }));
     const [cmd, recorded] = [car.checks.at(-1)?.command, by[0]?.verdict?.verify ?? null];
     const verify = cmd ? { cmd, exit: 0, ms: recorded?.ms ?? 0 } : cmd === "" ? recorded : null;
@@ -121,7 +123,7 @@ function runInfo(place: Place, fact: Fact, facts: readonly Fact[]): Evaluated["r
 
 /** The machines that lacked a program or failed a control run, and passed none of the runs. */
 function unfitMachines(runs: readonly Fact[]): string[] {
-  const failing = runs.filter((run) => lacksProgram(run) || run.subject.control && hasFailed(run));
+  const failing = runs.filter((run) => lacksProgram(run) || isControl(run) && hasFailed(run));
   return [...new Set(failing.map(({ machine }) => machine))]
     .filter((machine) => !runs.some((run) => run.machine === machine && hasPassed(run)));
 }

@@ -2,6 +2,7 @@
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { RunSubject } from "../runs/types.ts";
 import type { Turn } from "./view.ts";
+import { kindOf, type RunKind } from "../train/run-kind.ts";
 
 export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | null): string | null {
   if (ticket !== null && snapshot.lock?.message.agentq?.cancelled.includes(ticket)) {
@@ -32,10 +33,17 @@ export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | nu
   }
 }
 
-export function describeRun({ first, last, control, fresh, retry, alone }: RunSubject): string {
-  if (alone) return `ticket ${last}: verifying it alone first, because the queue is crowded`;
-  if (control) return `ticket ${last}: a required check failed; running it without the ticket`;
-  return `${first === last ? `ticket ${last}` : `tickets ${first} to ${last}`}: verifying${
-    fresh ? " again, without caches" : retry ? " again" : ""
-  }`;
+const ACTIVITIES: Readonly<Record<RunKind, string>> = {
+  "ordinary": "verifying",
+  "warm retry": "verifying again",
+  "fresh retry": "verifying again, without caches",
+  "screening": "verifying it alone first, because the queue is crowded",
+  "control": "a required check failed; running it without the ticket",
+  "tip control": "a required check failed; running it on the branch alone",
+};
+
+export function describeRun(subject: RunSubject): string {
+  const { first, last } = subject;
+  const tickets = first === last ? `ticket ${last}` : `tickets ${first} to ${last}`;
+  return `${tickets}: ${ACTIVITIES[kindOf({ subject })]}`;
 }

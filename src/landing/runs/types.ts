@@ -32,6 +32,12 @@ export interface RunSubject {
   readonly alone?: boolean;
   /** The commit that the first ticket was merged onto. */
   readonly base?: Oid | null;
+  /** A pass also counts for the tickets ahead, from this number on. See train/coverage.ts. */
+  readonly coversFrom?: number;
+  /** The control run checks the tip for all tickets of the failed runs. See train/tip.ts. */
+  readonly ofTip?: boolean;
+  /** The one of those tickets that the process which started it was waiting for. */
+  readonly waiter?: number;
 }
 
 export interface RunRequest {

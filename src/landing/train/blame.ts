@@ -28,6 +28,7 @@ import {
   siteOf,
 } from "./facts.ts";
 import type { CheckHistory } from "./past-results.ts";
+import { isControl, isWarmRetry } from "./run-kind.ts";
 
 export interface Failure {
   readonly failure: Fact;
@@ -94,7 +95,7 @@ export function blame(car: Car, evidence: Evidence): Finding[] {
 
 function controlsOf({ id }: Check, { own }: Evidence): Fact[] {
   return own.filter((fact) =>
-    fact.subject.control && fact.subject.checks.includes(id) && !isRunning(fact)
+    isControl(fact) && fact.subject.checks.includes(id) && !isRunning(fact)
   );
 }
 
@@ -103,9 +104,9 @@ function isBaseTrusted(car: Car, check: Check, evidence: Evidence): boolean {
   const { passes, failedLast } = evidence.history(check);
   if (check.id === HOST) return passes;
   if (controlsOf(check, evidence).some(hasPassed)) return true;
-  const hasBaseFailed = evidence.all.some(({ subject, verdict }) =>
-    subject.control && subject.commit === car.base && subject.last !== car.number &&
-    verdict?.failed?.check === check.id
+  const hasBaseFailed = evidence.all.some((fact) =>
+    isControl(fact) && fact.subject.commit === car.base && fact.subject.last !== car.number &&
+    fact.verdict?.failed?.check === check.id
   );
   return passes && !failedLast && !hasBaseFailed;
 }
@@ -132,7 +133,7 @@ function judge(car: Car, found: Omit<Finding, "on">, evidence: Evidence): Findin
 function isHealthy(car: Car, { failure, check }: Failure, { own, all }: Evidence): boolean {
   const { bySubmitter, passedBefore, usedCache } = failure.verdict!;
   // The caches may have been damaged since that pass, and would then fail the retry too.
-  if (bySubmitter && passedBefore && !(failure.subject.retry && usedCache)) return true;
+  if (bySubmitter && passedBefore && !(isWarmRetry(failure) && usedCache)) return true;
   const isHere = ({ machine }: Fact) => machine === failure.machine;
   if (!isRetry(failure)) return runsSince({ failure, check }, all).some(isRealPass);
   // A retry may come after the pass: that of a ticket behind, or one that followed the first failure.
@@ -161,15 +162,14 @@ export function runsSince({ failure, check }: Failure, facts: readonly Fact[]): 
   return facts.filter((fact) =>
     fact !== failure && fact.machine === failure.machine &&
     fact.subject.checks.includes(check.id) &&
-    fact.startedAt >= (fact.subject.control ? failure.startedAt : failure.at)
+    fact.startedAt >= (isControl(fact) ? failure.startedAt : failure.at)
   ).sort((a, b) => a.startedAt - b.startedAt);
 }
 
 /** The runs that ended with `car` and failed one of its checks, oldest first. */
 export function failuresOf(car: Car, facts: readonly Fact[]): Failure[] {
   return facts.flatMap((failure) => {
-    const { control, last } = failure.subject;
-    if (control || last !== car.number || !hasFailed(failure)) return [];
+    if (isControl(failure) || failure.subject.last !== car.number || !hasFailed(failure)) return [];
     // The program may have been installed since, and finding that out is quick.
     if (lacksProgram(failure) && !isSingle(failure)) return [];
     const check = car.checks.find(({ id }) => id === failure.verdict!.failed!.check);

@@ -9,6 +9,7 @@ import type { LocalRun, Runner } from "../runs/types.ts";
 import { lifetimeOf } from "./claims.ts";
 import { type Fact, hasFailed, hasPassed, isRunning, type PostedFact } from "./facts.ts";
 import { laneOf, openLanes } from "./lanes.ts";
+import { isScreening, isWarmRetry } from "./run-kind.ts";
 
 export interface BoardOptions {
   readonly clock: Clock;
@@ -111,7 +112,7 @@ export function createBoard(
           ...others.filter((one) => hasPassed(one) || !isHere(one) && isLive(one)),
         ],
         unposted: local.filter((fact) =>
-          (!fact.subject.alone || isWorthPosting(fact, local)) &&
+          (!isScreening(fact) || isWorthPosting(fact, local)) &&
           fact.subject.last >= snapshot.next && !posted.some((one) => isCurrent(fact, one))
         ),
         abandoned: others.filter((one) => !hasPassed(one) && one.machine === runner.machine),
@@ -142,7 +143,7 @@ export function createBoard(
 /** A screening run needs no claim. Its pass matters only after a failure here, which it clears or makes credible. */
 function isWorthPosting(screening: Fact, local: readonly Fact[]): boolean {
   const failures = local.filter((fact) =>
-    hasFailed(fact) && (fact.subject.alone || fact.subject.retry)
+    hasFailed(fact) && (isScreening(fact) || isWarmRetry(fact))
   );
   if (hasPassed(screening)) return failures.length > 0;
   return screening === failures.find(({ subject }) => subject.target === screening.subject.target);

@@ -5,6 +5,7 @@ import { asRetry, type Span, spanOf } from "./cars.ts";
 import { type Fact, hasFailed, HOST, isRetry, isRunning, siteOf } from "./facts.ts";
 import type { Plan } from "./plan.ts";
 import { isOpen, type Open, type Train, waitingCars } from "./train.ts";
+import { isControl, isWarmRetry } from "./run-kind.ts";
 
 export interface Chooser {
   readonly machine: string;
@@ -75,7 +76,7 @@ export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | 
       possible.find(({ subject }) => subject.first <= chooser.upTo && (isLeading || isGraceOver));
   if (span === undefined) return null;
   const isUncontested = span.subject.first === own && span.subject.last === own &&
-    !span.subject.retry;
+    !isWarmRetry(span);
   return { span, fresh: foundHere("cache", span), isUncontested };
 }
 
@@ -85,7 +86,7 @@ const isLocalSuspect = ({ state, findings }: Open): boolean =>
 function needsRetry({ car, isRetryDue }: Open, facts: readonly Fact[]): boolean {
   return isRetryDue &&
     !facts.some((fact) =>
-      isRunning(fact) && !fact.subject.control && fact.subject.target === car.target
+      isRunning(fact) && !isControl(fact) && fact.subject.target === car.target
     );
 }
 
@@ -102,7 +103,7 @@ function needsWitness(place: Open, train: Train, chooser: Chooser): boolean {
   const { machine, retries, facts } = chooser;
   if (!isRetryDue || car.number > chooser.upTo) return false;
   const busy = train.facts.filter((fact) => isRunning(fact) && fact.subject.last <= car.number);
-  const running = busy.filter(({ subject }) => subject.target === car.target && !subject.control);
+  const running = busy.filter((run) => run.subject.target === car.target && !isControl(run));
   const runs = [...failuresOf(car, train.facts).map(({ failure }) => failure), ...running];
   const isHere = runs.some((run) => run.local || run.machine === machine);
   if (isHere || busy.filter(isRetry).length >= chooser.parallel) return false;
@@ -153,7 +154,7 @@ function examine(
     if (next && here.basePasses && since.length === 0) {
       return { span: next, fresh: false, isUncontested: false };
     }
-    const fresh = since.some((fact) => fact.subject.control && hasFailed(fact));
+    const fresh = since.some((fact) => isControl(fact) && hasFailed(fact));
     return { span: spanOf([car], here.check), fresh, isUncontested: true };
   }
   const suspicions = findings.filter(({ on }) => on === "suspect");

@@ -25,6 +25,9 @@ export const factSchema = z.object({
     retry: z.optional(z.boolean()),
     alone: z.optional(z.boolean()),
     base: z.optional(z.nullable(oid)),
+    coversFrom: z.optional(count),
+    ofTip: z.optional(z.boolean()),
+    waiter: z.optional(count),
   }),
   /** Wall times of that machine. `at` is the end of the run, or the last renewal of its claim. */
   startedAt: z.number(),

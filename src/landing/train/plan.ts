@@ -3,13 +3,16 @@
  * mostly agree without talking.
  *
  * The waiting cars are covered front to back in batches. After a failure, the cars behind it wait, and
- * the failed range is bisected until all its cars but the last have passed. A range is split once at a
- * time, so that only a machine that is still idle after the others have started splits it further.
+ * the failed range is bisected.
  */
-import { asRetry, type Car, checksFor, type Span, spanOf } from "./cars.ts";
+import { asRetry, checksFor, type Span } from "./cars.ts";
 import type { Crowd } from "./crowd.ts";
 import { type Fact, hasFailed, HOST, isRunning, lacksProgram, takesSlot } from "./facts.ts";
-import { isOpen, type Train, waitingCars } from "./train.ts";
+import { bisect } from "./planning/bisecting.ts";
+import { cover } from "./planning/covering.ts";
+import { type Layout, layoutOf, type Range } from "./planning/ranges.ts";
+import { isOpen, type Train } from "./train.ts";
+import { isControl } from "./run-kind.ts";
 
 export interface Plan {
   /** The local runs that may start now, most urgent first. */
@@ -31,111 +34,103 @@ export interface PlanOptions {
   readonly crowd?: Crowd | null;
 }
 
-/** The waiting cars from index `start` up to, but not including, `end`. */
-type Range = readonly [start: number, end: number];
+/** What both ways of planning start from. */
+interface Planning {
+  readonly layout: Layout;
+  /** The runs that end with a waiting car. */
+  readonly facts: readonly Fact[];
+  /** Those of them that make another run of their cars unnecessary. */
+  readonly taken: readonly Fact[];
+  readonly batch: number;
+  readonly crowd: PlanOptions["crowd"];
+  needsRun(range: Range): boolean;
+}
+
+type NextRuns = Pick<Plan, "wanted" | "spare">;
+
+const NO_RUNS: NextRuns = { wanted: [], spare: null };
 
 export function planRuns(train: Train, options: PlanOptions): Plan {
   const { machine, parallel, isHosted, crowd } = options;
-  const batch = Math.min(options.batch, crowd?.batch ?? Infinity);
-  const cars = waitingCars(train);
-  const factRanges = new Map(train.facts.map((fact): [Fact, Range] => [fact, [
-    Math.max(0, cars.findIndex(({ number }) => number >= fact.subject.first)),
-    cars.findIndex(({ number }) => number === fact.subject.last) + 1,
-  ]]));
-  const rangeOf = (fact: Fact): Range => factRanges.get(fact)!;
-  const spanAt = (range: Range) => spanOf(cars.slice(...range));
-  const facts = train.facts.filter((fact) => !fact.subject.control && rangeOf(fact)[1] > 0);
-  // A failure of the first car has been examined already, and one on an unfit machine says nothing.
-  const unfit = train.places.filter(isOpen).flatMap(({ findings }) => findings)
-    .filter(({ on }) => on === "machine").map(({ failure }) => failure.machine);
-  const [failed] = facts.filter((fact) =>
-    hasFailed(fact) &&
-    (fact.machine === machine || !lacksProgram(fact) && !unfit.includes(fact.machine))
-  ).map(rangeOf).filter(([, end]) => end > 1).sort((a, b) => a[1] - b[1] || b[0] - a[0]);
-  const screenedUpTo = crowd && !failed ? crowd.screenedUpTo : Infinity;
-  const limit = failed?.[1] ?? cars.length;
-  const horizon = failed ? cars[limit - 1]!.number : Infinity;
-
+  const layout = layoutOf(train);
+  const { cars, rangeOf, spanAt } = layout;
+  const facts = train.facts.filter((fact) => !isControl(fact) && rangeOf(fact)[1] > 0);
+  // A failure of the first car has been examined already.
+  const [failed] = credibleFailures(train, facts, machine).map(rangeOf)
+    .filter(([, end]) => end > 1).sort((a, b) => a[1] - b[1] || b[0] - a[0]);
+  const horizon = failed ? cars[failed[1] - 1]!.number : Infinity;
   const useful = facts.filter((fact) =>
-    !hasFailed(fact) && rangeOf(fact)[1] <= limit - (failed ? 1 : 0) &&
-    (fact.machine === HOST ||
-      checksFor(cars.slice(...rangeOf(fact)))
-        .every(({ id }) => id === HOST || fact.subject.checks.includes(id)))
+    !hasFailed(fact) && fact.subject.last < horizon && hasAllChecks(fact, layout)
   );
-  const setsRange = (fact: Fact) => (fact.machine === HOST) === isHosted;
-  const taken = useful.filter(setsRange);
+  const setsRange = (fact: Fact): boolean => (fact.machine === HOST) === isHosted;
   const busy = train.facts.filter((fact) =>
     setsRange(fact) && takesSlot(fact) && fact.subject.last <= horizon
   );
+  const planning: Planning = {
+    layout,
+    facts,
+    taken: useful.filter(setsRange),
+    batch: Math.min(options.batch, crowd?.batch ?? Infinity),
+    crowd,
+    needsRun: (range) => isHosted || cars.slice(...range).some(({ checks }) => checks.length > 0),
+  };
   const free = parallel - busy.length;
-  const ranges = taken.map(rangeOf);
-  const spans: Span[] = [];
-  const suspects = train.places.flatMap((place) =>
-    place.state === "suspect" ? [place.car.number] : []
-  );
-  /**
-   * A run never mixes cars that this machine may run with cars that it may not. It also ends before a suspect,
-   * which can be judged only once the car ahead of it has passed.
-   */
-  const canJoin = (first: Car, car: Car) =>
-    (car.left === null) === (first.left === null) &&
-    ![...suspects, screenedUpTo].some((cut) => first.number <= cut && cut < car.number);
-  function cover([start, upTo]: Range): Span[] {
-    let end = start + 1;
-    while (end < upTo && canJoin(cars[start]!, cars[end]!)) end++;
-    ranges.push([start, end]);
-    return [spanAt([start, end])].filter(({ checks }) => isHosted || checks.length > 0);
-  }
-  const unsuspected = failed?.[0] ?? limit;
-  for (let start = 0; start < unsuspected && spans.length < free; start++) {
-    if (isCovered(ranges, start)) continue;
-    const ready = cars.slice(start).filter(({ number }) => number <= screenedUpTo).length;
-    const isTail = !failed && ranges.every(([from]) => from < start);
-    if (ready === 0 || crowd?.isGathering && isTail && ready < batch) break;
-    const taken = ranges.map(([from]) => from).filter((from) => from > start);
-    spans.push(...cover([start, Math.min(unsuspected, start + batch, ...taken)]));
-  }
-  // A crowd would spend all its runs on ranges ahead of the failure, which are about to pass.
-  const isAhead = (fact: Fact) => crowd && rangeOf(fact)[1] <= unsuspected;
-  const passed = taken.filter((fact) => !isRunning(fact) || isAhead(fact)).map(rangeOf);
-  let half: Span | undefined;
-  while ((failed || !crowd) && half === undefined && spans.length === 0 && free > 0) {
-    const range = nextToSplit(ranges, passed, limit);
-    if (range === null) break;
-    const [start, end] = range;
-    [half] = cover([start, start + Math.min(batch, Math.max(1, (end - start) >> 1))]);
-  }
-  if (failed && half) spans.push(half);
-  // If all the other parts pass, the last car needs a retry. A crowd runs that at the same time.
-  if (failed && crowd && spans.length === 0 && free > 0) {
-    const runs = facts.filter((fact) => rangeOf(fact)[1] === limit);
-    const last = spanAt([limit - 1, limit]);
-    const mayKeepCaches = last.checks.length > 0 && last.checks.every(({ by }) => by === "branch");
-    if (runs.length === 1 && mayKeepCaches) spans.push(asRetry(last));
-  }
-  if (!isHosted) return { wanted: spans, spare: !failed && half || null, toStage: [], horizon };
+  let next = NO_RUNS;
+  if (free > 0) next = failed ? planBisecting(planning, failed) : planCovering(planning);
+  const spans = next.wanted.slice(0, free);
+  if (!isHosted) return { wanted: spans, spare: next.spare, toStage: [], horizon };
 
-  const hasLocalRun = ({ subject }: Span) =>
+  const hasLocalRun = ({ subject }: Span): boolean =>
     useful.some((fact) => !setsRange(fact) && fact.subject.last === subject.last);
-  const wanted = taken.map(rangeOf).map(spanAt).filter((span) =>
+  const wanted = planning.taken.map(rangeOf).map(spanAt).filter((span) =>
     span.checks.length > 0 && !hasLocalRun(span)
   );
   return { wanted, spare: null, toStage: spans, horizon };
 }
 
-const isCovered = (ranges: readonly Range[], index: number): boolean =>
-  ranges.some(([start, end]) => start <= index && index < end);
-
-/** Cuts the cars before `limit` wherever a range starts or ends, and picks the part to run half of. */
-function nextToSplit(
-  ranges: readonly Range[],
-  passed: readonly Range[],
-  limit: number,
-): Range | null {
-  const cuts = [...new Set([0, ...ranges.flat(), limit])].sort((a, b) => a - b);
-  const open = cuts.slice(1).map((end, i): Range => [cuts[i]!, end]).filter(([start, end]) =>
-    end - start > 1 ? !isCovered(passed, start) : !isCovered(ranges, start) && end < limit
+/** A failure on another machine says nothing if that machine is unfit. */
+function credibleFailures(train: Train, facts: readonly Fact[], machine: string): Fact[] {
+  const unfit = train.places.filter(isOpen).flatMap(({ findings }) => findings)
+    .filter(({ on }) => on === "machine").map(({ failure }) => failure.machine);
+  return facts.filter(hasFailed).filter((fact) =>
+    fact.machine === machine || !lacksProgram(fact) && !unfit.includes(fact.machine)
   );
-  if (open[0]?.[0] === 0 && !isCovered(ranges, 0)) return open[0];
-  return open.sort((a, b) => b[1] - b[0] - (a[1] - a[0]))[0] ?? null;
+}
+
+function hasAllChecks(fact: Fact, { cars, rangeOf }: Layout): boolean {
+  return fact.machine === HOST ||
+    checksFor(cars.slice(...rangeOf(fact)))
+      .every(({ id }) => id === HOST || fact.subject.checks.includes(id));
+}
+
+function planCovering({ layout, taken: runs, batch, crowd, needsRun }: Planning): NextRuns {
+  const { cars, rangeOf, spanAt } = layout;
+  const taken = runs.map(rangeOf);
+  const end = cars.filter(({ number }) => number <= (crowd?.screenedUpTo ?? Infinity)).length;
+  const added = cover(layout, { taken, end, batch, isGathering: crowd?.isGathering ?? false });
+  const wanted = added.filter(needsRun).map(spanAt);
+  if (wanted.length > 0 || crowd) return { wanted, spare: null };
+  const cleared = runs.filter((fact) => !isRunning(fact)).map(rangeOf);
+  const half = bisect(layout, { taken: [...taken, ...added], cleared, end, batch, needsRun });
+  return { wanted, spare: half && spanAt(half) };
+}
+
+function planBisecting(planning: Planning, [start, end]: Range): NextRuns {
+  const { layout, facts, taken: runs, batch, crowd, needsRun } = planning;
+  const { rangeOf, spanAt } = layout;
+  const taken = runs.map(rangeOf);
+  const ahead = cover(layout, { taken, end: start, batch, isGathering: false });
+  if (ahead.some(needsRun)) return { wanted: ahead.filter(needsRun).map(spanAt), spare: null };
+
+  // A crowd would spend all its runs on ranges ahead of the failure, which are about to pass.
+  const cleared = runs.filter((fact) => !isRunning(fact) || crowd && rangeOf(fact)[1] <= start)
+    .map(rangeOf);
+  const half = bisect(layout, { taken: [...taken, ...ahead], cleared, end, batch, needsRun });
+  if (half) return { wanted: [spanAt(half)], spare: null };
+
+  // If all the other parts pass, the last car needs a retry. A crowd runs that at the same time.
+  if (!crowd || facts.filter((fact) => rangeOf(fact)[1] === end).length > 1) return NO_RUNS;
+  const last = spanAt([end - 1, end]);
+  const mayKeepCaches = last.checks.length > 0 && last.checks.every(({ by }) => by === "branch");
+  return mayKeepCaches ? { wanted: [asRetry(last)], spare: null } : NO_RUNS;
 }

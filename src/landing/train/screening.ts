@@ -14,6 +14,7 @@ import type { LocalRun } from "../runs/types.ts";
 import { type Car, type Span, spanOf } from "./cars.ts";
 import { covers, digest, type Fact, hasFailed, hasPassed, HOST } from "./facts.ts";
 import { recentAt } from "./recent.ts";
+import { isControl, isScreening } from "./run-kind.ts";
 
 /** Screening costs every ticket one run, which pays once this many of the waiting ones are expected to be bad. */
 const MIN_EXPECTED_BAD = 0.3;
@@ -26,7 +27,7 @@ export function needsScreening({ unacked, done }: Snapshot, facts: readonly Fact
 
 /** A ticket is screened once. A failure is repeated once, so that a flaky one does not keep it out of the train. */
 export function isScreened(ticket: number, runs: readonly LocalRun[], retries: number): boolean {
-  const [first, second] = runs.filter(({ subject }) => subject.alone && subject.last === ticket);
+  const [first, second] = runs.filter((run) => isScreening(run) && run.subject.last === ticket);
   const mayBeFlaky = retries > 0 && first?.outcome?.kind === "verdict" && first.outcome.failed;
   return (mayBeFlaky ? second : first) !== undefined;
 }
@@ -48,12 +49,12 @@ export function failureAlone(
   // A run of the host covers all cars ahead of it, so it could not end at the suspect.
   if (checks.some(({ id }) => id === HOST)) return undefined;
   const failure = facts.find((fact) =>
-    fact.subject.alone && fact.subject.last === number && checks.some(({ id }) =>
+    isScreening(fact) && fact.subject.last === number && checks.some(({ id }) =>
       id === fact.verdict?.failed?.check
     ) &&
     fact.subject.target === targetOf(ticket)
   );
   const isCleared = failure &&
-    facts.some((fact) => hasPassed(fact) && !fact.subject.control && covers(fact, number));
+    facts.some((fact) => hasPassed(fact) && !isControl(fact) && covers(fact, number));
   return isCleared ? undefined : failure;
 }

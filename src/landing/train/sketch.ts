@@ -10,6 +10,7 @@ import type { Check } from "../runs/types.ts";
 import type { Car } from "./cars.ts";
 import { type Fact, hasFailed, isRunning } from "./facts.ts";
 import { assembleTrain, type Train, type TrainSource } from "./train.ts";
+import { isControl, isScreening } from "./run-kind.ts";
 
 export interface SketchSource
   extends Pick<TrainSource, "tickets" | "facts" | "retries" | "tipHistory"> {
@@ -28,9 +29,9 @@ export async function sketchTrain(source: SketchSource): Promise<Train> {
   const facts = source.facts.map(withOneCheck).sort((a, b) => b.startedAt - a.startedAt);
   const isAlone = ({ message: { ticket, agentq } }: TicketEntry) =>
     agentq?.urgent &&
-    facts.some(({ subject }) =>
-      !subject.alone && subject.first === ticket && subject.last === ticket &&
-      subject.base === source.tip
+    facts.some((fact) =>
+      !isScreening(fact) && fact.subject.first === ticket && fact.subject.last === ticket &&
+      fact.subject.base === source.tip
     );
   const groups = [
     ...source.tickets.filter(isAlone).map((ticket) => [ticket]),
@@ -49,7 +50,7 @@ export async function sketchTrain(source: SketchSource): Promise<Train> {
   return {
     places: trains.flatMap(({ places }) => places),
     facts: trains.flatMap(({ facts }) => facts),
-    runningAlone: facts.filter((fact) => fact.subject.alone && isRunning(fact)),
+    runningAlone: facts.filter((fact) => isScreening(fact) && isRunning(fact)),
   };
 }
 
@@ -76,13 +77,13 @@ function sketchCar(ticket: TicketEntry, ahead: readonly Car[], source: SketchSou
   }
 
   const named = source.facts.filter((fact) =>
-    !fact.subject.alone && (fact.subject.first === number || fact.subject.last === number) &&
+    !isScreening(fact) && (fact.subject.first === number || fact.subject.last === number) &&
     isCurrent(fact)
   );
   const targetOf = ({ subject }: Fact) => subject.last === number ? subject.target : subject.from;
   const target = named[0] ? targetOf(named[0]) : "";
-  const own = named.filter(({ subject }) =>
-    subject.last === number && subject.target === target && !subject.control
+  const own = named.filter((fact) =>
+    fact.subject.last === number && fact.subject.target === target && !isControl(fact)
   );
   const commit = own[0]?.subject.commit ?? NO_TIP;
   return {

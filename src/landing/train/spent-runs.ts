@@ -2,6 +2,7 @@
 import { hasResult } from "../chain/early.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { LocalRun } from "../runs/types.ts";
+import { isControl } from "./run-kind.ts";
 
 export interface SortedRuns {
   readonly kept: readonly LocalRun[];
@@ -30,7 +31,7 @@ export function sortRuns(
   function isDiscredited(run: LocalRun): boolean {
     return failedCheck(run) !== undefined &&
       runs.some((control) =>
-        control.subject.control && control.subject.last < run.subject.last &&
+        isControl(control) && control.subject.last < run.subject.last &&
         control.machine === run.machine && control.startedAt >= run.startedAt &&
         failedCheck(control) === failedCheck(run)
       );

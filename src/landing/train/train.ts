@@ -8,15 +8,16 @@
  * Cars have passed when each of their checks has passed on the last of them. This module gives each
  * ticket its state from the known runs; plan.ts says which runs are missing.
  */
-import type { AgentqError } from "../../errors.ts";
+import { AgentqError } from "../../errors.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import type { ResultEntry, TicketEntry } from "../chain/chain.ts";
 import type { Check } from "../runs/types.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { blame, failuresOf, type Finding } from "./blame.ts";
-import { type Car, checksFor, hostedFact, type Span } from "./cars.ts";
-import { type Fact, hasPassed, HOST } from "./facts.ts";
+import { type Car, hostedFact, type Span } from "./cars.ts";
+import { isPassFor, needsOwnRun, passesOf } from "./coverage.ts";
+import { type Fact, HOST } from "./facts.ts";
 import { type CheckHistory, NO_HISTORY } from "./past-results.ts";
 import { type Retried, withRetries } from "./retries.ts";
 import { failureAlone } from "./screening.ts";
@@ -81,11 +82,21 @@ export function decidingRuns(place: Place): readonly Fact[] {
 export const waitingCars = ({ places }: Pick<Train, "places">): Car[] =>
   places.flatMap((place) => place.state === "waiting" ? [place.car] : []);
 
+/** The cars that are part of the train, from the tip on. */
+export const carsOf = ({ places }: Pick<Train, "places">): Car[] =>
+  places.flatMap((place) =>
+    place.state === "waiting" || place.state === "passed" ? [place.car] : []
+  );
+
+export const suspectsIn = (places: readonly Place[]): number[] =>
+  places.flatMap((place) => place.state === "suspect" ? [place.car.number] : []);
+
 export async function assembleTrain(source: TrainSource): Promise<Train> {
   let places: Place[] = [];
   const cars: Car[] = [];
   const facts: Fact[] = [];
   const byLast = groupBy(source.facts, ({ subject }) => subject.last);
+  const suspects: number[] = [];
   let waiting: Car[] = [];
   for (const ticket of source.tickets) {
     const car = await source.build(ticket, cars);
@@ -102,7 +113,7 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
         .map((run) => hostedFact(run, covered)),
     ];
     facts.push(...own);
-    const by = passesOf(covered, own);
+    const by = passesOf(covered, own, suspects);
     const error = source.rejected.get(car.number);
     // A commit that could not even be staged will never pass.
     if (error && (by || car.checks.some(({ id }) => id === HOST))) {
@@ -120,6 +131,7 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
       failureAlone(car, source.facts);
     if (failedAlone) {
       places.push({ ticket, state: "suspect", car, findings, isRetryDue: true, failedAlone });
+      suspects.push(car.number);
       continue;
     }
     const evidence = { own, all: source.facts, retries: source.retries };
@@ -181,20 +193,10 @@ export function findingsAt(place: Place): readonly Finding[] {
 /** True if the run verified exactly `car`, starting at a car of this train or at a ticket that has left it. */
 function endsWith({ subject }: Fact, car: Car, ahead: readonly Place[]): boolean {
   if (subject.last !== car.number || subject.target !== car.target) return false;
+  // Older landers put such a car into a batch.
+  if (subject.first !== car.number && needsOwnRun(car)) return false;
   const first = ahead.find(({ ticket }) => ticket.message.ticket === subject.first);
   return first === undefined || "car" in first && first.car.target === subject.from;
-}
-
-/** The runs that together passed every check of `cars`, or null if a check has no pass. */
-function passesOf(cars: readonly Car[], facts: readonly Fact[]): Fact[] | null {
-  if (facts.length === 0 && cars.some(({ checks }) => checks.length > 0)) return null;
-  const passOf = ({ id }: Check) =>
-    facts.find((fact) =>
-      hasPassed(fact) && !fact.subject.control && fact.subject.first <= cars[0]!.number &&
-      fact.subject.checks.includes(id)
-    );
-  const passes = checksFor(cars).map(passOf);
-  return passes.every((pass) => pass !== undefined) ? [...new Set(passes)] : null;
 }
 
 /**
@@ -212,4 +214,22 @@ export function decided({ places }: Train): readonly Place[] {
   if (refusals.length > 0) return refusals;
   const front = leading("passed");
   return front.slice(0, front.findLastIndex(({ state }) => state === "passed") + 1);
+}
+
+/**
+ * Guards every publication: each check of each landing has passed on a commit that is published with it. The
+ * new tip has therefore passed the checks of its own ticket.
+ * @throws `internal`
+ */
+export function assertChecked(line: readonly Place[]): void {
+  const landings = line.filter((place) => place.state === "passed");
+  for (const [index, { car, by }] of landings.entries()) {
+    const targets = landings.slice(index).map((place) => place.car.target);
+    const runs = by.filter(({ subject }) => targets.includes(subject.target));
+    if (car.checks.every((check) => runs.some((run) => isPassFor(run, car, check)))) continue;
+    throw new AgentqError(
+      "internal",
+      `ticket ${car.number} was about to land on a commit that has not passed its checks; nothing was published`,
+    );
+  }
 }

@@ -13,6 +13,7 @@ import type { Control } from "../lease/control.ts";
 import { type Failure, failuresOf, type Finding, runsSince } from "./blame.ts";
 import { type Fact, lacksProgram } from "./facts.ts";
 import { isOpen, type Open, type Train } from "./train.ts";
+import { isControl } from "./run-kind.ts";
 
 export type Unfit =
   | { readonly state: "retry" }
@@ -44,7 +45,7 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   if (found === undefined) return null;
   const attempts = failuresOf(car, facts).filter(({ failure }) => failure.machine === machine);
   const endOf = (attempt: Failure) =>
-    runsSince(attempt, facts).find(({ subject }) => subject.control)?.at ?? attempt.failure.at;
+    runsSince(attempt, facts).find(isControl)?.at ?? attempt.failure.at;
   // The other machine's clock may be far ahead.
   const isElsewhere = running && running.machine !== machine && running.first <= car.number &&
     running.at < now + ttl;

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
 const FAULTS = {
-  "a pass counts only": ["train/train.ts", "fact.subject.checks.includes(id)", "true"],
+  "a pass counts only": ["train/coverage.ts", "checks.includes(check.id)", "true"],
   "another base.*sign: false": ["train/train.ts", " || subject.target !== car.target", ""],
   "another base.*sign: true": ["train/cars.ts", "base && await treeOf(base), ", ""],
   "ends the train": ["train/train.ts", "car.endsTrain", "false"],

@@ -1,0 +1,34 @@
+/** Derives what a run is for from its subject, which stores that as flags so that older landers can read it. */
+import type { RunSubject } from "../runs/types.ts";
+
+export type RunKind =
+  /** The first run of some cars in their place in the train. */
+  | "ordinary"
+  /** A repeat of a failed run, with or without the caches. */
+  | "warm retry"
+  | "fresh retry"
+  /** One ticket on the tip, without those ahead of it. See screening.ts. */
+  | "screening"
+  /** A failed check on the base of a suspect. See blame.ts. */
+  | "control"
+  /** A failed check on the tip, before any ticket is suspected. See tip.ts. */
+  | "tip control";
+
+interface Run {
+  readonly subject: RunSubject;
+}
+
+export function kindOf({ subject }: Run): RunKind {
+  if (subject.control) return subject.ofTip ? "tip control" : "control";
+  if (subject.alone) return "screening";
+  if (subject.retry) return "warm retry";
+  return subject.fresh ? "fresh retry" : "ordinary";
+}
+
+export function isControl(run: Run): boolean {
+  const kind = kindOf(run);
+  return kind === "control" || kind === "tip control";
+}
+
+export const isScreening = (run: Run): boolean => kindOf(run) === "screening";
+export const isWarmRetry = (run: Run): boolean => kindOf(run) === "warm retry";
