@@ -48,7 +48,9 @@ export function describeResult(
       ? [`skipped, because no matching path changed: ${skipped.join(", ")}`]
       : [],
     ...result.outcome === "landed" ? REUSED_PASS.exec(result.report) ?? [] : [],
-    ...blame === "branch" ? ["The check also fails on the branch without this ticket."] : [],
+    ...blame === "branch" && !result.broken
+      ? ["The check also fails on the branch without this ticket."]
+      : [],
   ].map(escapeLine);
   switch (result.outcome) {
     case "queued":
@@ -72,6 +74,7 @@ export function describeResult(
       const log = result.machine === undefined
         ? []
         : [`For the whole output, run ${spell("show", ticket!, { log: true })}`];
+      log.unshift(...result.broken?.advice.map(escapeLine) ?? []);
       if (result.giveUp) log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
       const details = refusalDetails(
         result,

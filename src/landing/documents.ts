@@ -9,6 +9,7 @@ import { REASONS, tipOfResult } from "./lander/result.ts";
 import { flagsOf } from "./outbox/request.ts";
 import type { ResultDocument, ShowDocument } from "./schemas.ts";
 import type { Snapshot } from "./chain/snapshot.ts";
+import { adviseOnBreakage } from "./train/broken/advice.ts";
 
 export function documentOfResult({ message }: ResultEntry): ResultDocument {
   const landed = message.landed ?? null;
@@ -32,6 +33,7 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     ...(warnings && { warnings }),
     ...(accepts && { accepts }),
     ...(blame && { blame }),
+    ...(message.agentq?.broken && adviseOnBreakage(message.ticket, message.agentq.broken)),
     ...(flaky && { flaky }),
     ...(skipped && { skipped }),
     ...(isUnchecked && { unchecked: true }),

@@ -1,6 +1,7 @@
 /** The schema of a ticket's result, and the field types that other documents share with it. */
 import * as z from "zod/mini";
 import { WHOLE_OID } from "../git/objects/object-format.ts";
+import { breakageSchema } from "./chain/message-schemas.ts";
 
 export const oid = z.string().check(z.regex(WHOLE_OID));
 export const nullableOid = z.nullable(oid);
@@ -65,6 +66,8 @@ export const resultDocument = z.object({
   accepts: z.optional(z.array(z.string())),
   /** Who is at fault for a failed check: "ticket" or "branch". */
   blame: z.optional(z.string()),
+  /** If the branch is at fault: the commits since its last pass, who was asked to repair it, and what to do. */
+  broken: z.optional(z.extend(breakageSchema, { advice: z.array(z.string()) })),
   /** While queued: a check has failed, but the ticket may still land. */
   unconfirmedFailure: z.optional(unconfirmedFailure),
   /** Commands that failed and then passed on a retry. */

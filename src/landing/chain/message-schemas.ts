@@ -88,6 +88,22 @@ export const ticketSchema = z.looseObject({
 
 export const verifySchema = z.looseObject({ cmd: text, exit: z.nullable(number), ms: number });
 
+/** What a refusal records when the branch, at the result's `tip`, fails the check by itself. */
+export const breakageSchema = z.object({
+  /** The id of the check, and the sites on which the branch has failed it. */
+  check: text,
+  failedOn: z.array(text),
+  /** The last landing that passed the check, if one is known. */
+  lastPass: nullableOid,
+  /** How many commits have bypassed the queue since then, and the newest of them. */
+  count,
+  commits: z.array(z.object({ commit: oid, author: text, subject: text, isMerge: z.boolean() })),
+  /** The ticket whose agent was asked to repair the branch, and the wall time of that. */
+  asked: z.object({ ticket: count, who: text, at: number }),
+  /** The wall time at which this ticket's agent is asked, if no repair has come. */
+  dueAt: number,
+});
+
 export const resultSchema = z.looseObject({
   kind: z.literal("result"),
   ticket: count,
@@ -125,6 +141,7 @@ export const resultSchema = z.looseObject({
     commands: z.optional(z.unknown()),
     /** Who is at fault for a failed check: "ticket" or "branch". */
     blame: z.optional(text),
+    broken: z.optional(breakageSchema),
     /** The run that decided this result. In a batch it verified a later commit than `landed`. */
     run: z.optional(z.looseObject({ id: text, machine: text, commit: oid, startedAt: number })),
     /** How many finished runs ended with this ticket, including bisection and control runs. */
@@ -210,6 +227,7 @@ export const lockSchema = z.looseObject({
 
 export type Approval = z.infer<typeof approvalSchema>;
 export type After = z.infer<typeof afterSchema>;
+export type Breakage = z.infer<typeof breakageSchema>;
 export type Copy = z.infer<typeof copySchema>;
 export type Genesis = z.infer<typeof genesisSchema>;
 export type Ticket = z.infer<typeof ticketSchema>;

@@ -44,6 +44,8 @@ const FEATURES = {
   changelogMerge: "0.6",
   /** A run's `$AGENTQ_TIP` is the branch, and its pass covers the tickets ahead. */
   coveringPass: "0.6",
+  /** A broken tip refuses the tickets of a failed run together, and one agent is asked to repair it. */
+  brokenTip: "0.6",
   /** Agents' private files and floods of deletions are findings. */
   agentAccidents: "0.6",
 } as const satisfies Record<string, Version>;

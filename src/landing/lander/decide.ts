@@ -18,8 +18,9 @@ import { acceptedTip } from "../lease/branch-state.ts";
 import { spanOf } from "../train/cars.ts";
 import { covers, HOST, isRunning } from "../train/facts.ts";
 import { obstaclesIn } from "../train/obstacles.ts";
-import { isOpen, type Open, type Place } from "../train/train.ts";
-import { isUnfit, unfitHere } from "../train/unfit.ts";
+import { tipControl } from "../train/tip.ts";
+import { blamingTip, isOpen, type Open, type Place } from "../train/train.ts";
+import { isUnfit, unfitForTip, unfitHere } from "../train/unfit.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import { giveUp, offer, publishFront, record, setAside } from "./decide-publish.ts";
 import { cleanUp, decideRuns, type Front, planOf, rerunOnHost } from "./decide-runs.ts";
@@ -114,7 +115,7 @@ function examineFront(view: View, work: Work): Action[] | Front {
 }
 
 function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Front {
-  const { train: { facts }, machine, config } = work;
+  const { train: { facts, doubt }, machine, config } = work;
   const { ticket, car } = place;
   const running = facts.filter((fact) => isRunning(fact) && covers(fact, car.number));
   const silent = work.staged.filter(({ commit, startedAt, hasEnded }) =>
@@ -141,15 +142,18 @@ function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Fr
   if (machine.jobs === 0 && span.checks.length > 0) {
     return { left: "its checks have to be run, and --jobs is 0" };
   }
-  const unfit = unfitHere(place, {
-    ...view,
-    machine: machine.name,
-    facts,
-    running: view.control.running,
-  });
+  const context = { ...view, machine: machine.name, facts, running: view.control.running };
+  const refuse = (line: readonly Place[]): Action[] | Front =>
+    setAside(view, line) ?? withLock(view, offer(view, work, line)) ?? {};
+  if (doubt?.front === car) {
+    const unfit = unfitForTip(doubt, { ...context, retries: config.retries });
+    if (unfit === null) return {};
+    if (unfit.state === "over") return refuse(blamingTip(work.train, doubt));
+    return unfit.state === "retry" ? { retry: tipControl(doubt) } : { left: unfit.why };
+  }
+  const unfit = unfitHere(place, context);
   if (unfit?.state === "broken") {
-    const line = [{ ticket, state: "failed", car, finding: unfit.finding }] as const;
-    return setAside(view, line) ?? withLock(view, offer(view, work, line)) ?? {};
+    return refuse([{ ticket, state: "failed", car, finding: unfit.finding }]);
   }
   if (unfit?.state === "expired") return giveUp(view, ticket, unfit.error) ?? {};
   return unfit === null ? {} : unfit.state === "retry" ? { retry: span } : { left: unfit.why };

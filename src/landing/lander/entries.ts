@@ -37,8 +37,10 @@ export async function messagesOf(
     const tip = verdict.kind === "recovered" ? verdict.tip : previous ?? snapshot.tip ?? NO_TIP;
     const from = verdict.kind === "landed" && previous ? snapshot.tip ?? NO_TIP : undefined;
     let landed: Oid | null = null;
-    // A failed check halves the batch size, and each landing adds one to it.
-    if (verdict.kind === "refused" && verdict.blame) batch = Math.ceil(batch / 2);
+    // A ticket's own failure halves the batch size, and each landing adds one to it.
+    if (verdict.kind === "refused" && verdict.blame && !verdict.broken) {
+      batch = Math.ceil(batch / 2);
+    }
     if (verdict.kind === "landed") [landed, batch] = [commits.shift()!, Math.min(full, batch + 1)];
     if (verdict.kind === "recovered") landed = verdict.landed;
     if (verdict.kind === "copy" && !isCopy(verdict.result)) {

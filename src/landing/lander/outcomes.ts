@@ -3,7 +3,9 @@ import { command } from "../../advice/command.ts";
 import { type Advice, advice, reportOf } from "../../advice/text.ts";
 import { numberOf } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
+import { breakagesIn } from "../train/broken/record.ts";
 import type { Car } from "../train/cars.ts";
 import { type Fact, hasFailed, hasPassed, HOST, isRunning, lacksProgram } from "../train/facts.ts";
 import { assertChecked, decidingRuns, type Passed, type Place } from "../train/train.ts";
@@ -23,6 +25,9 @@ export async function outcomesOf(
 ): Promise<Evaluated[]> {
   assertChecked(line);
   const { board, workspace } = await openTools(session);
+  const { config, facts, runMs } = work!;
+  const source = { chains: session.queue.chains, snapshot, workspace, facts, runMs, now };
+  const breakages = isEnabled(config, "brokenTip") ? await breakagesIn(line, source, signal) : null;
 
   async function landing({ car, by }: Passed): Promise<Verdict> {
     const reports = await Promise.all(by.map((fact) => {
@@ -42,12 +47,14 @@ export async function outcomesOf(
 
   async function failure(car: Car, finding: Finding): Promise<Verdict> {
     const { verify, failed } = finding.failure.verdict!;
-    const report = advice`${await board.report(finding.failure, signal)}\n${explain(car, finding)}`;
+    const broken = breakages?.get(car.number);
+    const explanation = broken ? explainBreakage(finding, snapshot.tip!) : explain(car, finding);
+    const report = advice`${await board.report(finding.failure, signal)}\n${explanation}`;
     const reason = failed!.timedOut ? REASONS.timeout : REASONS.verify;
     const refusal = workspace.refusalOf?.(finding.failure.id) ??
       { verdict: "refused", reason, files: [], regions: [], ...reportOf(report), verify };
     const blame = finding.on === "branch" ? "branch" : "ticket";
-    return { kind: "refused", refusal, tree: car.merge.tree, base: car.merge.base, blame };
+    return { kind: "refused", refusal, tree: car.merge.tree, base: car.merge.base, blame, broken };
   }
 
   /** For a candidate that the branch contains already, names the ticket that landed it. */
@@ -128,14 +135,19 @@ function unfitMachines(runs: readonly Fact[]): string[] {
     .filter((machine) => !runs.some((run) => run.machine === machine && hasPassed(run)));
 }
 
-function explain(
-  { base, ticket }: Car,
-  { failure: { machine, subject }, on }: Finding,
-): string | Advice {
-  const short = (oid: string) => oid.slice(0, 12);
-  const where = `It ran on ${machine}, on commit ${short(subject.commit)}.`;
+const short = (oid: string): string => oid.slice(0, 12);
+
+const whereOf = ({ machine, subject }: Fact): string =>
+  `It ran on ${machine}, on commit ${short(subject.commit)}.`;
+
+const explainBreakage = ({ failure }: Finding, tip: string): string =>
+  `${whereOf(failure)} The branch fails this check without this ticket too, at ${short(tip)}.`;
+
+function explain({ base, ticket }: Car, finding: Finding): string | Advice {
+  const { failure: { machine }, on } = finding;
+  const where = whereOf(finding.failure);
   if (on === "branch") {
-    return `${where} The branch fails this check without this ticket too, at ${short(base!)}. ` +
+    return `${explainBreakage(finding, base!)} ` +
       "Submit a commit that repairs the branch, then submit this one again. If the repair undoes an earlier " +
       'commit, start its message with "Revert". A repair on top of this ticket\'s commits lands them too.';
   }

@@ -5,6 +5,7 @@ import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Lists } from "../chain/lists.ts";
+import type { Breakage } from "../chain/message-schemas.ts";
 import { boundedList, NO_TIP, type Result } from "../chain/messages.ts";
 import type { ReadyMerge, Refusal, Verified } from "../workspace/workspace.ts";
 import { REASONS } from "../chain/reasons.ts";
@@ -20,6 +21,7 @@ export type Verdict =
     readonly base?: Oid | null;
     /** Set if a check failed. */
     readonly blame?: "ticket" | "branch";
+    readonly broken?: Breakage | undefined;
   }
   | { readonly kind: "cancelled" }
   /** An interrupted publication already put it on the branch. */
@@ -123,6 +125,7 @@ export function resultMessage(facts: ResultFacts): Result {
       ...(merge?.method && { method: merge.method }),
       ...(merge?.warnings?.length && { warnings: boundedList(merge.warnings) }),
       ...(verdict.kind === "refused" && verdict.blame && { blame: verdict.blame }),
+      ...(verdict.kind === "refused" && verdict.broken && { broken: verdict.broken }),
       ...(run && { run: { ...run.run }, runs: run.runs }),
       ...(run?.flaky.length && { flaky: boundedList(run.flaky) }),
       ...(run?.unfit?.length && { unfit: boundedList(run.unfit) }),

@@ -9,6 +9,7 @@ import { REASONS } from "../chain/reasons.ts";
 import { readRemoved } from "../chain/removed.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { overtakenBy } from "../integrate/provenance/queue.ts";
 import { cancelledBefore } from "../lease/cancelled.ts";
 import { type Control, isAnnounced } from "../lease/control.ts";
@@ -16,12 +17,13 @@ import type { HostedBranch } from "../workspace/hosted.ts";
 import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
 import { buildCar, type Car, type Span, withHostedCheck } from "./cars.ts";
 import { HOST } from "./facts.ts";
-import { type CheckHistory, historyOf, NO_HISTORY } from "./past-results.ts";
+import { type CheckHistory, historyOf } from "./past-results.ts";
 import { screeningSpan } from "./screening.ts";
 import { assembleTrain, isOpen, type LeftOut, type Train, type TrainSource } from "./train.ts";
 import type { Check } from "../checks/types.ts";
 
-export interface AssembleRequest extends Omit<TrainSource, "build" | "tipHistory" | "retries"> {
+export interface AssembleRequest
+  extends Omit<TrainSource, "build" | "tipHistory" | "retries" | "examinesTip"> {
   readonly snapshot: Snapshot;
   readonly control: Control;
   readonly config: BranchConfig;
@@ -121,8 +123,9 @@ export function createAssembler(
     }
 
     async function tipHistory(check: Check): Promise<CheckHistory> {
-      if (check.id !== HOST) return await historyOf(queue.chains, snapshot, check, signal);
-      return { ...NO_HISTORY, passes: (await host!.statusOf(tip!, signal)).state !== "failed" };
+      const history = await historyOf(queue.chains, snapshot, check, signal);
+      if (check.id !== HOST) return history;
+      return { ...history, failsOnHost: (await host!.statusOf(tip!, signal)).state === "failed" };
     }
 
     /** The first car needs no run of its own, and a failure on a broken branch would say nothing. */
@@ -133,7 +136,7 @@ export function createAssembler(
       if (!car || "verdict" in car || car.checks.length === 0) return undefined;
       const newest = snapshot.done?.message;
       const isBroken = newest?.agentq?.blame === "branch" && newest.tip === tip;
-      return isBroken ? undefined : screeningSpan(car);
+      return isBroken || train.doubt ? undefined : screeningSpan(car);
     }
 
     const candidates = tickets.filter((ticket) => !control.cancelled.includes(numberOf(ticket)))
@@ -143,6 +146,7 @@ export function createAssembler(
     const train = await assembleTrain({
       ...request,
       retries: config.retries,
+      examinesTip: isEnabled(config, "brokenTip") && request.rejected.size === 0,
       tipHistory,
       build: (ticket, ahead) =>
         build(ticket, ahead).catch((error) => {

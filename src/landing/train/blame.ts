@@ -8,14 +8,14 @@
  *     otherwise the ticket is a suspect, and that machine runs the check on the base, as a control:
  *         it passes ───────────────────────────────────────────────────▶ the ticket
  *         it fails with caches of earlier runs, or `retries` is set ───▶ once more without caches
- *         it fails on two machines ────────────────────────────────────▶ the branch
- *         it fails at the submitter, and no recent pass contradicts it ▶ the branch
+ *         the controls show that the base is broken (controls.ts) ─────▶ the branch
  *         it fails otherwise ──────────────────────────────────────────▶ that machine is unfit (unfit.ts)
  *
  * retries.ts then holds a blame back until the ticket has had its retries.
  */
 import type { Check } from "../runs/types.ts";
 import type { Car } from "./cars.ts";
+import { controlsOn, isBroken } from "./controls.ts";
 import {
   type Fact,
   hasFailed,
@@ -78,19 +78,10 @@ export function blame(car: Car, evidence: Evidence): Finding[] {
     (on === "suspect" || on === "ticket") && basePasses &&
     (!lacksProgram(failure) || failure.verdict!.passedBefore)
   );
-  const failingBase = findings.filter(({ on, failure }) =>
-    (on === "machine" || on === "branch") && !lacksProgram(failure)
+  const needed = witnessesNeeded(evidence.retries);
+  return findings.map((one) =>
+    countSites(agreeing(one, suspicious)) >= needed ? { ...one, on: "ticket" } : one
   );
-  return findings.map((one) => {
-    const needed = witnessesNeeded(evidence.retries);
-    if (countSites(agreeing(one, suspicious)) >= needed) return { ...one, on: "ticket" };
-    const others = agreeing(one, failingBase);
-    const isContradicted = controlsOf(one.check, evidence).some(hasPassed);
-    const { brokenOn } = evidence.history(one.check);
-    const isSeenElsewhere = countSites(others) > 1 ||
-      others.length > 0 && brokenOn !== null && brokenOn !== one.failure.machine;
-    return isSeenElsewhere && !isContradicted ? { ...one, on: "branch" } : one;
-  });
 }
 
 function controlsOf({ id }: Check, { own }: Evidence): Fact[] {
@@ -101,13 +92,11 @@ function controlsOf({ id }: Check, { own }: Evidence): Fact[] {
 
 /** An earlier pass stops counting once another ticket, or the base itself, has failed the same check. */
 function isBaseTrusted(car: Car, check: Check, evidence: Evidence): boolean {
-  const { passes, failedLast } = evidence.history(check);
-  if (check.id === HOST) return passes;
+  const { passes, failedLast, failsOnHost } = evidence.history(check);
+  if (check.id === HOST) return !failsOnHost;
   if (controlsOf(check, evidence).some(hasPassed)) return true;
-  const hasBaseFailed = evidence.all.some((fact) =>
-    isControl(fact) && fact.subject.commit === car.base && fact.subject.last !== car.number &&
-    fact.verdict?.failed?.check === check.id
-  );
+  const hasBaseFailed = controlsOn(car.base, check, evidence.all)
+    .some((fact) => hasFailed(fact) && fact.subject.last !== car.number);
   return passes && !failedLast && !hasBaseFailed;
 }
 
@@ -117,24 +106,35 @@ function judge(car: Car, found: Omit<Finding, "on">, evidence: Evidence): Findin
   if (check.by !== "branch" || car.base === null) {
     return lacksProgram(failure) ? "machine" : "ticket";
   }
-  const { bySubmitter, usedCache } = failure.verdict!;
+  const { usedCache } = failure.verdict!;
   const controls = controlsOf(check, evidence);
   const [first, second] = runsSince(found, evidence.all).filter((fact) => controls.includes(fact));
   const control = second ?? first;
   if (control === undefined) {
     return basePasses && isHealthy(car, found, evidence) ? "ticket" : "suspect";
   }
-  if (hasPassed(control)) return second && usedCache ? "cache" : "ticket";
+  if (hasPassed(control)) {
+    return (second || control.subject.fresh) && usedCache ? "cache" : "ticket";
+  }
   if (!second && (control.verdict!.usedCache || evidence.retries > 0)) return "suspect";
-  return bySubmitter && !basePasses ? "branch" : "machine";
+  // Signing gives the base a new id when it lands, so the car's own controls may name another commit.
+  const onBase = new Set([...controls, ...controlsOn(car.base, check, evidence.all)]);
+  const { brokenOn } = evidence.history(check);
+  const prior = { isTrusted: basePasses, brokenOn, retries: evidence.retries };
+  return !lacksProgram(failure) && isBroken([...onBase], prior) ? "branch" : "machine";
 }
 
 /** Whether the machine has shown, without a control run after its newest failure, that it can pass the check. */
 function isHealthy(car: Car, { failure, check }: Failure, { own, all }: Evidence): boolean {
   const { bySubmitter, passedBefore, usedCache } = failure.verdict!;
+  const isHere = ({ machine }: Fact) => machine === failure.machine;
+  // A failed control outweighs the passes before it.
+  const control = controlsOn(car.base, check, own).findLast((fact) =>
+    isHere(fact) && !isRunning(fact)
+  );
+  if (control && hasFailed(control)) return false;
   // The caches may have been damaged since that pass, and would then fail the retry too.
   if (bySubmitter && passedBefore && !(isWarmRetry(failure) && usedCache)) return true;
-  const isHere = ({ machine }: Fact) => machine === failure.machine;
   if (!isRetry(failure)) return runsSince({ failure, check }, all).some(isRealPass);
   // A retry may come after the pass: that of a ticket behind, or one that followed the first failure.
   const first = failuresOf(car, own).find((one) => isHere(one.failure))!;

@@ -80,10 +80,11 @@ export function createBoard(
     if (outcome.kind !== "verdict") return [];
     const { failed, flaky, verify, usedCache, reused, report, endedAt } = outcome;
     // Only the clone that started a run knows whether it is the submitter's.
+    const ticket = subject.waiter ?? subject.last;
     const bySubmitter = failed !== null && machine === runner.machine &&
-      subject.last < snapshot.next + snapshot.unacked &&
+      ticket < snapshot.next + snapshot.unacked &&
       await runner.isSubmittedHere(
-        await queue.chains.find("queue", snapshot.queue!, subject.last, signal),
+        await queue.chains.find("queue", snapshot.queue!, ticket, signal),
       );
     const passedBefore = failed !== null && runner.hasPassed(failed.check, machine);
     const verdict = { failed, flaky, verify, usedCache, reused, bySubmitter, passedBefore };

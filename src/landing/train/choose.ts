@@ -2,10 +2,12 @@
 import type { Check } from "../runs/types.ts";
 import { failuresOf, type Finding, hasPassedBehind, runsSince, witnessesNeeded } from "./blame.ts";
 import { asRetry, type Span, spanOf } from "./cars.ts";
-import { type Fact, hasFailed, HOST, isRetry, isRunning, siteOf } from "./facts.ts";
+import { areConfirmed } from "./controls.ts";
+import { covers, type Fact, hasFailed, HOST, isRetry, isRunning, siteOf } from "./facts.ts";
 import type { Plan } from "./plan.ts";
 import { isOpen, type Open, type Train, waitingCars } from "./train.ts";
 import { isControl, isWarmRetry } from "./run-kind.ts";
+import { failsCheck, tipControl, type TipDoubt } from "./tip.ts";
 
 export interface Chooser {
   readonly machine: string;
@@ -53,6 +55,8 @@ export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | 
   const ownSpan = possible.find(({ subject }) =>
     own !== undefined && subject.first <= own && own <= subject.last
   );
+  const control = train.doubt && nextTipControl(train, train.doubt, chooser);
+  if (control && canRun(control.span)) return control;
   if (train.screening && isPossible(train.screening)) {
     return { span: train.screening, fresh: false, isUncontested: true };
   }
@@ -78,6 +82,27 @@ export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | 
   const isUncontested = span.subject.first === own && span.subject.last === own &&
     !isWarmRetry(span);
   return { span, fresh: foundHere("cache", span), isUncontested };
+}
+
+/**
+ * Two machines check the tip at once, or one machine twice. Only the first run keeps the caches. The submitters of
+ * the failed runs go first, because their word is enough.
+ */
+function nextTipControl(train: Train, doubt: TipDoubt, chooser: Chooser): Choice | null {
+  const { controls, check } = doubt;
+  const { machine, own, retries } = chooser;
+  const isAffected = own !== undefined &&
+    train.facts.some((fact) => failsCheck(fact, check) && covers(fact, own));
+  if (own !== undefined && !isAffected && !chooser.isGraceOver) return null;
+  const running = controls.filter(isRunning);
+  const hasTwoSites = new Set(controls.map(siteOf)).size > 1;
+  if (running.some(({ local }) => local || hasTwoSites)) return null;
+  const failures = controls.filter((fact) => fact.machine === machine && hasFailed(fact));
+  const mayRepeat = running.length === 0 && !areConfirmed(failures, retries) &&
+    failures.every(chooser.mayRetryOwn);
+  if (failures.length > 0 && !mayRepeat) return null;
+  const span = tipControl(doubt, isAffected ? own : undefined);
+  return { span, fresh: controls.length > 0, isUncontested: false };
 }
 
 const isLocalSuspect = ({ state, findings }: Open): boolean =>

@@ -43,7 +43,7 @@ export const factSchema = z.object({
     })),
     flaky: z.readonly(z.array(z.string())),
     verify: z.nullable(verifySchema),
-    /** The last ticket was submitted from that machine. */
+    /** The last ticket, or else `waiter`, was submitted from that machine. */
     bySubmitter: z.boolean(),
     /** The failed check had passed on that machine before. */
     passedBefore: z.boolean(),

@@ -52,6 +52,7 @@ const NO_RUNS: NextRuns = { wanted: [], spare: null };
 
 export function planRuns(train: Train, options: PlanOptions): Plan {
   const { machine, parallel, isHosted, crowd } = options;
+  if (train.doubt) return { ...NO_RUNS, toStage: [], horizon: Infinity };
   const layout = layoutOf(train);
   const { cars, rangeOf, spanAt } = layout;
   const facts = train.facts.filter((fact) => !isControl(fact) && rangeOf(fact)[1] > 0);

@@ -10,7 +10,7 @@ import type { Check } from "../runs/types.ts";
 import type { Car } from "./cars.ts";
 import { type Fact, hasFailed, isRunning } from "./facts.ts";
 import { assembleTrain, type Train, type TrainSource } from "./train.ts";
-import { isControl, isScreening } from "./run-kind.ts";
+import { isControl, isScreening, kindOf } from "./run-kind.ts";
 
 export interface SketchSource
   extends Pick<TrainSource, "tickets" | "facts" | "retries" | "tipHistory"> {
@@ -43,6 +43,7 @@ export async function sketchTrain(source: SketchSource): Promise<Train> {
       tickets,
       facts,
       staged: [],
+      examinesTip: facts.some((fact) => kindOf(fact) === "tip control"),
       rejected: new Map(),
       build: async (ticket, ahead) => sketchCar(ticket, ahead, { ...source, tickets, facts }),
     })

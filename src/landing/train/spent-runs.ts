@@ -2,7 +2,7 @@
 import { hasResult } from "../chain/early.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { LocalRun } from "../runs/types.ts";
-import { isControl } from "./run-kind.ts";
+import { isControl, kindOf } from "./run-kind.ts";
 
 export interface SortedRuns {
   readonly kept: readonly LocalRun[];
@@ -19,6 +19,8 @@ export interface RunAges {
 const failedCheck = ({ outcome }: LocalRun): string | undefined =>
   outcome?.kind === "verdict" ? outcome.failed?.check : undefined;
 
+const isPass = ({ outcome }: LocalRun): boolean => outcome?.kind === "verdict" && !outcome.failed;
+
 export function sortRuns(
   runs: readonly LocalRun[],
   snapshot: Snapshot,
@@ -27,20 +29,29 @@ export function sortRuns(
   const waits = ({ subject }: LocalRun) => !hasResult(snapshot, subject.last);
   const hasOpenFailure = runs.some((run) => waits(run) && failedCheck(run) !== undefined);
 
-  /** If a control fails too, the machine's earlier failures say nothing about the tickets behind. */
+  /**
+   * If a control fails too, or drops the caches, the machine's earlier failures say nothing about the tickets
+   * behind. They are still needed while the tip is in doubt, to refuse those tickets together.
+   */
   function isDiscredited(run: LocalRun): boolean {
-    return failedCheck(run) !== undefined &&
-      runs.some((control) =>
-        isControl(control) && control.subject.last < run.subject.last &&
-        control.machine === run.machine && control.startedAt >= run.startedAt &&
-        failedCheck(control) === failedCheck(run)
-      );
+    const { outcome } = run;
+    if (outcome?.kind !== "verdict" || outcome.failed === null) return false;
+    const later = runs.filter(({ machine, startedAt }) =>
+      machine === run.machine && startedAt >= run.startedAt
+    );
+    return later.some((control) => {
+      if (!isControl(control) || control.subject.last >= run.subject.last) return false;
+      const failsToo = failedCheck(control) === failedCheck(run);
+      if (kindOf(control) === "control") return failsToo;
+      const isOver = !waits(control) || later.some(isPass);
+      return isOver && (failsToo || control.subject.fresh && outcome.usedCache);
+    });
   }
 
   function isKept(run: LocalRun): boolean {
     const { id, outcome, startedAt } = run;
     // A pass shows that this machine was healthy, even once its tickets have landed.
-    if (!waits(run)) return hasOpenFailure && outcome?.kind === "verdict" && !outcome.failed;
+    if (!waits(run)) return hasOpenFailure && isPass(run);
     if (id === "") return !hasMovedOn;
     if (outcome?.kind === "left") return startedAt >= leftBefore;
     return !isDiscredited(run);

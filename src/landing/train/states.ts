@@ -63,6 +63,10 @@ export function stageOf(
   const own = running.filter(({ subject }) => subject.first <= ticket && ticket <= subject.last);
   if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn);
   if (place?.state === "suspect") return is("suspect", suspectWaitsFor(place, own));
+  if (train.doubt) {
+    const run = train.doubt.controls.find(({ verdict }) => verdict === null);
+    return is("waiting", `a check of the branch itself${run ? ` on ${run.machine}` : ""}`);
+  }
   const alone = train.runningAlone?.find(({ subject }) => subject.last === ticket);
   if (alone) return is("running", `a first run, alone, on ${alone.machine}`);
   if (own[0]) return is("running", `its checks on ${own[0].machine}`);

@@ -17,10 +17,11 @@ import type { Refusal } from "../workspace/workspace.ts";
 import { blame, failuresOf, type Finding } from "./blame.ts";
 import { type Car, hostedFact, type Span } from "./cars.ts";
 import { isPassFor, needsOwnRun, passesOf } from "./coverage.ts";
-import { type Fact, HOST } from "./facts.ts";
+import { covers, type Fact, hasFailed, HOST } from "./facts.ts";
 import { type CheckHistory, NO_HISTORY } from "./past-results.ts";
 import { type Retried, withRetries } from "./retries.ts";
 import { failureAlone } from "./screening.ts";
+import { examineTip, failsCheck, type TipDoubt, type TipEvidence } from "./tip.ts";
 
 /** A ticket that needs no merge or has none. */
 export type LeftOut =
@@ -54,17 +55,16 @@ export interface Train {
   readonly runningAlone?: readonly Fact[];
   /** The run with which this waiter can check its ticket alone. */
   readonly screening?: Span | undefined;
+  /** Set while the tip is being checked. No other run is planned meanwhile. */
+  readonly doubt?: TipDoubt;
 }
 
-export interface TrainSource {
-  readonly tickets: readonly TicketEntry[];
-  readonly facts: readonly Fact[];
+export interface TrainSource extends TipEvidence {
   readonly staged: readonly HostedRun[];
   /** The origin's errors, by ticket. If there is one, the train has a single car. See lander/rejected.ts. */
   readonly rejected: ReadonlyMap<number, AgentqError>;
-  readonly retries: number;
-  /** What is known about the check at the tip. It is asked only after a failure. */
-  tipHistory(check: Check): Promise<CheckHistory>;
+  /** Whether a failure has the tip examined first. See tip.ts. */
+  readonly examinesTip: boolean;
   /** Builds the car of a ticket behind `ahead`. Returns null to end the train before that ticket. */
   build(ticket: TicketEntry, ahead: readonly Car[]): Promise<Car | LeftOut | null>;
 }
@@ -98,6 +98,7 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
   const byLast = groupBy(source.facts, ({ subject }) => subject.last);
   const suspects: number[] = [];
   let waiting: Car[] = [];
+  let doubt: TipDoubt | undefined;
   for (const ticket of source.tickets) {
     const car = await source.build(ticket, cars);
     if (car === null) break;
@@ -125,9 +126,16 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
       });
       continue;
     }
-    const isAlone = by === null && covered.length === 1;
+    const isOnTip = waiting.length === cars.length;
+    if (by) doubt = undefined;
+    else if (source.examinesTip && isOnTip && own.some(hasFailed)) {
+      const front = covered[0]!;
+      doubt ??= await examineTip(front, own.filter((fact) => covers(fact, front.number)), source);
+    }
+    const isJudged = by === null && doubt === undefined;
+    const isAlone = isJudged && covered.length === 1;
     const findings = isAlone ? await findingsOf(car, own, places, source) : [];
-    const failedAlone = by === null && findings.length === 0 && ending.length > 0 &&
+    const failedAlone = isJudged && findings.length === 0 && ending.length > 0 &&
       failureAlone(car, source.facts);
     if (failedAlone) {
       places.push({ ticket, state: "suspect", car, findings, isRetryDue: true, failedAlone });
@@ -145,7 +153,31 @@ export async function assembleTrain(source: TrainSource): Promise<Train> {
     }
     if (car.endsTrain || source.rejected.size > 0) break;
   }
-  return { places, facts };
+  if (doubt === undefined) return { places, facts };
+  const train = { places, facts: [...new Set([...facts, ...doubt.controls])] };
+  return doubt.isBroken ? { ...train, places: blamingTip(train, doubt) } : { ...train, doubt };
+}
+
+/**
+ * The places if the tip is broken. The tickets of the failed runs are refused from the front on, as long as they
+ * need that check. The train ends with them, because what follows was merged onto them, conflicts included.
+ */
+export function blamingTip({ places, facts }: Train, { front, check }: TipDoubt): readonly Place[] {
+  const start = places.findIndex(({ ticket }) => ticket === front.ticket);
+  const line = places.slice(0, start);
+  for (const place of places.slice(start)) {
+    if (place.state === "cancelled" || place.state === "recorded") {
+      line.push(place);
+      continue;
+    }
+    if (place.state !== "waiting" || !place.car.checks.some(({ id }) => id === check.id)) break;
+    const { ticket, car } = place;
+    const failure = facts.find((fact) => failsCheck(fact, check) && covers(fact, car.number));
+    if (failure === undefined) break;
+    const finding = { failure, check, on: "branch", basePasses: false } as const;
+    line.push({ ticket, state: "failed", car, finding });
+  }
+  return line;
 }
 
 function placeOf(car: Car, { findings, isRetryDue }: Retried): Open | Failed {

@@ -11,9 +11,11 @@ import { AgentqError } from "../../errors.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Control } from "../lease/control.ts";
 import { type Failure, failuresOf, type Finding, runsSince } from "./blame.ts";
-import { type Fact, lacksProgram } from "./facts.ts";
+import { areConfirmed } from "./controls.ts";
+import { type Fact, hasFailed, lacksProgram } from "./facts.ts";
 import { isOpen, type Open, type Train } from "./train.ts";
 import { isControl } from "./run-kind.ts";
+import type { TipDoubt } from "./tip.ts";
 
 export type Unfit =
   | { readonly state: "retry" }
@@ -40,23 +42,18 @@ export function isUnfit({ places }: Train, machine: string): boolean {
 
 /** Null unless this machine is unfit for the ticket. */
 export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit | null {
-  const { machine, facts, running, ttl, now } = context;
+  const { machine, facts } = context;
   const found = findings.find(({ on, failure }) => on === "machine" && failure.machine === machine);
   if (found === undefined) return null;
   const attempts = failuresOf(car, facts).filter(({ failure }) => failure.machine === machine);
   const endOf = (attempt: Failure) =>
     runsSince(attempt, facts).find(isControl)?.at ?? attempt.failure.at;
-  // The other machine's clock may be far ahead.
-  const isElsewhere = running && running.machine !== machine && running.first <= car.number &&
-    running.at < now + ttl;
-  const deadline = Math.max(endOf(attempts[0]!), isElsewhere ? running.at : 0) + ttl;
-  const isOver = now >= deadline;
-  if (isOver ? found.failure.startedAt < deadline : endOf(found) < context.createdAt) {
-    return { state: "retry" };
-  }
+  const newest = { startedAt: found.failure.startedAt, at: endOf(found) };
+  const step = nextStep(car.number, endOf(attempts[0]!), newest, context);
+  if (step === "retry") return { state: "retry" };
   const report = found.failure.local?.report ?? "";
   const why = whyUnfit(found, report);
-  if (!isOver) {
+  if (step === "waiting") {
     return {
       state: "waiting",
       why: `${why}. To see its output here, run ${
@@ -70,6 +67,43 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   } on a machine that has it. Then submit again.`;
   const message = `${why}, and no other machine has run the checks\n${report}`;
   return { state: "expired", error: new AgentqError("command-not-started", message, hintOf(hint)) };
+}
+
+/** Null unless the tip fails here, and this machine's word is not enough. */
+export function unfitForTip(
+  { front, check, controls }: TipDoubt,
+  context: UnfitContext & { readonly retries: number },
+): { readonly state: Step; readonly why: string } | null {
+  const failures = controls.filter((fact) => fact.machine === context.machine && hasFailed(fact));
+  const confirming = failures.find((_, i) =>
+    areConfirmed(failures.slice(0, i + 1), context.retries)
+  );
+  if (confirming === undefined) return null;
+  const failure = failures.at(-1)!;
+  return {
+    state: nextStep(front.number, confirming.at, failure, context),
+    why: whyUnfit({ failure, check }, ""),
+  };
+}
+
+type Step = "retry" | "waiting" | "over";
+
+/**
+ * @param since when this machine was found to fail without the ticket
+ * @param newest the start and the end of its last attempt
+ */
+function nextStep(
+  ticket: number,
+  since: number,
+  newest: Pick<Fact, "startedAt" | "at">,
+  { machine, running, ttl, now, createdAt }: UnfitContext,
+): Step {
+  // The other machine's clock may be far ahead.
+  const isElsewhere = running && running.machine !== machine && running.first <= ticket &&
+    running.at < now + ttl;
+  const deadline = Math.max(since, isElsewhere ? running.at : 0) + ttl;
+  if (now >= deadline) return newest.startedAt < deadline ? "retry" : "over";
+  return newest.at < createdAt ? "retry" : "waiting";
 }
 
 export function whyUnfit({ failure, check }: Failure, report: string): string {

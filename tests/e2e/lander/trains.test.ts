@@ -133,6 +133,22 @@ scenario(
   },
 );
 
+scenario(
+  "a required check that names its ticket refuses two changes with one version",
+  async () => {
+    const verify =
+      "echo $AGENTQ_TICKET; ! /usr/bin/git diff --quiet $AGENTQ_TIP HEAD -- VERSION || " +
+      "test $AGENTQ_CANDIDATE = $AGENTQ_TIP";
+    const changes = [0, 1].map((i) => ({ VERSION: "2", [`change-${i}`]: "x" }));
+    const { agents, reasons } = await fleet(
+      { verify, requires: "0.6", batch: 16, parallel: 8 },
+      changes,
+    );
+    assert.equal((await run(agents[1], ["wait", "1"])).status, 1);
+    assert.deepEqual(reasons(), ["landed", "verify command failed"]);
+  },
+);
+
 scenario("a batch runs a command that names its candidate once for each ticket", async () => {
   const origin = makeOrigin({ files: { "agentq.json": '{"batch": 4}' } });
   const agents = [makeAgent(origin), makeAgent(origin)];

@@ -35,7 +35,8 @@ export function createFleet(seed, settings, files = ["base"]) {
     return made;
   }
   const base = push(files);
-  const host = settings.hosted && createHost({ world, fake, objects, finished, started });
+  const host = settings.hosted &&
+    createHost({ world, fake, objects, finished, started, retries: settings.retries });
   const open = (who) => openQueue(fake.as(who), { namespace: "refs/weave", branch: "main" });
   const optionsOf = (who, machine, process) => {
     const workspace = machine.workspace(who, process);

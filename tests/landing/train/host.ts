@@ -1,13 +1,15 @@
 /** A simulated host. Its CI takes simulated time, and it fast-forwards the branch late, to whoever asks. */
 import { AgentqError } from "../../../src/errors.ts";
-import { REQUIRED, RUN_MS } from "./machine.ts";
+import { failsRequired, REQUIRED, RUN_MS } from "./machine.ts";
 
 const BRANCH = "refs/heads/main";
 
-export function createHost({ world, fake, objects, finished, started }) {
+export function createHost({ world, fake, objects, finished, started, retries = 0 }) {
   const clock = world.clock("host");
   const staged = new Map();
   const states = new Map();
+  const subjects = new Map();
+  const reruns = new Map();
   const statusOf = (commit) => ({
     state: states.get(commit) ?? "pending",
     checks: ["ci"],
@@ -27,13 +29,31 @@ export function createHost({ world, fake, objects, finished, started }) {
     staged.set(commit, clock.wall());
     const [first, last] = [tickets[0], tickets.at(-1)].map(({ message }) => message.ticket);
     const subject = { commit, first, last, checks: [REQUIRED] };
+    subjects.set(commit, subject);
     started.push({ machine: "host", subject });
-    void clock.sleep(RUN_MS).then(() => {
+    runCi(subject);
+  }
+
+  function runCi(subject) {
+    const { commit } = subject;
+    void clock.sleep(host.runMs).then(() => {
       if (host.isSilent) return;
-      const failed = objects.files(commit).some((file) => file.startsWith("bad")) || null;
+      const failed = host.fails(objects.files(commit)) || null;
       states.set(commit, failed ? "failed" : "passed");
       finished.push({ machine: "host", subject, failed });
     });
+  }
+
+  const canRerun = (commit) =>
+    states.get(commit) === "failed" && (reruns.get(commit) ?? 0) < retries;
+
+  function rerun({ commit }) {
+    if (!canRerun(commit) || !staged.has(commit)) return;
+    reruns.set(commit, (reruns.get(commit) ?? 0) + 1);
+    states.delete(commit);
+    staged.set(commit, clock.wall());
+    started.push({ machine: "host", subject: subjects.get(commit) });
+    runCi(subjects.get(commit));
   }
 
   function publish({ commit }) {
@@ -52,6 +72,10 @@ export function createHost({ world, fake, objects, finished, started }) {
   const host = {
     staged,
     isSilent: false,
+    runMs: RUN_MS,
+    fails: failsRequired,
+    /** Tests a commit that was pushed to the branch. */
+    onPush: (commit) => runCi({ commit, checks: [] }),
     refuses: () => false,
     as: (who) => async () => {
       const remote = (call) => (argument) => world.turn(who).then(() => call(argument));
@@ -60,11 +84,17 @@ export function createHost({ world, fake, objects, finished, started }) {
           start: (request, signal) =>
             world.clock(who).sleep(2000, signal).then(() => start(request)),
           poll: remote(() =>
-            [...staged].map(([commit, startedAt]) => ({ commit, startedAt, ...statusOf(commit) }))
+            [...staged].map(([commit, startedAt]) => ({
+              commit,
+              startedAt,
+              canRerun: canRerun(commit),
+              ...statusOf(commit),
+            }))
           ),
           cancel: remote(({ commit }) => staged.delete(commit)),
         },
         publisher: { publish: remote(publish) },
+        rerun: remote(rerun),
         statusOf: remote(statusOf),
         admit: async () => null,
         recorded: async () => {},

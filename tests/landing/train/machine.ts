@@ -3,6 +3,7 @@
  * simulated time. A name decides what a file does: `bad…` fails the required check, `ownbad…` fails
  * its ticket's own check, and two files whose names start with `clash` conflict. `strict…` changes the
  * configuration, so that tickets' own checks are refused from then on. `docs…` skips the required check.
+ * `broken` fails it until a `repair…` is there.
  */
 import { isAncestor } from "../../../src/git/history/history.ts";
 import { parseCommit, serializeCommit } from "../../../src/git/objects/commit.ts";
@@ -37,6 +38,10 @@ export function createObjects() {
   }
   return { all, reader, parse, files, commit, contains: (a, b) => isAncestor(reader, b, a) };
 }
+
+export const failsRequired = (files) =>
+  files.some((file) => file.startsWith("bad")) ||
+  files.includes("broken") && !files.some((file) => file.startsWith("repair"));
 
 export const ownCheck = (ticket) => ticket.message.verify_cmd;
 
@@ -74,7 +79,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
     ) {
       return 1;
     }
-    return files.some((file) => file.startsWith("bad")) ? 1 : 0;
+    return failsRequired(files) ? 1 : 0;
   }
   function execute({ subject, base, checks, retries, fresh }) {
     if (options.fault === "killed") return { kind: "interrupted", why: "killed by SIGKILL" };

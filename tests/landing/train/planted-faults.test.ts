@@ -1,4 +1,4 @@
-/** Each of these faults, planted in the source, makes one test of rules.test.ts fail. */
+/** Each of these faults, planted in the source, makes one test fail. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import process from "node:process";
@@ -6,6 +6,12 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
 const FAULTS = {
+  "clears a screening suspect": [
+    "train/screening.ts",
+    "isCleared ? undefined : failure",
+    "failure",
+  ],
+  "across a suspect": ["train/train.ts", "suspects.push(car.number);", ""],
   "a pass counts only": ["train/coverage.ts", "checks.includes(check.id)", "true"],
   "another base.*sign: false": ["train/train.ts", " || subject.target !== car.target", ""],
   "another base.*sign: true": ["train/cars.ts", "base && await treeOf(base), ", ""],
@@ -31,6 +37,7 @@ for (const [name, fault] of Object.entries(FAULTS)) {
       "--preload",
       path("mutate.ts"),
       path("rules.test.ts"),
+      path("coverage.test.ts"),
       "-t",
       name,
     ];

@@ -33,8 +33,8 @@ function planOf(seed, isCrowded) {
       retries: pick(0, 1),
       method,
       sign,
-      requires: stopsOldLanders && seed % 2 === 0 ? "0.5" : null,
-      ...(isCrowded && { requires: "0.5", hosted: null, parallel: 8 }),
+      requires: stopsOldLanders ? ["0.5", "0.6", null, "0.6"][seed % 4] : null,
+      ...(isCrowded && { requires: seed % 3 === 0 ? "0.5" : "0.6", hosted: null, parallel: 8 }),
     },
     tickets: Array.from({ length: isCrowded ? 14 : pick(2, 4, 7) }, () => ({
       kind: pick("good", "good", "good", "good", "bad", "ownbad", "clash"),
@@ -55,6 +55,8 @@ function planOf(seed, isCrowded) {
     stalls: pick(0, 0.1, 0.3),
     lost: pick(0, 0.08),
     partial: pick(0, 0, 0.3),
+    // The second push past the queue breaks the branch.
+    breaks: pick(false, true) && !hosted,
   };
 }
 
@@ -186,7 +188,8 @@ async function live(plan, fleet, seen) {
     });
   }
   for (let i = 0; i < plan.outside; i++) {
-    start(`outside${i}`, (who) => later(who).then(() => fleet.push([who])));
+    const file = plan.breaks && i === 1 ? "broken" : `outside${i}`;
+    start(`outside${i}`, (who) => later(who).then(() => fleet.push([file])));
   }
 
   let kills = plan.kills;
@@ -211,7 +214,13 @@ async function live(plan, fleet, seen) {
   const resume = async (accept) => {
     const { queue, snapshot } = await fleet.open("last");
     await resumeQueue(queue, snapshot, accept ? snapshot.tip : null, operator("last"));
-    return await fleet.land("last", last);
+    for (;;) {
+      const end = await fleet.land("last", last);
+      const isBroken = fleet.objects.files(snapshot.tip).includes("broken");
+      if (end.why !== "left" || !isBroken) return end;
+      // It has submitted nothing, so it blames the branch only after a ttl.
+      await world.clock("last").sleep(TTL);
+    }
   };
   const end = await fleet.run(
     resume(false).catch((error) => needsOperator(error) ? resume(true) : Promise.reject(error)),
@@ -272,8 +281,8 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
         `ticket ${number} is on the branch, so it is recorded as landed`,
       );
       assert.ok(
-        passed.some(({ subject: { first, last, checks } }) =>
-          first <= number && number <= last && checks.includes(ownCheck(ticket) ?? REQUIRED)
+        passed.some(({ subject: { first, coversFrom = first, last, checks } }) =>
+          coversFrom <= number && number <= last && checks.includes(ownCheck(ticket) ?? REQUIRED)
         ),
         `ticket ${number} passed its own check`,
       );
@@ -298,6 +307,13 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
         onBranch.includes(file) || seen.isRewound,
         `ticket ${ticket} has landed, so it is on the branch`,
       );
+    } else if (agentq.broken) {
+      const failures = finished.filter(({ failed }) => failed).map(({ subject }) => subject.commit);
+      assert.ok(failures.map(treeOf).includes(treeOf(tip)), "a blamed tip has failed by itself");
+      assert.ok(
+        failures.some((commit) => objects.files(commit).includes(file)),
+        `ticket ${ticket} was in a failed run`,
+      );
     } else if (reason === REASONS.verify) {
       assert.ok(
         finished.some(({ subject, failed }) =>
@@ -307,7 +323,8 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
         `ticket ${ticket} was the only unverified change in a failed run`,
       );
       // One sick machine's word counts only for its own ticket, or against a base that has never passed.
-      const isExcused = plan.fault && (file.endsWith("check1") || agentq.blame === "branch");
+      const isExcused = plan.fault && (file.endsWith("check1") || agentq.blame === "branch") ||
+        objects.files(tip).includes("broken");
       assert.ok(
         /^(own)?bad/.test(file) || plan.flaky || isExcused,
         `good ticket ${ticket} was refused`,

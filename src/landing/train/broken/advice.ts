@@ -1,0 +1,72 @@
+/** Tells the submitter of a ticket that a broken branch refused what to do: repair it, or carry on. */
+import { spell } from "../../../advice/spell.ts";
+import type { Breakage } from "../../chain/message-schemas.ts";
+
+export interface BrokenAdvice {
+  readonly broken: Breakage & { advice: string[] };
+  /** The first command of the advice. */
+  readonly command: string;
+}
+
+const short = (oid: string): string => oid.slice(0, 12);
+
+/** The fields that the ticket's result document gains. */
+export function adviseOnBreakage(ticket: number, broken: Breakage): BrokenAdvice {
+  if (broken.asked.ticket === ticket) return askToRepair(broken, "Please repair the branch.");
+  const command = spell("wait");
+  const advice = [
+    `${whoWasAsked(broken)} was asked to repair the branch, so carry on with your work.`,
+    `To queue this task again once the branch has moved, run ${command}`,
+  ];
+  return { broken: { ...broken, advice }, command };
+}
+
+/** The same fields, once `dueAt` has passed without a repair. */
+export function askInTurn(broken: Breakage): BrokenAdvice {
+  return askToRepair(
+    broken,
+    `${
+      whoWasAsked(broken)
+    } was asked to repair the branch, but no repair has come. Please repair it.`,
+  );
+}
+
+const whoWasAsked = ({ asked }: Breakage): string =>
+  `The submitter of ticket ${asked.ticket} (${asked.who})`;
+
+function askToRepair(broken: Breakage, request: string): BrokenAdvice {
+  const command = spell("start");
+  // The refused task's own check says nothing about a repair.
+  const flags = { urgent: true, verifyCmd: null, verifyTimeout: null };
+  const [only] = broken.count === 1 ? broken.commits.filter(({ isMerge }) => !isMerge) : [];
+  const advice = [
+    request,
+    ...causesOf(broken),
+    `To begin the repair, run ${command}`,
+    `Fix the failure, then run ${spell("submit", { message: "Repair the branch" }, flags)}`,
+  ];
+  if (only) {
+    advice.push(`To undo that commit instead, run ${spell("revert", short(only.commit), flags)}`);
+  } else if (broken.count > 0) {
+    advice.push(`To undo one of those commits instead, run ${spell("revert", "COMMIT", flags)}`);
+  }
+  advice.push(`Afterwards, to queue this task again, run ${spell("wait")}`);
+  return { broken: { ...broken, advice }, command };
+}
+
+function causesOf({ lastPass, count, commits }: Breakage): string[] {
+  if (lastPass === null) return ["No recent landing has passed this check."];
+  const passed = `The check last passed at ${short(lastPass)}.`;
+  if (count === 0) {
+    return [
+      `${passed} No commit has bypassed the queue since, so a tool or a service may have changed.`,
+    ];
+  }
+  return [
+    `${passed} Since then, ${
+      count === 1 ? "this commit has" : "these commits have"
+    } bypassed the queue:`,
+    ...commits.map(({ commit, subject, author }) => `  ${short(commit)} "${subject}" by ${author}`),
+    ...count > commits.length ? [`  and ${count - commits.length} more`] : [],
+  ];
+}

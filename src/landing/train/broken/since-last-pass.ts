@@ -1,0 +1,85 @@
+/** Finds the commits that may have broken a check: those that bypassed the queue since its last pass. */
+import { Buffer } from "node:buffer";
+import { isAgentqError } from "../../../errors.ts";
+import { commitsBetween, isAncestor } from "../../../git/history/history.ts";
+import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import type { ChainReader } from "../../chain/chain.ts";
+import { resultsInTime } from "../../chain/landings.ts";
+import type { Breakage } from "../../chain/message-schemas.ts";
+import type { Snapshot } from "../../chain/snapshot.ts";
+import type { Check } from "../../runs/types.ts";
+import type { Workspace } from "../../workspace/workspace.ts";
+import { hasLandedWith, MAX_RESULTS } from "../past-results.ts";
+
+const MAX_LISTED = 10;
+const MAX_TEXT = 100;
+
+export interface Branch {
+  readonly chains: ChainReader;
+  readonly snapshot: Snapshot;
+  readonly workspace: Workspace;
+}
+
+type Changes = Pick<Breakage, "lastPass" | "count" | "commits">;
+
+const UNKNOWN: Changes = { lastPass: null, count: 0, commits: [] };
+
+export async function sinceLastPass(
+  branch: Branch,
+  check: Check,
+  signal: AbortSignal,
+): Promise<Changes> {
+  const { snapshot: { tip }, workspace } = branch;
+  const gaps = await gapsSincePass(branch, check, signal);
+  if (gaps.length === 0) return UNKNOWN;
+  try {
+    const objects = await workspace.reading(tip!, signal);
+    const list = (): Changes => changesIn(objects, gaps);
+    return await workspace.withLazyFetch?.(list, signal) ?? list();
+  } catch (error) {
+    // What a force-push removed may be gone, and that must not hold up the refusal.
+    if (signal.aborted || !isAgentqError(error) || error.retryable) throw error;
+    return UNKNOWN;
+  }
+}
+
+/** From one landing to the base of the next, or to the tip. */
+type Gap = readonly [after: Oid, upTo: Oid];
+
+/** Newest first. Empty if no recent landing has passed the check. */
+async function gapsSincePass(
+  { chains, snapshot: { tip, done, early } }: Branch,
+  check: Check,
+  signal: AbortSignal,
+): Promise<Gap[]> {
+  const gaps: Gap[] = [];
+  let upTo = tip!;
+  let count = 0;
+  for await (const { message } of resultsInTime(chains, done, early, signal)) {
+    if (++count > MAX_RESULTS) break;
+    if (!message.landed) continue;
+    gaps.push([message.landed, upTo]);
+    if (hasLandedWith(message, check)) return gaps;
+    upTo = message.tip;
+  }
+  return [];
+}
+
+function changesIn(objects: ObjectReader, gaps: readonly Gap[]): Changes {
+  if (!gaps.every(([after, upTo]) => isAncestor(objects, after, upTo))) return UNKNOWN;
+  const all = gaps.flatMap(([after, upTo]) => commitsBetween(objects, after, upTo));
+  const commits = all.slice(0, MAX_LISTED).map((commit) => {
+    const parsed = parseCommit(objects.read(commit).data, commit);
+    return {
+      commit,
+      author: firstLine(Buffer.from(parsed.author.replace(/ ?<.*/s, ""), "latin1").toString()),
+      subject: firstLine(commitMessage(parsed)),
+      isMerge: parsed.parents.length > 1,
+    };
+  });
+  return { lastPass: gaps.at(-1)![0], count: all.length, commits };
+}
+
+const firstLine = (text: string): string =>
+  text.slice(0, MAX_TEXT).split(/[\r\n]/)[0]!.toWellFormed();
