@@ -2,10 +2,12 @@
 import { isAgentqError } from "../../errors.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
+import { isChangelog } from "../../merge/names/changelog.ts";
 import { mergeByName } from "../../merge/names/merge-by-name.ts";
 import type { ConflictResolver } from "../../merge/types.ts";
 import { type BranchConfig, branchConfigAt, DEFAULT_CONFIG } from "../checks/branch-config.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
+import { isEnabled } from "../checks/requires.ts";
 
 /**
  * The hook for merges with the branch at `tip`. It reads agentq.json at the first conflict, and may throw
@@ -20,7 +22,10 @@ export function byNameAt(
   let config: BranchConfig | undefined;
   return (path, versions) => {
     config ??= configOrDefault(objects, tip);
-    if (!config.mergeByName || !isChecked(config, path)) return null;
+    const applies = isChangelog(path)
+      ? isEnabled(config, "changelogMerge")
+      : isChecked(config, path);
+    if (!config.mergeByName || !applies) return null;
     const merged = mergeByName(path, versions);
     if (merged !== null) resolved?.add(path);
     return merged;
@@ -33,7 +38,7 @@ export const describeByName = (paths: ReadonlySet<string>): string[] =>
     `both sides' changes were kept by merging by name in ${listPaths([...paths].sort())}`,
   ];
 
-/** Nobody reads such a merge before it lands, so a required check must run for it. */
+/** Nobody reads merged code before it lands, so a required check must run for it. */
 const isChecked = ({ checks, hosted }: BranchConfig, path: string): boolean =>
   hosted !== null || checks.some(({ paths }) => paths === null || pathMatcher(paths)(path));
 

@@ -1,10 +1,11 @@
 /**
  * Resolves a line conflict in which the two sides add or change different named things: imports, independent keys,
- * plain functions and tests. docs/reference/conflicts.md lists what stays a conflict.
+ * plain functions, tests and changelog entries. docs/reference/conflicts.md lists what stays a conflict.
  */
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/objects/oid.ts";
 import { mergeTexts } from "../text/merge3.ts";
+import { isChangelog, mergeChangelog } from "./changelog.ts";
 import { outlineCode } from "./code.ts";
 import { outlineJson } from "./json.ts";
 import { GO, JAVASCRIPT, PYTHON, RUST } from "./languages.ts";
@@ -37,16 +38,26 @@ interface SavedText {
 
 /** Returns the merged file, or null if a conflict remains. The result is the same if the sides are swapped. */
 export function mergeByName(path: string, versions: Three<Uint8Array>): Uint8Array | null {
-  const outline = OUTLINERS.find(([name]) => name.test(path))?.[1];
-  if (outline === undefined || versions.some(({ length }) => length > MAX_BYTES)) return null;
+  const merge = mergerFor(path);
+  if (merge === null || versions.some(({ length }) => length > MAX_BYTES)) return null;
   const texts = versions.map(savedText);
-  const [base, left, right] = texts.map(({ body }) => outline(body));
-  const merged = base && left && right ? mergeBlocks([base, left, right], mergeLines) : null;
-  if (merged === null || outline(merged) === null) return null;
+  const merged = merge([texts[0]!.body, texts[1]!.body, texts[2]!.body]);
+  if (merged === null) return null;
   const pick = (part: "mark" | "added"): string =>
     pickChanged([texts[0]![part], texts[1]![part], texts[2]![part]]) ?? "";
   const body = pick("added") === "" ? merged : merged.replace(/\r?\n$/, "");
   return Buffer.from(pick("mark") + body, "latin1");
+}
+
+function mergerFor(path: string): ((texts: Three<string>) => string | null) | null {
+  if (isChangelog(path)) return mergeChangelog;
+  const outline = OUTLINERS.find(([name]) => name.test(path))?.[1];
+  if (outline === undefined) return null;
+  return (texts) => {
+    const [base, left, right] = texts.map((text) => outline(text));
+    const merged = base && left && right ? mergeBlocks([base, left, right], mergeLines) : null;
+    return merged !== null && outline(merged) !== null ? merged : null;
+  };
 }
 
 function savedText(data: Uint8Array): SavedText {
