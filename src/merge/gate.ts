@@ -184,6 +184,7 @@ function createContext(
   return {
     db,
     graph,
+    tip,
     generatorOf,
     extended,
     files: openFiles(db),

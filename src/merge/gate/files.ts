@@ -5,7 +5,7 @@ import { isEmptyTree } from "../../git/objects/object-format.ts";
 import { isDirectory, isRegular, NOTHING, type Version } from "../entry.ts";
 import { looksBinary } from "../tree/content.ts";
 import { type TreePaths, treePaths } from "../tree-paths.ts";
-import { keysOf } from "./lines.ts";
+import { hasWords, keysOf } from "./lines.ts";
 
 /** A version of a file and its name. Paths are byte strings. */
 export interface File extends Version {
@@ -114,6 +114,17 @@ export function openFiles(db: ObjectReader): Files {
       return added;
     }),
   };
+}
+
+/** The lines that `after` has more often than `before`. Lines such as `}` appear in any change. */
+export function addedLines(files: Files, before: Version, after: Version): Set<string> {
+  const counts = new Map<string, number>();
+  for (const [version, step] of [[before, -1], [after, 1]] as const) {
+    for (const key of keysOf(files.text(version) ?? new Uint8Array(0))) {
+      counts.set(key, (counts.get(key) ?? 0) + step);
+    }
+  }
+  return new Set([...counts.keys()].filter((key) => counts.get(key)! > 0 && hasWords(key)));
 }
 
 /** A common line, such as a licence header, counts for this many new files at most. That keeps the search linear. */

@@ -12,6 +12,7 @@ export interface GateContext {
   /** Holds the objects of the merges that the gate makes. */
   readonly db: Overlay;
   readonly graph: CommitGraph;
+  readonly tip: Oid;
   readonly files: Files;
   readonly options: MergeOptions;
   /** The attributes of a path on the branch. A candidate cannot exempt its own files. */
@@ -49,6 +50,8 @@ export interface Finding {
   readonly source?: () => Oid;
   /** For a landing that is more than one first-parent step: the commit before it. */
   readonly since?: Oid;
+  /** The landing that is undone is itself a revert, so repeating it would remove work. */
+  readonly undoesRevert?: boolean;
   /** A shell command that restores the change. */
   readonly repair?: string;
   /** `--drop` does not cover this finding. */

@@ -18,6 +18,7 @@ import {
   wordsOf,
 } from "./lines.ts";
 import { extendedLines } from "./lists.ts";
+import { rewordedIn } from "./reworded.ts";
 
 export interface MergedTexts {
   readonly base: Text;
@@ -25,6 +26,8 @@ export interface MergedTexts {
   readonly side: Text;
   readonly other: Text;
   readonly result: Text;
+  /** Whether a line of `side`, without its whitespace, is the candidate's own and may be reworded. Default: none is. */
+  readonly isOwn?: ((key: string) => boolean) | undefined;
 }
 
 /** One edit of `side`, as far as `other` has not made it too. */
@@ -98,7 +101,14 @@ export function droppedEdits(
       resolution ??= resolutionOf(comparison, texts);
       // New lines at this place may stand for some of the side's, but not for all of them.
       if (resolution.hasNewLines(place) && isPartial) continue;
-      if (added.every(resolution.hasLine)) continue;
+      const { hasLine, newLines } = resolution;
+      const isReworded = rewordedIn(
+        newLines(place),
+        filledLines(other, from, to - from).map(other.source),
+      );
+      const survives = (line: number) =>
+        hasLine(line) || isReworded(side.source(line)) && texts.isOwn?.(side.key(line));
+      if (added.every(survives)) continue;
     }
     // If only some of the inserted lines are gone, one part of the conflict was resolved to the other side.
     dropped.push({ rule: rule === 3 && isPartial ? 4 : rule, place, added, removed });
@@ -189,6 +199,7 @@ function markedConflicts({ diff }: Comparison, { side, other }: MergedTexts, hun
 interface Resolution {
   /** Whether a range of the result has a line that neither side has. */
   hasNewLines(range: Range): boolean;
+  newLines(range: Range): string[];
   /** Whether the result has a line of the side, or all of its words in new lines: `b` may become `a, b`. */
   hasLine(line: number): boolean;
 }
@@ -206,6 +217,10 @@ function resolutionOf({ distinct }: Comparison, { side, other, result }: MergedT
   });
   return {
     hasNewLines: ({ from, to }) => newBefore[to]! > newBefore[from]!,
+    newLines: ({ from, to }) =>
+      filledLines(result, from, to - from).filter((line) => !inSides[result.ids[line]!]).map(
+        result.source,
+      ),
     hasLine: (line) =>
       inResult[side.ids[line]!] === 1 ||
       wordsOf(side.source(line)).every((word) => words.has(word)),

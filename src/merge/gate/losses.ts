@@ -2,7 +2,7 @@
 import { isRegular, type Version } from "../entry.ts";
 import type { File, Files } from "./files.ts";
 import type { DiffHunk } from "./finding.ts";
-import { droppedEdits } from "./hunks.ts";
+import { droppedEdits, type MergedTexts } from "./hunks.ts";
 import { compareTexts, type Edit, editBetween, type Text } from "./lines.ts";
 
 export interface MergedFile {
@@ -13,6 +13,7 @@ export interface MergedFile {
   readonly result: File;
   /** What later commits made of `result`. */
   readonly latest: File;
+  readonly isOwn?: MergedTexts["isOwn"];
 }
 
 export interface Loss {
@@ -63,7 +64,13 @@ function lineLosses(
 ): { losses: Loss[]; total: number; keepsSome: boolean } {
   const comparison = compareTexts(contents);
   const [base, side, other, result, latest] = comparison.texts as [Text, Text, Text, Text, Text];
-  const { dropped, total } = droppedEdits(comparison, { base, side, other, result });
+  const { dropped, total } = droppedEdits(comparison, {
+    base,
+    side,
+    other,
+    result,
+    isOwn: file.isOwn,
+  });
   let later: Edit | undefined;
   const losses = dropped.map(({ rule, place, added, removed }): Loss => {
     const { inserted, deleted, follow } = later ??= editBetween(comparison, result, latest);

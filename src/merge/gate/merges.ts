@@ -1,13 +1,14 @@
 /** Rules 2 to 4 and 6 on one merge: its parents are merged again, and the files that differ are examined. */
 import type { Oid } from "../../git/types.ts";
 import { NOTHING, sameVersion, type Version } from "../entry.ts";
+import { mergeBases } from "../graph.ts";
 import { mergeSteps } from "../merge-commits.ts";
 import type { Steps } from "../steps.ts";
 import type { MergeResult, PairedVersions } from "../types.ts";
 import { blame } from "./blame.ts";
 import { deletedBlocks } from "./deleted-blocks.ts";
 import { isGenerated, isLockFile } from "./exemptions.ts";
-import type { File } from "./files.ts";
+import { addedLines, type File } from "./files.ts";
 import { type DiffHunk, type Finding, findingId, type GateContext, keyOf } from "./finding.ts";
 import { hasWords } from "./lines.ts";
 import { type Loss, lossesIn, type MergedFile } from "./losses.ts";
@@ -104,7 +105,14 @@ export function* reviewMerge(
       : [[merged.theirs, theirs, ours], [merged.ours, ours, theirs]] as const;
     for (const [commit, side, other] of sides) {
       yield;
-      const file = { base, side, other, result, latest };
+      const file = {
+        base,
+        side,
+        other,
+        result,
+        latest,
+        isOwn: unlandedLines(context, commit, path),
+      };
       // Both sides have such a block, so it is looked for once.
       const blocks = context.extended && conflicted.has(path) && commit === merged.theirs
         ? deletedBlocks(files, file, isElsewhere)
@@ -134,6 +142,22 @@ export function* reviewMerge(
       }
     }
   }
+}
+
+/** Returns a test for whether a line of a file in `commit` is missing in all that this commit has from the branch. */
+function unlandedLines(
+  { files, graph, tip }: GateContext,
+  commit: Oid,
+  path: string,
+): (key: string) => boolean {
+  let added: ReadonlySet<string>[] | undefined;
+  return (key) => {
+    added ??= mergeBases(graph, tip, commit).map((base) => {
+      const own = files.at(graph.tree(commit), path);
+      return addedLines(files, files.follow(graph.tree(commit), graph.tree(base), path), own);
+    });
+    return added.every((lines) => lines.has(key));
+  };
 }
 
 /**

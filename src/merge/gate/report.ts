@@ -16,9 +16,6 @@ const MAX_WARNINGS = 20;
 const MAX_DIFF_LINES = 24;
 const MAX_WIDTH = 160;
 
-const CHANGELOG =
-  /(?:^|\/)(?:change_?log|changes|history|news|release[-_]?notes)(?:\.(?:md|rst|txt|adoc))?$/i;
-
 /** The merge of the candidate with the branch has conflicts. */
 export function describeConflicts(
   { conflicts, messages, ours, theirs }: MergeResult,
@@ -56,7 +53,6 @@ export function describeConflicts(
         generated ? ` ${generated}` : ""
       }`,
     ],
-    ...unionHint(conflicts.filter(({ type }) => type === "content").map(({ path }) => path)),
   ]);
 }
 
@@ -93,15 +89,7 @@ export function describeFindings(
 ): Advice {
   const listed = findings.slice(0, MAX_FINDINGS);
   const rest = findings.slice(MAX_FINDINGS);
-  const hasMarkers = listed.some(({ rule }) => rule === 1);
   const hasLosses = listed.some(({ rule }) => rule !== 1);
-  const repair = [hasMarkers && "remove the markers", hasLosses && "restore the changes"];
-  const accepts = listed.map(({ id }) => `--accept ${id}`);
-  const undone = listed.filter(({ rule }) => rule === 5).reverse();
-  const commands = listed.flatMap(({ repair }) => repair ?? []);
-  const where = commands.length > 0 ? " in the top folder" : "";
-  if (undone.length > 0) commands.unshift(restoringCommand(undone));
-  const pick = `To get the undone work back, run \`${commands.join(" && ")}\`${where}.`;
   return text([
     hasLosses
       ? "The candidate drops committed changes (-: this line is missing, +: this line should be gone)."
@@ -112,16 +100,39 @@ export function describeFindings(
         abridged([...new Set(rest.flatMap(({ paths }) => paths))].map(shown))
       }. --drop PATH covers a whole file or directory.`,
     ],
-    advice`To fix this, ${repair.filter(Boolean).join(" and ")}, then run \`${
-      command("commit")
-    }\` and \`${command("submit")}\`.${commands.length > 0 ? ` ${pick}` : ""}`,
-    advice`If this is intended, run: ${command("submit")} ${[...flags.used, ...accepts].join(" ")}`,
+    ...waysOut(listed, flags),
     ...flags.unused.length === 0 ? [] : [
       `No finding matches ${abridged(flags.unused)}. An id changes with its lines, and a path ` +
       "starts at the top of the repository.",
     ],
-    ...unionHint(findings.filter(({ rule }) => [1, 3, 4].includes(rule)).flatMap((f) => f.paths)),
   ]);
+}
+
+function waysOut(listed: readonly Finding[], flags: Flags): Advice[] {
+  const hasMarkers = listed.some(({ rule }) => rule === 1);
+  const hasLosses = listed.some(({ rule }) => rule !== 1);
+  const repair = [hasMarkers && "remove the markers", hasLosses && "restore the changes"];
+  const accepts = listed.map(({ id }) => `--accept ${id}`);
+  const undone = listed.filter(({ rule }) => rule === 5).reverse();
+  const commands = listed.flatMap(({ repair }) => repair ?? []);
+  const where = commands.length > 0 ? " in the top folder" : "";
+  if (undone.length > 0) commands.unshift(restoringCommand(undone));
+  const pick = `To get the undone work back, run \`${commands.join(" && ")}\`${where}.`;
+  const accept = advice`${command("submit")} ${[...flags.used, ...accepts].join(" ")}`;
+  if (listed.every(({ undoesRevert }) => undoesRevert)) {
+    return [
+      advice`That brings reverted work back. Only if your task is to land it again, run: ${accept}`,
+      advice`Otherwise it came from an outdated copy of the files. Then run \`${
+        restoringCommand(undone)
+      }\` and \`${command("submit")}\`.`,
+    ];
+  }
+  return [
+    advice`To fix this, ${repair.filter(Boolean).join(" and ")}, then run \`${
+      command("commit")
+    }\` and \`${command("submit")}\`.${commands.length > 0 ? ` ${pick}` : ""}`,
+    advice`If this is intended, run: ${accept}`,
+  ];
 }
 
 /** The command that applies undone landings again, in the given order. */
@@ -171,15 +182,6 @@ function diffOf({ hunks, paths }: Finding): string[] {
     room -= lines.length;
   }
   return room < 0 ? [...shownLines, `@@ ${-room} more not shown @@`] : shownLines;
-}
-
-function unionHint(paths: readonly string[]): string[] {
-  const path = paths.find((path) => CHANGELOG.test(path));
-  return path === undefined ? [] : [
-    `To keep both sides' entries automatically in later tickets, add "${
-      shown(path)
-    } merge=union" to .gitattributes.`,
-  ];
 }
 
 /** A byte string from a file or a commit, shortened, with escapes for what could act on a terminal. */

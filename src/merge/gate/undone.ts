@@ -7,16 +7,15 @@
  */
 import { commitsBetween } from "../../git/history/history.ts";
 import { createBoundedCache } from "../../git/objects/bounded-cache.ts";
-import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, sameVersion, type Version } from "../entry.ts";
 import type { Steps } from "../steps.ts";
 import type { Difference } from "../tree-paths.ts";
-import { type File, type Files, needObjects } from "./files.ts";
+import { addedLines, type File, type Files, needObjects } from "./files.ts";
 import { type Finding, findingId, type GateContext } from "./finding.ts";
-import { hasWords, keysOf } from "./lines.ts";
 import { type Loss, lossesIn } from "./losses.ts";
 import { isMoved, type Review } from "./merges.ts";
+import { messageOf, relands } from "./relanding.ts";
 
 export const RECENT_LANDINGS = 20;
 
@@ -56,7 +55,7 @@ export function* findUndone(
   commits: readonly Oid[],
   recorded: readonly RecordedLanding[] = [],
 ): Steps<Finding[]> {
-  const { db, files, graph } = context;
+  const { files, graph } = context;
   const tipTree = graph.tree(tip);
   const changed = new Map(files.trees.differences(tipTree, tree).map((one) => [one.path, one]));
   const suspects = recentLandings(
@@ -92,7 +91,11 @@ export function* findUndone(
     const atTip = yield* undoneIn(context, changes, (path) => files.at(tipTree, path));
     if (atTip.losses.length > 0) continue;
     for (const { path, left } of changes) restored.set(path, left);
+    const message = messageOf(context, commit);
+    const undoesRevert = SAYS_REVERT.test(message);
+    if (undoesRevert && relands(context, commits, { message, changes })) continue;
     findings.push({
+      undoesRevert,
       rule: 5,
       id: findingId(changes.flatMap(({ path, left, right }) => [path, left.oid, right.oid]), []),
       paths,
@@ -108,7 +111,7 @@ export function* findUndone(
   const isRevert = [...changed.values()].every(({ path, right }) =>
     restored.has(path) && sameVersion(restored.get(path)!, right)
   );
-  const messages = commits.map((oid) => commitMessage(parseCommit(db.read(oid).data, oid))).join(
+  const messages = commits.map((oid) => messageOf(context, oid)).join(
     "\n",
   );
   const saysRevert = SAYS_REVERT.test(messages);
@@ -205,15 +208,4 @@ function* undoneIn(
   }
   // Less than a whole file is often put back on purpose, such as "Unreleased" in a changelog after a release.
   return isExact || (addsLines && restoresFile) ? { losses: all.flat(), isExact } : survives;
-}
-
-/** The lines that `after` has more often than `before`. Lines such as `}` appear in any change. */
-function addedLines(files: Files, before: Version, after: Version): Set<string> {
-  const counts = new Map<string, number>();
-  for (const [version, step] of [[before, -1], [after, 1]] as const) {
-    for (const key of keysOf(files.text(version) ?? new Uint8Array(0))) {
-      counts.set(key, (counts.get(key) ?? 0) + step);
-    }
-  }
-  return new Set([...counts.keys()].filter((key) => counts.get(key)! > 0 && hasWords(key)));
 }

@@ -63,7 +63,7 @@ test("--drop covers a file, but not the markers of a merge", () => {
   assert.deepEqual(judge(tip, commit({ f: marked }, [tip]), { drops: ["f"] }), { ok: true });
 });
 
-test("a refusal has at most 12 lines besides the diff, and suggests merge=union for a changelog", () => {
+test("a refusal has at most 12 lines besides the diff", () => {
   const names = ["CHANGELOG.md", ...Array.from({ length: 60 }, (_, i) => `f${i}`)];
   const merge = named(names, ["", numbered("a", 100), "b\n", "b\n"]);
   const { commit, judge } = history();
@@ -76,7 +76,7 @@ test("a refusal has at most 12 lines besides the diff, and suggests merge=union 
   for (const { files, report } of [conflict, refusal(judgeMerge(merge, { drops: ["none"] }))]) {
     assert.equal(files.length, 61);
     assert.ok(report.trimEnd().split("\n").filter((line) => !/^[-+@]/.test(line)).length <= 12);
-    assert.match(report, /"CHANGELOG\.md merge=union"/);
+    assert.doesNotMatch(report, /union/);
   }
 });
 
