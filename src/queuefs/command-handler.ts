@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { statSync } from "node:fs";
+import * as z from "zod/mini";
 import { AgentqError } from "../errors.ts";
 import { currentDirectory } from "../platform/fs/directory.ts";
 import { notStarted, type OnOutput, runCommand } from "../platform/process/process.ts";
@@ -21,6 +22,8 @@ export interface CommandHandlerOptions {
   readonly cwd?: string;
   /** The program is killed after this many milliseconds, which counts as a failure. There is no default limit. */
   readonly timeoutMs?: number;
+  /** The exit status that makes the message a dead letter at once, from 1 to 255. By default, none does. */
+  readonly failStatus?: number | undefined;
   /** Receives the program's output. Returning a promise applies backpressure; see `runCommand`. */
   readonly onOutput?: OnOutput;
 }
@@ -37,7 +40,12 @@ export function commandHandler(
 ): Handler {
   const program = argv[0] ?? "";
   const command = `exec ${argv.map(shellWord).join(" ")}`;
-  const { cwd = currentDirectory(), timeoutMs = Infinity, onOutput } = options;
+  const { cwd = currentDirectory(), timeoutMs = Infinity, onOutput, failStatus } = options;
+  if (!z.optional(z.int().check(z.gte(1), z.lte(255))).safeParse(failStatus).success) {
+    throw new AgentqError("usage", `a program cannot fail with the exit status ${failStatus}`, {
+      hint: "Choose a status from 1 to 255.",
+    });
+  }
   requireProgram(program, cwd);
   return async ({ id, data }, { signal, attempt }) => {
     requireContent(program, cwd);
@@ -74,7 +82,11 @@ export function commandHandler(
     const output = Buffer.from(result.tail).toString("utf8").replace(/\r\n/g, "\n").trim();
     const reason = output === "" ? how : excerpt(`${how}: ${output}`);
     if (result.timedOut) throw new Error(reason);
-    throw new ProgramFailure(reason, STOP_SIGNALS.includes(result.exit ?? result.killedBy));
+    throw new ProgramFailure(
+      reason,
+      STOP_SIGNALS.includes(result.exit ?? result.killedBy),
+      result.exit === failStatus,
+    );
   };
 }
 

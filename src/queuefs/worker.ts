@@ -6,6 +6,7 @@
  *             │
  *             ├─ handler throws, attempts left ─▶ requeue with a delay, counted
  *             ├─ handler throws, none left ─────▶ dead letter with the reason
+ *             ├─ the failure is permanent ──────▶ the same
  *             ├─ lease lost (renew says stale) ─▶ aborted, nothing is settled: it is another's now
  *             └─ stopped and grace over ────────▶ aborted ─▶ given back, uncounted
  * ```

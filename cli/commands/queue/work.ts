@@ -24,6 +24,7 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
     const timeoutMs = milliseconds(flags, "job-timeout");
     const run = commandHandler(queue, command, {
       ...(timeoutMs === undefined ? {} : { timeoutMs }),
+      failStatus: flags["fail-status"] as number | undefined,
       onOutput: (chunk, from) => {
         // A chunk may end in the middle of a character, so stdout is forwarded as raw bytes.
         if (from === "stdout" && !context.json) return passOut(chunk);

@@ -10,7 +10,7 @@ import type { OutcomeBuffer } from "./outcome-buffer.ts";
 import type { WorkerMetrics } from "../metrics.ts";
 import type { Handler, WorkerEvent } from "./types.ts";
 import { MAX_DELAY_MS } from "../arguments.ts";
-import { failureReason, ProgramFailure } from "./reason.ts";
+import { failureReason, isPermanent, ProgramFailure } from "./reason.ts";
 
 /** A service manager signals a worker and its jobs in any order. The worker waits this long for its own signal. */
 const STOP_LAG_MS = 1000;
@@ -149,10 +149,12 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
     let unable: AgentqError | null = null;
     let begins = true;
     let isStopped = false;
+    let isLast = attempt >= maxAttempts;
     try {
       await handler(delivery, { signal: abort.signal, attempt });
     } catch (error) {
       reason = failureReason(error);
+      isLast ||= isPermanent(error);
       const never = isAgentqError(error, "command-not-started", "current-directory-gone");
       unable = never ? error : null;
       begins = !isAgentqError(error, "interrupted");
@@ -181,7 +183,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       return await release(delivery);
     }
     metrics.error_count++;
-    if (attempt >= maxAttempts) await giveUp(one, reason);
+    if (isLast) await giveUp(one, reason);
     else await tryAgain(one, reason, attempt);
   };
 

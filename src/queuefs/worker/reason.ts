@@ -22,13 +22,35 @@ export function failureReason(error: unknown): string {
   return excerpt(messages.join("\ncaused by: "));
 }
 
+/**
+ * A handler throws this if another attempt cannot help. The message becomes a dead letter at once.
+ *
+ * @example
+ * ```ts
+ * import { type Job, PermanentFailure } from "agentq";
+ *
+ * export function handler(job: Job): void {
+ *   if (!job.text().endsWith(".png")) throw new PermanentFailure("not an image");
+ * }
+ * ```
+ */
+export class PermanentFailure extends Error {
+  override readonly name: string = "PermanentFailure";
+}
+
+export const isPermanent = (error: unknown): boolean =>
+  error instanceof PermanentFailure || error instanceof ProgramFailure && error.isPermanent;
+
 /** A job's program has failed. Unlike a handler in this process, it may have been stopped from outside. */
 export class ProgramFailure extends Error {
   /** It ended as if by one of the signals that stop a worker. */
   readonly wasSignalled: boolean;
+  /** Its exit status says that another attempt cannot help. */
+  readonly isPermanent: boolean;
 
-  constructor(message: string, wasSignalled: boolean) {
+  constructor(message: string, wasSignalled: boolean, isPermanent = false) {
     super(message);
     this.wasSignalled = wasSignalled;
+    this.isPermanent = isPermanent;
   }
 }

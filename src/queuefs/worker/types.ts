@@ -5,8 +5,8 @@ import type { Delivery, Recovered } from "../contract.ts";
 import type { WorkerMetrics } from "../metrics.ts";
 
 /**
- * Handles one message. Returning acknowledges it, and throwing counts a failed attempt. These errors instead give the
- * message back without counting an attempt:
+ * Handles one message. Returning acknowledges it, and throwing counts a failed attempt. After a
+ * `PermanentFailure`, there is no further one. These errors instead give the message back without counting an attempt:
  * - `command-not-started` and `current-directory-gone` stop the worker. It only pauses if `details.errno` shows a
  *   resource shortage (EAGAIN, EMFILE, ENFILE, ENOMEM) or that the program is being written (ETXTBSY).
  * - `interrupted` means that the job never started.

@@ -98,6 +98,14 @@ export const WAITING_SPECS: readonly CommandSpec[] = [
         description: "move a message to the dead letters after N attempts",
       },
       {
+        name: "fail-status",
+        kind: "integer",
+        value: "N",
+        min: 1,
+        argvOnly: true,
+        description: "move a message to the dead letters at once if the program exits with N",
+      },
+      {
         name: "until-empty",
         kind: "boolean",
         description: "exit when no message is pending or processing",
