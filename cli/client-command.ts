@@ -26,6 +26,9 @@ interface Run {
   describe(result: ResultDocument, layout?: Layout): string;
 }
 
+/** The exit code for each outcome of a ticket. */
+export const EXIT = { landed: 0, refused: 1, queued: 3 } as const;
+
 /** What a command prints if stderr is not a terminal and no flag asks for more. */
 type Piped = "everything" | "no check output" | "short";
 

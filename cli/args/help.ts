@@ -102,7 +102,7 @@ const TASKS: Readonly<Record<string, readonly string[]>> = {
   "Land your work": ["submit", "try", "wait", "cancel", "revert", "scrub", "flush"],
   "Work without git": ["clone", "diff", "commit", "sync"],
   "See what the queue is doing": ["status", "log", "show", "stats", "report"],
-  "Operate the queue": ["land", "pause", "resume", "purge"],
+  "Operate the queue": ["land", "approve", "pause", "resume", "purge"],
 };
 
 /** Commands with subcommands, which take one line in the overview. */

@@ -5,11 +5,9 @@ import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
-import { command, ticketNumber, ticketOrCommit } from "../client-command.ts";
+import { command, EXIT, ticketNumber, ticketOrCommit } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
-
-const EXIT = { landed: 0, refused: 1, queued: 3 } as const;
 
 /** A command that waits for one ticket and prints its result. */
 function waiting(
@@ -65,13 +63,20 @@ export const flush: CommandModule = command(async ({ context, client, flags, opt
   return kept.length + unusable.length === 0 ? 0 : 2;
 });
 
-export const cancel: CommandModule = command(async ({ client, args, print, describe }) => {
-  const document = await client.cancel(ticketNumber(args[0]));
+export const cancel: CommandModule = command(async ({ client, args, options, print, describe }) => {
+  const document = await client.cancel(ticketNumber(args[0]), options);
   if (document.schema === "agentq.result/1") {
     print(document, () => `too late: the ticket already has a result\n${describe(document)}`);
     return document.reason === "cancelled" ? 0 : 1;
   }
-  const { ticket, cancelled } = document;
+  const { ticket, cancelled, decision } = document;
+  if (decision) {
+    print(
+      document,
+      () => `ticket ${ticket} is ${decision.kind}. Its commits stay in the clone that made them.`,
+    );
+    return 0;
+  }
   print(
     document,
     () =>

@@ -2,13 +2,13 @@
 import { isatty } from "node:tty";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command } from "../client-command.ts";
-import { describeLine, describeResults } from "../output/log.ts";
+import { describeLine, describeOpen, describeResults } from "../output/log.ts";
 
 export const { run }: CommandModule = command(
   async ({ context, client, flags, options, print }) => {
     const long = flags.long === true || (!context.json && isatty(1));
     // The table's columns are aligned, so it is printed when all results have arrived.
-    const isTable = long && !context.json && !flags.follow;
+    const isTable = (long || flags.open) && !context.json && !flags.follow;
     let all = 0;
     const results = await client.log({
       ...options,
@@ -24,7 +24,9 @@ export const { run }: CommandModule = command(
     });
     if (results === null) return STOPPED;
     const without = flags.long ? [] : ["WAIT", "DURATION"];
-    if (isTable) print(null, () => describeResults(results, Date.now(), without).join("\n"));
+    if (isTable && flags.open) print(null, () => describeOpen(results, Date.now()));
+    else if (isTable) print(null, () => describeResults(results, Date.now(), without).join("\n"));
+    if (flags.open && all === 0) context.progress.line("No task is open.");
     if (all > results.length) {
       context.progress.line(
         `Showing ${results.length} of ${all} results. Pass -n ${all} to see all.`,

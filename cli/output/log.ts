@@ -6,6 +6,8 @@ import type {
   ShowCommitDocument,
   ShowDocument,
 } from "../../src/landing/client/schemas.ts";
+import { describeDecision } from "../../src/landing/chain/decisions.ts";
+import { REASONS } from "../../src/landing/chain/reasons.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { HOST } from "../../src/landing/train/facts.ts";
 import { escapeLine } from "./escape.ts";
@@ -25,12 +27,12 @@ export function describeLine(result: ResultDocument): string {
 export function describeResults(
   results: readonly ResultDocument[],
   now: number,
-  without?: readonly string[],
+  without: readonly string[] = [],
 ): string[] {
   const between = (from?: number | null, to?: number | null) =>
     from == null || to == null ? "-" : formatDuration(to - from);
   return table(
-    ["TICKET", "COMMIT", "RESULT", "AGE", "WAIT", "DURATION", "AUTHOR", "SUBJECT"],
+    ["TICKET", "COMMIT", "RESULT", "AGE", "WAIT", "DURATION", "AUTHOR", "WORKTREE", "SUBJECT"],
     results.map((result) => [
       String(result.ticket),
       short(result.candidate),
@@ -39,10 +41,26 @@ export function describeResults(
       between(result.submittedAt, result.endedAt),
       between(result.startedAt, result.endedAt),
       result.author ?? "-",
+      result.worktree ?? "-",
       result.subject ?? "-",
     ]),
-    without,
+    results.some(({ worktree }) => worktree) ? without : [...without, "WORKTREE"],
   );
+}
+
+/** The output of `log --open`. */
+export function describeOpen(results: readonly ResultDocument[], now: number): string {
+  return table(
+    ["TICKET", "TASK", "WHERE", "AGE", "RESULT", "SUBJECT"],
+    results.map(({ ticket, task, worktree, author, endedAt, reason, subject }) => [
+      String(ticket),
+      task ?? "-",
+      worktree ?? author ?? "-",
+      endedAt == null ? "-" : formatDuration(now - endedAt),
+      reason,
+      subject ?? "-",
+    ]),
+  ).join("\n");
 }
 
 export function describeTicket(shown: ShowDocument): string {
@@ -51,7 +69,9 @@ export function describeTicket(shown: ShowDocument): string {
     return Number.isNaN(date.getTime()) ? null : date.toISOString();
   };
   const undone = shown.result?.undone;
-  const state = undone ? `${shown.state}, then ${undone.how}` : shown.state;
+  const first = shown.result?.reason === REASONS.cancelled ? REASONS.cancelled : shown.state;
+  const later = undone?.how ?? shown.decision?.kind;
+  const state = later ? `${first}, then ${later}` : first;
   const fields: [string, string | null][] = [
     ["ticket", `${shown.ticket} (${state})${flagsNote(shown)}`],
     ["pull request", shown.pr?.toString() ?? null],
@@ -59,11 +79,15 @@ export function describeTicket(shown: ShowDocument): string {
     ["title", shown.title],
     ["subject", shown.subject ?? null],
     ["author", shown.author ?? null],
+    ["task", shown.task ?? null],
+    ["worktree", shown.worktree ?? null],
     ["submitter", shown.submitter],
     ["submitted", time(shown.submittedAt)],
     ["verify", shown.verifyCmd],
     ["check", shown.check],
     ["dropped", shown.drops.length > 0 ? shown.drops.map(shownPath).join(", ") : null],
+    ["approved by", shown.approvedBy ?? null],
+    ["decision", shown.decision ? describeDecision(shown.decision) : null],
     ["lander", shown.result?.lander ?? null],
     ["checked on", shown.result?.machine ?? null],
     ["method", shown.result?.method ?? null],

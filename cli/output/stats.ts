@@ -21,6 +21,7 @@ export function describeStats(stats: StatsDocument): string {
     ["Wait", quantiles(stats.waitMs)],
     ["Check duration", quantiles(stats.durationMs)],
     ["Runs per ticket", runsPerTicket?.toFixed(2) ?? null],
+    ...taskFigures(stats),
   ];
   const counts = (title: string, entries: readonly [string, number][]) => [
     "",
@@ -41,6 +42,15 @@ export function describeStats(stats: StatsDocument): string {
       : [],
     ...current,
   ].join("\n");
+}
+
+function taskFigures({ tasks }: StatsDocument): [string, string][] {
+  if (tasks === undefined) return [];
+  const spread = tasks.byTickets.map(({ tickets, count }) => `${count} took ${tickets}`).join(", ");
+  return [
+    ["Tasks", `${tasks.landed} of ${tasks.count} landed`],
+    ["Tickets per task", `${tasks.ticketsPerTask.toFixed(2)} (${spread})`],
+  ];
 }
 
 function describeCurrent({ current }: StatsDocument): string[] {
@@ -90,6 +100,9 @@ export function prometheusText(stats: StatsDocument): string {
       quantiles(stats.durationMs),
     ],
     ["runs_per_ticket", "Finished runs divided by tickets.", [[stats.runsPerTicket]]],
+    ["tickets_per_task", "Finished tickets divided by their tasks.", [[
+      stats.tasks?.ticketsPerTask ?? null,
+    ]]],
     [
       "refusals",
       "Refusals among the last tickets.",

@@ -114,8 +114,31 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
     summary: "Cancel a ticket so that it does not land",
     details: "Its commit can still land with another ticket that contains it.",
     arguments: [TICKET],
-    examples: ["agentq cancel 7"],
+    flags: [{
+      name: "reason",
+      kind: "text",
+      value: "R",
+      argvOnly: true,
+      description: "why you decline a ticket that needs approval, or give up another refused one",
+    }],
+    examples: ["agentq cancel 7", 'agentq cancel 7 --reason "Keep the old column"'],
     load: load("cancel"),
+  },
+  {
+    path: ["approve"],
+    summary: "Read and approve a ticket that changes paths under review",
+    details:
+      "This command is for people. It prints the patch and asks. It then queues exactly that commit as a new\n" +
+      "ticket, and waits for its checks. Exit codes are as for submit.",
+    arguments: [TICKET],
+    flags: [
+      { name: "yes", kind: "boolean", argvOnly: true, description: "approve without being asked" },
+      ...SUBMIT_FLAGS.filter(({ name }) => name === "no-wait"),
+      ...WAIT_FLAGS,
+      ...LANDER_FLAGS,
+    ],
+    examples: ["agentq approve 7"],
+    load: () => import("../commands/approve.ts"),
   },
   {
     path: ["pause"],

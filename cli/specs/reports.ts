@@ -61,14 +61,27 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
         kind: "integer",
         value: "N",
         short: "n",
-        default: "20",
         min: 0,
-        description: "print at most N results",
+        description: "print at most N results (default: 20, or all with --since or --open)",
+      },
+      {
+        name: "since",
+        kind: "text",
+        value: "AGE",
+        argvOnly: true,
+        description: "only the results of this period, such as 30m, 12h or 2d",
+      },
+      {
+        name: "open",
+        kind: "boolean",
+        argvOnly: true,
+        description:
+          "only the tasks whose last ticket was refused or needs approval, and that nobody gave up",
       },
       {
         name: "long",
         kind: "boolean",
-        description: "add the age, wait, duration, author and subject",
+        description: "add the age, wait, duration, author, worktree and subject",
       },
       {
         name: "follow",
@@ -86,7 +99,12 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
           "with --follow, read the origin every S seconds (default: 1, up to 8 while a network origin is idle)",
       },
     ],
-    examples: ["agentq log -n 5", "agentq log --long", "agentq log --follow --json"],
+    examples: [
+      "agentq log -n 5",
+      "agentq log --since 12h --long",
+      "agentq log --open",
+      "agentq log --follow --json",
+    ],
     load: () => import("../commands/log.ts"),
   },
   {

@@ -17,6 +17,7 @@ export const KEPT_FLAGS = {
   // It is suggested in order to run checks, which `--jobs 0` would prevent.
   land: [...QUEUE, "noTicketCommands"],
   abandon: QUEUE,
+  approve: QUEUE,
   cancel: QUEUE,
   diff: QUEUE,
   doctor: QUEUE,

@@ -135,6 +135,11 @@ export const LANDING_ERRORS = {
   "ticket-unknown": {
     ...hintOf(advice`Run ${command("status")} or ${command("log")} to list the tickets.`),
   },
+  "ticket-replaced": { hint: "Approve or decline the task's last ticket instead." },
+  "nothing-to-approve": { hint: 'Only a ticket with the result "needs approval" can be approved.' },
+  "not-approved": {
+    hint: "The person who approves it answers yes on a terminal, or passes --yes.",
+  },
   "signing-failed": {
     ...hintOf(
       advice`Set user.signingKey (and gpg.format=ssh for an ssh key) in git's config, or run ${

@@ -1,7 +1,7 @@
 /** The schema of a ticket's result, and the field types that other documents share with it. */
 import * as z from "zod/mini";
 import { WHOLE_OID } from "../git/objects/object-format.ts";
-import { breakageSchema } from "./chain/message-schemas.ts";
+import { breakageSchema, decisionSchema } from "./chain/message-schemas.ts";
 
 export const oid = z.string().check(z.regex(WHOLE_OID));
 export const nullableOid = z.nullable(oid);
@@ -56,6 +56,8 @@ export const resultDocument = z.object({
   undone: z.optional(undone),
   /** After some refusals: the command to run next. */
   command: z.optional(z.string()),
+  /** The name of the task in the clone that submitted it, such as `t3`. */
+  task: z.optional(z.string()),
   /** `submit`, `wait` and `revert` add the ticket's title. */
   title: z.optional(z.string()),
   /** They add the files that a landing changed, if this machine has its commit. At most 100 are listed. */
@@ -80,6 +82,8 @@ export const resultDocument = z.object({
   urgent: z.optional(z.boolean()),
   /** The ticket was submitted with `--allow-protected`. */
   allowProtected: z.optional(z.boolean()),
+  /** `wait` adds this if the refused ticket was declined or given up. */
+  decision: z.optional(decisionSchema),
   /** Who queued the ticket with `approve`. */
   approvedBy: z.optional(z.string()),
   /** How the candidate was added, unless it was merged: "squash" or "rebase". */
@@ -91,6 +95,7 @@ export const resultDocument = z.object({
   /** `log --long` adds these. Times are in milliseconds since 1970; null means not recorded. */
   subject: z.optional(z.nullable(z.string())),
   author: z.optional(z.nullable(z.string())),
+  worktree: z.optional(z.string()),
   submittedAt: z.optional(z.nullable(z.number())),
   startedAt: z.optional(z.nullable(z.number())),
   endedAt: z.optional(z.nullable(z.number())),

@@ -1,5 +1,6 @@
 /** The `--json` documents of the landing queue: their schemas, exported and printed by `agentq schema`. */
 import * as z from "zod/mini";
+import { decisionSchema } from "./chain/message-schemas.ts";
 import { REPORT_DOCUMENTS } from "./reports/schemas.ts";
 import { count, nullableOid, oid, paused, resultDocument } from "./result-schema.ts";
 
@@ -11,6 +12,8 @@ export const cancelDocument = z.object({
   ticket: count,
   /** True if the ticket will get the result `cancelled`. False if it is too late: it is being published. */
   cancelled: z.boolean(),
+  /** Set if the ticket had been refused, and is now declined or given up. */
+  decision: z.optional(decisionSchema),
   /** Warnings about other known submissions that contain the ticket's commit. */
   warnings: z.optional(z.array(z.string())),
 });

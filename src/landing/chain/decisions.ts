@@ -16,7 +16,7 @@ import { systemClock } from "../../platform/clock.ts";
 import { withoutSecrets } from "../secrets/redactor.ts";
 import { chainCommit, type NewCommit, parseChainCommit } from "./chain-commit.ts";
 import { numberOf } from "./chain.ts";
-import { count, oid } from "./message-schemas.ts";
+import { count, decisionSchema } from "./message-schemas.ts";
 import { decisionsRef } from "./names.ts";
 import { pushOnce } from "./push.ts";
 import { createRetry, PATIENCE_MS } from "./push-retry.ts";
@@ -26,11 +26,6 @@ import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 export const MAX_DECISIONS = 500;
 const MAX_REASON_BYTES = 500;
 
-const common = { ticket: count, candidate: oid, by: z.string(), at: z.number() };
-const decisionSchema = z.union([
-  z.object({ ...common, kind: z.literal("approved"), as: count }),
-  z.object({ ...common, kind: z.enum(["declined", "given up"]), reason: z.nullable(z.string()) }),
-]);
 const entrySchema = z.object({
   kind: z.literal("decisions"),
   /** The decisions on tickets below this number have been dropped. */
@@ -161,4 +156,9 @@ export async function closeTicket(
 export function describeClosing({ ticket, kind, by, reason }: Closing): string {
   const verb = kind === "declined" ? "declined" : "gave up";
   return `${by} ${verb} ticket ${ticket}${reason === null ? "." : `: ${reason}`}`;
+}
+
+export function describeDecision(decision: Decision): string {
+  if (decision.kind !== "approved") return describeClosing(decision);
+  return `${decision.by} approved ticket ${decision.ticket}, which continues as ticket ${decision.as}.`;
 }

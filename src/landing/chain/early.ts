@@ -57,7 +57,7 @@ export function landingsOf(
 }
 
 /** How far the clocks of two machines may differ. */
-const CLOCK_SKEW_MS = 15 * 60_000;
+export const CLOCK_SKEW_MS = 15 * 60_000;
 
 /** The early results, then at most `limit` from `done` back to those older than a commit made at `seconds`. */
 export async function* resultsSince(

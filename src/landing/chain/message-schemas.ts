@@ -104,6 +104,16 @@ export const breakageSchema = z.object({
   dueAt: number,
 });
 
+const pastRunSchema = z.looseObject({
+  machine: text,
+  /** The first ticket that it covered. */
+  first: count,
+  control: z.boolean(),
+  passed: z.boolean(),
+  startedAt: number,
+  endedAt: number,
+});
+
 export const resultSchema = z.looseObject({
   kind: z.literal("result"),
   ticket: count,
@@ -146,6 +156,8 @@ export const resultSchema = z.looseObject({
     run: z.optional(z.looseObject({ id: text, machine: text, commit: oid, startedAt: number })),
     /** How many finished runs ended with this ticket, including bisection and control runs. */
     runs: z.optional(count),
+    /** The newest finished runs that ended with this ticket and did not decide it, for the timeline. */
+    otherRuns: z.optional(z.array(pastRunSchema)),
     /** Commands that failed and then passed within `retries`. */
     flaky: optionalTexts,
     /** Machines on which a check failed even without the ticket, or that lacked a program. */
@@ -169,6 +181,14 @@ export const resultSchema = z.looseObject({
     ...lists,
   })),
 });
+
+const decided = { ticket: count, candidate: oid, by: text, at: number };
+
+/** What became of a refused ticket. `as` is the ticket that its approval queued. See decisions.ts. */
+export const decisionSchema = z.union([
+  z.object({ ...decided, kind: z.literal("approved"), as: count }),
+  z.object({ ...decided, kind: z.enum(["declined", "given up"]), reason: z.nullable(text) }),
+]);
 
 const pausedSchema = z.looseObject({
   by: text,
@@ -233,6 +253,7 @@ export type Genesis = z.infer<typeof genesisSchema>;
 export type Ticket = z.infer<typeof ticketSchema>;
 export type Result = z.infer<typeof resultSchema>;
 export type Lock = z.infer<typeof lockSchema>;
+export type PastRun = z.infer<typeof pastRunSchema>;
 export type Paused = z.infer<typeof pausedSchema>;
 export type VerifyRecord = z.infer<typeof verifySchema>;
 export type Announcement = z.infer<typeof announcementSchema>;

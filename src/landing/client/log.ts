@@ -1,23 +1,36 @@
 /** `log`: results, newest first. They are reported as they arrive. */
 import * as z from "zod/mini";
+import { AgentqError } from "../../errors.ts";
 import { documentOfResult } from "../documents.ts";
-import { finished, finishedTickets, resultPages } from "../reports/history.ts";
+import { endedSince, finished, finishedTickets, resultPages } from "../reports/history.ts";
+import { OPEN_WINDOW, openAmong } from "../reports/open-tasks.ts";
 import type { ResultDocument } from "../schemas.ts";
-import { type Call, flag, integer, seconds } from "../call/options.ts";
+import { type Call, flag, integer, seconds, text } from "../call/options.ts";
 import { type LandingSession, openSession } from "../call/session.ts";
 
 export const OPTIONS = z.object({
-  number: z._default(integer(0), 20),
+  /** Default: 20, or all with `since` or `open`. */
+  number: z.optional(integer(0)),
+  /** A period such as `12h`. */
+  since: z.optional(text),
+  open: flag,
   long: flag,
   follow: flag,
   poll: z.optional(seconds(0.01)),
 });
-type Options = Omit<z.output<typeof OPTIONS>, "follow"> & { follow?: boolean };
+type Options = Omit<z.output<typeof OPTIONS>, "follow" | "open"> & {
+  follow?: boolean;
+  open?: boolean;
+};
+
+const DEFAULT_NUMBER = 20;
+const UNIT_SECONDS = { s: 1, m: 60, h: 3600, d: 86_400, w: 604_800 } as const;
 
 export async function run(
   context: Call<ResultDocument>,
   options: Options,
 ): Promise<ResultDocument[]> {
+  if (options.open || options.since !== undefined) return await select(context, options);
   if (options.follow) return await follow(context, options);
   const session = await openSession(context, { cached: true });
   const total = session.snapshot.next + (session.snapshot.early?.length ?? 0);
@@ -27,6 +40,50 @@ export async function run(
     await context.report(document, { total });
   }
   return results;
+}
+
+/** Reports the results that `since` and `open` select. @throws `usage` */
+async function select(
+  context: Call<ResultDocument>,
+  { number, since, open, long, follow }: Options,
+): Promise<ResultDocument[]> {
+  if (follow) {
+    throw new AgentqError("usage", "--follow cannot be combined with --since or --open", {
+      hint: "--follow prints only new results. List the earlier ones with a separate command.",
+    });
+  }
+  const { signal } = context;
+  const from = since === undefined ? null : Date.now() - periodMs(since);
+  const { queue, snapshot } = await openSession(context, { cached: true });
+  const all = finishedTickets(
+    queue.chains,
+    snapshot,
+    from === null ? OPEN_WINDOW : Infinity,
+    signal,
+  );
+  const recent = [];
+  for await (const ticket of from === null ? all : endedSince(all, from)) recent.push(ticket);
+  if (from === null && snapshot.next > OPEN_WINDOW) {
+    context.progress.line(`Searched the last ${OPEN_WINDOW} results. --since can reach further.`);
+  }
+  const selected = open ? await openAmong(queue, snapshot, recent, signal) : recent;
+  const results = selected.slice(0, number).map(({ result, ...facts }) => ({
+    ...documentOfResult(result),
+    ...((long || open) && facts),
+  }));
+  for (const document of results) await context.report(document, { total: selected.length });
+  return results;
+}
+
+/** @throws `usage` */
+function periodMs(period: string): number {
+  const [, amount, unit] = /^(\d{1,9}(?:\.\d{1,9})?)([smhdw])$/.exec(period) ?? [];
+  if (amount !== undefined) {
+    return Number(amount) * UNIT_SECONDS[unit as keyof typeof UNIT_SECONDS] * 1000;
+  }
+  throw new AgentqError("usage", `--since ${JSON.stringify(period.slice(0, 80))} is not a period`, {
+    hint: "Give a number followed by s, m, h, d or w, such as 12h.",
+  });
 }
 
 /** Reports new results until the call is aborted, or until the caller fails to receive one. */
@@ -46,7 +103,7 @@ async function follow(context: Call<ResultDocument>, { long, poll }: Options): P
 
 export async function* newestResults(
   { queue: { chains }, snapshot }: LandingSession,
-  { number, long }: Options,
+  { number = DEFAULT_NUMBER, long }: Options,
   signal: AbortSignal,
 ): AsyncGenerator<ResultDocument> {
   if (long) {

@@ -6,12 +6,12 @@ import { AgentqError } from "../../errors.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { hasResult, newestResult } from "../chain/early.ts";
-import type { Result } from "../chain/messages.ts";
 import { lastLanded } from "../lease/branch-state.ts";
 import { readControl } from "../lease/control.ts";
-import { runsInProgress } from "../reports/activity.ts";
+import { branchFailure, recentResults, runsInProgress } from "../reports/activity.ts";
 import { gapAtTip, gapsBetween } from "../reports/gaps.ts";
-import { finishedTickets } from "../reports/history.ts";
+import { type Finished, finishedTickets } from "../reports/history.ts";
+import { openAmong } from "../reports/open-tasks.ts";
 import { renderPage } from "../reports/page.ts";
 import { createTally } from "../reports/stats.ts";
 import { type Row, rowOfFinished, rowOfWaiting } from "../reports/timeline.ts";
@@ -58,10 +58,11 @@ export async function run(
   });
   const rows: Row[] = waiting.reverse().map((ticket) => rowOfWaiting(ticket, runs, now));
   const tally = createTally();
-  const results: Result[] = [];
+  const finished: Finished[] = [];
   for await (const ticket of finishedTickets(queue.chains, snapshot, last, signal)) {
     tally.add(ticket);
-    results.push({ ...ticket.result.message, report: "" });
+    const message = { ...ticket.result.message, report: "" };
+    finished.push({ ...ticket, result: { ...ticket.result, message } });
     rows.push(rowOfFinished(ticket));
   }
   const stats = tally.document(queue, snapshot);
@@ -70,9 +71,13 @@ export async function run(
     control,
     await lastLanded(queue.chains, newestResult(snapshot), signal),
   );
-  const gaps = [newest ?? [], gapsBetween(results)].flat();
+  const gaps = [newest ?? [], gapsBetween(finished.map(({ result }) => result.message))].flat();
   const bypassed = await bypassedIn(context, session, gaps, context.progress.warn);
-  const page = renderPage(stats, rows, now, bypassed);
+  const page = renderPage(stats, rows, now, bypassed, {
+    open: await openAmong(queue, snapshot, finished, signal),
+    branchFailure: branchFailure(await recentResults(queue.chains, snapshot, signal), snapshot),
+    paused: control.paused,
+  });
   writingTo(path, () => writeFileSync(path, page));
   const document: ReportDocument = {
     schema: "agentq.report/1",

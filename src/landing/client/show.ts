@@ -3,11 +3,13 @@ import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
+import { decisionOn } from "../chain/decisions.ts";
 import { findResult } from "../chain/early.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { unknownTicket } from "../chain/snapshot.ts";
 import { documentOfTicket } from "../documents.ts";
 import { readControl } from "../lease/control.ts";
+import { sourceOf } from "../reports/history.ts";
 import type { ShowCommitDocument, ShowDocument } from "../schemas.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, callback, flag } from "../call/options.ts";
@@ -88,11 +90,17 @@ async function showTicket(
     readControl(queue, snapshot.lock, context.signal),
   ]);
   const document = documentOfTicket(ticket, result, snapshot, control);
-  const { title, subject: submitted, author } = ticket.message.agentq ?? {};
+  const { title, subject: submitted, author, approved } = ticket.message.agentq ?? {};
   const chosen = title ? undefined : result?.message.agentq?.subject;
   const subject = chosen ?? submitted;
   if (subject !== undefined) document.subject = subject;
   if (author !== undefined) document.author = author;
+  Object.assign(document, sourceOf(ticket.message.agentq));
+  if (approved) document.approvedBy = approved.by;
+  if (result && !result.message.landed) {
+    const decision = await decisionOn(queue, snapshot, result.message, context.signal);
+    if (decision) document.decision = decision;
+  }
   if (document.result?.landed && document.result.landed !== snapshot.tip) {
     const { howUndone } = await import("../submission/conclude/standing.ts");
     const undone = await howUndone(context, session, {

@@ -2,6 +2,7 @@
 import { command } from "../../advice/command.ts";
 import { type Advice, advice, reportOf } from "../../advice/text.ts";
 import { numberOf } from "../chain/chain.ts";
+import type { PastRun } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
@@ -101,6 +102,7 @@ export async function outcomesOf(
       startedAt: Math.min(now, fact?.startedAt ?? now),
       verdict: await verdictOf(place),
       ...(fact && { run: runInfo(place, fact, work!.train.facts) }),
+      otherRuns: otherRuns(place, work!.facts),
       ...(place.state === "passed" && { skipped: place.car.skipped }),
     };
   }));
@@ -126,6 +128,25 @@ function runInfo(place: Place, fact: Fact, facts: readonly Fact[]): Evaluated["r
     flaky: [...new Set(flaky)],
     unfit,
   };
+}
+
+const MAX_OTHER_RUNS = 16;
+
+/** A failed batch is no longer a run of the train once its bad ticket has left, so this takes all known runs. */
+function otherRuns(place: Place, facts: readonly Fact[]): PastRun[] {
+  const [deciding] = decidingRuns(place);
+  return facts
+    .filter((fact) => fact.subject.last === numberOf(place.ticket) && !isRunning(fact))
+    .filter(({ id, machine }) => id !== deciding?.id || machine !== deciding.machine)
+    .sort((a, b) => a.startedAt - b.startedAt).slice(-MAX_OTHER_RUNS)
+    .map((fact) => ({
+      machine: fact.machine,
+      first: fact.subject.first,
+      control: fact.subject.control,
+      passed: hasPassed(fact),
+      startedAt: fact.startedAt,
+      endedAt: fact.at,
+    }));
 }
 
 /** The machines that lacked a program or failed a control run, and passed none of the runs. */

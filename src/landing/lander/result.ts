@@ -5,7 +5,7 @@ import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Lists } from "../chain/lists.ts";
-import type { Breakage } from "../chain/message-schemas.ts";
+import type { Breakage, PastRun } from "../chain/message-schemas.ts";
 import { boundedList, NO_TIP, type Result } from "../chain/messages.ts";
 import type { ReadyMerge, Refusal, Verified } from "../workspace/workspace.ts";
 import { REASONS } from "../chain/reasons.ts";
@@ -58,6 +58,7 @@ export interface Evaluated {
   /** The wall time at which work on it began. */
   readonly startedAt: number;
   readonly run?: RunInfo;
+  readonly otherRuns?: readonly PastRun[];
   /** The required checks that did not apply to it. */
   readonly skipped?: readonly string[];
 }
@@ -127,6 +128,7 @@ export function resultMessage(facts: ResultFacts): Result {
       ...(verdict.kind === "refused" && verdict.blame && { blame: verdict.blame }),
       ...(verdict.kind === "refused" && verdict.broken && { broken: verdict.broken }),
       ...(run && { run: { ...run.run }, runs: run.runs }),
+      ...(facts.otherRuns?.length && { otherRuns: [...facts.otherRuns] }),
       ...(run?.flaky.length && { flaky: boundedList(run.flaky) }),
       ...(run?.unfit?.length && { unfit: boundedList(run.unfit) }),
       ...(label && { subject: label.slice(0, MAX_LABEL) }),

@@ -11,6 +11,7 @@ import {
   type ResultEntry,
   type TicketEntry,
 } from "../chain/chain.ts";
+import { CLOCK_SKEW_MS } from "../chain/early.ts";
 import { standingResult } from "../chain/overwritten.ts";
 import { readAhead } from "../chain/read-ahead.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
@@ -24,6 +25,10 @@ const MAX_TIME = 253_402_300_800_000;
 export interface TicketFacts {
   readonly subject: string | null;
   readonly author: string | null;
+  /** The linked worktree that it came from. */
+  readonly worktree?: string | undefined;
+  /** The name of its task in the submitter's clone. */
+  readonly task?: string | undefined;
   readonly submittedAt: number | null;
   readonly startedAt: number | null;
   readonly endedAt: number | null;
@@ -99,6 +104,29 @@ export async function* finishedTickets(
   }
 }
 
+/** Where the work of a ticket or a result is. The id of a task begins with its name. */
+export function sourceOf(
+  { worktree, task }: Pick<TicketFacts, "worktree" | "task"> = {},
+): Pick<TicketFacts, "worktree" | "task"> {
+  return { ...(worktree && { worktree }), ...(task && { task: task.split("-")[0] }) };
+}
+
+/** The results among `tickets` that were recorded at the time `from` or later. */
+export async function* endedSince(
+  tickets: AsyncIterable<Finished>,
+  from: number,
+): AsyncGenerator<Finished> {
+  for await (const ticket of tickets) {
+    const { endedAt, result } = ticket;
+    if (endedAt === null) continue;
+    if (endedAt >= from) yield ticket;
+    // A result that was published out of turn is older than some of those with lower numbers.
+    else if (endedAt < from - CLOCK_SKEW_MS && result.message.agentq?.overtook === undefined) {
+      return;
+    }
+  }
+}
+
 /** The facts of a result. Its ticket supplies those that an old result lacks. */
 export function finished(result: ResultEntry, ticket?: TicketEntry): Finished {
   const [own, asked] = [result.message.agentq, ticket?.message.agentq];
@@ -106,6 +134,7 @@ export function finished(result: ResultEntry, ticket?: TicketEntry): Finished {
     result,
     subject: own?.subject ?? (asked?.title || asked?.subject) ?? null,
     author: own?.author ?? asked?.author ?? null,
+    ...sourceOf(own),
     submittedAt: validTime(
       own?.submittedAt ?? asked?.submittedAt ?? (ticket && ticket.seconds * 1000),
     ),

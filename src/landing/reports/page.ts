@@ -3,16 +3,19 @@
  * policy forbids every request.
  */
 import { formatDuration } from "../../platform/format.ts";
+import { type Attention, attentionSection } from "./attention.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
 
 const STYLE = new Markup(`
 :root { color-scheme: light dark; --page: #f6f7f9; --card: #fff; --text: #1c2128; --dim: #59636e;
-  --line: #dfe3e8; --landed: #1a7f64; --refused: #c9372c; --running: #2563c9; --waiting: #c5ccd6; }
+  --line: #dfe3e8; --landed: #1a7f64; --refused: #c9372c; --running: #2563c9; --waiting: #c5ccd6;
+  --search: #a86a00; }
 @media (prefers-color-scheme: dark) {
   :root { --page: #0f1318; --card: #181d24; --text: #e3e8ee; --dim: #98a3b0;
-    --line: #2c343e; --landed: #3fb995; --refused: #f47b70; --running: #74a7f5; --waiting: #46505d; }
+    --line: #2c343e; --landed: #3fb995; --refused: #f47b70; --running: #74a7f5; --waiting: #46505d;
+    --search: #e0a63a; }
 }
 * { box-sizing: border-box; }
 body { margin: 0 auto; padding: 20px 24px; max-width: 1320px; background: var(--page);
@@ -35,6 +38,7 @@ td + td { padding-left: 12px; white-space: nowrap; }
 i.landed { background: var(--landed); }
 i.refused { background: var(--refused); }
 i.running { background: var(--running); }
+i.search { background: var(--search); }
 i.waiting { background: var(--waiting); }
 i.idle { background: repeating-linear-gradient(120deg, var(--dim) 0 1px, transparent 1px 4px); }
 .legend i { display: inline-block; width: 14px; height: 9px; margin: 0 5px 0 14px; border-radius: 2px; }
@@ -43,6 +47,11 @@ summary { cursor: pointer; }
 .row { display: grid; gap: 10px; min-width: 900px; padding: 1px 0;
   grid-template-columns: 48px minmax(0, 5fr) 100px 160px 62px minmax(0, 7fr); }
 .row > span { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+.task { grid-template-columns: 45px minmax(0, 5fr) minmax(0, 2fr) minmax(0, 4fr) 90px minmax(0, 3fr); }
+a { color: var(--running); }
+#attention { margin-top: 12px; }
+#attention section { border-left: 4px solid var(--search); }
+#attention #broken { border-left-color: var(--refused); }
 .head { margin: 6px 0 3px; border-bottom: 1px solid var(--line); }
 .machine > :first-child { grid-column: 2 / 6; }
 .machine + .ticket { margin-top: 3px; padding-top: 3px; border-top: 1px solid var(--line); }
@@ -70,6 +79,7 @@ export function renderPage(
   rows: readonly Row[],
   now: number,
   bypassed?: Bypassed,
+  attention: Omit<Attention, "bypassed"> = {},
 ): string {
   const { url, branch, tickets, landed, waiting, waitMs, refusals, flaky } = stats;
   const figures: [string, string | number | null][] = [
@@ -80,6 +90,9 @@ export function renderPage(
     ["Runs per ticket", stats.runsPerTicket?.toFixed(2) ?? null],
     ["Waiting now", waiting],
   ];
+  if (stats.tasks) {
+    figures.splice(-1, 0, ["Tickets per task", stats.tasks.ticketsPerTask.toFixed(2)]);
+  }
   const unlisted = waiting - (rows.length - tickets);
   return markup`<!doctype html>
 <html lang="en">
@@ -92,6 +105,7 @@ export function renderPage(
 <p class="dim">${url} · Written ${
     formatTime(now)
   } · All times are UTC. A wait lasts from submission to result.</p>
+${attentionSection({ ...attention, bypassed }, now)}
 <dl class="cards">${
     figures.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value ?? "–"}</dd></div>`)
   }</dl>
@@ -104,21 +118,11 @@ export function renderPage(
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
 </div>
-${bypassed !== undefined && bypassedSection(bypassed)}
-<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>in the queue<i class="running"></i>running<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
+<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>in the queue<i class="running"></i>running<i class="search"></i>bisection or retry<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
 ${rows.length === 0 && markup`<p>Nothing has been submitted to this queue yet.</p>`}
 ${unlisted > 0 && markup`<p class="dim">${unlisted} newer waiting tickets are not shown.</p>`}
 ${timeline(rows)}</html>
 `.source;
-}
-
-function bypassedSection({ count, commits }: Bypassed): Markup {
-  const rows = commits.map(({ commit, author, subject }) =>
-    markup`<p><code>${commit.slice(0, 12)}</code> ${subject} <span class="dim">${author}</span></p>`
-  );
-  const more = count > rows.length &&
-    markup`<p class="dim">${count - rows.length} older ones are not shown.</p>`;
-  return markup`<section id="bypassed" class="section"><h2>Commits that bypassed the queue: ${count}</h2>${rows}${more}</section>`;
 }
 
 const NONE = markup`<p class="dim">None</p>`;

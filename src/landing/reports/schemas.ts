@@ -8,6 +8,7 @@ import {
   resultDocument,
   unconfirmedFailure,
 } from "../result-schema.ts";
+import { decisionSchema } from "../chain/message-schemas.ts";
 import { STAGES } from "../train/states.ts";
 
 const ticketState = z.enum(["pending", "processing", "cancelled"]);
@@ -163,6 +164,12 @@ export const showDocument = z.object({
   title: z.nullable(z.string()),
   subject: z.optional(z.string()),
   author: z.optional(z.string()),
+  /** The name of its task, and the linked worktree that it came from. */
+  task: z.optional(z.string()),
+  worktree: z.optional(z.string()),
+  approvedBy: z.optional(z.string()),
+  /** What became of it after its refusal. */
+  decision: z.optional(decisionSchema),
   urgent: z.optional(z.boolean()),
   allowProtected: z.optional(z.boolean()),
   restore: z.optional(z.boolean()),
@@ -226,6 +233,13 @@ export const statsDocument = z.object({
   durationMs: quantiles,
   runs: z.number(),
   runsPerTicket: z.nullable(z.number()),
+  /** Absent if no ticket names its task. `byTickets` says how many tasks had each number of tickets. */
+  tasks: z.optional(z.object({
+    count,
+    landed: count,
+    ticketsPerTask: z.number(),
+    byTickets: z.array(z.object({ tickets: count, count })),
+  })),
   /** The 50 most frequent of each. */
   refusals: z.array(z.object({ reason: z.string(), count })),
   flaky: z.array(z.object({ command: z.string(), count })),

@@ -1,4 +1,5 @@
 /** Computes the figures of `stats` and `report` from finished tickets. */
+import { groupBy } from "../../platform/group-by.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { countWaiting } from "./activity.ts";
 import { between, type Finished } from "./history.ts";
@@ -21,6 +22,8 @@ export function createTally(): Tally {
   const refusals = new Map<string, number>();
   const flaky = new Map<string, number>();
   const unfit = new Map<string, number>();
+  const ticketsOfTask = new Map<string, number>();
+  const landedTasks = new Set<string>();
   let [tickets, landed, runs, ticketsWithRuns] = [0, 0, 0, 0];
   let [from, to] = [Infinity, -Infinity];
   let [first, last] = [Infinity, -Infinity];
@@ -31,6 +34,8 @@ export function createTally(): Tally {
       [first, last] = [Math.min(first, message.ticket), Math.max(last, message.ticket)];
       if (message.landed) landed++;
       else increment(refusals, message.reason);
+      if (agentq?.task) increment(ticketsOfTask, agentq.task);
+      if (agentq?.task && message.landed) landedTasks.add(agentq.task);
       for (const command of new Set(agentq?.flaky)) increment(flaky, command);
       for (const machine of new Set(agentq?.unfit)) increment(unfit, machine);
       // Version 0.1 does not count runs, and made one for a ticket. Of weave nothing is known.
@@ -63,6 +68,8 @@ export function createTally(): Tally {
       durationMs: quantiles(durations),
       runs,
       runsPerTicket: ticketsWithRuns > 0 ? rounded(runs / ticketsWithRuns) : null,
+      ...(ticketsOfTask.size > 0 &&
+        { tasks: taskFigures([...ticketsOfTask.values()], landedTasks.size) }),
       refusals: mostFrequent(refusals).map(([reason, count]) => ({ reason, count })),
       flaky: mostFrequent(flaky).map(([command, count]) => ({ command, count })),
       ...(unfit.size > 0 &&
@@ -72,6 +79,18 @@ export function createTally(): Tally {
 }
 
 const rounded = (value: number): number => Number(value.toPrecision(4));
+
+/** @param counts the number of tickets of each task */
+function taskFigures(counts: readonly number[], landed: number): StatsDocument["tasks"] {
+  return {
+    count: counts.length,
+    landed,
+    ticketsPerTask: rounded(counts.reduce((sum, tickets) => sum + tickets) / counts.length),
+    byTickets: [...groupBy(counts, (tickets) => tickets)]
+      .map(([tickets, tasks]) => ({ tickets, count: tasks.length }))
+      .sort((a, b) => a.tickets - b.tickets),
+  };
+}
 
 function increment(counts: Map<string, number>, text: string): void {
   const name = text.slice(0, MAX_NAME).toWellFormed();

@@ -6,6 +6,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { formatDuration } from "../../platform/format.ts";
 import type { TicketEntry } from "../chain/chain.ts";
+import type { PastRun } from "../chain/message-schemas.ts";
 import type { RunInProgress } from "./activity.ts";
 import { between, type Finished, type TicketFacts, validTime } from "./history.ts";
 import { formatTime, type Markup, markup, percent } from "./html.ts";
@@ -22,19 +23,21 @@ export interface Row extends TicketFacts {
   readonly ticket: number;
   readonly candidate: string;
   readonly submitter: string;
-  readonly worktree?: string | undefined;
   readonly state: "landed" | "refused" | "running" | "waiting";
   readonly reason: string;
   /** The files and the report of a refusal, and flaky checks. */
   readonly details: string;
   /** The run that decided the ticket, or that covers it now. */
   readonly run: { readonly id: string; readonly machine: string } | null;
+  /** Failed batches, retries and control runs that ended with this ticket. */
+  readonly otherRuns?: readonly PastRun[] | undefined;
 }
 
 export function rowOfFinished({ result: { message }, ...facts }: Finished): Row {
   const { ticket, candidate, submitter, landed, reason, files = [], agentq } = message;
   const details = [
     ...(agentq?.flaky ?? []).map((command) => `Failed, then passed: ${command}`),
+    ...agentq?.approvedBy ? [`Approved by ${agentq.approvedBy}`] : [],
     ...files.slice(0, MAX_FILES),
     ...landed ? [] : [stripVTControlCharacters(message.report ?? "").replaceAll("\r\n", "\n")],
   ].join("\n").trim();
@@ -43,7 +46,6 @@ export function rowOfFinished({ result: { message }, ...facts }: Finished): Row 
     ticket,
     candidate,
     submitter,
-    worktree: agentq?.worktree,
     state: landed ? "landed" : "refused",
     reason,
     details: details.length <= MAX_REPORT ? details : [
@@ -52,6 +54,9 @@ export function rowOfFinished({ result: { message }, ...facts }: Finished): Row 
       details.slice(-MAX_REPORT / 2),
     ].join("\n"),
     run: agentq?.run ?? null,
+    otherRuns: agentq?.otherRuns?.filter((run) =>
+      validTime(run.startedAt) && validTime(run.endedAt)
+    ),
   };
 }
 
@@ -93,7 +98,7 @@ export function timeline(rows: readonly Row[]): Markup[] {
       axis && `${formatTime(axis.timeAt(0))} to ${formatTime(axis.timeAt(1))}`
     }${refused > 0 && ` · ${refused} refused`}</span></summary>
 ${axis && [axisRow(axis), machineRows(own, axis)]}${
-      own.map((row) => ticketRow(row, axis))
+      own.map((row) => ticketRow(row, own, axis))
     }</details>
 `;
   });
@@ -114,8 +119,9 @@ interface Axis {
 
 /** Null if no time is known. */
 function axisOf(rows: readonly Row[]): Axis | null {
-  const periods = rows.flatMap(({ submittedAt, startedAt, endedAt }): Period[] => {
+  const periods = rows.flatMap(({ submittedAt, startedAt, endedAt, otherRuns = [] }): Period[] => {
     const times = [submittedAt, startedAt, endedAt].filter((time) => time !== null);
+    times.push(...otherRuns.flatMap((run) => [run.startedAt, run.endedAt]));
     return times.length > 0 ? [[Math.min(...times), Math.max(...times)]] : [];
   }).sort(([a], [b]) => a - b);
   if (periods.length === 0) return null;
@@ -179,20 +185,47 @@ function axisRow(axis: Axis): Markup {
   return markup`<div class="row head"><span>#</span><span>Subject</span><span>Author</span><span>Result</span><span class="number">Wait</span><span class="track axis">${ticks}${gaps}</span></div>\n`;
 }
 
+interface DrawnRun {
+  readonly machine: string;
+  readonly from: number;
+  readonly to: number;
+  readonly state: Row["state"] | "search";
+  readonly name: string;
+}
+
+/** The runs that decided nothing by themselves, with the tickets that they covered. */
+function otherRunsOf(rows: readonly Row[]): (DrawnRun & { first: number; last: number })[] {
+  return rows.flatMap(({ ticket: last, otherRuns = [] }) =>
+    otherRuns.map(({ machine, first, control, passed, startedAt: from, endedAt: to }) => {
+      const name = `${range(first, last)}${control ? " left out" : ""}, ${
+        passed ? "passed" : "failed"
+      }`;
+      return { machine, from, to, state: "search" as const, name, first, last };
+    })
+  );
+}
+
+/** When the runs began that followed the deciding one on its machine. */
+const startsAfter = ({ run, startedAt, otherRuns = [] }: Row): number[] =>
+  otherRuns.filter((other) => other.machine === run!.machine && other.startedAt > startedAt!)
+    .map((other) => other.startedAt);
+
 /** The runs of these tickets. Runs that overlap on one machine get rows of their own. */
 function machineRows(rows: readonly Row[], axis: Axis): Markup[] {
   const timed = rows.filter((row) => row.run && row.startedAt !== null && row.endedAt !== null);
-  const runs = [...groupBy(timed, ({ run }) => `${run!.id} ${run!.machine}`).values()]
-    .map((tickets) => {
+  const deciding = [...groupBy(timed, ({ run }) => `${run!.id} ${run!.machine}`).values()]
+    .map((tickets): DrawnRun => {
       const oldest = tickets.at(-1)!;
       return {
         machine: oldest.run!.machine,
         from: oldest.startedAt!,
-        to: oldest.endedAt!,
+        // A control run may follow it, before the result is recorded.
+        to: Math.min(oldest.endedAt!, ...startsAfter(oldest)),
         state: tickets[0]!.state,
         name: range(oldest.ticket, tickets[0]!.ticket),
       };
-    }).sort((a, b) => a.from - b.from);
+    });
+  const runs = [...deciding, ...otherRunsOf(rows)].sort((a, b) => a.from - b.from);
   const lanes: (typeof runs)[] = [];
   for (const run of runs) {
     // A run is drawn until its result, which may be recorded a little after the next run has started.
@@ -214,14 +247,14 @@ function machineRows(rows: readonly Row[], axis: Axis): Markup[] {
           from,
           to,
           `${name}: ${formatDuration(to - from)}`,
-          axis.placeOf(to) - axis.placeOf(from) > 0.12 ? name.split(" ")[1] : "",
+          axis.placeOf(to) - axis.placeOf(from) > 0.12 ? name.split(/[ ,]/)[1] : "",
         )
       )
     }</span></div>\n`
   );
 }
 
-function ticketRow(row: Row, axis: Axis | null): Markup {
+function ticketRow(row: Row, section: readonly Row[], axis: Axis | null): Markup {
   const { ticket, state, submittedAt, startedAt, endedAt, run, details } = row;
   const [subject, author, reason] = [
     row.subject ?? row.candidate.slice(0, 12),
@@ -241,6 +274,8 @@ function ticketRow(row: Row, axis: Axis | null): Markup {
   const bars = axis && [
     bar(axis, "waiting", submittedAt, startedAt ?? endedAt),
     state !== "waiting" && bar(axis, state, startedAt ?? endedAt, endedAt),
+    otherRunsOf(section).filter(({ first, last }) => first <= ticket && ticket <= last)
+      .map(({ state, from, to, name }) => bar(axis, state, from, to, name)),
   ];
   return markup`<details class="ticket" id="ticket-${ticket}"><summary class="row"><span class="dim">${ticket}</span><span class="subject">${subject}</span><span class="author">${author}</span><span class="result ${state}">${reason}</span><span class="number">${
     wait !== null && formatDuration(wait)

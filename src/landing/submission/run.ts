@@ -11,6 +11,7 @@
  */
 import type { Call } from "../call/options.ts";
 import { warnOnceInto } from "../call/session.ts";
+import { hasResult } from "../chain/early.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { participantId } from "../submit/participant.ts";
 import { admit } from "./admit/mod.ts";
@@ -58,6 +59,12 @@ export async function followTicket(
   queued: Queued,
   waiter: Waiter,
 ): Promise<ResultDocument> {
-  const end = await conclude(pipeline, queued, await awaitResult(pipeline, queued, waiter));
+  const next = hasResult(queued.session.snapshot, queued.ticket)
+    ? await (await import("./approval.ts")).followApproval(pipeline, queued)
+    : queued;
+  const awaited = next === null
+    ? { result: null, waitsFor: "waiting for a person's approval" }
+    : await awaitResult(pipeline, next, waiter);
+  const end = await conclude(pipeline, next ?? queued, awaited);
   return "repair" in end ? await runSubmit(pipeline, end.repair) : end.document;
 }

@@ -2,6 +2,7 @@
 import { isAncestor } from "../../git/history/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
+import { decisionOn, describeClosing } from "../chain/decisions.ts";
 import { findResult } from "../chain/early.ts";
 import { isBehindGap } from "../chain/messages.ts";
 import { ticketsFrom } from "../chain/read-ahead.ts";
@@ -12,6 +13,7 @@ import type { TaskStore } from "./store.ts";
 import {
   type Attempt,
   isInQueue,
+  isOnBranch,
   lastTicket,
   type Task,
   type TaskQueue,
@@ -137,5 +139,40 @@ export async function refreshTasks(
       hasNews = true;
     }
   }
-  return hasNews ? list() : tasks;
+  const current = hasNews ? list() : tasks;
+  // The ticket of an approval may have its result already.
+  const hasDecisions = await noteDecisions(
+    store,
+    { queue, snapshot },
+    current.filter(isWanted),
+    signal,
+  );
+  return hasDecisions ? await refreshTasks(store, { queue, snapshot }, signal, isWanted) : current;
+}
+
+/** Notes which refused tasks were approved, declined or given up in any clone. Returns whether there were any. */
+async function noteDecisions(
+  store: TaskStore,
+  { queue, snapshot }: { readonly queue: Queue; readonly snapshot: Snapshot },
+  tasks: readonly Task[],
+  signal?: AbortSignal,
+): Promise<boolean> {
+  let hasNews = false;
+  for (const task of tasks) {
+    const last = lastTicket(task);
+    const { ticket, candidate, base, reason, closed } = last;
+    if (ticket === null || reason === null || closed || isOnBranch(last)) continue;
+    if (taskState(task) === "given-up" && reason !== REASONS.approval) continue;
+    const decision = await decisionOn(queue, snapshot, { ticket, candidate }, signal);
+    if (decision === null) continue;
+    hasNews = true;
+    await store.update(task.name, (now) => {
+      if (!isSame(lastTicket(now), last) || lastTicket(now).closed) return now;
+      const tickets = decision.kind === "approved"
+        ? [...now.tickets, { ticket: decision.as, candidate, base, reason: null }]
+        : now.tickets.with(-1, { ...last, closed: describeClosing(decision), seen: false });
+      return { ...now, tickets };
+    });
+  }
+  return hasNews;
 }

@@ -28,6 +28,8 @@ const attemptSchema = z.object({
   landed: z.optional(oid),
   /** The files that its refusal names. */
   files: z.optional(z.array(z.string())),
+  /** Says who declined it or gave it up after its refusal, and why. That is news, so it resets `seen`. */
+  closed: z.optional(z.string()),
   /** The agent has been shown its result. */
   seen: z.optional(z.boolean()),
   /** A later ticket of the task takes its place, so it must not land. */
@@ -108,13 +110,18 @@ export function taskState(task: Task): TaskState {
   if (task.mark !== undefined) return task.mark;
   if (last.reason === null) return last.ticket === null ? "unqueued" : "waiting";
   // Somebody else may have cancelled it, and then the agent has to be told.
-  if (last.reason === REASONS.cancelled && last.seen) return "given-up";
+  if ((last.reason === REASONS.cancelled || last.closed) && last.seen) return "given-up";
   const isBlocked = last.reason === REASONS.blocked || last.reason === REASONS.holdsCancelled;
   return isBlocked ? "blocked" : "refused";
 }
 
 /** Whether the agent still wants it to land. */
 export const isOpen = (task: Task): boolean => !["landed", "given-up"].includes(taskState(task));
+
+/** It counts as refused, but only a person can move it on. */
+export const awaitsApproval = (task: Task): boolean =>
+  taskState(task) === "refused" && lastTicket(task).reason === REASONS.approval &&
+  !lastTicket(task).closed;
 
 export const hasUnseenRefusal = (task: Task): boolean =>
   ["refused", "blocked"].includes(taskState(task)) && !lastTicket(task).seen;

@@ -1,14 +1,16 @@
-/** The change of a commit or a ticket, for `show --patch`. */
+/** The change of a commit or a ticket, for `show --patch` and `approve`. */
 import { Buffer } from "node:buffer";
-import { mergeBases } from "../../../git/history/history.ts";
 import { expandTree } from "../../../git/index/tree-leaves.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
 import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { isEmptyTree } from "../../../git/objects/object-format.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
+import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { diffFiles } from "../../working-copy/diff.ts";
 import { repositoryWith } from "./find.ts";
+import { forkOf } from "./unlanded.ts";
 
 /** What `commit` has changed since it left the history of `base`, as a unified diff. */
 export async function patchSince(
@@ -19,14 +21,17 @@ export async function patchSince(
 ): Promise<Buffer> {
   const { signal } = context;
   const repository = await repositoryWith(context, session, [commit, base ?? []].flat());
-  const { objects } = repository;
-  const fetch = (oids: readonly Oid[]) => session.origin.fetch(oids, objects, { signal });
-  const filesOf = (oid: Oid | null | undefined) =>
-    oid ? expandTree(objects, parseCommit(objects.read(oid).data, oid).tree).leaves : [];
+  const working = createWorkingObjects(session.origin, repository.objects);
+  const fork = base === null
+    ? null
+    : await forkOf(working, session, { tip: base, head: commit }, signal);
+  const objects = fork?.history ?? working;
+  const fetch = (oids: readonly Oid[]) =>
+    session.origin.fetch(oids, repository.objects, { signal });
   const sides = await withLazyFetch(
     () => ({
-      before: filesOf(base && mergeBases(objects, base, commit)[0]),
-      after: filesOf(commit),
+      before: fork === null || isEmptyTree(fork.tree) ? [] : expandTree(objects, fork.tree).leaves,
+      after: expandTree(objects, parseCommit(objects.read(commit).data, commit).tree).leaves,
     }),
     fetch,
   );

@@ -11,6 +11,7 @@ import type { Pipeline, Prepared, Queued } from "../types.ts";
 import { forgetReported } from "./cleanup.ts";
 import { suggestMerge } from "./conflicts.ts";
 import { withContents } from "./contents.ts";
+import { withDecision } from "./decision.ts";
 import { rememberResult } from "./refusals.ts";
 import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
@@ -47,7 +48,13 @@ export async function remember(
     rememberResult(context.stateDirectory, record, result);
     finishTask(context.stateDirectory, record, landed ? REASONS.landed : reason, files);
   }
-  return withContents(context, session, result, await concludeResult(context, session, result));
+  const document = withContents(
+    context,
+    session,
+    result,
+    await concludeResult(context, session, result),
+  );
+  return await withDecision(session, document, context.signal);
 }
 
 /** The records stay until the caller has received the document, so that a later call can report it again. */

@@ -1,0 +1,41 @@
+/** What a commit has beyond a branch. Work that landed by a squash or a rebase counts as merged. */
+import { mergeBases } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import { mergeCommits } from "../../../merge/merge-commits.ts";
+import { type Overlay, overlay } from "../../../merge/overlay.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { summaryOf } from "../../integrate/provenance/commits.ts";
+import { findRewrites, withRewrites } from "../../integrate/provenance/landed.ts";
+import { recordsOf } from "../../integrate/provenance/queue.ts";
+import type { WorkingObjects } from "../../storage/working-objects.ts";
+
+export interface Fork {
+  readonly history: Overlay;
+  /** The files that the commit's own changes start from. This tree may exist only in `history`. */
+  readonly tree: Oid;
+}
+
+/** Finds where `head` left the history of `tip`. */
+export async function forkOf(
+  objects: WorkingObjects,
+  { queue, snapshot }: Pick<LandingSession, "queue" | "snapshot">,
+  { tip, head }: { readonly tip: Oid; readonly head: Oid },
+  signal: AbortSignal,
+): Promise<Fork> {
+  const rewrites = await findRewrites(
+    objects,
+    tip,
+    head,
+    recordsOf(queue, snapshot, signal),
+    signal,
+  );
+  const history = overlay(withRewrites(objects, rewrites));
+  const tree = await objects.withLazyFetch(() => {
+    const bases = mergeBases(history, tip, head);
+    // Several merge bases are combined into one tree, as in a landing.
+    return bases.length === 1
+      ? summaryOf(history, bases[0]!).tree
+      : mergeCommits(history, tip, head, { allowUnrelated: true }).baseTree;
+  }, signal);
+  return { history, tree };
+}

@@ -1,0 +1,204 @@
+/** `approve`: shows the change of a ticket that needs approval, queues the same commit again, and waits like `submit`. */
+import * as z from "zod/mini";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { openSessionOfTicket } from "../../call/branch.ts";
+import { landerOptionsOf } from "../../call/lander-setup.ts";
+import { type Call, callback, flag, waitOptions } from "../../call/options.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { numberOf, type TicketEntry } from "../../chain/chain.ts";
+import {
+  type Decision,
+  decisionOn,
+  describeClosing,
+  prepareDecision,
+  readDecisions,
+  recordDecision,
+} from "../../chain/decisions.ts";
+import { findResult } from "../../chain/early.ts";
+import type { Approval } from "../../chain/message-schemas.ts";
+import type { Result } from "../../chain/messages.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "../../chain/snapshot.ts";
+import type { Draft } from "../../outbox/request.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import { VERIFY_TIMEOUT } from "../../submission/prepare/candidate.ts";
+import { createPipeline, followTicket } from "../../submission/run.ts";
+import type { Pipeline } from "../../submission/types.ts";
+import { pushTicket } from "../../submit/push.ts";
+import { nameOfUser } from "../../working-copy/identity.ts";
+import { repositoryWith } from "../commits/find.ts";
+import { patchSince } from "../commits/patch.ts";
+import { assertNotReplaced } from "./replaced.ts";
+
+/** What a person is asked to approve. */
+export interface Review {
+  readonly ticket: number;
+  readonly candidate: Oid;
+  readonly branch: string;
+  readonly subject: string | null;
+  /** The ticket's own check, which the approver's machine may run. */
+  readonly verifyCmd: string | null;
+  /** The changed paths that need the approval. */
+  readonly files: readonly string[];
+  /** The whole change, as a unified diff. */
+  readonly patch: Uint8Array;
+}
+
+export const OPTIONS = z.object({
+  ...waitOptions.shape,
+  noWait: flag,
+  yes: flag,
+  /** Receives the change. Without `yes`, the ticket is approved only if this returns true. */
+  onReview: callback<(review: Review) => boolean | Promise<boolean>>(),
+});
+type Options = z.output<typeof OPTIONS>;
+
+/** A ticket that needs approval. */
+interface Held {
+  readonly entry: TicketEntry;
+  readonly result: Result;
+}
+
+/** @throws `ticket-unknown`, `ticket-replaced`, `nothing-to-approve`, `not-approved` */
+export async function run(
+  context: Call<ResultDocument>,
+  options: Options,
+  number: number,
+): Promise<ResultDocument> {
+  const { signal } = context;
+  const session = await openSessionOfTicket(context, number);
+  const { queue } = session;
+  const pipeline = createPipeline(context, { ...options, attempts: 1 });
+  const held = await findHeld(session, number, signal);
+  let ticket = await earlierApproval(queue, session.snapshot, held, signal);
+  if (ticket === null) {
+    await confirm(context, session, held, options);
+    ticket = await queueApproved(pipeline, session, held);
+  }
+  context.progress.line(`ticket ${number} is approved, and continues as ticket ${ticket}`);
+  const snapshot = await readSnapshot(queue, signal);
+  const queued = { session: { ...session, snapshot }, ticket, outbox: null, records: [] };
+  return await followTicket(pipeline, queued, landerOptionsOf(context, options, session));
+}
+
+function nothingToApprove(message: string, hint?: string): AgentqError {
+  hint ??= `To list the tickets that need approval, run ${spell("log", { open: true })}`;
+  return new AgentqError("nothing-to-approve", message, { hint });
+}
+
+async function findHeld(
+  { queue, snapshot }: LandingSession,
+  ticket: number,
+  signal: AbortSignal,
+): Promise<Held> {
+  if (ticket > numberOf(snapshot.queue)) throw unknownTicket(ticket, snapshot);
+  const result = (await findResult(queue, snapshot, ticket, signal))?.message;
+  if (result === undefined) {
+    const hint = `To learn whether it needs approval, run ${spell("wait", ticket)}`;
+    throw nothingToApprove(`ticket ${ticket} has no result yet`, hint);
+  }
+  if (result.reason !== REASONS.approval) {
+    throw nothingToApprove(`ticket ${ticket} needs no approval: its result is "${result.reason}"`);
+  }
+  return { entry: await queue.chains.find("queue", snapshot.queue!, ticket, signal), result };
+}
+
+/**
+ * The ticket that an earlier approval queued, or null if the decision is still open.
+ * @throws `nothing-to-approve` if the work was declined, given up or purged; `ticket-replaced`
+ */
+async function earlierApproval(
+  queue: Queue,
+  snapshot: Snapshot,
+  { entry, result }: Held,
+  signal: AbortSignal,
+): Promise<number | null> {
+  const { ticket } = result;
+  const again = "Its agent can submit the change again, which asks for a new approval.";
+  const decision = await decisionOn(queue, snapshot, result, signal);
+  if (decision?.kind === "approved") return decision.as;
+  if (decision) throw nothingToApprove(describeClosing(decision), again);
+  if (entry.message.candidate !== result.candidate) {
+    throw nothingToApprove(`the commit of ticket ${ticket} was purged from the origin`, again);
+  }
+  if (ticket < (await readDecisions(queue, snapshot, signal)).from) {
+    throw nothingToApprove(`ticket ${ticket} is too old to tell whether it was declined`, again);
+  }
+  await assertNotReplaced(queue, snapshot, ticket, signal);
+  return null;
+}
+
+async function confirm(
+  context: Call<ResultDocument>,
+  session: LandingSession,
+  { entry, result: { ticket, candidate, files = [], agentq } }: Held,
+  { yes, onReview }: Options,
+): Promise<void> {
+  const answer = await onReview?.({
+    ticket,
+    candidate,
+    branch: session.queue.names.branchName,
+    subject: agentq?.subject ?? null,
+    verifyCmd: entry.message.verify_cmd ?? null,
+    files,
+    patch: await patchSince(context, session, session.snapshot.tip, candidate),
+  });
+  if (yes || answer === true) return;
+  throw new AgentqError("not-approved", `ticket ${ticket} still needs approval`);
+}
+
+/** Pushes the new ticket together with the decision, and returns its number. */
+async function queueApproved(
+  { context, me }: Pipeline,
+  session: LandingSession,
+  held: Held,
+): Promise<number> {
+  const { signal } = context;
+  const { queue } = session;
+  const { ticket, candidate, files = [] } = held.result;
+  const by = nameOfUser(context.repositoryOrNull());
+  const approvalAs = (as: number): Decision => ({
+    kind: "approved",
+    ticket,
+    candidate,
+    by,
+    at: systemClock.wall(),
+    as,
+  });
+  const { objects } = await repositoryWith(context, session, [candidate]);
+  const draft = draftOf(held.entry, me, { ticket, by, files });
+  const queued = await pushTicket(queue, await readSnapshot(queue, signal), draft, {
+    clock: systemClock,
+    objects,
+    signal,
+    since: held.entry.oid,
+    async alongside(as) {
+      // The question may have been open for long. Whatever happens after this reading fails the push.
+      const snapshot = await readSnapshot(queue, signal);
+      await earlierApproval(queue, snapshot, held, signal);
+      return await prepareDecision(queue, snapshot, approvalAs(as), signal);
+    },
+  });
+  // An origin that crashed during an earlier push may have only the ticket.
+  await recordDecision(queue, session.snapshot, approvalAs(numberOf(queued)), signal);
+  return numberOf(queued);
+}
+
+/** The same terms again. Every approver derives the same submission id, so a ticket is approved only once. */
+function draftOf({ oid, message }: TicketEntry, submitter: string, approved: Approval): Draft {
+  return {
+    ...message.agentq,
+    candidate: message.candidate,
+    verifyCmd: message.verify_cmd ?? null,
+    verifyTimeout: message.verify_timeout ?? VERIFY_TIMEOUT,
+    title: message.agentq?.title ?? null,
+    drops: message.agentq?.drops ?? [],
+    submission: `approval-${oid}`,
+    submitter,
+    submittedAt: systemClock.wall(),
+    approved,
+  };
+}

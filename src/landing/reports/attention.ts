@@ -1,0 +1,88 @@
+/** The top of the report: what needs a person. */
+import { spell } from "../../advice/spell.ts";
+import { formatDuration } from "../../platform/format.ts";
+import { REASONS } from "../chain/reasons.ts";
+import type { Finished } from "./history.ts";
+import { type Markup, markup } from "./html.ts";
+import type { Bypassed, StatusDocument } from "./schemas.ts";
+
+const MAX_TASKS = 50;
+const MAX_LABEL = 200;
+
+export interface Attention {
+  /** The last result of each open task, newest first. */
+  readonly open?: readonly Finished[];
+  readonly branchFailure?: StatusDocument["branchFailure"];
+  readonly paused?: StatusDocument["paused"];
+  readonly bypassed?: Bypassed | undefined;
+}
+
+const needsApproval = ({ result }: Finished): boolean => result.message.reason === REASONS.approval;
+
+export function attentionSection(
+  { open = [], branchFailure, paused, bypassed }: Attention,
+  now: number,
+): Markup {
+  const parts = [
+    branchFailure && brokenSection(branchFailure),
+    paused && pausedSection(paused),
+    taskSection("approvals", "Waiting for approval", open.filter(needsApproval), now),
+    taskSection("open", "Refused and not repaired", open.filter((one) => !needsApproval(one)), now),
+    bypassed && bypassedSection(bypassed),
+  ].filter((part) => !!part);
+  const calm = markup`<p class="section dim">Nothing here needs a person.</p>`;
+  return markup`<div id="attention">${parts.length > 0 ? parts : calm}</div>`;
+}
+
+function brokenSection({ ticket, command }: NonNullable<Attention["branchFailure"]>): Markup {
+  const check = command !== null && markup`<code>${command.slice(0, MAX_LABEL)}</code> fails. `;
+  const next = markup`To see the failure, run <code>${spell("show", ticket)}</code>`;
+  return markup`<section id="broken" class="section"><h2>The branch fails its own checks</h2><p>${check}${next}</p></section>`;
+}
+
+function pausedSection({ reason }: NonNullable<Attention["paused"]>): Markup {
+  const why = reason && `: ${reason.slice(0, MAX_LABEL)}`;
+  const next = markup`To continue, run <code>${spell("resume")}</code>`;
+  return markup`<section id="paused" class="section"><h2>Landing is paused${why}</h2><p>${next}</p></section>`;
+}
+
+function taskSection(
+  id: string,
+  heading: string,
+  tasks: readonly Finished[],
+  now: number,
+): Markup | null {
+  if (tasks.length === 0) return null;
+  const rows = tasks.slice(0, MAX_TASKS).map((task) => taskRow(task, now));
+  const more = tasks.length > MAX_TASKS &&
+    markup`<p class="dim">For all of them, run <code>${spell("log", { open: true })}</code></p>`;
+  return markup`<section id="${id}" class="section"><h2>${heading}: ${tasks.length}</h2>${rows}${more}</section>`;
+}
+
+function taskRow(finished: Finished, now: number): Markup {
+  const {
+    result: { message: { ticket, reason, files = [] } },
+    subject,
+    worktree,
+    author,
+    task,
+    endedAt,
+  } = finished;
+  const cells = [
+    subject ?? "",
+    [worktree ?? author, task].filter(Boolean).join(" · "),
+    needsApproval(finished) ? files.join(", ") : reason,
+    endedAt === null ? "" : `${formatDuration(now - endedAt)} ago`,
+  ].map((text) => markup`<span>${text.slice(0, MAX_LABEL)}</span>`);
+  const next = spell(needsApproval(finished) ? "approve" : "show", ticket);
+  return markup`<div class="row task"><a href="#ticket-${ticket}">${ticket}</a>${cells}<code>${next}</code></div>`;
+}
+
+function bypassedSection({ count, commits }: Bypassed): Markup {
+  const rows = commits.map(({ commit, author, subject }) =>
+    markup`<p><code>${commit.slice(0, 12)}</code> ${subject} <span class="dim">${author}</span></p>`
+  );
+  const more = count > rows.length &&
+    markup`<p class="dim">${count - rows.length} older ones are not shown.</p>`;
+  return markup`<section id="bypassed" class="section"><h2>Commits that bypassed the queue: ${count}</h2>${rows}${more}</section>`;
+}

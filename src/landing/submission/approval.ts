@@ -1,0 +1,78 @@
+/** Takes a `wait` past a ticket that needs approval: to the ticket of its approval, or to its decline. */
+import { isAgentqError } from "../../errors.ts";
+import { systemClock } from "../../platform/clock.ts";
+import type { LandingSession } from "../call/session.ts";
+import { tasksOf } from "../call/tasks.ts";
+import { decisionOn } from "../chain/decisions.ts";
+import { findResult } from "../chain/early.ts";
+import type { Result } from "../chain/messages.ts";
+import { REASONS } from "../chain/reasons.ts";
+import { readSnapshot } from "../chain/snapshot.ts";
+import { charge } from "../outbox/wait-for-holder.ts";
+import { refreshTasks } from "../tasks/events.ts";
+import { hasUnseenRefusal, lastTicket, type Task } from "../tasks/task.ts";
+import { forgetReported } from "./conclude/cleanup.ts";
+import type { Pipeline, Queued } from "./types.ts";
+
+/** A person takes minutes or hours. */
+const POLL_SECONDS = { disk: 1, network: 8 } as const;
+
+/**
+ * The ticket whose result the caller needs. An agent that has not heard of the review yet is told at once, so that it
+ * can start other work.
+ * @returns null if the time is up and nobody has decided
+ */
+export async function followApproval(pipeline: Pipeline, queued: Queued): Promise<Queued | null> {
+  const { context, options, budget } = pipeline;
+  const { signal } = context;
+  const { ticket, outbox, records } = queued;
+  let { session } = queued;
+  const result = (await findResult(session.queue, session.snapshot, ticket, signal))?.message;
+  if (result?.reason !== REASONS.approval) return queued;
+
+  for (;;) {
+    const task = await refreshedTask(pipeline, session, result);
+    const decision = await decisionOn(session.queue, session.snapshot, result, signal);
+    if (decision?.kind === "approved") {
+      for (const record of records) await forgetReported(context, outbox!, session, record);
+      context.progress.line(
+        `ticket ${ticket} was approved, and continues as ticket ${decision.as}`,
+      );
+      return await followApproval(pipeline, { session, ticket: decision.as, outbox, records: [] });
+    }
+    const isNews = task ? hasUnseenRefusal(task) : records.length > 0;
+    const isReplaced = task !== undefined && lastTicket(task).ticket !== ticket;
+    if (decision || isNews || isReplaced || queued.submitted || options.noWait) {
+      return { ...queued, session };
+    }
+    if (budget.left <= 0) return null;
+    context.progress.update(`ticket ${ticket} waits for a person's approval`);
+    session = await charge(budget, () => readLater(pipeline, session));
+  }
+}
+
+async function refreshedTask(
+  { context }: Pipeline,
+  session: LandingSession,
+  { agentq }: Result,
+): Promise<Task | undefined> {
+  if (context.repositoryOrNull() === null) return undefined;
+  const isOwn = ({ id }: Task): boolean => id === agentq?.task;
+  return (await refreshTasks(tasksOf(context), session, context.signal, isOwn)).find(isOwn);
+}
+
+async function readLater(
+  { context: { signal }, options, budget, warn }: Pipeline,
+  session: LandingSession,
+): Promise<LandingSession> {
+  const seconds = options.poll ??
+    POLL_SECONDS[session.queue.chains.isRemote() ? "network" : "disk"];
+  await systemClock.sleep(Math.min(seconds * 1000, budget.left), signal);
+  try {
+    return { ...session, snapshot: await readSnapshot(session.queue, signal) };
+  } catch (error) {
+    if (signal.aborted || !isAgentqError(error) || !error.retryable) throw error;
+    warn(`the queue could not be read for a while: ${error.message}`);
+    return session;
+  }
+}

@@ -1,0 +1,27 @@
+/** Tells an agent what a person has decided about its refused ticket, or has yet to decide. */
+import { spell } from "../../../advice/spell.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { decisionOn, describeClosing } from "../../chain/decisions.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import type { ResultDocument } from "../../schemas.ts";
+
+/** In both cases the advice to repair the task is replaced. */
+export async function withDecision(
+  { queue, snapshot }: LandingSession,
+  document: ResultDocument,
+  signal: AbortSignal,
+): Promise<ResultDocument> {
+  const { ticket, candidate, outcome, reason, report } = document;
+  if (outcome !== "refused" || ticket === null) return document;
+  const decision = await decisionOn(queue, snapshot, { ticket, candidate }, signal);
+  const command = spell("start");
+  const { giveUp: _, ...rest } = document;
+  if (decision && decision.kind !== "approved") {
+    const text = `${describeClosing(decision)}\nTo begin other work without it, run ${command}`;
+    return { ...rest, reason: decision.kind, decision, report: text, command };
+  }
+  if (reason !== REASONS.approval) return document;
+  const advice =
+    `Tell the user that ticket ${ticket} waits for them. To begin other work meanwhile, run ${command}`;
+  return { ...rest, report: `${report}\n${advice}`, command };
+}
