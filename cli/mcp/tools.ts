@@ -121,6 +121,8 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         candidate: optionalText("The commit to land. Default: HEAD."),
         pr: z.int().positive().optional().describe("Land the head of this pull request instead."),
         include: optionalList("Commits of cancelled or refused tickets that should land too."),
+        merge: optionalFlag("Land as a merge. Only if a hint offers it."),
+        flatten: optionalFlag("Squash another branch's commits. Only if a hint offers it."),
         ...TICKET_INPUTS,
       }),
       annotations: {},

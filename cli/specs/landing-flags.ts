@@ -52,7 +52,15 @@ export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
   "What to land": ["message", "no-verify", "candidate", "pr", "title", "urgent", "create-branch"],
   "Checks": ["verify-cmd", "verify-timeout"],
   "Waiting": ["wait-timeout", "no-wait", "no-detach", "offline"],
-  "Overriding a refusal": ["accept", "drop", "allow-protected", "include", "restore"],
+  "Overriding a refusal": [
+    "accept",
+    "drop",
+    "allow-protected",
+    "include",
+    "restore",
+    "merge",
+    "flatten",
+  ],
   "Submitting again": ["again", "replace", "idempotent"],
   "Landing on this machine": ["jobs", "no-ticket-commands", "attempts", "lease-ttl", "poll"],
 };
@@ -151,6 +159,18 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     kind: "boolean",
     argvOnly: true,
     description: "also land commits that were removed from the branch, or copies of landed ones",
+  },
+  {
+    name: "merge",
+    kind: "boolean",
+    argvOnly: true,
+    description: "land as a merge, to keep the commits of another branch",
+  },
+  {
+    name: "flatten",
+    kind: "boolean",
+    argvOnly: true,
+    description: "squash or rebase even the commits of another branch",
   },
   {
     name: "allow-protected",

@@ -70,6 +70,8 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
           "create-branch",
           "include",
           "restore",
+          "merge",
+          "flatten",
         ]
           .includes(name)
       ),

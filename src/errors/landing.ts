@@ -28,6 +28,12 @@ export const LANDING_ERRORS = {
       "Restore the lines that the resolution drops, and delete those that it keeps from work that was left out. Accept a finding only if it is intended.",
     exit: 1,
   },
+  "other-branch": {
+    ...hintOf(
+      advice`To keep the other branch's commits, run ${command("submit", { merge: true })}.`,
+    ),
+    exit: 1,
+  },
   "needs-sync": {
     ...hintOf(
       advice`Run ${

@@ -73,6 +73,10 @@ export const ticketSchema = z.looseObject({
     approved: z.optional(approvalSchema),
     /** The ticket may land commits that were removed from the branch, or copies of landed ones. */
     restore: z.optional(z.boolean()),
+    /** The ticket lands as a merge, whatever `method` says. */
+    merge: z.optional(z.boolean()),
+    /** The ticket may squash or rebase the commits of another branch. */
+    flatten: z.optional(z.boolean()),
     /** The number of the pull request whose head is the candidate. */
     pr: z.optional(count),
     /** The label that queued the pull request. The ticket lands only while it is set. */

@@ -16,7 +16,7 @@ import type { Oid } from "../../git/types.ts";
 import { inTurns, type Steps } from "../../merge/steps.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
-import { branchConfigAt } from "../checks/branch-config.ts";
+import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
 import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
 import type { Integrator, Landings, ReadyMerge, Refusal } from "./types.ts";
 import { isEnabled } from "../checks/requires.ts";
@@ -88,7 +88,7 @@ export function createIntegrator(
     const judged = await withoutPurgedOriginal(objects, ticket, signal);
     const gated = await run(() => landingMerge(history, judged, tip, recent));
     if (gated.verdict === "refused" || tip === null) return gated;
-    const config = await configAt(tip);
+    const config = settingsFor(ticket, await configAt(tip));
     const titled = ticket.message.agentq?.title ? ticket : await objects.withLazyFetch(() => {
       const commits = provenance?.commits.filter(({ kind }) =>
         kind !== "copy"
@@ -136,6 +136,12 @@ export function createIntegrator(
     },
     ...createSealer(objects, clone ?? repository),
   };
+}
+
+/** The branch's settings, with the method that the ticket asks for. */
+function settingsFor({ message }: TicketEntry, config: BranchConfig): BranchConfig {
+  const isMerged = message.agentq?.merge && isEnabled(config, "squashQuestion");
+  return isMerged ? { ...config, method: "merge" } : config;
 }
 
 const NOT_COMPARED =

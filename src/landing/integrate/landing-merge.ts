@@ -113,6 +113,8 @@ export function* landingMerge(
       ...agentq?.urgent ? ["--urgent"] : [],
       ...agentq?.allowProtected ? ["--allow-protected"] : [],
       ...agentq?.restore ? ["--restore"] : [],
+      ...agentq?.merge ? ["--merge"] : [],
+      ...agentq?.flatten ? ["--flatten"] : [],
     ],
     replaces: mode === "off" ? undefined : replacedCandidate(objects, ticket, tip),
     onSuperseded: (merge, path) => void superseded.push({ merge, path }),

@@ -101,6 +101,8 @@ const recordSchema = z.object({
   urgent: flag,
   allowProtected: flag,
   restore: flag,
+  merge: flag,
+  flatten: flag,
   pr: z.optional(count),
   clone: z.optional(text),
   view: z.optional(text),

@@ -12,6 +12,10 @@ export interface TicketFlags {
   readonly allowProtected?: boolean | undefined;
   /** The ticket may land commits that were removed from the branch, or copies of landed ones. */
   readonly restore?: boolean | undefined;
+  /** The ticket lands as a merge, whatever `method` says. */
+  readonly merge?: boolean | undefined;
+  /** The ticket may squash or rebase the commits of another branch. */
+  readonly flatten?: boolean | undefined;
   /** The number of the pull request whose head is the candidate. */
   readonly pr?: number | undefined;
 }
@@ -73,11 +77,15 @@ export interface Draft extends Omit<SubmitRequest, "createBranch"> {
 }
 
 /** The flags that are set, without any other field. */
-export function flagsOf({ urgent, allowProtected, restore, pr }: TicketFlags = {}): TicketFlags {
+export function flagsOf(
+  { urgent, allowProtected, restore, merge, flatten, pr }: TicketFlags = {},
+): TicketFlags {
   return {
     ...(urgent && { urgent }),
     ...(allowProtected && { allowProtected }),
     ...(restore && { restore }),
+    ...(merge && { merge }),
+    ...(flatten && { flatten }),
     ...(pr !== undefined && { pr }),
   };
 }

@@ -173,6 +173,10 @@ export const showDocument = z.object({
   urgent: z.optional(z.boolean()),
   allowProtected: z.optional(z.boolean()),
   restore: z.optional(z.boolean()),
+  /** The ticket lands as a merge, whatever `method` says. */
+  merge: z.optional(z.boolean()),
+  /** The ticket may squash or rebase the commits of another branch. */
+  flatten: z.optional(z.boolean()),
   pr: z.optional(count),
   verifyCmd: z.nullable(z.string()),
   verifyTimeout: z.nullable(z.number()),

@@ -46,8 +46,18 @@ export function ignoredOptions(
 export function ignoredOptionsOf(
   ticket: number,
   its: Asked,
-  { verifyCmd, title, drops, accepts = [], includes = [], urgent, allowProtected, restore, pr }:
-    Asked,
+  {
+    verifyCmd,
+    title,
+    drops,
+    accepts = [],
+    includes = [],
+    urgent,
+    allowProtected,
+    restore,
+    merge,
+    pr,
+  }: Asked,
 ): string[] {
   const other = [
     ...(verifyCmd !== null && verifyCmd !== its.verifyCmd ? ["--verify-cmd"] : []),
@@ -58,6 +68,7 @@ export function ignoredOptionsOf(
     ...(urgent && !its.urgent ? ["--urgent"] : []),
     ...(allowProtected && !its.allowProtected ? ["--allow-protected"] : []),
     ...(restore && !its.restore ? ["--restore"] : []),
+    ...(merge && !its.merge ? ["--merge"] : []),
     ...(pr !== undefined && pr !== its.pr ? ["--pr"] : []),
   ];
   return other.length === 0 ? [] : [
@@ -93,6 +104,8 @@ export function withRequest(
     urgent: _urgent,
     allowProtected: _allow,
     restore: _restore,
+    merge: _merge,
+    flatten: _flatten,
     pr: _pr,
     ...record
   } = earlier;

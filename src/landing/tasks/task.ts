@@ -47,6 +47,8 @@ const flagsSchema = z.partial(z.object({
   urgent: z.boolean(),
   allowProtected: z.boolean(),
   restore: z.boolean(),
+  merge: z.boolean(),
+  flatten: z.boolean(),
 }));
 
 export const taskSchema = z.object({

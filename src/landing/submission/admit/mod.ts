@@ -1,4 +1,5 @@
 /** Decides whether a request may be queued. Every route asks here. It changes neither the queue nor the outbox. */
+import { askAboutOtherBranch } from "./other-branch.ts";
 import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { assertBranchExists } from "../../submit/new-branch.ts";
@@ -23,7 +24,8 @@ export async function admit(
   const superseded = await findSuperseded(admission, own);
   const earlier = await examineEarlierWork(admission, own, superseded);
   let { request } = earlier;
-  const objection = earlier.objection ?? await objectionOfGuard(admission, own);
+  const objection = earlier.objection ?? await objectionOfGuard(admission, own) ??
+    await askAboutOtherBranch(admission, request);
   if (objection && !await hasTicket(admission, request)) throw objection;
   if (!hasWithdrawn && (superseded.length > 0 || replace !== undefined)) {
     return { admission, request, superseded };

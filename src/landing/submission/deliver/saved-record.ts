@@ -165,6 +165,7 @@ export const NOT_ADMITTED = [
   "secret-found",
   "needs-sync",
   "earlier-work",
+  "other-branch",
   "depends-on-waiting-ticket",
   "config-invalid",
 ] as const;

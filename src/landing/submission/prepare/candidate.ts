@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { flagsOf } from "../../outbox/request.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { recoverMerge, refuseCommittedHalf } from "../../../git/merge-state/in-progress-journal.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
@@ -40,6 +41,8 @@ export const requestOptions = z.object({
   urgent: z.optional(z.boolean()),
   allowProtected: z.optional(z.boolean()),
   restore: z.optional(z.boolean()),
+  merge: z.optional(z.boolean()),
+  flatten: z.optional(z.boolean()),
   include: z.optional(z.array(text.check(z.minLength(1))).check(z.maxLength(256))),
   pr: z.optional(integer(1)),
 });
@@ -63,10 +66,7 @@ export async function prepareRequest(
     drops: options.drop,
     accepts: options.accept,
     createBranch,
-    ...(options.urgent && { urgent: true }),
-    ...(options.allowProtected && { allowProtected: true }),
-    ...(options.restore && { restore: true }),
-    ...(options.pr !== undefined && { pr: options.pr }),
+    ...flagsOf(options),
     ...(options.include?.length &&
       { includes: options.include.map((name) => resolveCommit(repository, name)) }),
     ...worktreeOf(context),

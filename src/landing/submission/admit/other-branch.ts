@@ -1,0 +1,156 @@
+/**
+ * Asks before the commits of another published branch are squashed or rebased. History would not show that they were
+ * merged, so the next merge between the two branches would apply them again, and bring back what was deleted since.
+ */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { commitInfo, commitsBetween } from "../../../git/history/history.ts";
+import { readReflog } from "../../../git/refs/reflog.ts";
+import type { Oid } from "../../../git/types.ts";
+import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts";
+import { isEnabled } from "../../checks/requires.ts";
+import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
+import { leadsTo } from "../../storage/same-origin.ts";
+import { contains, upstreamOf } from "./clone-view.ts";
+import { surveyOf } from "./own-work.ts";
+import type { Admission } from "./types.ts";
+
+/** A branch of the origin, as the clone last fetched it. */
+interface Branch {
+  readonly name: string;
+  readonly ref: string;
+  readonly tip: Oid;
+}
+
+/** A branch whose tip is this many seconds older than a commit cannot have it, even if clocks differ. */
+const CLOCK_SKEW = 24 * 3600;
+
+/** The question, or null if there is none. @throws `usage`, `config-invalid` */
+export async function askAboutOtherBranch(
+  admission: Admission,
+  request: SubmitRequest,
+): Promise<AgentqError | null> {
+  const { context, session, command } = admission;
+  if (request.merge && request.flatten) {
+    throw new AgentqError("usage", "--merge cannot be combined with --flatten");
+  }
+  if (!session?.snapshot.tip || command === "try" || request.flatten) return null;
+  try {
+    const upstream = upstreamOf(admission);
+    const { objects } = context.repository();
+    // Most submits end here, without a request to the origin.
+    const isOwn = upstream !== null &&
+      branchesWith(admission, commitsBetween(objects, upstream, request.candidate)).length === 0;
+    return isOwn && !request.merge ? null : await examine(admission, request);
+  } catch (error) {
+    // A shallow clone cannot tell, and the lander reports the other two.
+    if (isAgentqError(error, "object-missing", "unrelated-histories", "pins-invalid")) return null;
+    throw error;
+  }
+}
+
+async function examine(admission: Admission, request: SubmitRequest): Promise<AgentqError | null> {
+  const { context } = admission;
+  const session = admission.session!;
+  if (!request.merge && otherBranches(admission).length === 0) return null;
+  const { objects, provenance } = await surveyOf(context, session, request.candidate, {});
+  const config = await objects.withLazyFetch(
+    () => branchConfigAt(objects, session.snapshot.tip),
+    context.signal,
+  );
+  if (config.method === "merge") return null;
+  const isAsked = isEnabled(config, "squashQuestion");
+  if (request.merge && !isAsked) {
+    throw new AgentqError("config-invalid", '--merge needs "requires": "0.6" in agentq.json', {
+      hint: `Older landers would ignore it. To see how to upgrade, run ${
+        spell("init", { upgrade: true })
+      }`,
+    });
+  }
+  if (request.merge || !isAsked) return null;
+  // The tickets below have answered for their own commits.
+  const added = provenance.commits.filter(({ oid, kind }) =>
+    kind === "new" && !request.after?.some(({ commit }) => contains(context, commit, oid))
+  ).map(({ oid }) => oid);
+  const shared = await sharedAmong(admission, request, branchesWith(admission, added));
+  return shared.length === 0 ? null : question(admission, request, config, shared);
+}
+
+/** Leaves out the staging branches of hosted checks. */
+function otherBranches({ context, place }: Admission): Branch[] {
+  const clone = context.repository();
+  const remotes = clone.config.subsections("remote")
+    .filter((remote) => remote === context.remote || leadsTo(clone, remote, place.url));
+  return remotes.flatMap((remote) => {
+    const prefix = `refs/remotes/${remote}/`;
+    return clone.refs.list(prefix).map(({ name: ref, oid }) => ({
+      name: ref.slice(prefix.length),
+      ref,
+      tip: oid,
+    }));
+  }).filter(({ name }) => name !== "HEAD" && name !== place.branch && !name.startsWith("agentq/"));
+}
+
+/** The other branches that have any of these commits. */
+function branchesWith(admission: Admission, commits: readonly Oid[]): Branch[] {
+  const { context } = admission;
+  const info = (oid: Oid) => commitInfo(context.repository().objects, oid);
+  const all = new Set(commits);
+  const oldest = commits.filter((oid) => !info(oid).parents.some((parent) => all.has(parent)));
+  return otherBranches(admission).filter(({ tip }) =>
+    oldest.some((oid) =>
+      info(tip).time > info(oid).time - CLOCK_SKEW && contains(context, tip, oid)
+    )
+  );
+}
+
+/**
+ * The names of the branches that go on after this ticket: the default one, those with a queue, and those that other
+ * clones push to. A feature branch of this clone, or of a pull request, is meant to be squashed.
+ */
+async function sharedAmong(
+  { context, session }: Admission,
+  { pr }: SubmitRequest,
+  branches: readonly Branch[],
+): Promise<string[]> {
+  if (branches.length === 0) return [];
+  const headOf = ({ name }: Branch): string => `refs/heads/${name}`;
+  const queueOf = ({ name }: Branch): string => `${context.namespace}/${name}/queue`;
+  const wanted = ["HEAD", ...branches.map(headOf), ...branches.map(queueOf)];
+  const { refs, head } = await session!.origin.refs(wanted, context.signal);
+  function isPushedOnlyFromHere({ ref }: Branch): boolean {
+    const log = readReflog(context.repository(), ref);
+    return log.length > 0 && log.every(({ message }) => message === "update by push");
+  }
+  const shared = branches.filter((branch) => {
+    if (!refs.has(headOf(branch))) return false;
+    if (head === headOf(branch) || refs.has(queueOf(branch))) return true;
+    return pr === undefined && !isPushedOnlyFromHere(branch);
+  });
+  return [...new Set(shared.map(({ name }) => name))];
+}
+
+const MAX_NAMED = 3;
+
+function question(
+  { context, place }: Admission,
+  request: SubmitRequest,
+  { method }: BranchConfig,
+  branches: readonly string[],
+): AgentqError {
+  const again = submitFlags(request, context.repository().head().oid);
+  const command = spell("submit", again, { merge: true });
+  const flattenCommand = spell("submit", again, { flatten: true });
+  const more = branches.length > MAX_NAMED ? " and others" : "";
+  const names = branches.slice(0, MAX_NAMED).join(", ") + more;
+  return new AgentqError(
+    "other-branch",
+    `nothing was queued, because this would ${method} commits of ${names} onto ${place.branch}. ` +
+      "A later merge of the branches could then bring deleted files back.",
+    {
+      hint: `If those commits belong on ${place.branch}, land them as a merge: ${command}\n` +
+        `If the branches will never be merged again, ${method} them: ${flattenCommand}`,
+      details: { branches, command, flattenCommand },
+    },
+  );
+}
