@@ -72,6 +72,9 @@ export function command(name: CommandName, ...words: readonly Word[]): Command {
   return { name, args, flags: Object.fromEntries(flags) };
 }
 
+/** For text that mentions a command without suggesting it, such as a reflog message. */
+export const commandName = (name: CommandName): string => `agentq ${name}`;
+
 export const keptBy = (name: CommandName): string[] => [...KEPT_FLAGS[name], ...PLACE];
 
 /** Spells a command for a shell. Its own flags override those that it keeps from `caller`. */

@@ -1,4 +1,5 @@
 /** Compares `agentq.json` with the branch's rules on GitHub, GitLab or Gitea, and tests the token. */
+import { commandName } from "../../advice/command.ts";
 import { isAgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
@@ -103,7 +104,7 @@ async function tokenCheck(
     };
     if (!push) return works("the token can read checks and pull requests");
     // Hosts test the permission before they reject a pull request from a branch to itself.
-    await host.openPull(branch, "agentq doctor", "", signal).catch((error) => {
+    await host.openPull(branch, commandName("doctor"), "", signal).catch((error) => {
       if (!hasStatus(error, 400, 409, 422)) throw error;
     });
     return works("the token can read checks and open pull requests");

@@ -7,6 +7,7 @@
  *   connect.ts         finds the API from the remote (address.ts) and picks a client
  *   github.ts, gitlab.ts, gitea.ts   implement {@link Host} over api.ts, with their CI in *-ci.ts
  */
+import { commandName } from "../../advice/command.ts";
 import type { Oid } from "../../git/types.ts";
 
 export const HOST_NAMES = { github: "GitHub", gitlab: "GitLab", gitea: "Gitea" } as const;
@@ -34,7 +35,7 @@ export const takesOnlyApproved = (rules: BranchRules): boolean =>
   rules.needsApproval && !rules.canPush;
 
 /** The workflow that `init --workflow` writes. It waits for CI, so it is no part of CI. */
-export const LANDER_WORKFLOW = "agentq land";
+export const LANDER_WORKFLOW = commandName("land");
 
 /** A run of a workflow or pipeline of the host's own CI. */
 export interface WorkflowRun {

@@ -13,7 +13,7 @@
  * The next purge then replaces the rest.
  */
 import { advice } from "../../advice/text.ts";
-import { command } from "../../advice/command.ts";
+import { command, commandName } from "../../advice/command.ts";
 import type { Oid, RefUpdate } from "../../git/types.ts";
 import type { Entry, NumberedChain } from "../chain/chain.ts";
 import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
@@ -26,7 +26,7 @@ import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { withoutSecrets } from "../secrets/redactor.ts";
 import { type Control, lockCommit } from "./control.ts";
 
-const PURGED_REPORT = "agentq purge removed this report.";
+const PURGED_REPORT = `${commandName("purge")} removed this report.`;
 
 export interface PurgeInput {
   readonly queue: Queue;

@@ -4,6 +4,7 @@
  * one for each ticket. Long idle periods are shortened.
  */
 import { stripVTControlCharacters } from "node:util";
+import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { PastRun } from "../chain/message-schemas.ts";
@@ -50,7 +51,7 @@ export function rowOfFinished({ result: { message }, ...facts }: Finished): Row 
     reason,
     details: details.length <= MAX_REPORT ? details : [
       details.slice(0, MAX_REPORT / 2),
-      `[… agentq show ${ticket} prints the rest …]`,
+      `[… ${spell("show", ticket)} prints the rest …]`,
       details.slice(-MAX_REPORT / 2),
     ].join("\n"),
     run: agentq?.run ?? null,

@@ -3,6 +3,7 @@
  * all come here. A job is plain JSON, so that it can be sent to another process.
  */
 import { existsSync } from "node:fs";
+import { commandName } from "../../advice/command.ts";
 import { isAgentqError } from "../../errors.ts";
 import type { KeepRule } from "../../git/checkout/clean.ts";
 import type { Oid } from "../../git/types.ts";
@@ -75,7 +76,7 @@ const KILLED = 137;
 /** How often a failure is repeated because the machine was suspended. A bad ticket must fail in the end. */
 const MAX_SUSPENSIONS = 3;
 
-const REUSED = "agentq: reused the pass of agentq try on the same tree and base";
+const REUSED = `agentq: reused the pass of ${commandName("try")} on the same tree and base`;
 
 /** A check, or the setup before it, which has the check's id. */
 type Step = Check & { readonly isSetup?: boolean };

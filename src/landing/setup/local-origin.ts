@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
+import { commandName } from "../../advice/command.ts";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import { quoteConfig } from "../../git/config/config-file.ts";
@@ -57,7 +58,7 @@ export async function createLocalOrigin(
   const branch = head.branch?.slice(HEADS.length) ?? "main";
   if (head.oid !== null && repository.objects.has(head.oid)) {
     const ref = TRACKING + branch;
-    updateRef(repository, { ref, old: refs.get(ref), new: head.oid, message: "agentq init" });
+    updateRef(repository, { ref, old: refs.get(ref), new: head.oid, message: commandName("init") });
     setSymbolicRef(repository, `${TRACKING}HEAD`, ref);
   }
   addRemote(repository, { path, branch });
@@ -89,7 +90,7 @@ async function cloneBranch(
     if (boundary.length > 0) {
       replaceFileDurable(join(path, "shallow"), `${boundary.join("\n")}\n`, { mode: 0o644 });
     }
-    updateRef(bare, { ref, old: null, new: tip, message: "agentq init" });
+    updateRef(bare, { ref, old: null, new: tip, message: commandName("init") });
   } finally {
     source.close();
     bare.close();

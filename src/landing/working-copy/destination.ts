@@ -7,6 +7,7 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
+import { commandName } from "../../advice/command.ts";
 import { AgentqError } from "../../errors.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { errnoOf, writingTo } from "../../platform/fs/durable.ts";
@@ -91,7 +92,11 @@ function destinationExists(directory: string): AgentqError {
     {
       details: { path: directory },
       ...(isClone &&
-        { hint: "It is a clone already. Run agentq sync in it, or name another directory." }),
+        {
+          hint: `It is a clone already. Run ${
+            commandName("sync")
+          } in it, or name another directory.`,
+        }),
     },
   );
 }

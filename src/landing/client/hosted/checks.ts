@@ -1,4 +1,5 @@
 /** Asks the host about its checks, for `try` and `show --log`. */
+import { commandName } from "../../../advice/command.ts";
 import { isAgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import {
@@ -43,7 +44,7 @@ export async function checksNotRun(
   return {
     notRun: { host: hosted.host, checks },
     warning: `These checks were not run, because they run on ${HOST_NAMES[hosted.host]} after ` +
-      `agentq submit: ${named.join(", ") || "all of its CI"}`,
+      `${commandName("submit")}: ${named.join(", ") || "all of its CI"}`,
   };
 }
 

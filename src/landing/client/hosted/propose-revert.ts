@@ -1,4 +1,5 @@
 /** Opens a pull request for a revert, on a branch where only approved pull requests land. */
+import { commandName } from "../../../advice/command.ts";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
@@ -93,8 +94,9 @@ async function open(
   const updates = [{ ref: branchRef(source), old: null, new: candidate }];
   await moveRefs(session, updates, signal, objects, [session.snapshot.tip!]);
   const [subject] = commitMessage(parseCommit(objects.read(candidate).data, candidate)).split("\n");
-  const body =
-    "agentq revert opened this pull request. When it is approved, agentq submit --pr lands it.";
+  const body = `${commandName("revert")} opened this pull request. When it is approved, ${
+    commandName("submit")
+  } --pr lands it.`;
   // Hosts limit titles to 255 characters.
   const title = [...oneLine(request.title ?? subject!)].slice(0, 200).join("");
   return await host.openPull(source, title, body, signal);
