@@ -9,14 +9,16 @@ export function describeScrub(document: ScrubDocument): string {
   if (findings.length === 0) {
     return `nothing to take out of the unlanded commits of ${before.slice(0, 12)}`;
   }
-  const lines = findings.slice(0, MAX_LISTED).map(({ path, line, kind }) => {
+  const lines = findings.slice(0, MAX_LISTED).map(({ path, line, kind, deleted }) => {
     const place = path === null ? "a commit message" : shownPath(path);
+    if (deleted) return `undid ${kind}${path === "." ? "" : ` in ${place}`}`;
     return line === null
       ? `removed ${place} (${kind})`
       : `replaced ${kind} in ${place}, line ${line}, with REDACTED`;
   });
   if (findings.length > MAX_LISTED) lines.push(`and ${findings.length - MAX_LISTED} more`);
-  lines.push(`${before.slice(0, 12)} is now ${commit.slice(0, 12)}. Your files are unchanged.`);
+  const files = findings.some(({ deleted }) => deleted) ? "other files" : "files";
+  lines.push(`${before.slice(0, 12)} is now ${commit.slice(0, 12)}. Your ${files} are unchanged.`);
   lines.push(
     toEdit.length === 0
       ? `Next, run: ${command}`

@@ -159,3 +159,22 @@ test("a flood is named without the sources beside it, and does not hide a token"
   assert.deepEqual(found(many(1000, (i) => `out/${i}`)), []);
   assert.deepEqual(found(built, many(1001, (i) => `old/${i}`)), []);
 });
+
+test("deleting over 100 files, or over 20 and most of the project, is a flood", () => {
+  const lib = (count) => many(count, (i) => `lib/m${i}.js`);
+  const rest = many(200, (i) => `src/s${i}`);
+  assert.deepEqual(found(rest, { ...rest, ...lib(100) }), []);
+  assert.deepEqual(found(rest, { ...rest, ...lib(101) }), ["lib: the deletion of 101 files"]);
+  assert.deepEqual(found({ a: "" }, lib(20)), []);
+  assert.deepEqual(found({ a: "" }, { ...lib(20), b: "b" }), [
+    ".: the deletion of 21 files (b, lib)",
+  ]);
+});
+
+test("a new file accounts for one moved file", () => {
+  const before = many(120, (i) => `lib/m${i}/index.js`);
+  assert.deepEqual(found(many(120, (i) => `src/renamed${i}`), before), []);
+  const converted = Object.keys(before).map((path) => [path.replace(".js", ".ts"), "typed"]);
+  assert.deepEqual(found(Object.fromEntries(converted), before), []);
+  assert.deepEqual(found({ "index.js": "new" }, before), ["lib: the deletion of 119 files"]);
+});

@@ -15,15 +15,23 @@ import { isEnabled } from "./requires.ts";
 
 export interface GuardSettings extends SecretSettings {
   readonly requires05: boolean;
+  readonly requires06: boolean;
 }
 
 const settingsOf = (config: BranchConfig): GuardSettings => ({
   ...config.secrets,
   requires05: isEnabled(config, "extendedGuard"),
+  requires06: isEnabled(config, "agentAccidents"),
 });
 
 /** Nobody knows what unreadable settings allow, and a publication cannot be undone. */
-const UNREADABLE: GuardSettings = { guard: "refuse", allow: [], variables: [], requires05: false };
+const UNREADABLE: GuardSettings = {
+  guard: "refuse",
+  allow: [],
+  variables: [],
+  requires05: false,
+  requires06: false,
+};
 
 const STRICTEST_FIRST = ["refuse", "warn", "off"] as const;
 
@@ -45,6 +53,7 @@ export function secretSettingsAt(
     allow: all.flatMap(({ allow }) => allow),
     variables: [...new Set(all.flatMap(({ variables }) => variables))],
     requires05: all.some(({ requires05 }) => requires05),
+    requires06: all.some(({ requires06 }) => requires06),
   };
 }
 

@@ -1,8 +1,9 @@
-/** Finds the secrets and stray files that commits add. It reads objects and changes nothing. */
+/** Finds the secrets, stray files and floods of deletions in commits. It reads objects and changes nothing. */
 import { Buffer, isUtf8 } from "node:buffer";
 import { isAgentqError } from "../../errors.ts";
 import { newLeaves } from "../../git/history/new-leaves.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
+import { formatOf } from "../../git/objects/object-format.ts";
 import { asBuffer } from "../../git/objects/oid.ts";
 import { isFileMode, type TreeEntry } from "../../git/objects/tree.ts";
 import { quotePath } from "../../git/paths/path-quote.ts";
@@ -10,6 +11,7 @@ import type { ObjectReader, Oid } from "../../git/types.ts";
 import type { Version } from "../../merge/entry.ts";
 import { pathText } from "../../merge/state.ts";
 import { type Difference, treePaths } from "../../merge/tree-paths.ts";
+import { deletionFlood } from "./deletions.ts";
 import { KEY_FILE_BYTES } from "./suspect-paths.ts";
 import { type Category, findingId, suspectsIn } from "./suspects.ts";
 import { findSecrets } from "./token-formats.ts";
@@ -27,6 +29,8 @@ export interface Finding {
   readonly category: Category;
   /** The files and folders that `scrub` removes. Empty for a secret within a text. */
   readonly paths: readonly string[];
+  /** The files that `scrub` restores. */
+  readonly deleted?: readonly string[];
   /** Set if a whole file is meant. */
   readonly blob?: Oid;
   /** The secret itself, or null for a whole file or folder. It must never be printed. */
@@ -37,6 +41,8 @@ export interface Search {
   readonly objects: ObjectReader;
   /** Commits of the branch. What they have at the same path is published already. */
   readonly published: readonly Oid[];
+  /** The last of the commits. A file that it has again is not lost. */
+  readonly candidate?: Oid;
   /** The secret values of the environment, each with the name of its variable. */
   readonly variables: ReadonlyMap<string, string>;
   readonly isAllowed: (path: string, isDirectory?: boolean) => boolean;
@@ -85,8 +91,9 @@ export function findingsIn(commit: Oid, search: Search): Finding[] {
   const textOf = ({ mode, oid }: Version): string =>
     mode === 0 ? "" : readText(objects, oid)?.text ?? "";
   const sizeOf = ({ oid }: Version): number => objects.has(oid) ? objects.stat(oid).size : 0;
+  const added = leaves.filter(({ path }) => !past.hadPath(path));
   const suspects = suspectsIn({
-    added: leaves.filter(({ path }) => !past.hadPath(path)),
+    added,
     deleted: past.deleted,
     hadFolder: past.hadPath,
     startOf: (leaf) => textOf(leaf).slice(0, KEY_FILE_BYTES),
@@ -96,9 +103,9 @@ export function findingsIn(commit: Oid, search: Search): Finding[] {
     isAllowed,
     wasRejected: search.wasRejected ?? (() => false),
   });
-  // Accepting a file for its size must not accept a token in it.
+  // Accepting a file for its size or its owner must not accept a token in it.
   const covered = new Set(
-    suspects.flatMap(({ category, path }) => category === "size" ? [] : path),
+    suspects.flatMap(({ category, path }) => ["size", "private"].includes(category) ? [] : path),
   );
   const isCovered = (path: string): boolean =>
     covered.has(path) || path.includes("/") && isCovered(path.slice(0, path.lastIndexOf("/")));
@@ -122,7 +129,22 @@ export function findingsIn(commit: Oid, search: Search): Finding[] {
     return inText(path, oid, textOf(leaf));
   }
 
+  function ofDeletions(): Finding[] {
+    const flood = deletionFlood({
+      deleted: [...new Map(past.deleted().map((leaf) => [leaf.path, leaf])).values()],
+      added,
+      isLost: (path) => !isAllowed(path) && past.isLost(path),
+      remaining: treePaths(objects).walk(formatOf(tree).emptyTree, tree),
+    });
+    if (flood === null) return [];
+    const { path, kind, files: deleted } = flood;
+    const id = findingId("deletion", path, deleted.join("\0"));
+    const category = "deletion";
+    return [{ id, commit, path, paths: [], deleted, line: null, kind, category, value: null }];
+  }
+
   const inFiles: Finding[] = [
+    ...ofDeletions(),
     ...suspects.map((suspect) => ({ ...suspect, commit, line: null, value: null })),
     ...leaves.flatMap(inFile),
   ];
@@ -131,7 +153,7 @@ export function findingsIn(commit: Oid, search: Search): Finding[] {
 }
 
 /** Says what existed before a commit, so that keeping or moving something is not taken for adding it. */
-function pastOf({ objects, published }: Search, tree: Oid, parents: readonly Oid[]) {
+function pastOf({ objects, published, candidate }: Search, tree: Oid, parents: readonly Oid[]) {
   const trees = treePaths(objects);
   const roots = new Map<Oid, Oid>();
   function treeOf(commit: Oid): Oid {
@@ -149,13 +171,20 @@ function pastOf({ objects, published }: Search, tree: Oid, parents: readonly Oid
       }
     });
   const oidOf = ({ mode, oid }: { mode: number; oid: Oid }) => mode === 0 ? [] : [oid];
-  const versionsAt = (path: string) =>
-    from([...parents, ...published], (old) => oidOf(trees.at(old, path)));
+  const versionsAt = (path: string, commits: readonly Oid[] = [...parents, ...published]) =>
+    from(commits, (old) => oidOf(trees.at(old, path)));
   let differences: Difference[] | undefined;
   const changed = () => differences ??= from(parents, (old) => [...trees.walk(old, tree)]);
   const replaced = () => new Set(changed().flatMap(({ left }) => oidOf(left)));
   return {
     hadPath: (path: string) => versionsAt(path).length > 0,
+    /** A merge has not lost a file that one side deleted or changed. */
+    isLost(path: string): boolean {
+      const before = versionsAt(path, parents);
+      return before.length === parents.length && new Set(before).size === 1 &&
+        (published.length === 0 || versionsAt(path, published).length > 0) &&
+        (candidate === undefined || versionsAt(path, [candidate]).length === 0);
+    },
     deleted: () =>
       changed().flatMap(({ path, left, right }) => right.mode === 0 ? { path, ...left } : []),
     hadValue: (path: string, value: string) =>
@@ -167,14 +196,22 @@ function pastOf({ objects, published }: Search, tree: Oid, parents: readonly Oid
 
 /** A finding as documents list it. */
 export function documentOfFinding(
-  { id, commit, path, line, kind }: Finding,
-): Pick<Finding, "id" | "commit" | "path" | "line" | "kind"> {
-  return { id, commit, path: path === null ? null : pathText(path), line, kind };
+  { id, commit, path, line, kind, deleted }: Finding,
+): Pick<Finding, "id" | "commit" | "path" | "line" | "kind"> & { deleted?: number } {
+  return {
+    id,
+    commit,
+    path: path === null ? null : pathText(path),
+    line,
+    kind,
+    ...(deleted && { deleted: deleted.length }),
+  };
 }
 
 /** Names the place and the kind, never the value. */
-export function describeFinding({ commit, path, line, kind }: Finding): string {
+export function describeFinding({ commit, path, line, kind, deleted }: Finding): string {
   const short = commit.slice(0, 12);
+  if (deleted) return `${path === "." ? "" : `${quotePath(path!)}: `}${kind} (in ${short})`;
   if (path === null) return `the message of ${short}, line ${line}: ${kind}`;
   return `${quotePath(path)}${line === null ? "" : `:${line}`}: ${kind} (added in ${short})`;
 }

@@ -1,13 +1,22 @@
 /**
  * Rewrites commits without their findings. A file or folder that should never have been added is removed. A secret
  * within a file or a message is replaced by a marker, in every version, so that the other changes and all merges keep
- * their meaning.
+ * their meaning. The files of a flood of deletions come back.
  */
 import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { isTreeMode, parseTree, serializeTree } from "../../git/objects/tree.ts";
+import {
+  compareTreeEntries,
+  isTreeMode,
+  MODE,
+  parseTree,
+  serializeTree,
+  type TreeEntry,
+} from "../../git/objects/tree.ts";
 import type { ObjectDatabase, Oid } from "../../git/types.ts";
 import { newLeaves } from "../../git/history/new-leaves.ts";
-import { isEmptyTree } from "../../git/objects/object-format.ts";
+import { formatOf, isEmptyTree } from "../../git/objects/object-format.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
+import { groupBy } from "../../platform/group-by.ts";
 import { decodeText, type FileText, type Finding, readText } from "./findings.ts";
 
 export const MARKER = "REDACTED";
@@ -26,6 +35,7 @@ export async function rewriteWithout(
   const removed = new Set(findings.flatMap(({ paths }) => paths));
   const values = [...new Set(findings.flatMap(({ value }) => value ?? []))]
     .sort((a, b) => b.length - a.length);
+  const deleted = new Set(findings.flatMap((finding) => finding.deleted ?? []));
   const masked = new Set<string>();
 
   function mask(file: FileText | null): Uint8Array | null {
@@ -59,10 +69,12 @@ export async function rewriteWithout(
       if (isRemovedContent(blob)) removed.add(path);
       else if (values.length > 0 && mask(readText(objects, blob)) !== null) masked.add(path);
     }
+    const parents = commit.parents.map((parent) => rewritten.get(parent) ?? parent);
+    const tree = withFiles(objects, commit.tree, sharedFiles(objects, parents, [...deleted]));
     const content = serializeCommit({
       ...commit,
-      tree: rewriteTree(commit.tree, "", [...removed, ...masked]),
-      parents: commit.parents.map((parent) => rewritten.get(parent) ?? parent),
+      tree: rewriteTree(tree, "", [...removed, ...masked]),
+      parents,
       headers: commit.headers.filter(({ name }) => !name.startsWith("gpgsig")),
       message: mask(decodeText(commit.message)) ?? commit.message,
     });
@@ -73,4 +85,36 @@ export async function rewriteWithout(
   function isRemovedContent(blob: Oid): boolean {
     return findings.some((finding) => finding.blob === blob) && objects.stat(blob).size > 0;
   }
+}
+
+/** Those of the files that all parents have alike. If a merged branch deleted or changed one, the merge stands. */
+function sharedFiles(
+  objects: ObjectDatabase,
+  parents: readonly Oid[],
+  paths: readonly string[],
+): TreeEntry[] {
+  if (paths.length === 0) return [];
+  const trees = treePaths(objects);
+  const roots = parents.map((oid) => parseCommit(objects.read(oid).data, oid).tree);
+  return paths.flatMap((path) => {
+    const [first, ...others] = roots.map((root) => trees.at(root, path));
+    const isShared = first?.mode && others.every(({ oid }) => oid === first.oid);
+    return isShared ? { path, ...first } : [];
+  });
+}
+
+/** Adds each file whose path is free. */
+function withFiles(objects: ObjectDatabase, tree: Oid, files: readonly TreeEntry[]): Oid {
+  if (files.length === 0) return tree;
+  const entries = new Map(treePaths(objects).entries(tree));
+  for (const [name, group] of groupBy(files, ({ path }) => path.split("/")[0]!)) {
+    const old = entries.get(name);
+    if (group[0]!.path === name) entries.set(name, old ?? group[0]!);
+    else if (old === undefined || isTreeMode(old.mode)) {
+      const below = group.map((file) => ({ ...file, path: file.path.slice(name.length + 1) }));
+      const oid = withFiles(objects, old?.oid ?? formatOf(tree).emptyTree, below);
+      entries.set(name, { path: name, mode: MODE.tree, oid });
+    }
+  }
+  return objects.write("tree", serializeTree([...entries.values()].sort(compareTreeEntries)));
 }

@@ -17,6 +17,8 @@ const scrubDocument = z.object({
     path: z.nullable(z.string()),
     line: z.nullable(z.int()),
     kind: z.string(),
+    /** For a flood of deletions, the number of files that were restored. */
+    deleted: z.optional(z.int()),
   })),
   /** The files of the working copy that still hold a secret, which must be removed before they are committed. */
   toEdit: z.array(z.string()),

@@ -1,4 +1,4 @@
-/** Recognizes files that hold credentials and folders that hold installed dependencies. Paths are byte strings. */
+/** Recognizes credentials, installed dependencies and the files of agent programs. Paths are byte strings. */
 
 const ENV_FILE = /(?:^|\/)\.env(?:\.[^/]+)?$/;
 const ENV_TEMPLATE =
@@ -13,6 +13,12 @@ const DEPENDENCY_FOLDER =
   /^(?:.*?\/)??(?:node_modules|bower_components|\.pnpm-store|_cacache|\.venv|\.tox|\.terraform|site-packages)(?=\/)/s;
 /** The file that marks a Python virtual environment, whatever its folder is called. */
 const VIRTUAL_ENVIRONMENT = /^(.+)\/pyvenv\.cfg$/s;
+
+const PRIVATE_AGENT_FILE =
+  /(?:^|\/)(?:CLAUDE\.local\.md|\.claude\/(?:settings\.local\.json|scheduled_tasks\.lock)|\.codex\/auth\.json|\.gemini\/oauth_creds\.json|\.aider\.(?:chat\.history\.md|input\.history|tags\.cache[^/]*\/.+))$/;
+/** A sandbox keeps commands from creating these, by mounting over an empty file that it makes for the purpose. */
+const MOUNT_POINT =
+  /(?:^|\/)\.(?:bashrc|bash_profile|zshrc|zprofile|profile|gitconfig|gitmodules|ripgreprc|mcp\.json|idea|vscode|codex|agents|claude(?:\/(?!\.(?:git)?keep$)[^/]+)?)$/;
 
 const PEM_KEY = "-----BEGIN [A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?-----";
 /** A key file or a service account. Source code that only quotes a key does not match. */
@@ -49,6 +55,10 @@ export function mayBeSource(path: string): boolean {
 export function isSettingsFile(path: string): boolean {
   return SETTINGS_FILE.test(path) && !ENV_TEMPLATE.test(path);
 }
+
+export const isPrivateAgentFile = (path: string): boolean => PRIVATE_AGENT_FILE.test(path);
+
+export const mayBeMountPoint = (path: string): boolean => MOUNT_POINT.test(path);
 
 export function isKeyFile(path: string, start: string): boolean {
   return KEY_FILE.test(start) || KEY_BUNDLE.test(path) && new RegExp(PEM_KEY).test(start);

@@ -20,7 +20,9 @@ import {
   dependencyFolders,
   isKeyFile,
   isLocalFile,
+  isPrivateAgentFile,
   isSettingsFile,
+  mayBeMountPoint,
   mayBeSource,
   PRIVATE_KEY,
 } from "./suspect-paths.ts";
@@ -37,6 +39,8 @@ export interface Change {
   startOf(leaf: TreeLeaf): string;
   textOfDeleted(leaf: TreeLeaf): string;
   sizeOf(leaf: TreeLeaf): number;
+  /** Absent for a commit, which does not record this. */
+  isReadOnly?(leaf: TreeLeaf): boolean;
   /** The text of `.gitmodules` after the change. */
   gitmodules(): string;
   isAllowed(path: string, isDirectory?: boolean): boolean;
@@ -44,7 +48,18 @@ export interface Change {
   wasRejected(path: string): boolean;
 }
 
-export type Category = "secret" | "dependencies" | "link" | "size";
+/** The `requires` from which the guard has each category. */
+const SINCE = {
+  secret: null,
+  dependencies: null,
+  link: "requires05",
+  size: "requires05",
+  private: "requires06",
+  placeholder: "requires06",
+  deletion: "requires06",
+} as const;
+
+export type Category = keyof typeof SINCE;
 
 export interface Suspect {
   /** What `--accept` takes. */
@@ -69,13 +84,18 @@ const MIB = 1024 * 1024;
 const LARGE_BYTES = 10 * MIB;
 const MIN_REJECTED_BYTES = MIB / 4;
 
-/** Whether the guard has this category only where `agentq.json` requires 0.5. */
-export const isSince05 = (category: Category): boolean =>
-  category === "link" || category === "size";
+/** Whether the guard has this category under these settings. */
+export function isGuarded(
+  category: Category,
+  settings: Readonly<Record<"requires05" | "requires06", boolean>>,
+): boolean {
+  const since = SINCE[category];
+  return since === null || settings[since];
+}
 
 export function findingId(category: Category, path: string | null, version: string | null): string {
   const digest = hash("sha256", `${path}\0${version}`).slice(0, 8);
-  return `${isSince05(category) ? category : "secret"}-${digest}`;
+  return `${SINCE[category] ? category : "secret"}-${digest}`;
 }
 
 export function suspectsIn(change: Change): Suspect[] {
@@ -100,6 +120,7 @@ export function suspectsIn(change: Change): Suspect[] {
     for (const leaf of files) {
       const verdict = judge(change, leaf);
       if (verdict === null) ordinary.push(leaf);
+      else if (verdict.category === "placeholder") report(verdict, leaf.path, [leaf.path]);
       else if (!(verdict.category === "secret" ? moves.keepsSettings : moves.mayBeMoved)(leaf)) {
         const mayBeMoved = moves.mayBeMoved(leaf);
         const blob = verdict.category === "link" ? undefined : leaf.oid;
@@ -126,16 +147,20 @@ function judge(change: Change, leaf: TreeLeaf): Verdict | null {
       posix.join(posix.dirname(path), start).split("/")[0] === "..";
     return leaves ? link("a link that leads out of the repository") : null;
   }
+  if (start === "" && mayBeMountPoint(path) && change.sizeOf(leaf) === 0) {
+    const mayBeWork = !change.isReadOnly?.(leaf);
+    return { kind: "an empty placeholder of a sandbox", category: "placeholder", mayBeWork };
+  }
   const credential = judgeCredential(path, start);
   if (credential) return { ...credential, category: "secret" };
   const size = change.sizeOf(leaf);
   const isLarge = size > LARGE_BYTES || size > MIN_REJECTED_BYTES && change.wasRejected(path);
-  if (!isLarge) return null;
-  return {
-    kind: `a large file of ${(size / MIB).toFixed(1)} MiB`,
-    category: "size",
-    mayBeWork: true,
-  };
+  if (isLarge) {
+    const kind = `a large file of ${(size / MIB).toFixed(1)} MiB`;
+    return { kind, category: "size", mayBeWork: true };
+  }
+  if (!isPrivateAgentFile(path)) return null;
+  return { kind: "an agent's private file", category: "private", mayBeWork: false };
 }
 
 function judgeCredential(path: string, text: string): Omit<Verdict, "category"> | null {

@@ -44,7 +44,10 @@ export async function guard(
       `files above ${limit} are too large to examine for secrets: ${listPaths(unexamined)}`,
     );
   }
-  const findings = examined.findings.filter(({ id }) => !accepts.includes(id));
+  // A pull request shows its deletions, and one that is queued by a label could not accept them.
+  const findings = examined.findings.filter(({ id, deleted }) =>
+    !accepts.includes(id) && !(deleted && pr !== undefined)
+  );
   if (findings.length === 0) return;
   const listed = findings.slice(0, MAX_LISTED);
   const lines = listed.map(describeFinding);
@@ -62,8 +65,11 @@ export async function guard(
   const accept = [...accepts, ...listed.map(({ id }) => id)];
   const allow = spell(command, submitFlags(request, clone.head().oid), { accept });
   const rotate = hasSecret ? ", and rotate any real credential" : "";
+  const purpose = findings.some(({ deleted }) => deleted)
+    ? "If this is an accident, to restore the deleted files and keep your other changes"
+    : "To take this out of your unlanded commits and keep your files";
   const remedy = pr === undefined
-    ? `To take this out of your unlanded commits and keep your files, run: ${scrub}`
+    ? `${purpose}, run: ${scrub}`
     : `Remove it from the commits of pull request ${pr}${rotate}.`;
   const condition = hasSecret
     ? "Only if everyone who can read the origin may see it"

@@ -9,7 +9,7 @@ import { pathMatcher } from "../checks/path-patterns.ts";
 import { type GuardSettings, secretSettingsAt } from "../checks/secret-settings.ts";
 import { type Finding, findingsIn, type Search } from "../secrets/findings.ts";
 import { guardedVariables } from "../secrets/placeholders.ts";
-import { isSince05 } from "../secrets/suspects.ts";
+import { isGuarded } from "../secrets/suspects.ts";
 import { leadsTo } from "../storage/same-origin.ts";
 import { trackedTip } from "../storage/tracked-tip.ts";
 import { createWorkingObjects } from "../storage/working-objects.ts";
@@ -82,9 +82,10 @@ export async function examineUnlanded(
     const isOn = settings.guard !== "off";
     if (!isOn && !wasRejected) return { settings, commits: [], findings: [], unexamined: [] };
     const examined = await examine(objects, published, settings);
-    const counts = ({ category, path }: Finding): boolean =>
+    const counts = ({ category, path, commit }: Finding): boolean =>
       category === "size" && wasRejected?.(path!) ||
-      isOn && (settings.requires05 || !isSince05(category));
+      isOn && isGuarded(category, settings) &&
+        !(category === "deletion" && isRevert(clone, commit));
     return { ...examined, findings: examined.findings.filter(counts) };
   }
 
@@ -103,6 +104,7 @@ export async function examineUnlanded(
     const search: Search = {
       objects,
       published,
+      candidate,
       variables: guardedVariables(process.env, settings.variables),
       isAllowed: pathMatcher(settings.allow),
       wasRejected,
@@ -123,6 +125,11 @@ export async function examineUnlanded(
       unexamined: [...new Set(skipped.filter(isUnlanded).map(({ path }) => path))],
     };
   }
+}
+
+/** `revert` makes its commit without a working copy, so it deletes nothing by accident. */
+function isRevert({ refs }: Repository, commit: Oid): boolean {
+  return refs.list("refs/agentq-reverts/").some(({ oid }) => oid === commit);
 }
 
 /** The combined settings of both commits. This fetches the tip into a clone that is not shallow. */

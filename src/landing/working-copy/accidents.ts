@@ -3,6 +3,7 @@
  * that applies wins:
  *
  *   named or accepted                          is committed
+ *   a sandbox's read-only placeholder          stays out
  *   staged                                     is committed, and the guard decides (*)
  *   left out or scrubbed before                stays out
  *   the caller is not cautious                 is committed
@@ -25,7 +26,7 @@ import { pathMatcher } from "../checks/path-patterns.ts";
 import { secretSettingsIn } from "../checks/secret-settings.ts";
 import { decodeText, readText } from "../secrets/findings.ts";
 import { credentialKind, KEY_FILE_BYTES } from "../secrets/suspect-paths.ts";
-import { type Change, isSince05, type Suspect, suspectsIn } from "../secrets/suspects.ts";
+import { type Change, isGuarded, type Suspect, suspectsIn } from "../secrets/suspects.ts";
 import { readLeftOut } from "./left-out.ts";
 import { selector } from "./named-paths.ts";
 
@@ -49,7 +50,8 @@ export function findAccidents(
   { named = [], accepts = [], cautious = false, discards = false }: AccidentOptions,
 ): { leftOut: string[]; warnings: string[] } {
   if (added.length === 0) return { leftOut: [], warnings: [] };
-  const { guard, allow, requires05 } = secretSettingsIn(workTree);
+  const settings = secretSettingsIn(workTree);
+  const { guard, allow, requires05, requires06 } = settings;
   const earlier = readLeftOut(gitDir);
   const isStaged = holder(staged);
   const suspects = suspectsIn({
@@ -59,11 +61,15 @@ export function findAccidents(
     hadFolder: holder(committed),
     isAllowed: pathMatcher(allow),
     wasRejected: (path) => earlier.has(path),
-  });
+  }).filter(({ category, mayBeWork }) =>
+    requires06 || category !== "private" && !(category === "placeholder" && mayBeWork)
+  );
 
   function staysOut({ id, category, mayBeWork, mayBeMoved }: Suspect, path: string): boolean {
     if (accepts.includes(id) || named.some(selector([path]))) return false;
-    const guardDecides = !discards && (requires05 || guard === "refuse" && !isSince05(category));
+    if (category === "placeholder" && !mayBeWork) return true;
+    const guardDecides = !discards &&
+      (requires05 || guard === "refuse" && isGuarded(category, settings));
     if (guardDecides && isStaged(path)) return false;
     if (earlier.has(path)) return true;
     if (!cautious || category === "size") return false;
@@ -80,7 +86,9 @@ export function findAccidents(
     const left = group.filter(({ out }) => out.length > 0).map(({ path }) => path);
     const included = group.filter(({ out }) => out.length === 0).map(({ path }) => path);
     if (left.length > 0) {
-      warnings.push(`left out ${listPaths(left)} (${kind}). List it in .gitignore.`);
+      // A placeholder goes away by itself, and its name may be wanted later.
+      const remedy = group[0]!.category === "placeholder" ? "" : " List it in .gitignore.";
+      warnings.push(`left out ${listPaths(left)} (${kind}).${remedy}`);
     }
     if (included.length === 0 || group[0]!.category === "size" && !requires05) continue;
     warnings.push(
@@ -108,7 +116,7 @@ function holder(leaves: readonly TreeLeaf[]): (path: string) => boolean {
 function contentsOf(
   objects: ObjectReader,
   workTree: string,
-): Pick<Change, "startOf" | "textOfDeleted" | "sizeOf" | "gitmodules"> {
+): Pick<Change, "startOf" | "textOfDeleted" | "sizeOf" | "isReadOnly" | "gitmodules"> {
   const files = openWorkTree(workTree);
   const buffer = Buffer.allocUnsafe(KEY_FILE_BYTES);
   function textAt(path: string, read: () => Uint8Array): string {
@@ -123,6 +131,7 @@ function contentsOf(
   }
   return {
     startOf: ({ path }) => textAt(path, () => buffer.subarray(0, files.readAt(path, buffer, 0))),
+    isReadOnly: ({ path }) => (Number(files.glance(path)?.mode ?? 0) & 0o222) === 0,
     gitmodules: () => textAt(".gitmodules", () => files.readFile(".gitmodules")),
     textOfDeleted: ({ oid }) => readText(objects, oid)?.text ?? "",
     sizeOf: ({ path, oid }) =>

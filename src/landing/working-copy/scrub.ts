@@ -1,9 +1,9 @@
 /**
  * Takes the guard's findings out of the unlanded commits.
  *
- *   find ─▶ store the new commits ─▶ index ─▶ HEAD
+ *   find ─▶ store the new commits ─▶ missing files ─▶ index ─▶ HEAD
  *
- * No file of the work tree is written. After a kill before HEAD has moved, the same command finishes the job.
+ * No file of the work tree is overwritten. After a kill before HEAD has moved, the same command finishes the job.
  */
 import { join } from "node:path";
 import { spell } from "../../advice/spell.ts";
@@ -11,11 +11,16 @@ import { AgentqError } from "../../errors.ts";
 import { newEntry } from "../../git/checkout/checkout-plan.ts";
 import { isAncestor } from "../../git/history/history.ts";
 import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
-import { lockIndex, readIndex } from "../../git/index/index-file.ts";
+import { type IndexFile, lockIndex, readIndex } from "../../git/index/index-file.ts";
+import { compareEntries, type IndexEntry } from "../../git/index/index-format.ts";
+import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
+import { replaceFiles } from "../../git/merge-state/replace-files.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
+import { sparseMatcher } from "../../git/paths/sparse.ts";
 import { updateRef } from "../../git/refs/ref-update.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
+import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { pathText } from "../../merge/state.ts";
 import { type Difference, treePaths } from "../../merge/tree-paths.ts";
 import { SCRUB } from "../integrate/provenance/reflog.ts";
@@ -57,14 +62,16 @@ export async function scrub(
   destination.signal?.throwIfAborted();
   const removed = findings.flatMap(({ paths }) => paths);
   const newHead = movesHead ? rewritten.get(head) : undefined;
-  const changes = newHead === undefined ? [] : moveHead(repository, head!, newHead, removed);
+  const changes = newHead === undefined ? [] : await moveHead(repository, head!, newHead, removed);
   return {
     schema: "agentq.scrub/1",
     before: commit,
     commit: rewritten.get(commit) ?? commit,
     head: newHead ?? head,
     findings: findings.map(documentOfFinding),
-    toEdit: changes.filter(({ right }) => right.mode !== 0).map(({ path }) => pathText(path)),
+    toEdit: changes.filter(({ left, right }) => left.mode !== 0 && right.mode !== 0).map((
+      { path },
+    ) => pathText(path)),
     warnings,
   };
 }
@@ -82,12 +89,12 @@ function assertIdle(repository: Repository): string[] {
 }
 
 /** Moves HEAD and updates the index for the files that differ, which it returns. */
-function moveHead(
+async function moveHead(
   repository: Repository,
   old: Oid,
   head: Oid,
   removed: readonly string[],
-): Difference[] {
+): Promise<Difference[]> {
   const { objects, gitDir, workTree } = repository;
   const treeOf = (commit: Oid) => parseCommit(objects.read(commit).data, commit).tree;
   const move = () => updateRef(repository, { ref: "HEAD", old, new: head, message: SCRUB });
@@ -96,10 +103,17 @@ function moveHead(
     return [];
   }
   const changes = treePaths(objects).differences(treeOf(old), treeOf(head));
-  const versions = new Map(changes.map(({ path, right }) => [path, right]));
+  const versions = new Map(
+    changes.filter(({ left }) => left.mode !== 0).map(({ path, right }) => [path, right]),
+  );
   const lock = lockIndex(join(gitDir, "index"), repository);
   try {
-    const entries = readIndex(join(gitDir, "index"), objects).entries.flatMap((entry) => {
+    const restored = changes.filter(({ left }) => left.mode === 0).map(({ path, right }) => ({
+      path,
+      ...right,
+    }));
+    const index = readIndex(join(gitDir, "index"), objects);
+    const entries = (await restoreFiles(repository, workTree, index, restored)).flatMap((entry) => {
       const version = versions.get(entry.path);
       if (version === undefined) return entry;
       const { mode, oid } = version;
@@ -112,4 +126,26 @@ function moveHead(
   } finally {
     lock.release();
   }
+}
+
+/** Writes those of the files that are missing, and returns an index that has them all. @throws as `replaceFiles` */
+async function restoreFiles(
+  repository: Repository,
+  workTree: string,
+  index: IndexFile,
+  restored: readonly TreeLeaf[],
+): Promise<readonly IndexEntry[]> {
+  if (restored.length === 0) return index.entries;
+  const files = openWorkTree(workTree);
+  const indexed = new Set(index.entries.map(({ path }) => path));
+  const added = restored.filter(({ path }) => !indexed.has(path)).map((leaf) =>
+    newEntry(leaf, UNKNOWN_STAT)
+  );
+  const indexWith = (more: readonly IndexEntry[]) =>
+    [...index.entries, ...more].sort(compareEntries);
+  return await replaceFiles(repository, workTree, {
+    current: { ...index, entries: indexWith(added.filter(({ path }) => files.glance(path))) },
+    wanted: indexWith(added),
+    sparse: sparseMatcher(repository),
+  });
 }
