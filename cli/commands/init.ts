@@ -42,6 +42,9 @@ function setupLines(
         }`,
       ]
       : [],
+    ...hosted?.expected
+      ? [`Services that must report: ${escapeLine(hosted.expected.join(", "))}`]
+      : [],
     ...trial && files[0]?.action === "kept" ? [] : leftOutLines(leftOut),
     ...origin
       ? [

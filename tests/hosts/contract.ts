@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { hostChecks } from "../../src/landing/doctor/host.ts";
 import { connectHost } from "../../src/landing/hosts/connect.ts";
 import { pullRequestHead } from "../../src/landing/hosts/pull-head.ts";
+import { servicesOnPulls } from "../../src/landing/hosts/expected/services.ts";
 import { hostedSettings } from "../../src/landing/hosts/suggest.ts";
 import type { Refusal } from "../../src/landing/workspace/workspace.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
@@ -214,6 +215,15 @@ export function hostContract(host: string, create: () => Promise<HostedRepositor
     const config = { ...bench.config, hosted: null };
     const [checks] = await hostChecks(bench.caller, { ...options, config });
     assert.match(checks.message, /requires checks on main \(\w+\), and landings bypass them/);
+  });
+
+  test("init names the services that report on pull requests", {}, async (bench, repo) => {
+    const { candidate } = await bench.staging("Work", "topic");
+    await repo.report(candidate, "success", "lint - pr");
+    await repo.report(mainOf(repo), "success", "lint - push");
+    const host = await connectHost(bench.caller, "main", repo.kind);
+    assert.deepEqual(await servicesOnPulls(host, signal), { always: ["lint - pr"], uncertain: [] });
+    assert.equal(await host.isProtected(signal), true);
   });
 
   test(

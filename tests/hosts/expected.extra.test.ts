@@ -58,6 +58,88 @@ scenario("a workflow's triggers decide whether it is expected", async () => {
   assert.equal(isSelected([`${"*a".repeat(50)}b`], "a".repeat(200)), false);
 });
 
+scenario("one changed file is enough for a path filter", async () => {
+  const proposal = {
+    base: "main",
+    source: "a",
+    activity: "opened",
+    paths: ["docs/a", "src/a", "x"],
+  };
+  for (const filter of ["paths: ['src/**']", "paths-ignore: ['docs/**']", "paths: ['**', '!x']"]) {
+    const parsed = parseWorkflow(workflow(`{pull_request: {${filter}}}`));
+    assert.deepEqual(eventsThatStart(parsed, proposal), ["pull_request"], filter);
+  }
+});
+
+test("a service is awaited for its name, and not for its status on the tip", {
+  requires: "0.6",
+  entry: { expected: ["lint - pr"] },
+  onTip: ["lint - push"],
+  files: { [CI]: workflow() },
+}, async ({ look, report }) => {
+  report("test", "success", { workflow: "CI" });
+  assert.equal(await look(), "pending lint - pr");
+  report("lint - pr", "success");
+  assert.equal(await look(), "passed");
+});
+
+for (const rules of [[], ["test"]]) {
+  const options = { requires: "0.6", rules, files: { [CI]: workflow() } };
+  test(
+    `skipped jobs alone verify nothing, with ${rules.length} required`,
+    options,
+    async ({ run, look, report }) => {
+      report("test", "skipped", { workflow: "CI" });
+      assert.equal(await look(), "pending any CI");
+      const { hasEnded, report: text } = await run();
+      assert.ok(hasEnded);
+      assert.match(text, /^test: skipped[^]*Every job was skipped.*"notExpected": \["any CI"\]/);
+      report("changes", "success", { workflow: "CI" });
+      assert.equal(await look(), "passed");
+    },
+  );
+}
+
+for (const options of [{ local: ["true"] }, { entry: { notExpected: ["any CI"] } }]) {
+  test(
+    `all jobs may be skipped with ${JSON.stringify(options)}`,
+    options,
+    async ({ look, report }) => {
+      report("test", "skipped", { workflow: "CI" });
+      assert.equal(await look(), "passed");
+    },
+  );
+}
+
+const OPTIONAL = {
+  [CI]: `${workflow("pull_request", ["test", "lint"])}  nightly: {continue-on-error: true}\n`,
+};
+test(
+  "an allowed failure refuses nothing, even before its run ends",
+  { files: OPTIONAL },
+  async ({ look, report }) => {
+    report("nightly (24)", "failure", { workflow: "CI", mayFail: true });
+    report("test", "in_progress", { workflow: "CI" });
+    assert.match(await look(), /^pending/);
+    report("test", "success", { workflow: "CI" });
+    assert.equal(await look(), "passed");
+    report("nightly (22)", "failure", { workflow: "CI" });
+    assert.match(await look(), /^failed.*nightly \(22\)/);
+  },
+);
+
+for (const [name, rules] of [["lint", []], ["nightly", ["nightly"]]]) {
+  test(
+    `a failure of ${name} that is not allowed counts at once`,
+    { files: OPTIONAL, rules },
+    async ({ look, report }) => {
+      report("test", "in_progress", { workflow: "CI" });
+      report(name, "failure", { workflow: "CI" });
+      assert.equal(await look(), `failed ${name}`);
+    },
+  );
+}
+
 for (const requires of ["0.4", "0.5"]) {
   const files = { [CI]: `\ufeff${workflow().replaceAll("\n", "\r\n")}` };
   test(`a late workflow is awaited, with requires ${requires}`, {

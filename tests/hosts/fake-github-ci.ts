@@ -51,7 +51,10 @@ export function githubCiRoutes(state: FakeState, repo: string): Route[] {
 
   function runJson(run: FakeJob) {
     const jobs = jobsOf(run.id);
-    const worst = [...UNFINISHED, ...CONCLUSIONS].find((one) => jobs.some((j) => j.state === one))!;
+    const states = jobs.map((job) =>
+      job.mayFail && job.state === "failure" ? "success" : job.state
+    );
+    const worst = [...UNFINISHED, ...CONCLUSIONS].find((one) => states.includes(one))!;
     return {
       id: run.id,
       name: run.workflow,

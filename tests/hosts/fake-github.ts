@@ -20,6 +20,7 @@ const pullJson = (pull: FakePull, tip: string) => ({
   html_url: `https://github.example/acme/app/pull/${pull.number}`,
   state: pull.state === "open" ? "open" : "closed",
   merged_at: pull.state === "merged" ? pull.createdAt : null,
+  merge_commit_sha: pull.state === "merged" ? pull.squashedAs ?? pull.head : null,
   draft: pull.isDraft === true,
   base: { ref: "main", sha: tip, repo: { id: 1 } },
   head: { ref: pull.source, sha: pull.head, repo: { id: pull.isFork ? 2 : 1 } },
@@ -57,6 +58,7 @@ function routes(state: FakeState): Route[] {
   const variables = z.looseObject({ owner: z.literal("acme"), name: z.literal("app") });
   return [
     [`GET ${REPO}/branches/main`, {}, () => [200, {
+      protected: state.protection !== null,
       protection: { required_status_checks: { enforcement_level: "off", contexts: [] } },
     }]],
     [`GET ${REPO}/rules/branches/main`, PAGED, ({ page }) => [200, page(rules(state))]],
@@ -69,9 +71,10 @@ function routes(state: FakeState): Route[] {
       { ...PAGED, state: text, base: main, head: text.optional() },
       ({ input, page }) => {
         const found = state.pulls.filter((pull) =>
-          pull.state === input.state && [undefined, `acme:${pull.source}`].includes(input.head)
+          [pull.state, "all"].includes(input.state) &&
+          [undefined, `acme:${pull.source}`].includes(input.head)
         );
-        return [200, page(found).map(json)];
+        return [200, page(input.state === "all" ? found.reverse() : found).map(json)];
       },
     ],
     [`POST ${REPO}/issues/*/comments`, { body: text }, ({ id, input }) => {

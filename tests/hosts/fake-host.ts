@@ -18,6 +18,7 @@ export interface FakePull extends Pull {
   head: string;
   isApproved: boolean;
   isDraft?: boolean;
+  squashedAs?: string;
   /** Its source is a branch of another repository. */
   isFork?: boolean;
 }
@@ -81,6 +82,8 @@ export class FakeState {
   readonly jobs: FakeJob[] = [];
   protection: Protection | null = null;
   canFastForward = true;
+  /** Anybody may read the branches through the API. */
+  isPublic = false;
   /** A rule that agentq does not know. It gives the host's reason for not merging. */
   objection: (pull: FakePull) => string | null = () => null;
   /** The files of the workflows that are turned off. */
@@ -190,7 +193,8 @@ export async function startFake(dialect: Dialect): Promise<FakeRepository> {
     const api = dialect.kind === "github" ? /^\/api\/(v3\/|graphql)/ : /^\/api\/v4\//;
     if (!api.test(pathname)) return [404, { error: "404 Not Found" }];
     const access = /^Bearer (read|write)-token$/.exec(headers.authorization ?? "")?.[1];
-    if (!access) return [401, dialect.unauthorized];
+    const isPublic = state.isPublic && !headers.authorization && pathname.includes("/branches/");
+    if (!access && !isPublic) return [401, dialect.unauthorized];
     const writes = method !== "GET" && !pathname.endsWith("graphql");
     if (writes && access === "read" || state.denied?.test(pathname)) {
       return [403, dialect.forbidden];

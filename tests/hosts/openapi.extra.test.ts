@@ -68,6 +68,7 @@ scenario("every route of the fake takes and gives what GitHub describes", async 
     await host.objection(1, commit, signal);
     await host.findPull("topic", signal);
     await host.openPulls(signal);
+    await host.recentPulls(signal);
     await host.comment(1, "Landed.", signal);
     await host.closePull(1, signal);
     await host.pull(2, signal);

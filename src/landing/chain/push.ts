@@ -4,6 +4,7 @@
  * After "lost" or "unknown", callers read the refs and decide again. The chains show whether an unknown push
  * took effect, because every push appends a commit that no other client could have made.
  */
+import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { ObjectReader, Oid, PushOutcome, RefUpdate } from "../../git/types.ts";
 import type { Entry } from "./chain.ts";
@@ -73,7 +74,7 @@ export function pushRefused(
   const hint = outcome.hint ??
     (hidden.some(({ ref }) => ref !== names.branch)
       ? hiddenHint(names)
-      : namespaceHint(names, outcome));
+      : secretScanHint(names, outcome) ?? namespaceHint(names, outcome));
   const reasons = outcome.refs.map(({ ref, reason }) => `${ref}: ${reason}`);
   const output = outcome.remoteOutput.trim();
   return new AgentqError(
@@ -91,6 +92,23 @@ export function pushRefused(
       },
     },
   );
+}
+
+/** The hint for a ticket that the origin's secret scan has rejected. The same commits must not go anywhere else. */
+function secretScanHint(
+  { branch }: Queue["names"],
+  { refs, remoteOutput }: Extract<PushOutcome, { status: "refused" }>,
+): string | undefined {
+  // The name of a ref or a repository says nothing about the reason.
+  const text = [remoteOutput, ...refs.map(({ reason }) => reason)].join(" ").split(/\s+/)
+    .filter((word) => !word.includes("/")).join(" ");
+  const isScan = /(?<!no )\b(?:secrets?|leaks found)\b|push protection/i.test(text);
+  if (!isScan || refs.some(({ ref }) => ref === branch)) return;
+  return "The origin found a secret in your commits. Remove it from the file that its message names. A further commit would not take it out of the history.\n" +
+    `If your last commit added it, then run: ${spell("commit", { amend: true })} && ${
+      spell("submit")
+    }\n` +
+    `If an earlier one did, edit that commit with git rebase -i. If it is no real secret, ask the project's owner to allow it on the host.`;
 }
 
 /** The hint for a refusal that may be about where the queue's refs are. */

@@ -45,6 +45,8 @@ export interface LocalCheck {
 export interface HostedConfig {
   readonly host: "github" | "gitlab" | "gitea";
   readonly checks: readonly string[];
+  /** The outside services that must report. */
+  readonly expected?: readonly string[];
   /** Patterns for the workflow files and services that need not report. */
   readonly notExpected?: readonly string[];
 }
@@ -331,7 +333,13 @@ function joinHosted(entries: readonly HostedConfig[]): HostedConfig | null {
   if (entries.some((entry) => entry.host !== host)) throw invalid("names more than one host");
   const checks = [...new Set(entries.flatMap((entry) => entry.checks))];
   const notExpected = entries.flatMap((entry) => entry.notExpected ?? []);
-  return { host, checks, ...(notExpected.length > 0 && { notExpected }) };
+  const expected = entries.flatMap((entry) => entry.expected ?? []);
+  return {
+    host,
+    checks,
+    ...(expected.length > 0 && { expected }),
+    ...(notExpected.length > 0 && { notExpected }),
+  };
 }
 
 function parseJsonc(text: string): unknown {

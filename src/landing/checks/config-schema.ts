@@ -75,6 +75,7 @@ export const localCheckSchema = z.strictObject({
 export const hostedCheckSchema = z.strictObject({
   host: z.enum(["github", "gitlab", "gitea"], 'is not "github", "gitlab" or "gitea"'),
   checks: z.array(line, "is not a list of names"),
+  expected: z.optional(z.array(line, "is not a list of names")),
   notExpected: z.optional(z.array(line, "is not a list of names")),
 });
 

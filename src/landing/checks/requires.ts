@@ -48,6 +48,8 @@ const FEATURES = {
   brokenTip: "0.6",
   /** Agents' private files and floods of deletions are findings. */
   agentAccidents: "0.6",
+  /** An outside service is awaited because `expected` names it, and not because the tip has its status. */
+  namedServices: "0.6",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

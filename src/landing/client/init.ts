@@ -81,7 +81,7 @@ export async function run(
     );
   }
   const document = options.upgrade
-    ? (await import("./init/upgrade.ts")).upgrade(top, options.apply === true)
+    ? await (await import("./init/upgrade.ts")).upgrade(context, top, options.apply === true)
     : await writeFiles(context, top, options);
   const { files, warnings } = document;
   const current = document.origin ? reopened(context, top) : context;
@@ -285,7 +285,12 @@ function requiredChecks(
       }
       return {
         checks: [...verify],
-        hosted: { host: hosted.host, checks, ...(needsApproval && { needsApproval }) },
+        hosted: {
+          host: hosted.host,
+          checks,
+          ...(hosted.expected && { expected: [...hosted.expected] }),
+          ...(needsApproval && { needsApproval }),
+        },
       };
     }
     if (wantedHosted && !isUnread) {

@@ -30,6 +30,12 @@ export const mapped = <A, B>(schema: Schema<A>, convert: (value: A) => B): Schem
 /** A date, in milliseconds. */
 export const time: Schema<number> = mapped(z.iso.datetime({ offset: true }), Date.parse);
 
+/** Whether a branch is protected. All hosts use this field. */
+export const protection: Schema<boolean> = mapped(
+  z.object({ protected: z.boolean() }),
+  (branch) => branch.protected,
+);
+
 /** A `catch` handler that gives null for these HTTP statuses. */
 export const nullOn = (...statuses: number[]) => (error: unknown): null => {
   if (hasStatus(error, ...statuses)) return null;

@@ -39,6 +39,7 @@ const PATIENT_MS = 30_000;
 export async function findHost(
   caller: Caller,
   kind: HostKind | "detect" | "require",
+  { anonymous = false }: { readonly anonymous?: boolean } = {},
 ): Promise<((branch: string) => Host) | null> {
   const { signal, progress, rateLimitWaitMs: waitMs } = caller;
   const clone = caller.repositoryOrNull();
@@ -56,7 +57,7 @@ export async function findHost(
   if (found === null) return null;
   const limiter = createRateLimiter({ waitMs, signal }, progress.warn);
   caller.defer(limiter.close);
-  const send = withLogin(wire, found, address.url, options, progress.warn);
+  const send = anonymous ? wire.send : withLogin(wire, found, address.url, options, progress.warn);
   const api = createApi(found, send, limiter, (url, signal) => downloadLog(url, options, signal));
   return (branch) => CLIENTS[found](api, apiUrls(found, address).repository, branch);
 }

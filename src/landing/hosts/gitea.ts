@@ -1,7 +1,7 @@
 /** The client of Gitea's API. It needs write access and the `write:repository` scope, and `write:issue` to comment. */
 import * as z from "zod/mini";
 import { count, oid } from "../chain/message-schemas.ts";
-import { type Api, hasStatus, mapped, nullOn, time } from "./api.ts";
+import { type Api, hasStatus, mapped, nullOn, protection, time } from "./api.ts";
 import { giteaCi } from "./gitea-ci.ts";
 import { type Host, moreApprovals, newestBy, type PullRequest } from "./host.ts";
 
@@ -34,6 +34,7 @@ const pullSchema = mapped(
     draft: flag,
     base: side,
     head: side,
+    merge_commit_sha: z.nullish(z.string()),
     created_at: time,
     labels: z.nullish(z.array(z.object({ name: z.string() }))),
   }),
@@ -48,6 +49,7 @@ const pullSchema = mapped(
     // A pull request without a branch has `refs/pull/N/head` here.
     source: head.repo_id === base.repo_id && !head.ref.startsWith("refs/") ? head.ref : null,
     head: head.sha || null,
+    isFastForwarded: pull.merge_commit_sha === head.sha,
     createdAt: pull.created_at,
     labels: pull.labels?.map(({ name }) => name) ?? [],
   }),
@@ -101,11 +103,18 @@ export function giteaHost(api: Api, repository: string, branch: string): Host {
       };
     },
     ...giteaCi(api, repository),
+    isProtected: (signal) =>
+      api.get(`${repository}/branches/${encodeURIComponent(branch)}`, protection, signal),
     pull: (number, signal) => api.get(`${pulls}/${number}`, pullSchema, signal).catch(nullOn(404)),
     openPulls,
     // The lookup by base and head can return a closed pull request although there is an open one.
     findPull: async (source, signal) =>
       (await openPulls(signal)).find((pull) => pull.source === source) ?? null,
+    async recentPulls(signal) {
+      const query = new URLSearchParams({ state: "all", base_branch: branch });
+      const page = await api.get(`${pulls}?${query}`, z.array(z.nullable(pullSchema)), signal);
+      return page.flatMap((pull) => pull?.base === branch ? [pull] : []);
+    },
     async comment(number, body, signal) {
       const url = `${repository}/issues/${number}/comments`;
       await api.send({ method: "POST", url, body: { body } }, z.unknown(), signal);

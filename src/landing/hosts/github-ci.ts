@@ -97,7 +97,8 @@ function reportsOfRun(found: Run, jobs: readonly Job[]): JobReport[] {
     // A run that was started again lists its earlier jobs until their successors exist.
     const isReplaced = run.isRunning && job.state !== "passed" && job.at !== null &&
       job.at < (startedAt ?? 0);
-    return { ...job, run, ...(isReplaced && { state: "pending" }) };
+    const mayFail = job.state === "failed" && found.conclusion === "success";
+    return { ...job, run, ...(mayFail && { mayFail }), ...(isReplaced && { state: "pending" }) };
   });
   const state = stateOf(found.conclusion);
   const isExplained = reports.some((job) => job.state === state) ||

@@ -1,7 +1,7 @@
 /** The client of GitHub's API, which GitHub Enterprise Server shares. */
 import * as z from "zod/mini";
 import { count, oid } from "../chain/message-schemas.ts";
-import { type Api, mapped, nullOn, time } from "./api.ts";
+import { type Api, mapped, nullOn, protection, time } from "./api.ts";
 import { githubCi } from "./github-ci.ts";
 import { githubRules } from "./github-rules.ts";
 import { type Host, oneLine, type PullRequest } from "./host.ts";
@@ -18,6 +18,7 @@ const pullSchema = mapped(
     draft: z.optional(z.boolean()),
     base: side,
     head: side,
+    merge_commit_sha: z.nullish(z.string()),
     created_at: time,
     labels: z.optional(z.array(z.object({ name: z.string() }))),
   }),
@@ -31,6 +32,7 @@ const pullSchema = mapped(
     base: base.ref,
     source: head.repo !== null && head.repo.id === base.repo?.id ? head.ref : null,
     head: head.sha,
+    isFastForwarded: pull.merge_commit_sha === head.sha,
     createdAt: pull.created_at,
     labels: pull.labels?.map(({ name }) => name) ?? [],
   }),
@@ -48,6 +50,8 @@ export function githubHost(api: Api, repository: string, branch: string): Host {
     requests: api.requests,
     ...githubRules(api, repository, branch),
     ...githubCi(api, repository),
+    isProtected: (signal) =>
+      api.get(`${repository}/branches/${encodeURIComponent(branch)}`, protection, signal),
     pull: (number, signal) => api.get(`${pulls}/${number}`, pullSchema, signal).catch(nullOn(404)),
     async findPull(source, signal) {
       const query = new URLSearchParams({
@@ -61,6 +65,10 @@ export function githubHost(api: Api, repository: string, branch: string): Host {
     openPulls(signal) {
       const query = new URLSearchParams({ state: "open", base: branch });
       return api.list(`${pulls}?${query}`, z.array(pullSchema), signal);
+    },
+    recentPulls(signal) {
+      const query = new URLSearchParams({ state: "all", base: branch });
+      return api.get(`${pulls}?${query}`, z.array(pullSchema), signal);
     },
     async comment(number, body, signal) {
       const url = `${repository}/issues/${number}/comments`;

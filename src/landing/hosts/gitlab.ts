@@ -1,7 +1,7 @@
 /** The client of GitLab's API. */
 import * as z from "zod/mini";
 import { count, oid } from "../chain/message-schemas.ts";
-import { type Api, hasStatus, mapped, nullOn, time } from "./api.ts";
+import { type Api, hasStatus, mapped, nullOn, protection, time } from "./api.ts";
 import { gitlabCi, PIPELINE } from "./gitlab-ci.ts";
 import { type Host, moreApprovals, oneLine, type PullRequest } from "./host.ts";
 import { matchesGlob } from "./verdict.ts";
@@ -36,6 +36,8 @@ const pullSchema = mapped(
     target_project_id: count,
     source_project_id: z.nullable(count),
     sha: z.nullable(oid),
+    merge_commit_sha: z.nullish(z.string()),
+    squash_commit_sha: z.nullish(z.string()),
     created_at: time,
     labels: z.optional(z.array(z.string())),
   }),
@@ -49,6 +51,7 @@ const pullSchema = mapped(
     base: pull.target_branch,
     source: pull.source_project_id === pull.target_project_id ? pull.source_branch : null,
     head: pull.sha,
+    isFastForwarded: pull.state === "merged" && !pull.merge_commit_sha && !pull.squash_commit_sha,
     createdAt: pull.created_at,
     labels: pull.labels ?? [],
   }),
@@ -118,6 +121,8 @@ export function gitlabHost(api: Api, project: string, branch: string): Host {
       };
     },
     ...gitlabCi(api, project),
+    isProtected: (signal) =>
+      api.get(`${project}/repository/branches/${encodeURIComponent(branch)}`, protection, signal),
     pull: (number, signal) => api.get(`${pulls}/${number}`, pullSchema, signal).catch(nullOn(404)),
     async findPull(source, signal) {
       // The filter `state=opened` would hide one that is locked for merging.
@@ -128,6 +133,10 @@ export function gitlabHost(api: Api, project: string, branch: string): Host {
     openPulls(signal) {
       const query = new URLSearchParams({ state: "opened", target_branch: branch });
       return api.list(`${pulls}?${query}`, z.array(pullSchema), signal);
+    },
+    recentPulls(signal) {
+      const query = new URLSearchParams({ target_branch: branch });
+      return api.get(`${pulls}?${query}`, z.array(pullSchema), signal);
     },
     async comment(number, body, signal) {
       const url = `${pulls}/${number}/notes`;

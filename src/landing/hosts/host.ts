@@ -98,6 +98,8 @@ export interface PullRequest {
   readonly source: string | null;
   /** It can lag behind a push to the source branch, and is null until the host has read that branch. */
   readonly head: Oid | null;
+  /** It was merged without a new commit. */
+  readonly isFastForwarded?: boolean;
   readonly createdAt: number;
   readonly labels: readonly string[];
 }
@@ -126,11 +128,15 @@ export interface Host extends HostCi {
   /** The number of API requests so far that count against the rate limit, for pacing. */
   requests(): number;
   rules(signal: AbortSignal): Promise<BranchRules>;
+  /** For a public repository, this needs no token. */
+  isProtected(signal: AbortSignal): Promise<boolean>;
   pull(number: number, signal: AbortSignal): Promise<PullRequest | null>;
   /** The open pull request from the branch `source`. */
   findPull(source: string, signal: AbortSignal): Promise<PullRequest | null>;
   /** The open pull requests for the branch. */
   openPulls(signal: AbortSignal): Promise<PullRequest[]>;
+  /** One page of the pull requests for the branch, in any state, the newest first. */
+  recentPulls(signal: AbortSignal): Promise<PullRequest[]>;
   /** Fails if `source` already has an open pull request. */
   openPull(source: string, title: string, body: string, signal: AbortSignal): Promise<PullRequest>;
   closePull(number: number, signal: AbortSignal): Promise<void>;

@@ -6,6 +6,7 @@
  *            └── failed or pending          └── no ───────────────────────────▶ failed, with the host's reason
  */
 import type { Oid } from "../../git/types.ts";
+import { withOpenFailures } from "./expected/allowed-failures.ts";
 import { expectationOf } from "./expected/expectation.ts";
 import { type CiFiles, readCiFiles } from "./expected/files.ts";
 import { HOST_NAMES, type JobReport } from "./host.ts";
@@ -122,9 +123,10 @@ export function createJudge(target: Target): Judge {
       source: subject.pull.source ?? "",
       activity: subject.inPlace ? "synchronize" : "opened",
     } as const;
+    const jobs = withOpenFailures(reports, files, checks);
     const verdictWithout = (disabled: readonly string[]): Verdict => {
       const expected = expectationOf({ kind: host.kind, config, files, proposal, base, disabled });
-      return verdictOf(host.kind, checks, reports, { quietMs, base, expected });
+      return verdictOf(host.kind, checks, jobs, { quietMs, base, expected });
     };
     const verdict = verdictWithout([]);
     const lacksRun = verdict.jobs.some((job) => isAwaited(job) && job.run);

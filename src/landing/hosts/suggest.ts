@@ -1,15 +1,20 @@
 /** Derives settings for `agentq.json` from the branch's rules on its host. */
 import { spell } from "../../advice/spell.ts";
 import { isAgentqError } from "../../errors.ts";
-import type { Origin } from "../../git/types.ts";
-import { type Caller, findHost } from "./connect.ts";
-import { type HostKind, takesOnlyApproved } from "./host.ts";
+import type { Oid, Origin } from "../../git/types.ts";
+import { type Caller, connectHost, findHost } from "./connect.ts";
+import { lastingServices, servicesOnPulls } from "./expected/services.ts";
+import { type Host, type HostKind, takesOnlyApproved } from "./host.ts";
 
 const TIMEOUT_MS = 15_000;
 
 export interface HostedSettings {
   /** The checks that the host requires now. Null if direct pushes are known to work, or there is no host. */
-  readonly check: { readonly host: HostKind; readonly checks: string[] } | null;
+  readonly check: {
+    readonly host: HostKind;
+    readonly checks: string[];
+    readonly expected?: string[];
+  } | null;
   /** The branch whose rules were read. */
   readonly branch?: string;
   readonly method?: "squash";
@@ -20,9 +25,11 @@ export interface HostedSettings {
   readonly warnings: string[];
 }
 
+type BranchCaller = Caller & { readonly branch: string | null; origin(): Promise<Origin> };
+
 /** A remote that is missing or not on a known host gives no settings and no warning. */
 export async function hostedSettings(
-  caller: Caller & { readonly branch: string | null; origin(): Promise<Origin> },
+  caller: BranchCaller,
 ): Promise<HostedSettings> {
   const client = await findHost(caller, "detect").catch((error) => {
     if (caller.signal.aborted || !isAgentqError(error)) throw error;
@@ -31,11 +38,13 @@ export async function hostedSettings(
   if (client === null) return { check: null, warnings: [] };
   const signal = AbortSignal.any([caller.signal, AbortSignal.timeout(TIMEOUT_MS)]);
   try {
-    const { head, refs } = await (await caller.origin()).refs(["refs/heads/"], signal);
-    const branch = caller.branch ?? head?.replace(/^refs\/heads\//, "") ?? "main";
-    if (!refs.has(`refs/heads/${branch}`)) return { check: null, warnings: [] };
+    const { branch, tip } = await branchOf(caller, signal);
+    if (tip === null) return { check: null, warnings: [] };
     const host = client(branch);
-    const rules = await host.rules(signal);
+    const rules = await host.rules(signal).catch((error) =>
+      withoutToken(caller, host.kind, branch, error, signal)
+    );
+    if ("check" in rules) return rules;
     const method = rules.linearHistory ? "squash" : undefined;
     if (rules.canPush && rules.checks.length === 0) {
       return { check: null, branch, method, warnings: [] };
@@ -51,7 +60,14 @@ export async function hostedSettings(
         ]
         : [],
     ];
-    const check = { host: host.kind, checks: [...rules.checks] };
+    // A rule that names each job leaves nothing to expect. Gitea's rules are patterns.
+    const isOpen = rules.checks.length === 0 || rules.checks.some((name) => name.includes("*"));
+    const expected = isOpen ? await expectedServices(host, warnings, signal) : [];
+    const check = {
+      host: host.kind,
+      checks: [...rules.checks],
+      ...(expected.length > 0 && { expected }),
+    };
     return { check, branch, method, needsApproval: takesOnlyApproved(rules), warnings };
   } catch (error) {
     if (caller.signal.aborted || !signal.aborted && !isAgentqError(error)) throw error;
@@ -68,4 +84,70 @@ export async function hostedSettings(
       "Leave that entry out only if you know that direct pushes work.";
     return { check, isUnread: true, warnings: [warning] };
   }
+}
+
+async function branchOf(
+  caller: BranchCaller,
+  signal: AbortSignal,
+): Promise<{ branch: string; tip: Oid | null }> {
+  const { head, refs } = await (await caller.origin()).refs(["refs/heads/"], signal);
+  const branch = caller.branch ?? head?.replace(/^refs\/heads\//, "") ?? "main";
+  return { branch, tip: refs.get(`refs/heads/${branch}`) ?? null };
+}
+
+/**
+ * A hosted check cannot work without a token, so checks stay local unless the host says that the branch is protected.
+ * @throws `error` in that case, and if there is a token
+ */
+async function withoutToken(
+  caller: Caller,
+  kind: HostKind,
+  branch: string,
+  error: unknown,
+  signal: AbortSignal,
+): Promise<HostedSettings> {
+  if (!isAgentqError(error, "auth-required") || error.details?.ofApi !== false) throw error;
+  const client = await findHost(caller, kind, { anonymous: true });
+  const isProtected = await client!(branch).isProtected(signal)
+    .catch((failure) => isAgentqError(failure) && !signal.aborted ? null : Promise.reject(failure));
+  if (isProtected) throw error;
+  const warning =
+    `Without a token, the rules of ${branch} cannot be read, so the checks are local and landings are pushed directly. ` +
+    `If the branch needs pull requests, add ${
+      JSON.stringify({ host: kind, checks: [] })
+    } to "verify", which needs a token. ${error.hint}`;
+  return { check: null, branch, warnings: isProtected === null ? [warning] : [] };
+}
+
+async function expectedServices(
+  host: Host,
+  warnings: string[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  const remedy =
+    'Name those that report on every pull request in "expected", beside "host" in agentq.json.';
+  try {
+    const { always, uncertain } = await servicesOnPulls(host, signal);
+    if (uncertain.length > 0) {
+      warnings.push(
+        `Landings do not wait for these outside services to start: ${
+          JSON.stringify(uncertain)
+        }. ${remedy}`,
+      );
+    }
+    return always;
+  } catch (error) {
+    if (!isAgentqError(error) || signal.aborted) throw error;
+    warnings.push(
+      `The outside services of recent pull requests could not be read. ${error.message} ${remedy}`,
+    );
+    return [];
+  }
+}
+
+/** The outside services that have reported on the branch's tip. @throws the errors of the origin and its API */
+export async function servicesOnTip(caller: BranchCaller, kind: HostKind): Promise<string[]> {
+  const { branch, tip } = await branchOf(caller, caller.signal);
+  const host = await connectHost(caller, branch, kind);
+  return tip === null ? [] : lastingServices(host, await host.reports(tip, null, caller.signal));
 }

@@ -104,15 +104,20 @@ export function verdictOf(
   const { base, ...circumstances } = { ...NOTHING_KNOWN, ...known };
   const ci = reports.filter(isCi);
   const all = { ...circumstances, base: base.filter(isCi) };
-  const verdict = checks.length === 0
-    ? verdictOfAll(ci, all)
-    : verdictOfNamed(kind, checks, ci, all);
+  let verdict = checks.length === 0 ? verdictOfAll(ci, all) : verdictOfNamed(kind, checks, ci, all);
+  const isUntested = ci.length > 0 && !ci.some(({ state }) => state === "passed");
+  if (verdict.state === "passed" && isUntested && all.expected.needsPass) {
+    const anyCi = awaited(ANY_CI);
+    verdict = status("pending", [anyCi], [...ci, anyCi]);
+  }
   const silent = verdict.jobs.filter(isAwaited);
   if (verdict.state !== "pending" || silent.length === 0) return verdict;
   // An outside service may say nothing until it has finished.
   const isOverdue = all.quietMs >= QUIET.overdue && !ci.some(isPending) &&
     silent.some(({ name }) => !all.expected.services.includes(name));
-  const advice = adviceOn(ci.length === 0 ? [...silent, awaited(ANY_CI)] : silent);
+  const isSkipped = ci.length > 0 && ci.every(({ state }) => state === "skipped");
+  const advice = (isSkipped ? "Every job was skipped, so nothing has tested this commit. " : "") +
+    adviceOn(ci.length === 0 || isSkipped ? [...silent, awaited(ANY_CI)] : silent);
   return {
     ...verdict,
     advice,

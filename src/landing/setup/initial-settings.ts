@@ -40,7 +40,7 @@ function projectSettings(
   if (hosted === null) return detected;
   const { verify, regenerate } = detected;
   // The lander reads the required names from the host. A copy would keep a job from being renamed.
-  const check = { host: hosted.host, checks: [] };
+  const check = { ...hosted, checks: [] };
   return isChosen || hosted.checks.length === 0
     ? { ...detected, verify: [...verify, check] }
     : { verify: [check], ...(regenerate && { regenerate }) };

@@ -12,6 +12,8 @@ export const initDocument = z.object({
     host: z.string(),
     /** The checks that the host's CI must pass now, by `agentq.json` or by the branch's rules. If it is empty, all must pass. */
     checks: z.array(z.string()),
+    /** The outside services that must report. */
+    expected: z.optional(z.array(z.string())),
     /** Only approved pull requests can land. */
     needsApproval: z.optional(z.boolean()),
   })),

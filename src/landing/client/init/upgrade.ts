@@ -1,4 +1,4 @@
-/** `init --upgrade`: previews or writes this version's settings and instructions. It needs no origin. */
+/** `init --upgrade`: previews or writes this version's settings and instructions. Only a hosted check needs the origin. */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
@@ -6,11 +6,17 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { hashObject } from "../../../git/objects/oid.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
+import type { Context } from "../../call/context.ts";
 import { CONFIG_FILE, configProblem, parseBranchConfig } from "../../checks/branch-config.ts";
+import { servicesOnTip } from "../../hosts/suggest.ts";
 import { isInside, savedText } from "../../setup/saved-file.ts";
 import type { InitDocument } from "../../setup/schemas.ts";
 import { upgradeInstructions } from "../../setup/upgrade/instructions.ts";
-import { type Upgraded, upgradeSettings } from "../../setup/upgrade/settings.ts";
+import {
+  hostOfUnnamedServices,
+  type Upgraded,
+  upgradeSettings,
+} from "../../setup/upgrade/settings.ts";
 import { readFile } from "../../setup/work-tree-project.ts";
 import { diffText } from "../../working-copy/file-diff.ts";
 import { patchOf } from "../../working-copy/patch.ts";
@@ -21,8 +27,12 @@ const WORKFLOWS = [".github", ".gitea", ".forgejo"].map((folder) =>
   `${folder}/workflows/agentq-land.yml`
 );
 
-/** @throws `usage`, `pins-invalid`, `io-error` */
-export function upgrade(top: string, apply: boolean): InitDocument {
+/** @throws `usage`, `pins-invalid`, `io-error`, and the errors of the host's API */
+export async function upgrade(
+  context: Context,
+  top: string,
+  apply: boolean,
+): Promise<InitDocument> {
   const has = (path: string) => fs.existsSync(join(top, path));
   if (!has(CONFIG_FILE)) {
     throw new AgentqError("usage", `there is no ${CONFIG_FILE} to upgrade`, {
@@ -49,7 +59,7 @@ export function upgrade(top: string, apply: boolean): InitDocument {
       );
       continue;
     }
-    const { text, notes: kept } = upgradeFile(path, old.text);
+    const { text, notes: kept } = await upgradeFile(context, path, old.text);
     if (path === CONFIG_FILE) checks = [...parseBranchConfig(Buffer.from(text)).verify];
     notes.push(...kept);
     files.push({ path, action: apply && text !== old.text ? "updated" : "kept" });
@@ -79,17 +89,36 @@ export function upgrade(top: string, apply: boolean): InitDocument {
   };
 }
 
-function upgradeFile(path: string, text: string): Upgraded {
+async function upgradeFile(context: Context, path: string, text: string): Promise<Upgraded> {
   if (path !== CONFIG_FILE) {
     return upgradeInstructions(path, text, SKILLS.includes(path) ? "skill" : "section");
   }
   try {
-    return upgradeSettings(text);
+    return upgradeSettings(text, await servicesToName(context, text));
   } catch (error) {
     if (!isAgentqError(error, "pins-invalid")) throw error;
     throw new AgentqError("pins-invalid", configProblem(error), {
       hint: `Nothing was changed. Correct that, and run ${spell("init", { upgrade: true })} again.`,
     });
+  }
+}
+
+/** Older settings wait for the services on the tip. The new ones must name them, or they would wait for less. */
+async function servicesToName(context: Context, text: string): Promise<string[]> {
+  const host = hostOfUnnamedServices(text);
+  try {
+    return host === null ? [] : await servicesOnTip(context, host);
+  } catch (error) {
+    if (!isAgentqError(error) || context.signal.aborted) throw error;
+    throw new AgentqError(
+      error.code,
+      `the upgrade must ask the host which outside services report: ${error.message}`,
+      {
+        cause: error,
+        hint:
+          `Nothing was changed. ${error.hint}\nOr name them yourself in "expected": [], beside "host" in ${CONFIG_FILE}, and upgrade again.`,
+      },
+    );
   }
 }
 

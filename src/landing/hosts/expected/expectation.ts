@@ -3,16 +3,17 @@
  * only when everything that is known to apply has done so.
  *
  *     the commit's workflow files ─┐
- *     the reports on the tip ──────┼─▶ without disabled workflows and `notExpected` ─▶ verdict.ts
+ *     `expected` ──────────────────┼─▶ without disabled workflows and `notExpected` ─▶ verdict.ts
  *     other services' files ───────┘
  */
 import { type BranchConfig, CONFIG_FILE } from "../../checks/branch-config.ts";
 import { isEnabled } from "../../checks/requires.ts";
-import { EXTERNAL, PIPELINE, PIPELINE_FILE } from "../gitlab-ci.ts";
+import { PIPELINE, PIPELINE_FILE } from "../gitlab-ci.ts";
 import { type HostKind, type JobReport, LANDER_WORKFLOW } from "../host.ts";
 import { isCi, matchesGlob } from "../verdict.ts";
 import type { CiFiles } from "./files.ts";
 import { ANY_CI, type Expectation, type ExpectedRun, reportsOf } from "./runs.ts";
+import { servicesIn } from "./services.ts";
 import { eventsThatStart, type Proposal } from "./workflows.ts";
 
 const SERVICE_FILES =
@@ -32,39 +33,44 @@ export interface Sources {
 
 export function expectationOf(sources: Sources): Expectation {
   const { kind, config, files, disabled } = sources;
-  const patterns = notExpected(sources);
+  const { hosted } = governing(sources);
+  const patterns = hosted === null ? ["*"] : hosted.notExpected ?? [];
   const isExpected = (name: string): boolean =>
     !disabled.includes(name) && !patterns.some((one) => one === name || matchesGlob(one, name));
   const runsFor = (paths: Proposal["paths"]): ExpectedRun[] =>
     (kind === "gitlab" ? pipelines(sources) : workflowRuns(sources, paths))
       .filter(({ path }) => isExpected(path));
   const base = sources.base.filter(isCi);
-  const services = [...new Set(base.filter(isOutside).map(({ name }) => name))].filter(isExpected);
+  const named = hosted?.expected?.filter(isExpected) ?? [];
+  const onTip = isEnabled(governing(sources), "namedServices")
+    ? []
+    : servicesIn(base).filter(isExpected);
   const settings = [config, files.config ?? config];
   const isStrict = settings.some((one) => isEnabled(one, "expectedCi"));
+  const isOnlyCheck = isStrict && settings.every(({ checks }) => checks.length === 0);
 
   function whyNoCi(): string | null {
     if (!isExpected(ANY_CI)) return `${CONFIG_FILE} expects no CI.`;
-    if (services.length > 0) return null;
+    if (named.length + onTip.length > 0) return null;
     if (runsFor(null).length > 0) return "The workflows' path filters leave this change out.";
     const hasCi = files.top.some((name) => SERVICE_FILES.test(name)) ||
       base.some(({ run }) => kind === "gitlab" || run?.event.startsWith("pull_request"));
-    if (hasCi || isStrict && settings.every(({ checks }) => checks.length === 0)) return null;
+    if (hasCi || isOnlyCheck) return null;
     return "No CI reported on this commit.";
   }
 
-  // A service may report only on the branch, so waiting for each one can stop a project that had no fault.
-  return { runs: runsFor(files.changed), services: isStrict ? services : [], whyNoCi: whyNoCi() };
+  return {
+    runs: runsFor(files.changed),
+    services: [...new Set([...named, ...isStrict ? onTip : []])],
+    whyNoCi: whyNoCi(),
+    needsPass: isOnlyCheck && isExpected(ANY_CI),
+  };
 }
 
-const isOutside = ({ name, run, mayFail }: JobReport): boolean =>
-  run === undefined || run.path === EXTERNAL && name !== PIPELINE && !mayFail;
-
 /** The ticket that gives up on silent CI must be able to land, but no other change may go with it. */
-function notExpected({ config, files }: Sources): readonly string[] {
+function governing({ config, files }: Sources): BranchConfig {
   const isAlone = files.changed.length === 1 && files.changed[0] === CONFIG_FILE;
-  const { hosted } = isAlone && files.config ? files.config : config;
-  return hosted === null ? ["*"] : hosted.notExpected ?? [];
+  return isAlone && files.config ? files.config : config;
 }
 
 function workflowRuns(

@@ -21,6 +21,8 @@ export interface Expectation {
   readonly services: readonly string[];
   /** Why the commit needs no report if both lists are empty. Null if it needs one. */
   readonly whyNoCi: string | null;
+  /** Nothing else checks the commit, so if any job reports, one must pass. */
+  readonly needsPass?: boolean;
 }
 
 /** A matrix adds its values to a job's name, and a called workflow adds the names of its own jobs. */

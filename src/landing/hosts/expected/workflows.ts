@@ -33,17 +33,37 @@ const workflowSchema = z.object({
     mapped(list, (events): Events => Object.fromEntries(events.map((event) => [event, {}]))),
     eventsSchema,
   ]),
-  jobs: mapped(
-    z.record(z.string(), z.object({ name: z.nullish(scalar) })),
-    (jobs) => Object.entries(jobs).map(([id, { name }]) => name || id),
+  jobs: z.record(
+    z.string(),
+    z.object({
+      name: z.nullish(scalar),
+      "continue-on-error": z.optional(z.unknown()),
+      uses: z.optional(z.unknown()),
+    }),
   ),
 });
-export type Workflow = z.output<typeof workflowSchema>;
+
+export interface Workflow extends Omit<z.output<typeof workflowSchema>, "jobs"> {
+  readonly jobs: readonly string[];
+  /** The jobs with `continue-on-error`, and those that call a workflow, which may have such jobs. */
+  readonly optionalJobs: readonly string[];
+}
 
 /** Null if the text is no workflow. */
 export function parseWorkflow(text: string): Workflow | null {
   try {
-    return workflowSchema.parse(parse(text, { merge: true, logLevel: "error", uniqueKeys: false }));
+    const document = parse(text, { merge: true, logLevel: "error", uniqueKeys: false });
+    const workflow = workflowSchema.parse(document);
+    const jobs = Object.entries(workflow.jobs).map(([id, job]) => ({
+      ...job,
+      name: job.name || id,
+    }));
+    const optional = jobs.filter((job) => job["continue-on-error"] || job.uses);
+    return {
+      ...workflow,
+      jobs: jobs.map(({ name }) => name),
+      optionalJobs: optional.map(({ name }) => name),
+    };
   } catch {
     return null;
   }

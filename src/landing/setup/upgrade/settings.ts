@@ -2,7 +2,8 @@
 import { Buffer } from "node:buffer";
 import { applyEdits, type Edit, findNodeAtLocation, type Node, parseTree } from "jsonc-parser";
 import { CONFIG_FILE, parseBranchConfig } from "../../checks/branch-config.ts";
-import { requiresAtLeast } from "../../checks/requires.ts";
+import { isEnabled, requiresAtLeast } from "../../checks/requires.ts";
+import type { HostKind } from "../../hosts/host.ts";
 import { initialSettings } from "../initial-settings.ts";
 
 export interface Upgraded {
@@ -25,11 +26,36 @@ const GUARD_NOTE =
   'The guard now refuses. With the new "requires", "warn" and "off" would publish a staged .env, or a secret in a title, ' +
   'which your old settings kept out. List the paths that may hold test credentials in "secrets": { "allow": [] }.';
 
-/** @throws `pins-invalid` if the file is not valid, before or afterwards */
-export function upgradeSettings(text: string): Upgraded {
+const SERVICES_NOTE =
+  'Landings waited for each outside service that had reported on the tip, so "expected" now names those. ' +
+  "Remove any that does not report on every pull request.";
+
+const treeOf = (text: string): Node => parseTree(text, [], { allowTrailingComma: true })!;
+
+function hostedEntries(root: Node): Node[] {
+  const verify = findNodeAtLocation(root, ["verify"]);
+  const checks = verify?.type === "array" ? verify.children! : verify ? [verify] : [];
+  return checks.filter((check) => findNodeAtLocation(check, ["host"]));
+}
+
+/** The host, if these settings wait for the services on its tip and the owner has not named any. @throws `pins-invalid` */
+export function hostOfUnnamedServices(text: string): HostKind | null {
+  const config = parseBranchConfig(Buffer.from(text));
+  if (!isEnabled(config, "expectedCi") || isEnabled(config, "namedServices")) return null;
+  const isNamed = hostedEntries(treeOf(text)).some((entry) =>
+    findNodeAtLocation(entry, ["expected"])
+  );
+  return isNamed ? null : config.hosted?.host ?? null;
+}
+
+/**
+ * @param services the names for `expected`
+ * @throws `pins-invalid` if the file is not valid, before or afterwards
+ */
+export function upgradeSettings(text: string, services: readonly string[] = []): Upgraded {
   const config = parseBranchConfig(Buffer.from(text));
   if (requiresAtLeast(config, "0.6")) return { text, notes: [] };
-  const root = parseTree(text, [], { allowTrailingComma: true })!;
+  const root = treeOf(text);
   const own = new Map<string, Node>(
     root.children!.map(({ children }) => [children![0]!.value, children![1]!]),
   );
@@ -44,6 +70,11 @@ export function upgradeSettings(text: string): Upgraded {
   if (requiresAtLeast(config, "0.5")) {
     // Whatever else differs from a new file is the owner's choice.
     replace(own.get("requires")!, recommended.requires);
+    if (services.length > 0) {
+      const names = services.map((name) => JSON.stringify(name)).join(", ");
+      edits.push(insertion(text, hostedEntries(root)[0]!, [`"expected": [${names}]`]));
+      notes.push(SERVICES_NOTE);
+    }
     return { text: applyEdits(text, edits), notes };
   }
   const added: string[] = [];
