@@ -600,6 +600,40 @@ test("prefetching grows with the length of a walk over another client's entries"
   }
 });
 
+describe("a walk on a server that sends no ancestors", () => {
+  async function walk(fake: FakeOrigin, head: Oid, steps: number) {
+    const origin = fake.as("me");
+    const asked: Oid[][] = [];
+    const readCommits = (oids: Oid[]) => (asked.push(oids), origin.readCommits(oids));
+    const chains = createChainReader({ ...origin, readCommits });
+    let at = (await chains.readHeads({ queue: head })).queue;
+    asked.length = 0;
+    for (let left = steps; left > 0; left--) at = await chains.before("queue", at!);
+    return { ticket: at!.message.ticket, requests: asked.length, entries: asked.flat().length };
+  }
+
+  test("takes few requests, and a short one fetches little", async () => {
+    const fake = createFakeOrigin();
+    const { head } = appendTickets(fake, 1100, () => true);
+    for (
+      const [steps, requests, entries] of [[1, 1, 1], [3, 2, 9], [40, 6, 200], [1000, 18, 1100]]
+    ) {
+      const cost = await walk(fake, head, steps);
+      assert.equal(cost.ticket, 1099 - steps);
+      assert.ok(cost.requests <= requests && cost.entries <= entries, JSON.stringify(cost));
+    }
+  });
+
+  test("is not stopped by a missing entry that it never reaches", async () => {
+    const fake = createFakeOrigin();
+    const { head } = appendTickets(fake, 100, () => true);
+    const { queue } = await createChainReader(fake.as("me")).readHeads({ queue: head });
+    fake.objects.delete(new Map(queue!.message.agentq!.skip).get(64)!);
+    assert.equal((await walk(fake, head, 34)).ticket, 65);
+    await assert.rejects(walk(fake, head, 35), corrupt);
+  });
+});
+
 describe("readAhead()", () => {
   const stretchRead = async (ours: (n: number) => boolean) => {
     const fake = createFakeOrigin();

@@ -21,6 +21,7 @@ import {
 } from "./chain-entry.ts";
 import { commitRequests } from "./commit-requests.ts";
 import type { EntryCache } from "./entry-cache.ts";
+import { listedAhead, type Walk } from "./list-prefetch.ts";
 import { type ChainName, corruptChain } from "./messages.ts";
 import { jumpTowards, NEAR } from "./skip.ts";
 
@@ -89,12 +90,16 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
   const cache = createMemoryCache(CACHE_BYTES);
   const prefetched = createPrefetchCache(RETAINED_BYTES);
   const parsing = new Set<Promise<unknown>>();
-  const request = commitRequests(origin, parsing);
+  let sendsAncestors = true;
+  const request = commitRequests(origin, parsing, (sends) => sendsAncestors = sends);
   const windows = {
     queue: createReadAheadWindow(),
     done: createReadAheadWindow(),
     lock: createReadAheadWindow(),
   };
+  /** How far the walk that last reached each entry had come. */
+  const walks = new WeakMap<object, Walk>();
+  let hasWrongList = false;
 
   /**
    * Loads uncached entries in one round trip, and prefetches `generations` where the origin supports it. An
@@ -141,6 +146,26 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
     return "genesis" in entry ? null : entry as unknown as Entry<C>;
   }
 
+  async function prefetchListed(
+    chain: NumberedChain,
+    from: Entry<NumberedChain>,
+    walk: Walk,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const cached = (oid: Oid) => cache.get(key(chain, oid)) && entryAt(chain, oid);
+    const parent = from.parents[0]!;
+    if (sendsAncestors || hasWrongList || cached(parent) !== undefined || diskCache?.get(parent)) {
+      return;
+    }
+    try {
+      await load(listedAhead(from, walk, cached).map((oid) => ({ chain, oid })), signal);
+    } catch (error) {
+      // The walk reports any real fault when it gets there.
+      if (!isAgentqError(error, "corrupt-chain", "chain-unsupported")) throw error;
+      hasWrongList = true;
+    }
+  }
+
   const reader: ChainReader = {
     isRemote: () => !origin.objects(),
     async read(chain, oids, signal, generations) {
@@ -169,6 +194,10 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
       }
       const bytes = cache.get(key(chain, entry.oid))?.content.length ?? Infinity;
       const generations = Math.max(least, windows[chain].step(entry.oid, parent, bytes));
+      const walk = walks.get(entry) ?? { steps: 0, bytes: 0 };
+      if (chain !== "lock") {
+        await prefetchListed(chain, entry as Entry<NumberedChain>, walk, signal);
+      }
       const found = await load([{ chain, oid: parent }], signal, generations).then(
         (wasRequested) => {
           if (wasRequested) windows[chain].requested(generations);
@@ -180,6 +209,8 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
         },
       );
       if (chain !== "lock") assertFollows(chain as NumberedChain, entry, found);
+      const size = cache.get(key(chain, parent))?.content.length ?? 0;
+      if (found) walks.set(found, { steps: walk.steps + 1, bytes: walk.bytes + size });
       return found;
     },
     async find(chain, head, number, signal, behind = 0) {

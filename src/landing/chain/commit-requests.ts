@@ -18,10 +18,12 @@ interface Round {
 /**
  * Returns a function that batches the requests of concurrent walks.
  * @param parsing the entries that are being parsed. A walk may make its next request when one is done.
+ * @param onAncestors learns whether the origin sent any of the ancestors that were requested
  */
 export function commitRequests(
   origin: Origin,
   parsing: ReadonlySet<Promise<unknown>>,
+  onAncestors?: (wereSent: boolean) => void,
 ): CommitRequest {
   let open: Round | null = null;
 
@@ -38,9 +40,11 @@ export function commitRequests(
       oids: new Set(),
       signal,
       generations: 1,
-      response: othersHaveAsked().then(() => {
+      response: othersHaveAsked().then(async () => {
         if (open === round) open = null;
-        return origin.readCommits([...round.oids], signal, round.generations);
+        const found = await origin.readCommits([...round.oids], signal, round.generations);
+        if (round.generations > 1) onAncestors?.(found.size > round.oids.size);
+        return found;
       }),
     };
     return round;

@@ -20,6 +20,7 @@ import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
 import type { Lists } from "../chain/lists.ts";
 import type { Result, SkipList, Ticket } from "../chain/messages.ts";
 import { earlyRef } from "../chain/names.ts";
+import { readAhead } from "../chain/read-ahead.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { blockList, blockParts, nextSkipList } from "../chain/skip.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
@@ -78,6 +79,15 @@ export async function planPurge(input: PurgeInput): Promise<PurgePlan> {
     const entries: Entry<C>[] = [];
     for (let oid: Oid | undefined = head; oid !== undefined;) {
       const [entry]: (Entry<C> | null)[] = await chains.read(chain, [oid], signal, READ_AHEAD);
+      if (entry && entries.length % READ_AHEAD === 0) {
+        await readAhead(
+          chains,
+          chain,
+          entry,
+          Math.max(0, entry.message.ticket - READ_AHEAD),
+          signal,
+        );
+      }
       if (entry) entries.push(entry);
       oid = entry?.parents[0];
     }
