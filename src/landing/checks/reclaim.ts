@@ -33,6 +33,23 @@ function isDiskFull(path: string, leastBytes: number = LEAST.bytes): boolean {
   }
 }
 
+/**
+ * Whether so little is free that an ordinary check may run out: under a twentieth of the disk, or under both half of it
+ * and {@link LOW_BYTES}. Ask once the run's own files are gone. A check that fills a roomier disk is itself the cause.
+ */
+function isNearlyFull(path: string): boolean {
+  try {
+    const { bsize, blocks, ffree, files } = statfsSync(path);
+    const total = blocks * bsize;
+    return ffree < files / 20 ||
+      isDiskFull(path, Math.max(LEAST.bytes, total / 20, Math.min(total / 2, LOW_BYTES)));
+  } catch {
+    return false;
+  }
+}
+
+export const mentionsFullDisk = (output: string): boolean => NO_SPACE.test(output);
+
 /** Empties a worktree that the caller holds if the disk is full. Returns true if it was full. */
 export function emptyIfFull(path: string, warn?: (text: string) => void): boolean {
   if (!isDiskFull(path)) return false;
@@ -42,11 +59,11 @@ export function emptyIfFull(path: string, warn?: (text: string) => void): boolea
 
 /**
  * Notes about the disk for the report of a failed check.
- * @throws `io-error` if the disk is still full without the check's files, which is not the ticket's fault
+ * @throws `io-error` if the disk is nearly full even without the check's files, which is not the ticket's fault
  */
 export function diskNotes(path: string, warn?: (text: string) => void): string[] {
   if (!emptyIfFull(path, warn)) return [];
-  if (!isDiskFull(path)) return ["the lander's disk was full when the check ended"];
+  if (!isNearlyFull(path)) return ["the lander's disk was full when the check ended"];
   throw staysFull(path);
 }
 
@@ -57,14 +74,15 @@ function staysFull(path: string): Error {
 
 /**
  * Whether a failed check ran out of space in its checkout, in the temporary directory or in the home directory.
- * @throws `io-error` if one of them is still full
+ * @throws `io-error` if one of them is nearly full even without the files of the checkout
  */
 export function ranOutOfSpace(checkout: string, output: string): boolean {
   if (!NO_SPACE.test(output)) return false;
-  const places = [checkout, tmpdir(), homedir()];
-  const full = places.find((path) => isDiskFull(path));
+  const low = [checkout, tmpdir(), homedir()].filter((path) => isDiskFull(path, LOW_BYTES));
+  if (low.includes(checkout) && isNearlyFull(checkout)) emptyWorktree(checkout);
+  const full = low.find(isNearlyFull);
   if (full !== undefined) throw staysFull(full);
-  return places.some((path) => isDiskFull(path, LOW_BYTES));
+  return low.length > 0;
 }
 
 /** Runs `work`. If the disk is full, empties the idle worktrees and, if that removed any files, retries once. */

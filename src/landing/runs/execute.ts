@@ -12,7 +12,13 @@ import { type CommandResult, GRACE_MS, runCommand } from "../../platform/process
 import { cacheRule } from "../checks/cache.ts";
 import { namesTicket } from "../checks/check-list.ts";
 import { copyLocalFiles, type LocalFile, removeLocalFiles } from "../checks/local-files.ts";
-import { diskNotes, emptyIfFull, isFull, ranOutOfSpace } from "../checks/reclaim.ts";
+import {
+  diskNotes,
+  emptyIfFull,
+  isFull,
+  mentionsFullDisk,
+  ranOutOfSpace,
+} from "../checks/reclaim.ts";
 import { assertSandboxWorks, unstartableSandbox } from "../checks/sandbox.ts";
 import { detachCheckRepository, resetCheckout } from "../checks/check-repository.ts";
 import { redactorFor } from "../secrets/redactor.ts";
@@ -108,9 +114,12 @@ export async function execute(
   const log = options.log === undefined ? null : openLog(options.log, hide);
   const warn = options.onWarning ?? ((text: string) => log?.write(`agentq: ${text}\n`));
   let excerpt: Excerpt;
+  /** Output of the current step that mentions a full disk. A test runner may print much more after it. */
+  let diskComplaint = "";
   const blocks = splitBlocks(hide, job.secrets, (block) => {
     log?.write(block);
     excerpt.add(block);
+    if (mentionsFullDisk(block)) diskComplaint = block;
     options.onOutput?.(new TextEncoder().encode(hide(block)));
   });
 
@@ -163,6 +172,7 @@ export async function execute(
 
   async function runStep(step: Step): Promise<Failure | null> {
     current = step;
+    diskComplaint = "";
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
     ms += result.ms;
     if (result.exit !== 0) return { step, result };
@@ -212,11 +222,11 @@ export async function execute(
     return null;
   }
 
-  function assertHadSpace({ result }: Failure): void {
+  function assertHadSpace(): void {
     let why: string | undefined;
     try {
       [why] = diskNotes(job.path, warn);
-      if (ranOutOfSpace(job.path, new TextDecoder().decode(result.tail))) {
+      if (ranOutOfSpace(job.path, diskComplaint)) {
         why ??= "the check ran out of disk space";
       }
     } catch (error) {
@@ -250,7 +260,7 @@ export async function execute(
 
   function assertNotInterrupted(failure: Failure): void {
     const { timedOut, exit, killedBy } = failure.result;
-    assertHadSpace(failure);
+    assertHadSpace();
     if (!existsSync(job.path)) throw new Interruption("the checkout was removed during the run");
     if (!timedOut && (exit === KILLED || killedBy === "SIGKILL")) {
       throw new Interruption(describeFailure(failure));
@@ -317,6 +327,7 @@ export async function execute(
   } catch (error) {
     if (signal.aborted) writeCacheState(job.gitDir, cachesAfterStop());
     if (signal.aborted || error === diskError) throw error;
+    if (isFull(error)) diskNotes(job.path, warn);
     const interruption = interruptionOf(job, error);
     if (interruption !== null) return { kind: "interrupted", why: hide(interruption) };
     const why = unstartableSandbox(current?.sandbox ?? [], error);

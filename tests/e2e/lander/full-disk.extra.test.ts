@@ -63,3 +63,27 @@ scenario("a full temporary directory does not count against a ticket", async () 
   assert.deepEqual([error.code, error.message.includes(disk)], ["io-error", true]);
   await runJson(agent, ["wait", "0"]);
 });
+
+const BUILD = "/usr/bin/head -c 6000000 /dev/zero >out";
+
+for (
+  const [how, check] of [
+    ["leaves its files", `${BUILD} 2>/dev/null`],
+    ["cleans up and goes on printing", `${BUILD} || { rm out; /usr/bin/seq 200000 >&2; false; }`],
+  ]
+) {
+  scenario(`a nearly full disk does not end a ticket whose build ${how}`, async () => {
+    const agent = makeAgent(lfsOrigin(), { env: WITH_GIT });
+    agentCommit(agent, { x: "x\n" });
+    await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check]);
+    const disk = join(agent.state, "checkouts");
+    mkdirSync(disk, { recursive: true });
+    const script =
+      'mount -t tmpfs -o size=16m,mode=700 none "$0" && /usr/bin/head -c 13000000 /dev/zero >"$0/other" && exec "$@"';
+    const { error } = await runJson(agent, ["wait", "0"], 2, {
+      wrapper: contained("sh", "-c", script, disk),
+    });
+    assert.deepEqual([error.code, error.message.includes(disk)], ["io-error", true]);
+    assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
+  });
+}
