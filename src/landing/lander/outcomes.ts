@@ -39,9 +39,10 @@ export async function outcomesOf(
     }));
     const [cmd, recorded] = [car.checks.at(-1)?.command, by[0]?.verdict?.verify ?? null];
     const verify = cmd ? { cmd, exit: 0, ms: recorded?.ms ?? 0 } : cmd === "" ? recorded : null;
+    const warnings = new Set(by.flatMap(({ verdict }) => verdict?.warning ?? []));
     return {
       kind: "landed",
-      merge: car.merge,
+      merge: { ...car.merge, warnings: [...car.merge.warnings ?? [], ...warnings] },
       verified: { verdict: "verified", report: reports.join("\n"), verify },
     };
   }

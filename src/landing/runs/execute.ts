@@ -25,11 +25,13 @@ import { redactorFor } from "../secrets/redactor.ts";
 import type { HistoryDownload } from "../storage/full-history.ts";
 import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
+import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked } from "./checkout-state.ts";
 import { leaveCheckout } from "./handover.ts";
 import { openLog } from "./logs.ts";
 import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";
 import { hasSameSetup, ticketIsolation } from "./sequence.ts";
+import { describeFailure, type Failure, type Step } from "./step.ts";
 import type { Check, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
 
 export interface Job {
@@ -57,6 +59,8 @@ export interface Job {
   readonly stopTimeout?: number;
   /** The checks passed in `agentq try`, so only those that name the ticket need to run. */
   readonly wasTried?: boolean;
+  /** The warning of that pass. */
+  readonly triedWarning?: string | undefined;
   /** History to fetch before the checks start. */
   readonly download?: HistoryDownload | undefined;
 }
@@ -84,22 +88,8 @@ const MAX_SUSPENSIONS = 3;
 
 const REUSED = `agentq: reused the pass of ${commandName("try")} on the same tree and base`;
 
-/** A check, or the setup before it, which has the check's id. */
-type Step = Check & { readonly isSetup?: boolean };
-
-interface Failure {
-  readonly step: Step;
-  readonly result: CommandResult;
-}
-
 /** Ends a run without a verdict. */
 class Interruption extends Error {}
-
-const KINDS: Readonly<Record<Check["by"], string>> = {
-  branch: "a required check in agentq.json",
-  ticket: "the verify command",
-  proposed: "a check in this ticket's agentq.json",
-};
 
 /**
  * Runs the checks in order until one fails, and repeats a failed run `retries` times.
@@ -163,6 +153,8 @@ export async function execute(
 
   let current: Step | undefined;
   let ms = 0;
+  const changed = new Set<string>();
+  const noteChanges = () => changedFiles(job).forEach((path) => changed.add(path));
   let usedCache = job.usedCache ?? false;
 
   function say(text: string): void {
@@ -194,6 +186,7 @@ export async function execute(
   }
 
   async function reset(keeps: KeepRule): Promise<void> {
+    noteChanges();
     if (await resetCheckout(job, signal, keeps)) return;
     throw new Interruption(`the checkout could not be restored after: ${current?.command}`);
   }
@@ -201,6 +194,7 @@ export async function execute(
   async function runAll(checks: readonly Check[]): Promise<Failure | null> {
     excerpt = createExcerpt(hide);
     ms = 0;
+    changed.clear();
     wasSuspended = false;
     const isolate = ticketIsolation(checks, (cache) => listUntracked(job, cache));
     for (const [index, check] of checks.entries()) {
@@ -279,7 +273,15 @@ export async function execute(
       const verify = last
         ? { cmd: last.command, exit: failure ? failure.result.exit : 0, ms }
         : null;
-      const verdict = { kind: "verdict", endedAt: Date.now(), verify, usedCache } as const;
+      noteChanges();
+      const warning = hide(reused && job.triedWarning || changedFilesWarning(changed) || "");
+      const verdict = {
+        kind: "verdict",
+        endedAt: Date.now(),
+        verify,
+        usedCache,
+        ...(warning && { warning }),
+      } as const;
       if (failure === null) {
         if (reused) {
           log?.write(`${REUSED}\n`);
@@ -295,8 +297,9 @@ export async function execute(
       const mayRetry = retries < job.retries && !NOT_RUNNABLE.includes(exit ?? 0);
       // A check that fixes files and fails, as formatters do, must not pass on its own changes.
       if (!(reused || mayRetry) || !await resetCheckout(job, signal, caches)) {
+        const notes = [...job.caveats, warning].filter(Boolean);
         const report = excerpt.report(
-          [summary, ...job.caveats.map((text) => `agentq: ${text}`)].map(hide),
+          [summary, ...notes.map((text) => `agentq: ${text}`)].map(hide),
         );
         return { ...verdict, failed: { check: step.id, exit, timedOut }, flaky: [], report };
       }
@@ -352,18 +355,6 @@ function interruptionOf({ repository }: Job, error: unknown): string | null {
   }
   if (isFull(error)) return "the lander's disk is full";
   return error instanceof Interruption ? error.message : null;
-}
-
-function describeFailure({ step, result: { timedOut, exit, killedBy } }: Failure): string {
-  const how = timedOut
-    ? `timed out after ${step.timeoutMs / 1000} s`
-    : exit === null
-    ? `was killed by ${killedBy}`
-    : `exited ${exit}`;
-  const what = step.isSetup
-    ? `the setup in ${step.by === "proposed" ? "this ticket's " : ""}agentq.json`
-    : KINDS[step.by] + (step.name ? ` (${step.name})` : "");
-  return `${what} ${how}: ${step.command}`;
 }
 
 function environmentOf({ env }: Job, { ticket }: Check): Record<string, string | undefined> {

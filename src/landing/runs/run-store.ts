@@ -55,6 +55,7 @@ const outcomeSchema = z.union([
     flaky: z.array(z.string()),
     verify: z.nullable(z.object({ cmd: z.string(), exit, ms: z.number() })),
     report: z.string(),
+    warning: z.optional(z.string()),
     usedCache: z.optional(z.boolean()),
     reused: z.optional(z.boolean()),
   }),

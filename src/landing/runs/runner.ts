@@ -203,8 +203,9 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       tried()?.remove(request);
       const { job, release } = await options.prepare(request, signal);
       const outcome = await execute(job, { signal, onOutput, onWarning }).finally(release);
-      if (outcome.kind === "verdict" && !outcome.failed && outcome.flaky.length === 0) {
-        tried()?.add(request);
+      if (outcome.kind === "verdict" && !outcome.failed) {
+        if (outcome.warning) onWarning?.(outcome.warning);
+        if (outcome.flaky.length === 0) tried()?.add(request, outcome.warning);
       }
       return outcome;
     } finally {
@@ -274,6 +275,9 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       try {
         const wasTried = !subject.control && !request.fresh && tried()?.covers(request) === true;
         run = await options.prepare({ ...request, commit, wasTried }, signal);
+        if (wasTried) {
+          run = { ...run, job: { ...run.job, triedWarning: tried()?.warningOf(request) } };
+        }
       } catch (error) {
         reservation?.release();
         throw error;

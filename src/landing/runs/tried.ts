@@ -10,7 +10,8 @@ const VALID_MS = 3600_000;
 type Tried = Pick<RunRequest, "tree" | "base" | "checks" | "tickets">;
 
 export interface TriedPasses {
-  add(request: Tried): void;
+  add(request: Tried, warning?: string): void;
+  warningOf(request: Tried): string | undefined;
   remove(request: Tried): void;
   /** Whether all these checks passed, in this order. A further check might depend on what they build. */
   covers(request: Tried): boolean;
@@ -31,15 +32,21 @@ export function triedPasses(state: string, scope: string): TriedPasses {
     ).join("");
   const isRecent = (path: string) => Math.abs(Date.now() - fs.statSync(path).mtimeMs) < VALID_MS;
   return {
-    add: (request) =>
+    add: (request, warning) =>
       quietly(() => {
         fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-        fs.writeFileSync(pathOf(request), linesOf(request), { mode: 0o600 });
+        const text = linesOf(request) + (warning ? `\n${warning}` : "");
+        fs.writeFileSync(pathOf(request), text, { mode: 0o600 });
         for (const path of fs.readdirSync(directory).map((name) => join(directory, name))) {
           if (!isRecent(path)) fs.unlinkSync(path);
         }
       }),
     remove: (request) => quietly(() => fs.unlinkSync(pathOf(request))),
+    warningOf(request) {
+      let text = "";
+      quietly(() => text = fs.readFileSync(pathOf(request), "utf8"));
+      return text.split("\n\n")[1];
+    },
     covers(request) {
       const path = pathOf(request);
       try {

@@ -74,6 +74,8 @@ export interface RunVerdict {
   readonly verify: VerifyRecord | null;
   /** An excerpt of the output without secrets. After a failure it says which check failed and how. */
   readonly report: string;
+  /** Names the tracked files that the run changed. */
+  readonly warning?: string;
   /** The run began with caches or the setup of an earlier run. */
   readonly usedCache?: boolean;
   /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */

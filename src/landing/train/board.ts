@@ -78,7 +78,7 @@ export function createBoard(
       return [{ ...fact, at: clock.wall(), verdict: null, local: { report: "" } }];
     }
     if (outcome.kind !== "verdict") return [];
-    const { failed, flaky, verify, usedCache, reused, report, endedAt } = outcome;
+    const { failed, flaky, verify, usedCache, reused, warning, report, endedAt } = outcome;
     // Only the clone that started a run knows whether it is the submitter's.
     const ticket = subject.waiter ?? subject.last;
     const bySubmitter = failed !== null && machine === runner.machine &&
@@ -87,7 +87,16 @@ export function createBoard(
         await queue.chains.find("queue", snapshot.queue!, ticket, signal),
       );
     const passedBefore = failed !== null && runner.hasPassed(failed.check, machine);
-    const verdict = { failed, flaky, verify, usedCache, reused, bySubmitter, passedBefore };
+    const verdict = {
+      failed,
+      flaky,
+      verify,
+      usedCache,
+      reused,
+      warning,
+      bySubmitter,
+      passedBefore,
+    };
     return [{ ...fact, at: endedAt, verdict, local: { report } }];
   }
 

@@ -48,6 +48,7 @@ export const factSchema = z.object({
     /** The failed check had passed on that machine before. */
     passedBefore: z.boolean(),
     /** See `RunVerdict`. */
+    warning: z.optional(z.string()),
     usedCache: z.optional(z.boolean()),
     reused: z.optional(z.boolean()),
     /** The commit in the lane that holds the report. */

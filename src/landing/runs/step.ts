@@ -1,0 +1,29 @@
+/** One command of a run, and how its failure is described. */
+import type { CommandResult } from "../../platform/process/process.ts";
+import type { Check } from "./types.ts";
+
+/** A check, or the setup before it, which has the check's id. */
+export type Step = Check & { readonly isSetup?: boolean };
+
+export interface Failure {
+  readonly step: Step;
+  readonly result: CommandResult;
+}
+
+const KINDS: Readonly<Record<Check["by"], string>> = {
+  branch: "a required check in agentq.json",
+  ticket: "the verify command",
+  proposed: "a check in this ticket's agentq.json",
+};
+
+export function describeFailure({ step, result: { timedOut, exit, killedBy } }: Failure): string {
+  const how = timedOut
+    ? `timed out after ${step.timeoutMs / 1000} s`
+    : exit === null
+    ? `was killed by ${killedBy}`
+    : `exited ${exit}`;
+  const what = step.isSetup
+    ? `the setup in ${step.by === "proposed" ? "this ticket's " : ""}agentq.json`
+    : KINDS[step.by] + (step.name ? ` (${step.name})` : "");
+  return `${what} ${how}: ${step.command}`;
+}
