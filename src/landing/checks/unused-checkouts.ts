@@ -4,16 +4,14 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import * as z from "zod/mini";
 import { emptyWorktree } from "../../git/worktree/worktree-empty.ts";
 import { takeWorktreeLock } from "../../git/worktree/worktree-lock.ts";
-import { nodeOs } from "../../platform/builtins.ts";
 import { systemClock } from "../../platform/clock.ts";
-import { mountView } from "../../platform/fs/mount.ts";
 import { randomBytes } from "../../platform/hash.ts";
+import { attempt, isOrphan } from "../storage/owner.ts";
 
-const Owner = z.object({ repository: z.string(), view: z.string() });
-const OWNER = "owner.json";
+export { recordOwner } from "../storage/owner.ts";
+
 const POOL_NAME = /^[0-9a-f]{12}-([0-9a-f]{6})(-shared)?$/;
 /** The prefix of a checkout whose removal has begun. */
 const REMOVED = "removed-";
@@ -29,13 +27,6 @@ type HasTime = () => boolean;
 function timeLimit(): HasTime {
   const end = systemClock.monotonic() + SWEEP_MS;
   return () => systemClock.monotonic() < end;
-}
-
-/** @param repository a real path */
-export function recordOwner(pool: string, repository: string): void {
-  const owner = JSON.stringify({ repository, view: viewOf(repository) }) + "\n";
-  // Write only if the content changed, because a full disk would leave the file empty.
-  if (readOwner(pool) !== owner) fs.writeFileSync(join(pool, OWNER), owner);
 }
 
 /**
@@ -149,28 +140,5 @@ function timeSince(paths: readonly string[]): number {
     Math.max(...paths.map((path) => attempt(() => fs.lstatSync(path).mtimeMs) ?? 0));
 }
 
-/** Whether the owning repository is gone. False if it is on another machine or in another container. */
-function isOrphan(pool: string): boolean {
-  return attempt(() => {
-    const { repository, view } = Owner.parse(JSON.parse(readOwner(pool) ?? ""));
-    return view === viewOf(repository) && !fs.statSync(repository, { throwIfNoEntry: false });
-  }) ?? false;
-}
-
-/** Equal for processes that see the same files at a path: a container may have the host's name, but not its mounts. */
-const viewOf = (path: string): string => `${nodeOs().hostname()} ${mountView(path) ?? ""}`;
-
-const readOwner = (pool: string): string | undefined =>
-  attempt(() => fs.readFileSync(join(pool, OWNER), "utf8"));
-
 export const namesIn = (directory: string): string[] =>
   attempt(() => fs.readdirSync(directory)) ?? [];
-
-/** Ignores errors: a directory may be gone, be in use again, or belong to another user. */
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
-}

@@ -13,6 +13,7 @@ import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { createHash } from "../../platform/hash.ts";
 import { isReadOnly } from "../../platform/fs/read-only.ts";
 import { removeFile } from "../../platform/fs/remove-file.ts";
+import { noteOwner } from "./owner.ts";
 import { ensurePrivateRepository } from "./private-repository.ts";
 
 const FILTER = "blob:none";
@@ -65,6 +66,7 @@ export function landingRepository(
   const repository = openRepository(directory);
   // Do this before any write, because abandoned packs may have filled the disk.
   removeAbandonedPacks(repository.objects.packDirectory);
+  noteOwner(directory, clone?.commonDir ?? directory);
   if (shallow) endHistoryAt(repository, shallow);
   // Without a known boundary, a missing commit raises an error, which makes the caller ask the origin for it.
   repository.objects.pinHistory(new Set(shallow));

@@ -16,6 +16,7 @@ import { errnoOf, ioError, replaceFileDurable, writingTo } from "../../platform/
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { isReadOnly } from "../../platform/fs/read-only.ts";
 import { hash, randomBytes } from "../../platform/hash.ts";
+import { noteOwner } from "../storage/owner.ts";
 import { type Task, TASK_NAME, taskSchema, taskState } from "./task.ts";
 
 export const TASK_REFS = "refs/agentq-tasks/";
@@ -61,6 +62,7 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
   async function locked<T>(work: (directory: string) => T): Promise<T> {
     const directory = fallback && isReadOnly(clone.commonDir) ? fallback : shared;
     writingTo(directory, () => makeBelow(directory === shared ? clone.commonDir : null, directory));
+    if (directory === fallback) noteOwner(directory, clone.commonDir);
     const what = `another process to finish writing ${directory}`;
     const late = () =>
       new AgentqError("io-error", `timed out waiting for ${what}`, { retryable: true });

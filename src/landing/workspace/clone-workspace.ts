@@ -20,6 +20,7 @@ import { createRunner } from "../runs/runner.ts";
 import type { Runner } from "../runs/types.ts";
 import type { LanderPlace } from "./clone-emulation.ts";
 import type { OpenHost } from "./hosted.ts";
+import { sweepDeletedClones } from "../storage/deleted-clones.ts";
 import { assertIntact, damageGuard } from "../storage/own-damage.ts";
 import { createPreparer } from "./prepare-run.ts";
 import { applyProtection } from "./protect.ts";
@@ -83,6 +84,7 @@ export function createCloneWorkspace(
   const { guard: damage, stamp } = damageGuard(repository, isPrivate);
   const clone = isPrivate ? place.clone : repository;
   const state = options.state ?? null;
+  if (state !== null) sweepDeletedClones(state);
   const findCheckouts = () => checkoutsPlace({ repository, clone, state });
   const checkouts = () => poolOf(findCheckouts(), repository, origin.url).path;
   const guard: typeof damage = (work) =>

@@ -1,0 +1,44 @@
+/** A directory that is kept outside a clone has a file that names the clone which used it last. */
+import fs from "node:fs";
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { nodeOs } from "../../platform/builtins.ts";
+import { mountView } from "../../platform/fs/mount.ts";
+
+const Owner = z.object({ repository: z.string(), view: z.string() });
+const OWNER = "owner.json";
+
+/** @param repository a real path */
+export function recordOwner(directory: string, repository: string): void {
+  const owner = JSON.stringify({ repository, view: viewOf(repository) }) + "\n";
+  // Write only if the content changed, because a full disk would leave the file empty.
+  if (readOwner(directory) !== owner) fs.writeFileSync(join(directory, OWNER), owner);
+}
+
+/** Like {@link recordOwner}, where a failure only means that the directory may outlive its clone. */
+export function noteOwner(directory: string, repository: string): void {
+  attempt(() => recordOwner(directory, fs.realpathSync(repository)));
+}
+
+/** Whether the owning repository is gone. False if it is on another machine or in another container. */
+export function isOrphan(directory: string): boolean {
+  return attempt(() => {
+    const { repository, view } = Owner.parse(JSON.parse(readOwner(directory) ?? ""));
+    return view === viewOf(repository) && !fs.statSync(repository, { throwIfNoEntry: false });
+  }) ?? false;
+}
+
+/** Equal for processes that see the same files at a path: a container may have the host's name, but not its mounts. */
+const viewOf = (path: string): string => `${nodeOs().hostname()} ${mountView(path) ?? ""}`;
+
+const readOwner = (directory: string): string | undefined =>
+  attempt(() => fs.readFileSync(join(directory, OWNER), "utf8"));
+
+/** Ignores errors: a directory may be gone, be in use again, or belong to another user. */
+export function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}
