@@ -191,7 +191,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   const warnings = stopsOldLanders ? [] : dropUnusableSettings(value);
   const knowsReview = typeof value.requires === "string" &&
     requiresAtLeast({ requires: value.requires }, "0.6");
-  if (!knowsReview) warnings.push(...examineEarlyReview(value));
+  if (!knowsReview) warnings.push(...examineEarlyReview(value), ...dropMalformed(value, "jobs"));
   validateCheckObjects(value);
   const parsed = branchConfigSchema.safeParse(value);
   if (!parsed.success) throw invalid(problemOf(value, parsed.error));
@@ -291,16 +291,20 @@ function dropUnusableSettings(settings: Settings): string[] {
   });
 }
 
-/** Warns of `review` in a file that admits older landers. They accept any value, so a malformed one is removed. */
+/** Warns of `review` in a file that admits older landers. */
 function examineEarlyReview(settings: Settings): string[] {
-  if (settings.review === undefined) return [];
-  const { error } = branchConfigSchema.shape.review.safeParse(settings.review);
-  if (!error) {
-    return ['Older landers ignore "review", and land without approval. Set "requires" to "0.6".'];
-  }
-  const problem = problemOf(settings, error, ["review"]);
-  delete settings.review;
-  return [`"review" in ${CONFIG_FILE} is ignored. It ${problem}.`];
+  const warnings = dropMalformed(settings, "review");
+  if (settings.review === undefined) return warnings;
+  return ['Older landers ignore "review", and land without approval. Set "requires" to "0.6".'];
+}
+
+/** Older landers accept any value of a setting that they do not know, so it must not stop this one. Returns the warnings. */
+function dropMalformed(settings: Settings, key: "review" | "jobs"): string[] {
+  const { error } = branchConfigSchema.shape[key].safeParse(settings[key]);
+  if (!error) return [];
+  const problem = problemOf(settings, error, [key]);
+  delete settings[key];
+  return [`"${key}" in ${CONFIG_FILE} is ignored. It ${problem}.`];
 }
 
 /** Names the field that is wrong in a check, which the error of a union does not. */

@@ -70,3 +70,13 @@ test("an environment that loads the clone's sources gives a warning", () => {
   write(packages, "__editable___shop_finder.py", `MAPPING = {'shop': '${top}/shop'}\n`);
   assert.match(warnings({ VIRTUAL_ENV }), /editable install of this clone/);
 });
+
+test("a malformed number of jobs is an error only in a file that requires 0.6", () => {
+  const withJobs = (requires, jobs) =>
+    parseBranchConfig(Buffer.from(JSON.stringify({ requires, jobs, verify: [{ run: "true" }] })));
+  assert.equal(withJobs("0.5", 4).jobs, 4);
+  for (const jobs of [0, 65, 1.5, "auto"]) {
+    assert.throws(() => withJobs("0.6", jobs), { code: "pins-invalid" });
+    assert.match(withJobs("0.5", jobs).warnings.join(), /"jobs" in agentq.json is ignored/);
+  }
+});
