@@ -3,14 +3,16 @@
  * between a result and its next submit. The queue has the settings of `init`. A read takes 0.15 s and a push 1 s,
  * and 2% of the runs fail at random. V is the length of one check, and a wait counts from the start of `submit`.
  *
- *   table    four fleets in virtual time, where 80% of the bad tickets also fail alone
+ *   table    five fleets in virtual time, where 80% of the bad tickets also fail alone
  *   half     the same, where half of them do
- *   plot     landings an hour against agents; rewrites docs/fleet.svg
+ *   broken   the time from a push that breaks the branch to its landed repair
+ *   plot     landings an hour against agents, also on one machine and with hosted CI; rewrites docs/fleet.svg
  *   fleet    one fleet in virtual time: --agents N --minutes V --bad PERCENT [--parallel N] [--batch N]
+ *            [--layout "one machine" | "hosted CI"]
  *   real     a small fleet of real binaries over HTTP, beside its simulation. It needs an idle machine.
  *   mixed    the same with "requires": "0.4", where every third agent runs release 0.4
  *
- * Usage: bun bench/load.ts [PART…] [--seeds N] [--first-seed N] [--tickets N].
+ * Usage: bun bench/load.ts [PART…] [--seeds N] [--first-seed N] [--tickets N] [--requires VERSION].
  * A simulated figure is the median of the seeds, but `real` and `mixed` play only the first seed.
  * They need ./dist/agentq and git, and take --agents, --minutes and --bad too.
  */
@@ -18,9 +20,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { median } from "./lib/beside.ts";
-import { plotLandings } from "./lib/plot.ts";
+import { simulateOutage } from "./lib/outage.ts";
+import { plotLandings, type Point } from "./lib/plot.ts";
 import { simulate } from "./lib/simulated-fleet.ts";
-import { COLUMNS, type Figures, type Workload } from "./lib/workload.ts";
+import { COLUMNS, type Figures, type Layout, LAYOUTS, type Workload } from "./lib/workload.ts";
 
 const FLAGS = [
   "seeds",
@@ -34,7 +37,9 @@ const FLAGS = [
 ] as const;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: Object.fromEntries(FLAGS.map((flag) => [flag, { type: "string" }])),
+  options: Object.fromEntries(
+    [...FLAGS, "requires", "layout"].map((flag) => [flag, { type: "string" }]),
+  ),
 });
 const flags: Partial<Record<typeof FLAGS[number], number>> = {};
 for (const flag of FLAGS.filter((flag) => flag in values)) {
@@ -44,6 +49,14 @@ for (const flag of FLAGS.filter((flag) => flag in values)) {
   else assert.ok(Number.isInteger(value) && value > 0, `--${flag} must be a whole number above 0.`);
 }
 const { seeds = 3, "first-seed": firstSeed = 1, parallel, batch } = flags;
+const { requires, layout = "own machines" } = values as { requires?: string; layout?: Layout };
+assert.match(requires ?? "0.6", /^0\.[3-6]$/, "--requires must be from 0.3 to 0.6.");
+assert.ok(LAYOUTS.includes(layout), `--layout must be one of: ${LAYOUTS.join(", ")}.`);
+const SETTINGS = {
+  ...requires && { requires },
+  ...parallel && { parallel },
+  ...batch && { batch },
+};
 const COLUMN_KEYS = Object.keys(COLUMNS) as (keyof Figures)[];
 
 function workloadOf(minutes: number, agents: number, percent: number): Workload {
@@ -60,28 +73,62 @@ function workloadOf(minutes: number, agents: number, percent: number): Workload 
 }
 
 const TABLE = [
+  workloadOf(10, 20, 5),
   workloadOf(10, 30, 0),
   workloadOf(10, 30, 15),
   workloadOf(10, 100, 5),
   workloadOf(2, 100, 5),
 ];
 
-const printRow = (cells: readonly string[]): void => console.log(`| ${cells.join(" | ")} |`);
+let printedHeader = "";
 
-function print({ checkMs, agents, bad }: Workload, figures: Figures, note: string): void {
-  printRow([
-    `${checkMs / 60_000} min, ${agents}, ${Math.round(bad * 100)}%${note}`,
-    ...COLUMN_KEYS.map((key) =>
-      Number.isNaN(figures[key]) ? "–" : figures[key].toFixed(key === "landings" ? 0 : 1)
-    ),
-  ]);
+/** Prints a row of a Markdown table. Other columns than before begin a new table. */
+function printRow(row: Readonly<Record<string, string>>): void {
+  const names = Object.keys(row);
+  const header = `\n| ${names.join(" | ")} |\n|${"---|".repeat(names.length)}`;
+  if (header !== printedHeader) console.log(header);
+  printedHeader = header;
+  console.log(`| ${Object.values(row).join(" | ")} |`);
 }
 
-async function measure(workload: Workload, note = "", settings: object = {}): Promise<Figures> {
-  const samples: Figures[] = [];
+function print({ checkMs, agents, bad }: Workload, figures: Figures, note: string): void {
+  printRow({
+    "V, agents, bad tickets": `${checkMs / 60_000} min, ${agents}, ${
+      Math.round(bad * 100)
+    }%${note}`,
+    ...Object.fromEntries(COLUMN_KEYS.map((key) => [
+      COLUMNS[key],
+      Number.isNaN(figures[key]) ? "–" : figures[key].toFixed(key === "landings" ? 0 : 1),
+    ])),
+  });
+}
+
+async function forEachSeed<T>(
+  workload: Workload,
+  play: (seeded: Workload) => Promise<T>,
+): Promise<T[]> {
+  const samples: T[] = [];
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    samples.push(await simulate({ ...workload, seed }, settings));
+    samples.push(await play({ ...workload, seed }));
   }
+  return samples;
+}
+
+async function measureOutage(layout: Layout, urgent: boolean): Promise<void> {
+  const workload = { ...workloadOf(10, 10, 5), layout };
+  const samples = await forEachSeed(workload, (one) => simulateOutage(one, urgent, SETTINGS));
+  const lengths = samples.map(({ length }) => length);
+  printRow({
+    "Ten agents": `${layout}, ${urgent ? "urgent" : "ordinary"} repair`,
+    "Median outage (V)": median(lengths).toFixed(1),
+    "Longest (V)": Math.max(...lengths).toFixed(1),
+    "Runs": median(samples.map(({ runs }) => runs)).toFixed(0),
+    "Good tickets blamed": String(samples.reduce((sum, { wronged }) => sum + wronged, 0)),
+  });
+}
+
+async function measure(workload: Workload, note = ""): Promise<Figures> {
+  const samples = await forEachSeed(workload, (one) => simulate(one, SETTINGS));
   const medians = COLUMN_KEYS.map((key) => [key, median(samples.map((one) => one[key]))]);
   const figures = Object.fromEntries(medians) as Figures;
   print(workload, figures, note);
@@ -120,28 +167,31 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
     for (const workload of TABLE) await measure(workload);
   },
   async half() {
-    for (const workload of TABLE.filter(({ bad }) => bad > 0)) {
+    for (const workload of TABLE.filter(({ agents, bad }) => agents >= 30 && bad > 0)) {
       await measure({ ...workload, failAlone: 0.5 }, ", half fail alone");
     }
   },
-  async plot() {
-    const points: [number, number][] = [];
-    for (const agents of [10, 30, 60, 100]) {
-      points.push([agents, (await measure(workloadOf(10, agents, 5))).landings]);
+  async broken() {
+    for (const layout of LAYOUTS) {
+      for (const urgent of [true, false]) await measureOutage(layout, urgent);
     }
-    writeFileSync(new URL("../docs/fleet.svg", import.meta.url), plotLandings(points));
+  },
+  async plot() {
+    const curves = new Map(LAYOUTS.map((layout): [Layout, Point[]] => [layout, []]));
+    for (const [layout, points] of curves) {
+      for (const agents of [10, 30, 60, 100]) {
+        const { landings } = await measure({ ...workloadOf(10, agents, 5), layout }, `, ${layout}`);
+        points.push([agents, landings]);
+      }
+    }
+    writeFileSync(new URL("../docs/fleet.svg", import.meta.url), plotLandings(curves));
   },
   fleet: () =>
-    measure(workloadOf(flags.minutes ?? 10, flags.agents ?? 30, flags.bad ?? 5), "", {
-      ...parallel && { parallel },
-      ...batch && { batch },
-    }),
+    measure({ ...workloadOf(flags.minutes ?? 10, flags.agents ?? 30, flags.bad ?? 5), layout }),
   real: () => compare(false),
   mixed: () => compare(true),
 };
 
 const parts = positionals.length > 0 ? positionals : ["table"];
 for (const part of parts) assert.ok(Object.hasOwn(PARTS, part), `There is no part ${part}.`);
-printRow(["V, agents, bad tickets", ...Object.values(COLUMNS)]);
-console.log(`|${"---|".repeat(COLUMN_KEYS.length + 1)}`);
 for (const part of parts) await PARTS[part]!();

@@ -3,17 +3,21 @@
 /** A queue that checks one ticket at a time can land no more than this in an hour. */
 const SERIAL = 6;
 
-export function plotLandings(
-  measured: readonly (readonly [agents: number, landings: number])[],
-): string {
-  const points = measured.map(([agents, landings]) => [agents, Math.round(landings)] as const);
-  const [[fewest], [most, landed]] = [points[0]!, points.at(-1)!];
+const COLOURS = ["#0969da", "#8250df", "#1a7f37"];
+
+export type Point = readonly [agents: number, landings: number];
+
+/** @param curves the points of each line, by its label */
+export function plotLandings(curves: ReadonlyMap<string, readonly Point[]>): string {
+  const points = [...curves.values()].flat();
+  const sizes = [...new Set(points.map(([agents]) => agents))];
+  const [fewest, most] = [Math.min(...sizes), Math.max(...sizes)];
   const steps = Math.floor(Math.max(...points.map(([, landings]) => landings)) / 25) + 1;
   const x = (agents: number): number => Math.round(50 + 470 * agents / most);
   const y = (landings: number): number => Math.round(290 - 230 * landings / steps / 25);
   const text = (left: number, top: number, words: string | number, anchor = "middle"): string =>
     `<text x="${left}" y="${top}" text-anchor="${anchor}">${words}</text>`;
-  const line = (through: typeof points, colour: string, width: number): string => {
+  const line = (through: readonly Point[], colour: string, width: number): string => {
     const corners = through.map(([agents, landings]) => `${x(agents)},${y(landings)}`).join(" ");
     return `<polyline points="${corners}" fill="none" stroke="${colour}" stroke-width="${width}"/>`;
   };
@@ -25,15 +29,20 @@ export function plotLandings(
       line([[0, level], [most, level]], "#ddd", 1),
       text(42, y(level) + 4, level, "end"),
     ]),
-    line(points, "#0969da", 3),
-    ...points.flatMap(([agents, landings]) => [
-      `<circle cx="${x(agents)}" cy="${y(landings)}" r="4" fill="#0969da"/>`,
-      text(x(agents), y(landings) - 10, landings),
-      text(x(agents), 308, agents),
+    ...sizes.map((agents) => text(x(agents), 308, agents)),
+    ...[...curves].flatMap(([label, curve], i) => [
+      line(curve, COLOURS[i]!, 3),
+      ...curve.map(([agents, landings]) =>
+        `<circle cx="${x(agents)}" cy="${y(landings)}" r="4" fill="${COLOURS[i]}"/>`
+      ),
+      // The curves start so close together that their first numbers would overlap.
+      ...curve.slice(1).map(([agents, landings]) =>
+        text(x(agents), y(landings) - 8, Math.round(landings))
+      ),
+      text(x(most) + 12, y(curve.at(-1)![1]) + 4, label, "start"),
     ]),
-    text(x(most) + 12, y(landed) + 4, "agentq", "start"),
     line([[fewest, SERIAL], [most, SERIAL]], "#bc4c00", 3),
-    text(x(most), y(SERIAL) - 8, `a serial queue: at most ${SERIAL}`, "end"),
+    text(x(most) + 12, y(SERIAL) + 4, `one by one: ${SERIAL}`, "start"),
     text(x(most / 2), 330, "Agents"),
     "</svg>\n",
   ].join("\n");

@@ -4,14 +4,20 @@
  * of the chains' entries, so they make fewer reads than real ones.
  */
 import assert from "node:assert/strict";
+import type { Result } from "../../src/landing/chain/messages.ts";
 import { readSnapshot } from "../../src/landing/chain/snapshot.ts";
 import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
 import { createLockReservation } from "../../src/landing/lease/reservation.ts";
 import { initialSettings } from "../../src/landing/setup/initial-settings.ts";
+import type { Clock } from "../../src/platform/clock.ts";
+import { failsRequired } from "../../tests/landing/train/machine.ts";
 import { BRANCH, createFleet } from "../../tests/landing/train/fleet.ts";
-import { type Counts, DELAYS, type Figures, type Kind, play, type Workload } from "./workload.ts";
+import { type Counts, DELAYS, type Figures, play, type Workload } from "./workload.ts";
 
 const LEASE_TTL_MS = 120_000;
+
+const hasHiddenFault = (files: readonly string[]): boolean =>
+  files.some((file) => file.startsWith("hidden"));
 
 function memoize<A extends unknown[], R>(
   compute: (...args: A) => R,
@@ -25,16 +31,32 @@ function memoize<A extends unknown[], R>(
   };
 }
 
+export interface Simulation {
+  readonly fleet: ReturnType<typeof createFleet>;
+  readonly clock: Clock;
+  readonly counts: Counts;
+  /** Submits a commit that adds `file`, and waits for its result. The file's name says what it does. */
+  submit(
+    agent: number,
+    file: string,
+    options?: { urgent?: boolean; parent?: string },
+  ): Promise<Result>;
+  /** Runs virtual time until `story` ends, and asserts that every published tip has passed. */
+  run<T>(story: Promise<T>): Promise<T>;
+}
+
 /** @param settings replace those that `init` writes */
-export async function simulate(workload: Workload, settings: object = {}): Promise<Figures> {
+export async function createSimulation(workload: Workload, settings: object): Promise<Simulation> {
+  const { layout = "own machines" } = workload;
   const { requires, method, parallel, batch, retries } = initialSettings(
     { verify: [] },
     null,
     false,
   );
   const init = { requires, method, parallel, batch, retries, stopsOldLanders: true };
-  const fleet = createFleet(workload.seed, { ...init, ...settings });
-  const { world, fake, objects } = fleet;
+  const hosted = layout === "hosted CI" ? { host: "github", checks: ["ci"] } : null;
+  const fleet = createFleet(workload.seed, { ...init, hosted, ...settings });
+  const { world, fake, objects, host } = fleet;
   const clock = world.clock("fleet");
   const counts: Counts = { pushes: 0, runs: 0, duplicates: 0 };
   const { queue } = await fleet.run(fleet.open("fleet"));
@@ -60,13 +82,13 @@ export async function simulate(workload: Workload, settings: object = {}): Promi
     mergedCommit: memoize(plain.mergedCommit, ({ oid }, tip) => oid + tip),
   };
   const machines = Array.from(
-    { length: workload.agents },
+    { length: layout === "one machine" ? 1 : workload.agents },
     (_, agent) =>
       fleet.machine(`agent${agent}`, {
         runMs: workload.checkMs,
         flaky: workload.flaky,
         hasCaches: true,
-        fails: (files, { alone }) => !alone && files.some((file) => file.startsWith("hidden")),
+        fails: (files, { alone }) => !alone && hasHiddenFault(files),
         onStart({ subject }) {
           const same = machines.flatMap(({ runs }) => runs)
             .filter((run) => run.outcome === null && run.subject.key === subject.key);
@@ -76,11 +98,19 @@ export async function simulate(workload: Workload, settings: object = {}): Promi
       }),
   );
 
-  async function submit(agent: number, index: number, kind: Kind): Promise<boolean> {
-    const machine = machines[agent];
-    const workspace = { ...machine.workspace(machine.name, {}), ...shared };
+  if (host) {
+    host.runMs = workload.checkMs;
+    host.fails = (files: readonly string[]): boolean => {
+      counts.runs++;
+      return failsRequired(files) || hasHiddenFault(files) || world.random() < workload.flaky;
+    };
+  }
+
+  const submit: Simulation["submit"] = async (agent, file, draft) => {
+    const [who, machine] = [`agent${agent}`, machines[agent % machines.length]];
+    const workspace = { ...machine.workspace(who, {}), ...shared };
     const options = {
-      ...fleet.optionsOf(machine.name, machine, {}),
+      ...fleet.optionsOf(who, machine, {}),
       ttl: LEASE_TTL_MS,
       adaptivePoll: true,
       workshop: async () => workspace,
@@ -88,23 +118,36 @@ export async function simulate(workload: Workload, settings: object = {}): Promi
     };
     const reservation = createLockReservation(queue, options);
     const opened = { queue, snapshot: await readSnapshot(queue) };
-    const ticket = await fleet.submit(machine.name, `${kind}${index}`, { reservation, opened });
+    const ticket = await fleet.submit(machine.name, file, { ...draft, reservation, opened });
     const result = await waitForTicket(queue, null, ticket, {
       ...options,
       reservation,
       timeout: 1e12,
     });
-    return Boolean(result!.message.landed);
+    return result!.message;
+  };
+
+  async function run<T>(story: Promise<T>): Promise<T> {
+    const figures = await world.run(story, { orderly: true });
+    const passes = fleet.finished.filter(({ failed, subject }) => !failed && !subject.alone);
+    for (const move of fake.moves.filter(({ ref, who }) => ref === BRANCH && who !== "outside")) {
+      assert.ok(
+        passes.some(({ subject }) => subject.commit === move.new),
+        "An unchecked commit landed.",
+      );
+    }
+    return figures;
   }
 
-  const driver = { now: clock.monotonic, sleep: clock.sleep, submit, counts: () => counts };
-  const figures = await world.run(play(workload, driver), { orderly: true });
-  const passes = fleet.finished.filter(({ failed, subject }) => !failed && !subject.alone);
-  for (const move of fake.moves.filter(({ ref }) => ref === BRANCH)) {
-    assert.ok(
-      passes.some(({ subject }) => subject.commit === move.new),
-      "An unchecked commit landed.",
-    );
-  }
-  return figures;
+  return { fleet, clock, counts, submit, run };
+}
+
+export async function simulate(workload: Workload, settings: object = {}): Promise<Figures> {
+  const { clock, counts, submit, run } = await createSimulation(workload, settings);
+  return await run(play(workload, {
+    now: clock.monotonic,
+    sleep: clock.sleep,
+    submit: async (agent, index, kind) => Boolean((await submit(agent, `${kind}${index}`)).landed),
+    counts: () => counts,
+  }));
 }

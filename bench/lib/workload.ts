@@ -1,8 +1,14 @@
 /** What the agents of bench/load.ts do, and the figures that come of it. Simulated and real fleets share this. */
 import { generator } from "../../tests/landing/world.ts";
 
+/** Where the checks run. One machine has one job slot, and its agents work in worktrees of one clone. */
+export const LAYOUTS = ["own machines", "hosted CI", "one machine"] as const;
+export type Layout = typeof LAYOUTS[number];
+
 export interface Workload {
   readonly agents: number;
+  /** Default: each agent has its own machine. */
+  readonly layout?: Layout;
   /** V, the length of one check. */
   readonly checkMs: number;
   /** The mean time between an agent's result and its next submit. */
