@@ -12,7 +12,7 @@ export interface Recent {
 }
 
 /** The weight of the newest ticket in `failureRate`. */
-const RATE_WEIGHT = 1 / 64;
+export const RATE_WEIGHT = 1 / 64;
 /** `runMs` rises at once, but falls by at most this factor with each landing: the next run may lack its caches. */
 const DECAY = 0.95;
 

@@ -10,19 +10,35 @@
  */
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import { isEnabled } from "../checks/requires.ts";
 import type { LocalRun } from "../runs/types.ts";
 import { type Car, type Span, spanOf } from "./cars.ts";
 import { covers, digest, type Fact, hasFailed, hasPassed, HOST } from "./facts.ts";
-import { recentAt } from "./recent.ts";
+import { RATE_WEIGHT, recentAt } from "./recent.ts";
 import { isControl, isScreening } from "./run-kind.ts";
 
-/** Screening costs every ticket one run, which pays once this many of the waiting ones are expected to be bad. */
-const MIN_EXPECTED_BAD = 0.3;
+/**
+ * Screening costs every ticket one run, which pays once this many of the waiting ones are expected to be bad.
+ * Where a pass covers the tickets ahead, a train gets over a failure sooner by itself.
+ */
+const MIN_EXPECTED_BAD = { covering: 1, plain: 0.3 };
 
-/** Whether checks have been failing: those of recent results, or several of the runs of the waiting tickets. */
-export function needsScreening({ unacked, done }: Snapshot, facts: readonly Fact[]): boolean {
-  return unacked * recentAt(done?.message).failureRate >= MIN_EXPECTED_BAD ||
-    facts.filter(hasFailed).length > 1;
+/** Whether checks have been failing enough: those of recent results, and the runs of the waiting tickets. */
+export function needsScreening(
+  { unacked, done }: Snapshot,
+  facts: readonly Fact[],
+  config: BranchConfig,
+): boolean {
+  const { failureRate } = recentAt(done?.message);
+  const failures = facts.filter(hasFailed);
+  if (!isEnabled(config, "coveringPass")) {
+    return unacked * failureRate >= MIN_EXPECTED_BAD.plain || failures.length > 1;
+  }
+  // One bad ticket fails every run behind it, so only failures alone count one by one.
+  const alone = new Set(failures.filter(isScreening).map(({ subject }) => subject.last)).size;
+  const unrecorded = Math.max(alone, Math.min(1, failures.length));
+  return unacked * (failureRate + unrecorded * RATE_WEIGHT) >= MIN_EXPECTED_BAD.covering;
 }
 
 /** A ticket is screened once. A failure is repeated once, so that a flaky one does not keep it out of the train. */
