@@ -21,6 +21,7 @@ export const init: CommandModule = command(async ({ client, options, print }) =>
         ? upgradeLines(document, upgrade)
         : [...setupLines(document), ...trialLines(document), ...nextSteps(document)]).join("\n"),
   );
+  if (document.hook?.protects === false) return EXIT.failed;
   return trial ? EXIT[trial.outcome] : 0;
 }, "no check output");
 
@@ -79,6 +80,13 @@ function nextSteps({ files, checks, hosted, origin, hook, trial }: InitDocument)
       spell("submit", { pr: "NUMBER" })
     }`
     : `land them: ${spell("submit")} -m "Set up agentq"`;
+  if (hook?.protects === false) {
+    return [
+      `The hook does not protect every worktree. Follow the warning, and run ${
+        spell("init", { hook: true })
+      } again.`,
+    ];
+  }
   if (trial?.outcome === "failed") return [`Then run ${spell("init", { try: true })} again.`];
   if (trial?.outcome === "passed") return [`If the files are not on the branch yet, ${land}`];
   if (files.some(({ action }) => action !== "kept" && action !== "skipped")) {

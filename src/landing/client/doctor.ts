@@ -6,6 +6,7 @@ import type { Check } from "../doctor/check.ts";
 import { cloneChecks } from "./doctor/clone.ts";
 import { privateDiskChecks, spaceCheck } from "../doctor/disk.ts";
 import { examineOrigin, unexamined } from "../doctor/doctor.ts";
+import { setupChecks } from "../doctor/setup.ts";
 import { machineAndState } from "./doctor/machine.ts";
 import type { DoctorDocument } from "../schemas.ts";
 import {
@@ -99,6 +100,9 @@ export async function run(
   const checks = [
     ...machine,
     ...ofClone,
+    ...whole && clone.repository
+      ? await setupChecks(clone.repository, options.readOnly, context.signal)
+      : [],
     ...options.moreChecks?.(clone) ?? [],
     ...await originChecks(context, options.readOnly, clone, { whole, hasState }),
   ];

@@ -18,18 +18,14 @@ import { readCi } from "../setup/ci/steps.ts";
 import { DETACHED_COPY_ADVICE, isDetachedCopy } from "../setup/detached-copy.ts";
 import { planChecks } from "../setup/plan.ts";
 import type { Project } from "../setup/project.ts";
-import { projectIn, readFile, readText } from "../setup/work-tree-project.ts";
-import {
-  AGENTS_SECTION,
-  approvalInstructions,
-  CLAUDE_IMPORT,
-  type Instructions,
-  SKILL,
-} from "../setup/instructions.ts";
+import { projectIn, readFile } from "../setup/work-tree-project.ts";
+import { AGENTS_SECTION, approvalInstructions, SKILL } from "../setup/instructions.ts";
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
-import { installPushHook } from "../setup/push-hook.ts";
+import { installPushHook } from "../setup/hook/install.ts";
 import { addToFile, fillChecks } from "../setup/saved-file.ts";
 import type { InitDocument } from "../setup/schemas.ts";
+import { instructionFiles } from "../setup/instruction-files.ts";
+import { weakChecksIn } from "../setup/weak-checks.ts";
 import { settingsText } from "../setup/settings-text.ts";
 import {
   LABEL_INSTRUCTIONS,
@@ -54,8 +50,6 @@ export const OPTIONS = z.object({
   upgrade: z.optional(z.boolean()),
   apply: z.optional(z.boolean()),
 });
-
-const AGENTS_FILE = "AGENTS.md";
 
 export async function run(
   context: Call<InitDocument>,
@@ -90,11 +84,17 @@ export async function run(
     const remote = printableRemote(context);
     // The hook outlasts this call, so it keeps only the queue.
     const submit = commandLine(command("submit", queueFlagsOf(context)));
-    document.hook = installPushHook(context.repository(), top, {
-      remote,
-      branch: queue.names.branchName,
-      submit,
-    }, warnings);
+    document.hook = await installPushHook(
+      context.repository(),
+      top,
+      {
+        remote,
+        branch: queue.names.branchName,
+        submit,
+      },
+      warnings,
+      context.signal,
+    );
   }
   if (options.try) {
     const { trySetup } = await import("./init/trial.ts");
@@ -183,6 +183,9 @@ async function writeFiles(
   const isPlanned = !required.hosted &&
     required.checks.join("\n") === plan.settings.verify.map(({ run }) => run).join("\n");
   if (isPlanned) warnings.push(...plan.warnings);
+  for (const { problem, remedy } of weakChecksIn(projectIn(top, isIgnored))) {
+    warnings.push(`${problem}. ${remedy}`);
+  }
   const [given] = plan.settings.verify;
   if (
     verifyCmd !== undefined &&
@@ -241,25 +244,6 @@ async function ensureOrigin(
     );
     return null;
   }
-}
-
-/** Paths and their contents. Claude Code reads CLAUDE.md, and looks for skills only in its own directory. */
-function instructionFiles(
-  top: string,
-  { section, skill }: Instructions,
-): (readonly [string, string])[] {
-  const has = (path: string) => fs.existsSync(join(top, path));
-  const claudeFile = ["CLAUDE.md", ".claude/CLAUDE.md"].find(has);
-  const claudeText = claudeFile && readText(join(top, claudeFile));
-  const usesClaude = has(".claude") || (claudeText ?? CLAUDE_IMPORT) !== CLAUDE_IMPORT;
-  const importsAgents = /(?:^|\s)@(?:\.\.?\/)?AGENTS\.md\b/.test(claudeText ?? CLAUDE_IMPORT);
-  return [
-    [AGENTS_FILE, section],
-    // A new import in the user's own file would also bring in the rest of AGENTS.md.
-    [claudeFile ?? "CLAUDE.md", importsAgents ? CLAUDE_IMPORT : section],
-    ...[".agents", ...usesClaude ? [".claude"] : []]
-      .map((directory) => [`${directory}/skills/agentq/SKILL.md`, skill] as const),
-  ];
 }
 
 /** The checks that the file has now. Warns if they are not what the user would expect. */

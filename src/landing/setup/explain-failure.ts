@@ -12,6 +12,8 @@ export interface FailedTrial {
   readonly isIgnored: IsIgnored;
   /** The files that `init` looks after. */
   readonly written: readonly string[];
+  /** The real path of the folder that holds the checkouts. */
+  readonly checkouts: string;
   readonly command: string;
   readonly timedOut: boolean;
   /** What the command printed. */
@@ -21,6 +23,7 @@ export interface FailedTrial {
 /** How shells, env and make report a missing program. */
 const NOT_FOUND =
   /([\w.+-]+): (?:command |inaccessible or )?not found$|^(?:make\S*|\S*env): ['‘]?([\w.+-]+)['’]?: No such file/gm;
+const HIDDEN_FOLDER = /^.*?\/\.[^/]+/;
 const MAX_NAMED = 5;
 
 /** Sentences that each name a cause and its remedy. The last one always applies. */
@@ -36,6 +39,7 @@ export function explainFailure(trial: FailedTrial): string[] {
   const words = new Set(output.match(/[\w.@/-]*\w/g));
   const ignored = ignoredFiles(trial, [...words]);
   const own = written.filter((path) => words.has(path) || words.has(`./${path}`));
+  const hidden = !HIDDEN_FOLDER.test(trial.top) && HIDDEN_FOLDER.exec(trial.checkouts)?.[0];
   const list = (names: string[]) => names.slice(0, MAX_NAMED).join(", ");
   return [
     programs.length > 0 &&
@@ -50,6 +54,8 @@ export function explainFailure(trial: FailedTrial): string[] {
     `The output names ${
       list(own)
     }, which init wrote. If the project's formatter objects, run it on these files.`,
+    !!hidden && programs.length === 0 &&
+    `Unlike your clone, the checkout is below the hidden folder ${hidden}. Some programs pass over such paths: Express serves no files from them. To rule that out, set AGENTQ_STATE to a path without a hidden folder.`,
     command === config.setup?.run
       ? `The install failed, so no check ran. Fix the error above, or correct "setup" in ${CONFIG_FILE}.`
       : `If the command also fails in your clone, fix that or correct "verify" in ${CONFIG_FILE}. If it passes there, add the step that it relies on, such as a build.`,

@@ -28,8 +28,14 @@ export const initDocument = z.object({
   leftOut: z.optional(
     z.array(z.object({ source: z.string(), step: z.string(), reason: z.string() })),
   ),
-  /** With `--hook`. `skipped`: see `warnings`. */
-  hook: z.optional(z.object({ path: z.string(), action: z.enum(["created", "kept", "skipped"]) })),
+  /** With `--hook`. `protects`: every worktree rejects a push to the branch. If not, see `warnings`. */
+  hook: z.optional(
+    z.object({
+      path: z.string(),
+      action: z.enum(["created", "kept", "skipped"]),
+      protects: z.boolean(),
+    }),
+  ),
   /** With `--try`. `unchecked`: no check gave a verdict, and `report` says why. */
   trial: z.optional(z.object({
     outcome: z.enum(["passed", "failed", "unchecked"]),

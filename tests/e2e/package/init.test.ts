@@ -69,10 +69,13 @@ test("the host's required checks replace detected commands, but not a chosen one
   });
 });
 
-test("an agent that reads only CLAUDE.md gets the instructions once", async () => {
+test("an agent that reads only its own file gets the instructions once", async () => {
   assert.equal(String((await init({})).read("CLAUDE.md")), "@AGENTS.md\n");
   for (
-    const [path, imported] of [["CLAUDE.md", "AGENTS.md"], [".claude/CLAUDE.md", "../AGENTS.md"]]
+    const [path, imported] of [["CLAUDE.md", "AGENTS.md"], [".claude/CLAUDE.md", "../AGENTS.md"], [
+      "GEMINI.md",
+      "./AGENTS.md",
+    ]]
   ) {
     const { read } = await init({ [path]: "Use tabs.\n" });
     assert.equal(String(read(path)), `Use tabs.\n\n${read("AGENTS.md")}`);
@@ -153,7 +156,14 @@ test("it follows a symbolic link only inside the work tree", async () => {
     fs.symlinkSync(outside, join(repo, ".agents"));
     fs.symlinkSync(join(outside, "missing"), join(repo, "agentq.json"));
   });
-  assert.deepEqual(Object.values(actions), ["skipped", "appended", "kept", "skipped", "created"]);
+  assert.deepEqual(Object.values(actions), [
+    "skipped",
+    "appended",
+    "kept",
+    "created",
+    "skipped",
+    "created",
+  ]);
   assert.match(String(read("CLAUDE.md")), /^Mine\.\n\n<!-- agentq/);
   assert.deepEqual(fs.readdirSync(outside), []);
 });
@@ -189,7 +199,7 @@ scenario("its files land, and the detected check then refuses a broken commit", 
   const { stdout } = await run(agent, ["init"], { cwd: join(agent.dir, "below") });
   assert.match(
     stdout,
-    /^created +agentq.json\ncreated +AGENTS.md\ncreated +CLAUDE.md\ncreated +.agents\/.*\nRequired check: npm/,
+    /^created +agentq.json\ncreated +AGENTS.md\ncreated +CLAUDE.md\ncreated +GEMINI.md\ncreated +.agents\/.*\nRequired check: npm/,
   );
   git(agent.dir, "add", "-A");
   git(agent.dir, "commit", "-qm", "Set up agentq");

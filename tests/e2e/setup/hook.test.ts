@@ -31,7 +31,7 @@ scenario("another hook and a shared folder of hooks stay as they are", async () 
   const path = join(agent.dir, ".git/hooks/pre-push");
   fs.mkdirSync(join(path, ".."), { recursive: true });
   fs.writeFileSync(path, "#!/bin/sh\n", { mode: 0o755 });
-  const { hook, warnings } = await runJson(agent, ["init", "--hook"]);
+  const { hook, warnings } = await runJson(agent, ["init", "--hook"], 1);
   assert.deepEqual([hook.action, fs.readFileSync(path, "utf8")], ["skipped", "#!/bin/sh\n"]);
   fs.appendFileSync(path, warnings.at(-1).split(": ").at(-1));
   agentCommit(agent, { a: "a" });
@@ -39,6 +39,6 @@ scenario("another hook and a shared folder of hooks stay as they are", async () 
 
   const shared = tempDir();
   git(agent.dir, "config", "core.hooksPath", shared);
-  assert.equal((await runJson(agent, ["init", "--hook"])).hook.action, "skipped");
+  assert.equal((await runJson(agent, ["init", "--hook"], 1)).hook.action, "skipped");
   assert.deepEqual(fs.readdirSync(shared), []);
 });

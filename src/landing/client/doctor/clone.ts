@@ -20,7 +20,7 @@ import type { Oid } from "../../../git/types.ts";
 import { filterDoubt } from "../../../git/worktree/status.ts";
 import { workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
 import { environmentWarnings } from "../../checks/environment-warnings.ts";
-import { isPushHook } from "../../setup/push-hook.ts";
+import { isPushHook } from "../../setup/hook/script.ts";
 import { isInstalled } from "../../checks/sandbox.ts";
 import { checkedOutChanges } from "../../submission/prepare/candidate.ts";
 import type { Context, FoundClone } from "../../call/context.ts";

@@ -14,7 +14,7 @@ import { pipesPrepared, preparePipes } from "../../../platform/process/pipes.ts"
 import type { Context } from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { landerOptions } from "../../call/options.ts";
-import { openSession, recentRepository } from "../../call/session.ts";
+import { openSession, recentRepository, stateOrNull } from "../../call/session.ts";
 import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import { NO_TIP } from "../../chain/messages.ts";
 import {
@@ -24,6 +24,7 @@ import {
   readBranchConfig,
 } from "../../checks/branch-config.ts";
 import { listChecks } from "../../checks/check-list.ts";
+import { checkoutsPlace, realPath } from "../../checks/checkouts.ts";
 import type { LocalRunner } from "../../runs/runner.ts";
 import { explainFailure, type FailedTrial } from "../../setup/explain-failure.ts";
 import type { InitDocument } from "../../setup/schemas.ts";
@@ -77,6 +78,9 @@ export async function trySetup(
   const advice = explainFailure({
     ...files,
     config,
+    checkouts: realPath(
+      checkoutsPlace({ repository, clone, state: stateOrNull(context) }).directory,
+    ),
     command: verify!.cmd,
     timedOut: failed.timedOut,
     output,

@@ -21,7 +21,7 @@ import { readFile } from "../../setup/work-tree-project.ts";
 import { diffText } from "../../working-copy/file-diff.ts";
 import { patchOf } from "../../working-copy/patch.ts";
 
-const SECTIONS = ["AGENTS.md", "CLAUDE.md", ".claude/CLAUDE.md"];
+const SECTIONS = ["AGENTS.md", "CLAUDE.md", ".claude/CLAUDE.md", "GEMINI.md"];
 const SKILLS = [".agents", ".claude"].map((folder) => `${folder}/skills/agentq/SKILL.md`);
 const WORKFLOWS = [".github", ".gitea", ".forgejo"].map((folder) =>
   `${folder}/workflows/agentq-land.yml`
@@ -75,7 +75,7 @@ export async function upgrade(
         }, and repeat any edits of yours.`,
       );
     }
-    if (SECTIONS.filter(has).length < 2 || !SKILLS.some(has)) {
+    if (SECTIONS.filter(has).length < 3 || !SKILLS.some(has)) {
       notes.push(`Some files with instructions are missing. ${spell("init")} adds them.`);
     }
   }

@@ -11,22 +11,28 @@ import { python } from "./python.ts";
 interface Row {
   readonly name: string;
   readonly detect: Ecosystem;
+  /** The programs that run its tests. */
+  readonly runners?: RegExp;
   /** Other ecosystems use this tool too, so it counts only where none of them has tests. */
   readonly isFallback?: boolean;
 }
 
-const ECOSYSTEMS: readonly Row[] = [
-  { name: "JavaScript", detect: javascript },
-  { name: "Deno", detect: deno },
-  { name: "Rust", detect: cargo },
-  { name: "Go", detect: go },
-  { name: "Python", detect: python },
-  { name: "Ruby", detect: ruby },
-  { name: "Maven", detect: maven },
-  { name: "Gradle", detect: gradle },
-  { name: ".NET", detect: dotnet },
+export const ECOSYSTEMS: readonly Row[] = [
+  {
+    name: "JavaScript",
+    detect: javascript,
+    runners: /\b(npm|npx|pnpm|yarn|bunx?|node|jest|vitest|mocha|turbo|nx)\b/i,
+  },
+  { name: "Deno", detect: deno, runners: /\bdeno\b/i },
+  { name: "Rust", detect: cargo, runners: /\bcargo\b/i },
+  { name: "Go", detect: go, runners: /\b(go|gotestsum)\b/i },
+  { name: "Python", detect: python, runners: /\b(python3?|pytest|tox|nox|hatch|uv|poetry)\b/i },
+  { name: "Ruby", detect: ruby, runners: /\b(bundle|rspec|rake|rails)\b/i },
+  { name: "Maven", detect: maven, runners: /\bmvnw?\b/i },
+  { name: "Gradle", detect: gradle, runners: /\bgradlew?\b/i },
+  { name: ".NET", detect: dotnet, runners: /\bdotnet\b/i },
   { name: "make", detect: make, isFallback: true },
-  { name: "CMake", detect: cmake, isFallback: true },
+  { name: "CMake", detect: cmake, runners: /\b(ctest|target test)\b/i, isFallback: true },
 ];
 
 export interface FoundPackage extends Package {

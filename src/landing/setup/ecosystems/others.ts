@@ -85,7 +85,7 @@ export function ruby(files: Project): Package | null {
   };
 }
 
-const MAKEFILES = ["GNUmakefile", "makefile", "Makefile"];
+export const MAKEFILES: readonly string[] = ["GNUmakefile", "makefile", "Makefile"];
 
 /** The text of the first rule for each target. */
 function makeRules({ has, read }: Project): Map<string, string> {

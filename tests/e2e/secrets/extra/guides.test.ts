@@ -51,7 +51,7 @@ scenario("the guide for removing agentq leaves only the project", async () => {
   const { origin, dir, files } = await newProject();
   write(dir, "work", "w\n");
   await replay([anyOutput("agentq submit -m Work --no-wait"), ...page("guides/uninstall.md")], dir);
-  assert.deepEqual(files(), ["AGENTS.md", "CLAUDE.md", "first", "work"]);
+  assert.deepEqual(files(), ["AGENTS.md", "CLAUDE.md", "GEMINI.md", "first", "work"]);
   assert.equal(git(origin, "for-each-ref", "--format=%(refname)"), "refs/heads/main");
   assert.doesNotMatch(git(dir, "for-each-ref") + readdirSync(join(dir, ".git")), /agentq/i);
   git(dir, "fsck", "--strict");

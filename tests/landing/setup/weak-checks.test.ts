@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+import { weakChecksIn } from "../../../src/landing/setup/weak-checks.ts";
+import { projectOf } from "./project.ts";
+
+const problems = (run, files = {}, batch = 16) =>
+  weakChecksIn(projectOf({ ...files, "agentq.json": JSON.stringify({ batch, verify: [{ run }] }) }))
+    .map(({ problem }) => problem);
+
+test("a check gets a warning exactly if the shell loses its failure", () => {
+  for (
+    const command of [
+      "false 2>&1 | tail -20",
+      "cd . && A=1 false |\n tee /dev/null",
+      "set -e; false | cat",
+      "false\ntrue",
+      "cd . && false; echo done",
+      "for a in false true; do $a; done",
+      "false",
+      "false;\n# a; b | c\n",
+      "false &&\n true",
+      "false \\\n true",
+      "set -eu\nfalse\ntrue",
+      "false || exit 1; true",
+      "false; code=$?; true; exit $code",
+      "cd .; export A=1; B=2\nfalse",
+      "false 'a|b' \"c;d\" \\; $(true | true)",
+      "echo a | xargs false",
+      "if true; then false; else true; fi",
+      "{ false; } && true",
+      "true &\nfalse",
+      "bash -o pipefail -c 'false | cat'",
+    ]
+  ) {
+    const isLost = spawnSync("sh", ["-c", command]).status === 0;
+    assert.equal(problems(command).length, Number(isLost), command);
+  }
+});
+
+test("the last commit does not cover a batch", () => {
+  for (const command of ["jest --changedSince HEAD~1", "turbo test --filter='[HEAD^]'"]) {
+    assert.match(problems(command).join(), /only the last commit of a batch$/);
+    assert.deepEqual(problems(command, {}, 1), []);
+  }
+  assert.deepEqual(problems('check HEAD^{tree} "$AGENTQ_TIP"'), []);
+});
+
+test("a test system is passed over unless a check or its script mentions it", () => {
+  const files = {
+    Makefile: "test:\n\t./demo\n",
+    "CMakeLists.txt": "project(x C)\nenable_testing()\n",
+  };
+  assert.deepEqual(problems("make test", files), [
+    "no check seems to run the project's CMake tests",
+  ]);
+  assert.deepEqual(problems("make test", { ...files, Makefile: "test:\n\tctest\n" }), []);
+  assert.deepEqual(problems("./ci.sh", { ...files, "ci.sh": "ctest\n" }), []);
+  assert.deepEqual(problems("make test", { ...files, "CMakeLists.txt": "project(x C)\n" }), []);
+  assert.deepEqual(problems("cargo test", { "package.json": '{"scripts":{"test":"node t.js"}}' }), [
+    "no check seems to run the project's JavaScript tests",
+  ]);
+});
