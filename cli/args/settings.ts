@@ -46,6 +46,7 @@ function convert(spec: FlagSpec, given: string, source: string): string | number
     const value = BOOLEAN_WORDS[given.toLowerCase()];
     return value ?? refuse("is neither true nor false");
   }
+  if (spec.orTask && /^t\d+$/.test(given)) return given;
   const wrong = problem[spec.kind === "path" ? "text" : spec.kind](given);
   if (wrong !== null) return refuse(wrong);
   if (spec.multiple && given === "") return refuse("is empty");

@@ -17,6 +17,8 @@ export interface FlagSpec {
   readonly default?: string;
   /** Smallest value accepted, for integer and seconds. */
   readonly min?: number;
+  /** A ticket number that may also be given as the name of its task, such as `t3`. */
+  readonly orTask?: boolean;
   /** Takes several values: `--drop a b`, one per line in the environment, or a repeated key in git config. */
   readonly multiple?: boolean;
   /** One letter, `n` for `-n`. */

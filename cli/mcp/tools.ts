@@ -123,6 +123,8 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         include: optionalList("Commits of cancelled or refused tickets that should land too."),
         merge: optionalFlag("Land as a merge. Only if a hint offers it."),
         flatten: optionalFlag("Squash another branch's commits. Only if a hint offers it."),
+        replace: optionalText("The task that this change repairs, such as t3."),
+        after: optionalText("The refused task that this new task is stacked on."),
         ...TICKET_INPUTS,
       }),
       annotations: {},

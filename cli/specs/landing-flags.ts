@@ -61,7 +61,7 @@ export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
     "merge",
     "flatten",
   ],
-  "Submitting again": ["again", "replace", "idempotent"],
+  "Submitting again": ["again", "replace", "after", "idempotent"],
   "Landing on this machine": ["jobs", "no-ticket-commands", "attempts", "lease-ttl", "poll"],
 };
 
@@ -152,7 +152,7 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     multiple: true,
     value: "COMMIT",
     argvOnly: true,
-    description: "also land the cancelled or refused ticket that has this commit",
+    description: "also land the earlier task that has this commit or name",
   },
   {
     name: "restore",
@@ -203,10 +203,20 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
   {
     name: "replace",
     kind: "integer",
-    value: "N",
+    orTask: true,
+    value: "TASK",
     min: 0,
     argvOnly: true,
-    description: "cancel ticket N, which this commit replaces",
+    description: "this commit repairs that task or ticket; cancel its waiting ticket",
+  },
+  {
+    name: "after",
+    kind: "integer",
+    orTask: true,
+    value: "TASK",
+    min: 0,
+    argvOnly: true,
+    description: "this is a new task, which is blocked until that refused one is repaired",
   },
   {
     name: "idempotent",

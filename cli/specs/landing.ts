@@ -69,6 +69,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
           "offline",
           "create-branch",
           "include",
+          "after",
           "restore",
           "merge",
           "flatten",

@@ -61,6 +61,8 @@ export interface GateRequest {
   readonly keptFlags?: readonly string[];
   /** A refused commit that the candidate rewrites. The candidate is judged as a merge of it and the branch. */
   readonly replaces?: Oid;
+  /** The ancestor of `replaces` at which its own changes begin, if it was stacked on other work. */
+  readonly replacedBase?: Oid | undefined;
   /** The queue's recent landings, newest first. Without them, each first-parent step counts as a landing. */
   readonly landings?: readonly RecordedLanding[];
   /** Names the command that regenerates a path. Such a file is treated like a lock file. */
@@ -218,7 +220,7 @@ function mergesAmong({ graph }: GateContext, commits: readonly Oid[]): Oid[] {
 function* reviewRewrite(
   context: GateContext,
   review: Review,
-  { tip, candidate }: GateRequest,
+  { tip, candidate, replacedBase }: GateRequest,
   earlier: Oid,
 ): Steps<void> {
   const { db, files, graph } = context;
@@ -227,7 +229,14 @@ function* reviewRewrite(
   // The branch may have moved on since the rewrite.
   const [onto] = mergeBases(graph, tip, candidate);
   if (onto === undefined) return;
-  const merged = yield* remerge(context, earlier, onto);
+  const brought = commitsBetween(db, tip, earlier);
+  const base = brought.find((commit) => commit === replacedBase && commit !== earlier);
+  // The work below it may have been changed or given up since, which is no loss of this ticket.
+  const merged = yield* remerge(
+    context,
+    earlier,
+    base ? graph.addVirtual(graph.tree(onto), [onto, base]) : onto,
+  );
   const tree = graph.tree(candidate);
   const changedIn = (after: Oid): string[] =>
     files.trees.differences(graph.tree(onto), after).map(({ path }) => path);
@@ -235,7 +244,8 @@ function* reviewRewrite(
   // A candidate that changes none of the same files is other work.
   if (merged.bases.length === 0 || !changedIn(tree).some((path) => before.has(path))) return;
   // Squashing a refused merge does not undo what it dropped. A merge that was redone needs no warning.
-  for (const commit of mergesAmong(context, commitsBetween(db, tip, earlier))) {
+  const own = brought.filter((commit) => !base || !isAncestor(graph, commit, base));
+  for (const commit of mergesAmong(context, own)) {
     yield* reviewMergeCommit(context, { ...review, superseded: [] }, commit, tree);
   }
   const resolved = { commit: candidate, tree, latest: tree, isRewrite: true };

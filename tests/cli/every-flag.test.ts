@@ -72,6 +72,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "store unlock --i-have-checked",
     "store unlock --owner-token",
     "submit --accept",
+    "submit --after",
     "submit --allow-protected",
     "submit --include",
     "submit --message",

@@ -5,7 +5,7 @@ import {
   MAX_REFUSALS,
   recentRefusals,
   rememberResult,
-} from "../../src/landing/submission/conclude/refusals.ts";
+} from "../../src/compat/landing/client/rewrites/refusals.ts";
 import { tempDir } from "../helpers/git.ts";
 
 const place = {

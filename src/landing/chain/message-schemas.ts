@@ -27,7 +27,12 @@ export const copySchema = z.object({ candidate: oid, commits: z.array(oid) });
 const approvalSchema = z.looseObject({ ticket: count, by: text, files: z.array(text) });
 
 /** An unlanded ticket, and its last commit as a later candidate has it. */
-export const afterSchema = z.looseObject({ ticket: count, commit: oid });
+export const afterSchema = z.looseObject({
+  ticket: count,
+  commit: oid,
+  /** The ticket's own candidate, if that is another commit. */
+  candidate: z.optional(oid),
+});
 
 export const genesisSchema = z.looseObject({ kind: z.literal("genesis"), chain: text });
 
@@ -59,7 +64,7 @@ export const ticketSchema = z.looseObject({
     repeats: z.optional(z.boolean()),
     /** The candidates of earlier tickets that this one lands on purpose, even if they were cancelled. */
     includes: z.optional(z.array(oid)),
-    /** The waiting tickets whose work the candidate has under other ids. */
+    /** The waiting tickets whose work the candidate has under other ids. Only 0.5 writes it. */
     copies: z.optional(z.array(copySchema)),
     /** The id of the task, which all its tickets share and no other clone uses. */
     task: z.optional(text),

@@ -19,3 +19,7 @@ export const REASONS = {
   cancelled: "cancelled",
   failed: "land failed",
 } as const;
+
+/** A conflict, or a finding of the gate. */
+export const isMergeRefusal = (reason: string): boolean =>
+  reason === REASONS.merge || reason === REASONS.branchMerge;

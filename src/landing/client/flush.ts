@@ -22,8 +22,7 @@ import { dependentsOfDropped } from "../submission/deliver/dependents.ts";
 import { dropCommand } from "../submission/deliver/record-clone.ts";
 import { withRecordOrigin, withRecordUrl } from "../submission/deliver/record-origin.ts";
 import { callerOf, printableRemote, warnInto, warnOfDamaged } from "../call/session.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { finishTask } from "../outbox/tasks.ts";
+import { noteDropped } from "../submission/deliver/task.ts";
 import { deliverOne } from "../submission/deliver/saved-record.ts";
 
 export const OPTIONS = z.object({ drop: z.optional(text), force: flag });
@@ -113,7 +112,7 @@ async function drop(
         });
       }
       await learn.nothing();
-      finishTask(context.stateDirectory, held, REASONS.cancelled);
+      await noteDropped(context, held);
       return doubt === null ? [] : [`it may still land: ${doubt}`];
     });
   if (doubts === null) {

@@ -26,6 +26,7 @@ export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
   offline: true,
   createBranch: true,
   include: true,
+  after: true,
 });
 
 export async function run(

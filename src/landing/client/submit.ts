@@ -8,6 +8,14 @@ import { type Call, flag, integer, waitOptions } from "../call/options.ts";
 import { openSession } from "../call/session.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
 import type { Pipeline, Prepared } from "../submission/types.ts";
+import { TASK_NAME } from "../tasks/task.ts";
+
+const taskOrTicket = z.optional(
+  z.union(
+    [integer(0), z.string().check(z.regex(TASK_NAME))],
+    "must be a task, such as t3, or a ticket number",
+  ),
+);
 
 export const OPTIONS = z.object({
   ...waitOptions.shape,
@@ -16,7 +24,8 @@ export const OPTIONS = z.object({
   noWait: flag,
   offline: flag,
   again: flag,
-  replace: z.optional(integer(0)),
+  replace: taskOrTicket,
+  after: taskOrTicket,
   idempotent: flag,
   urgent: flag,
   allowProtected: flag,

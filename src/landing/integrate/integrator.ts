@@ -20,7 +20,7 @@ import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
 import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
 import type { Integrator, Landings, ReadyMerge, Refusal } from "./types.ts";
 import { isEnabled } from "../checks/requires.ts";
-import { refuseCancelledWork } from "./earlier-work.ts";
+import { refuseCancelledWork, refuseUnlandedWork, withoutAwaited } from "./earlier-work.ts";
 import { keepsHead } from "./keep-head.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { linearize } from "./linear.ts";
@@ -65,12 +65,18 @@ export function createIntegrator(
       signal,
     );
     if (objection) return refusalFor(objection);
+    const history = provenance ? withRewrites(objects, provenance.rewrites) : objects;
     if (provenance && isEnabled(await configAt(tip), "earlierWork")) {
       const added = provenance.commits.flatMap(({ oid, kind }) => kind === "copy" ? [] : oid);
       const refusal = await refuseCancelledWork(objects, ticket, added, landings!);
       if (refusal) return refusal;
+      const blocked = isEnabled(await configAt(tip), "separateTasks") &&
+        await objects.withLazyFetch(
+          () => refuseUnlandedWork(history, ticket, { tip: provenance.tip, added }, landings!),
+          signal,
+        );
+      if (blocked) return blocked;
     }
-    const history = provenance ? withRewrites(objects, provenance.rewrites) : objects;
     const run = <T>(steps: () => Steps<T>): Promise<T> =>
       objects.withLazyFetch(() => inTurns(steps(), pacer(signal)), signal);
 
@@ -90,10 +96,13 @@ export function createIntegrator(
     if (gated.verdict === "refused" || tip === null) return gated;
     const config = settingsFor(ticket, await configAt(tip));
     const titled = ticket.message.agentq?.title ? ticket : await objects.withLazyFetch(() => {
-      const commits = provenance?.commits.filter(({ kind }) =>
+      const added = provenance?.commits.filter(({ kind }) =>
         kind !== "copy"
       ).map(({ oid }) => oid) ??
         newCommits(history, tip, candidate);
+      const commits = isEnabled(config, "separateTasks")
+        ? withoutAwaited(history, ticket, added)
+        : added;
       const trees = [summaryOf(objects, tip).tree, gated.tree] as const;
       const subject = ticket.message.agentq?.subject;
       return withTitle(ticket, chooseTitle(history, { candidate, commits, subject, trees }));

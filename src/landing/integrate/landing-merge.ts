@@ -117,6 +117,7 @@ export function* landingMerge(
       ...agentq?.flatten ? ["--flatten"] : [],
     ],
     replaces: mode === "off" ? undefined : replacedCandidate(objects, ticket, tip),
+    replacedBase: agentq?.replaces?.base,
     onSuperseded: (merge, path) => void superseded.push({ merge, path }),
   });
   if (!gate.ok) return { verdict: "refused", ...gate };

@@ -8,7 +8,7 @@ import {
   processIdentity,
 } from "../../platform/process/host.ts";
 import type { Claim, Json } from "../../store/types.ts";
-import { afterSchema, copySchema, count, oid } from "../chain/message-schemas.ts";
+import { afterSchema, count, oid } from "../chain/message-schemas.ts";
 import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../chain/messages.ts";
 import { leaseLeft } from "./foreign-claim.ts";
 import { pushing } from "./in-flight.ts";
@@ -85,7 +85,6 @@ const recordSchema = z.object({
   includes: z.optional(z.array(oid)),
   task: z.optional(z.string()),
   after: z.optional(z.array(afterSchema)),
-  copies: z.optional(z.array(copySchema)),
   deferred: z.optional(z.object({
     supersedes: z.boolean(),
     replace: z.optional(count),

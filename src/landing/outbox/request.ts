@@ -2,7 +2,7 @@
 import type { Flags } from "../../advice/command.ts";
 import type { Oid } from "../../git/types.ts";
 import type { ReflogEntry } from "../../git/refs/reflog.ts";
-import type { After, Approval, Copy } from "../chain/message-schemas.ts";
+import type { After, Approval } from "../chain/message-schemas.ts";
 
 /** The options that have the same name in a request, a ticket and a document. */
 export interface TicketFlags {
@@ -30,7 +30,11 @@ export interface SubmitRequest extends TicketFlags {
   /** Ids of the gate findings that the submitter accepts. */
   readonly accepts?: readonly string[];
   /** The refused ticket whose candidate this one rewrites. */
-  readonly replaces?: { readonly ticket: number; readonly candidate: Oid };
+  readonly replaces?: {
+    readonly ticket: number;
+    readonly candidate: Oid;
+    readonly base?: Oid | undefined;
+  };
   /** The newest ancestor of the candidate that the clone has seen on the branch. */
   readonly base?: Oid;
   /** The clone knows that the commits which look like copies of landed ones are new. */
@@ -42,8 +46,6 @@ export interface SubmitRequest extends TicketFlags {
   readonly worktree?: string;
   /** Commits of cancelled or refused tickets that this one lands on purpose. */
   readonly includes?: readonly Oid[] | undefined;
-  /** The waiting tickets whose work the candidate has under other ids. */
-  readonly copies?: readonly Copy[] | undefined;
   /** The id of the task. */
   readonly task?: string | undefined;
   /** The unlanded tickets below the candidate, whose commits it must not land. */
@@ -106,7 +108,6 @@ export function termsOf(request: SubmitRequest) {
     ...(author && { author }),
     ...(worktree && { worktree }),
     ...(request.includes?.length && { includes: [...request.includes] }),
-    ...(request.copies?.length && { copies: [...request.copies] }),
     ...(request.task && { task: request.task }),
     ...(request.after?.length && { after: [...request.after] }),
     ...(request.deferred && { deferred: request.deferred }),
@@ -116,7 +117,7 @@ export function termsOf(request: SubmitRequest) {
 
 /** The fields that say what the clone knows about the candidate's history. Those that are not set are left out. */
 export function historyOf(
-  { base, repeats, replaces, includes, copies, task, after }: SubmitRequest,
+  { base, repeats, replaces, includes, task, after }: SubmitRequest,
 ): Partial<SubmitRequest> {
   return {
     ...(base && { base }),
@@ -125,7 +126,6 @@ export function historyOf(
     ...(includes && { includes }),
     ...(task && { task }),
     ...(after && { after }),
-    ...(copies && { copies }),
   };
 }
 

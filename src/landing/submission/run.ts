@@ -9,30 +9,20 @@
  * `submit` and `revert` start at prepare, `flush` and labels at admit, and `wait` at await. `try` takes the first two
  * steps. Delivery takes only the value that admission returns, so no route can skip a check.
  */
-import type { Call } from "../call/options.ts";
-import { warnOnceInto } from "../call/session.ts";
-import { hasResult } from "../chain/early.ts";
+import { tasksOf } from "../call/tasks.ts";
 import type { ResultDocument } from "../schemas.ts";
-import { participantId } from "../submit/participant.ts";
+import { tasksAbove } from "../tasks/task.ts";
 import { admit } from "./admit/mod.ts";
-import { awaitResult, type Waiter, withWaiter } from "./await.ts";
+import { awaitResult, namingTicket, type Waiter, withWaiter } from "./await.ts";
 import { conclude, reportRepeat } from "./conclude/mod.ts";
 import { deliver, saveForLater } from "./deliver/mod.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
 import { openTarget } from "./prepare/target.ts";
-import type { Pipeline, PipelineOptions, Prepared, Queued } from "./types.ts";
+import type { Pipeline, Prepared, Queued } from "./types.ts";
+import type { Admitted } from "./admit/types.ts";
+import { hasResult } from "../chain/early.ts";
 
-export function createPipeline(
-  context: Call<ResultDocument>,
-  options: PipelineOptions,
-  warnings: string[] = [],
-): Pipeline {
-  const budget = { left: options.waitTimeout * 1000 };
-  context.rateLimitWaitMs = options.noWait ? 0 : budget.left;
-  const warn = warnOnceInto(context, warnings);
-  const tries = { merges: 0, regenerations: 0 };
-  return { context, options, me: participantId(), budget, warnings, warn, tries };
-}
+export { createPipeline } from "./pipeline.ts";
 
 /** Takes a prepared request through the other steps, and reports what became of it. */
 export async function runSubmit(pipeline: Pipeline, prepared: Prepared): Promise<ResultDocument> {
@@ -40,7 +30,13 @@ export async function runSubmit(pipeline: Pipeline, prepared: Prepared): Promise
   const repeat = await reportRepeat(pipeline, admission, prepared);
   if (repeat) return repeat;
 
-  const admitted = await withdrawReplaced(await admit(admission, prepared.request));
+  const checked = await admit(admission, prepared.request);
+  if ("misplaced" in checked && checked.misplaced) {
+    const { moveDown } = await import("./prepare/move-down.ts");
+    const request = await moveDown(admission, checked.request, checked.misplaced);
+    return await runSubmit(pipeline, { request, session: admission.session! });
+  }
+  const admitted = await withdrawReplaced(checked);
   if (unreachable) return await saveForLater(pipeline, admitted, unreachable);
   const repeatOfCopy = admitted.isCopy &&
     await reportRepeat(pipeline, admitted.admission, admitted);
@@ -49,15 +45,35 @@ export async function runSubmit(pipeline: Pipeline, prepared: Prepared): Promise
   return await withWaiter(pipeline, admitted.admission.session!, async (waiter) => {
     const delivery = await deliver(pipeline, admitted, prepared, waiter.reservation);
     if ("failure" in delivery) return await saveForLater(pipeline, admitted, delivery.failure);
-    return await followTicket(pipeline, delivery, waiter);
+    const top = await requeueStack(pipeline, admitted, delivery).catch(
+      namingTicket(delivery.ticket),
+    );
+    return await followTicket(pipeline, delivery, waiter, top);
   });
 }
 
-/** Waits for a ticket and reports its result, or submits the repair of its conflict. */
+/** After a repair, queues the tasks above it again. Returns the last one's ticket. */
+async function requeueStack(
+  pipeline: Pipeline,
+  admitted: Admitted,
+  queued: Queued,
+): Promise<Queued | undefined> {
+  const store = tasksOf(pipeline.context);
+  const task = admitted.task?.name ? store.get(admitted.task.name) : null;
+  if (task === null || !admitted.task!.requeuesAbove || task.tickets.length < 2) return undefined;
+  if (tasksAbove(store.list(), task).length === 0) return undefined;
+  return await (await import("./requeue.ts")).requeueAbove(pipeline, queued, task);
+}
+
+/**
+ * Waits for a ticket and reports its result, or submits the repair of its conflict.
+ * @param top the last ticket of its stack, which is followed unless this one is refused
+ */
 export async function followTicket(
   pipeline: Pipeline,
   queued: Queued,
   waiter: Waiter,
+  top?: Queued,
 ): Promise<ResultDocument> {
   const next = hasResult(queued.session.snapshot, queued.ticket)
     ? await (await import("./approval.ts")).followApproval(pipeline, queued)
@@ -65,6 +81,12 @@ export async function followTicket(
   const awaited = next === null
     ? { result: null, waitsFor: "waiting for a person's approval" }
     : await awaitResult(pipeline, next, waiter);
+  const { result } = awaited;
+  if (top && !pipeline.options.noWait && (result === null || result.message.landed)) {
+    if (result) pipeline.context.progress.line(`ticket ${queued.ticket} has landed`);
+    queued.outbox!.setReported(queued.records[0]!, true);
+    return await followTicket(pipeline, top, { ...waiter, reservation: undefined });
+  }
   const end = await conclude(pipeline, next ?? queued, awaited);
   return "repair" in end ? await runSubmit(pipeline, end.repair) : end.document;
 }

@@ -14,7 +14,8 @@ export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly offline?: boolean;
   readonly again?: boolean;
   readonly idempotent?: boolean;
-  readonly replace?: number | undefined;
+  readonly replace?: number | string | undefined;
+  readonly after?: number | string | undefined;
 }
 
 /** What the steps of one `submit`, `revert` or `wait` share. */

@@ -222,7 +222,6 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.includes?.length && { includes: [...draft.includes] }),
       ...(draft.task && { task: draft.task }),
       ...(draft.after?.length && { after: [...draft.after] }),
-      ...(draft.copies?.length && { copies: [...draft.copies] }),
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),
       ...(draft.worktree && { worktree: draft.worktree }),

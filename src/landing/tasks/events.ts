@@ -24,9 +24,13 @@ import {
 /** How many tickets are searched for one whose submit was killed during the push. */
 const MAX_SEARCHED = 1024;
 
-type Key = Pick<Attempt, "ticket" | "candidate">;
+interface Key {
+  readonly ticket: number | null;
+  readonly candidate?: Oid;
+}
 
-const isSame = (a: Key, b: Key): boolean => a.ticket === b.ticket && a.candidate === b.candidate;
+const isSame = (one: Attempt, { ticket, candidate = one.candidate }: Key): boolean =>
+  one.ticket === ticket && one.candidate === candidate;
 
 export const taskQueueOf = (
   { origin, names, isDefault }: Pick<Queue, "origin" | "names" | "isDefault">,
@@ -73,7 +77,7 @@ export async function noteOutcome(
 ): Promise<void> {
   const tasks = store.list().filter((task) => isInQueue(task, queue));
   for (const task of tasks.filter(({ tickets }) => tickets.some((one) => isSame(one, key)))) {
-    if (outcome.landed) await noteIncluded(store, tasksBelow(tasks, task), key.candidate);
+    if (outcome.landed) await noteIncluded(store, tasksBelow(tasks, task), key.candidate!);
     await updateTicket(store, task, key, outcome);
   }
 }

@@ -20,6 +20,8 @@ const attemptSchema = z.object({
   candidate: oid,
   /** The commit of the parent task that the candidate was built on. */
   base: z.optional(oid),
+  /** The `replaces` of its ticket. */
+  replaces: z.optional(z.object({ ticket: count, candidate: oid, base: z.optional(oid) })),
   /** Its push has begun, and can have given it this number or a later one. */
   since: z.optional(count),
   /** The reason in its result. Null until this clone has read one. */
@@ -112,7 +114,8 @@ export function taskState(task: Task): TaskState {
   if (task.mark !== undefined) return task.mark;
   if (last.reason === null) return last.ticket === null ? "unqueued" : "waiting";
   // Somebody else may have cancelled it, and then the agent has to be told.
-  if ((last.reason === REASONS.cancelled || last.closed) && last.seen) return "given-up";
+  const isEnded = last.reason === REASONS.cancelled && !last.replaced || last.closed;
+  if (isEnded && last.seen) return "given-up";
   const isBlocked = last.reason === REASONS.blocked || last.reason === REASONS.holdsCancelled;
   return isBlocked ? "blocked" : "refused";
 }

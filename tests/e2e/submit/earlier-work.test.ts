@@ -14,8 +14,8 @@ test("submit lists cancelled work, and its first command lands only the new task
       withoutIds(stop),
       `agentq: nothing was queued, because earlier work would land with this change:
   ID "Release" of cancelled ticket 0 (version)
-hint: To land only your new work, and keep the earlier work under a backup ref, run: agentq sync --set-aside ID && agentq submit --title='Fix grammar'
-If the earlier work should land too, run: agentq submit --title='Fix grammar' --include ID
+hint: To land only your new work, and keep the earlier work under a backup ref, run: agentq sync --set-aside ID && agentq submit --title 'Fix grammar'
+If the earlier work should land too, run: agentq submit --title 'Fix grammar' --include ID
 `,
     );
     assert.match(await ada(commandsIn(stop)[0]), /^ {2}"Fix grammar" changed docs$/m);
@@ -27,7 +27,7 @@ test("included work stays included when the ticket needs a fix", () =>
     await ada(`${CANCELLED}; save Parser parser.c`);
     const { error } = await ada.json("submit");
     assert.match(await ada(error.details.include, 1), /verify command failed/);
-    await ada("echo 'int parser;' > parser.c; agentq submit -m Repair");
+    await ada("echo 'int parser;' > parser.c; agentq submit -m Parser");
     assert.deepEqual(files(), ["parser.c", "version"]);
   }));
 
@@ -112,7 +112,7 @@ test("a repeated -m matches the whole subject, as it was given to a commit hook"
 
 test("a branch that does not require 0.5 only warns", () =>
   withWorld(async ({ ada }) => {
-    await ada(`sed -i 's/"0.5"/"0.4"/' agentq.json; save Settings; git push; ${CANCELLED}`);
+    await ada(`sed -i 's/"0.6"/"0.4"/' agentq.json; save Settings; git push; ${CANCELLED}`);
     assert.match(await ada("save Grammar docs; agentq submit"), /also landed \w+ of ticket 0/);
   }));
 

@@ -119,6 +119,10 @@ export function cloneHistory(repository: Repository, tracking: string | null): C
   };
 }
 
+/** Whether the reflog shows that the commit was made here, and not from another commit. */
+export const isFirstHand = ({ committed, picked, rewrites }: CloneHistory, commit: Oid): boolean =>
+  committed.has(commit) && !picked.has(commit) && !rewrites.some((one) => one.new === commit);
+
 /** Whether an amend, a rebase or a cherry-pick made one of `commits`. */
 export function madeAnyOf(
   objects: CommitReader,

@@ -1,7 +1,7 @@
 /** Answers "what does this candidate add?": gathers the facts about its commits, and classifies them. */
 import { isAgentqError } from "../../../errors.ts";
 import { type CommitReader, commitsBetween, isAncestor } from "../../../git/history/history.ts";
-import { parseIdentity } from "../../../git/objects/identity.ts";
+import { identitySeconds, parseIdentity } from "../../../git/objects/identity.ts";
 import type { Oid } from "../../../git/types.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { NOTHING_REMOVED } from "../../chain/removed.ts";
@@ -28,7 +28,7 @@ import {
   withRewrites,
 } from "./landed.ts";
 import { type Amend, amendsSince, landedCommits, lineagesOf } from "./originals.ts";
-import type { CloneHistory } from "./reflog.ts";
+import { type CloneHistory, isFirstHand } from "./reflog.ts";
 import { rebased, withOnlyAmends } from "./own-changes.ts";
 import { revertOf } from "./reverts.ts";
 import { correctedMerge } from "./wrong-merge.ts";
@@ -130,7 +130,9 @@ export async function survey(
     // A lander gives every commit that it squashes or rebases a new date.
     const isByAuthor = known.landingOf(original) !== original ||
       parseIdentity(commit.committer).email.toLowerCase() === emailOf(commit);
-    return isByAuthor && isRewritten(commit) && asksFirst(objects, tip);
+    // Making a commit can take until the next second.
+    const isLater = Math.abs(identitySeconds(commit.committer) - commit.authoredAt) > 1;
+    return isByAuthor && isLater && asksFirst(objects, tip);
   }
 
   function originalsOf(oid: Oid): Original[] {
@@ -207,12 +209,14 @@ export async function survey(
         presentVersionsOf(oid).findLast((version) => isMarked(objects, version, removed.marks));
       const addsToGone = gone !== undefined &&
         (amendsSince(lineage, gone).length > 0 || lineage.parts.has(gone));
+      const oldest = presentVersionsOf(oid).at(-1)!;
       const facts = {
         isRemoved: gone !== undefined,
         amendsRemoved: addsToGone ? gone : undefined,
         isWaiting: stack !== undefined,
         isPicked,
-        isRewritten: isRewritten(summaryOf(objects, presentVersionsOf(oid).at(-1)!)),
+        isRewritten: isRewritten(summaryOf(objects, oldest)) &&
+          !(clone && isFirstHand(clone, oldest)),
         isWrongMerge: rewrites.size > 0 && correctedMerge(objects, overlay(history), oid) !== null,
         originals: originalsOf(oid),
       };

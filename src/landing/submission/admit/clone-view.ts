@@ -1,27 +1,19 @@
 /** What admission can tell from the clone alone. A shallow or partial clone may lack objects, which must not stop a submit. */
-import { isAgentqError } from "../../../errors.ts";
-import { isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { leadsTo } from "../../storage/same-origin.ts";
 import type { Admission } from "./types.ts";
+import { holds, orElse } from "../../tasks/holdings.ts";
+import type { Situation } from "../../tasks/relate.ts";
+import { isForQueue, isOwn } from "../../outbox/matching.ts";
+import type { SubmissionRecord } from "../../outbox/submissions.ts";
 
 type View = Pick<Admission, "context" | "place" | "session">;
 
-/** The fallback stands for a missing object or an unreadable file. */
-export function orElse<T>(fallback: T, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return fallback;
-  }
-}
-
 export const contains = (context: Context, commit: Oid, ancestor: Oid): boolean =>
-  orElse(false, () => isAncestor(context.repository().objects, ancestor, commit));
+  holds(context.repository(), commit, ancestor);
 
 /** The newest commit of the origin's branch that the clone has. */
 export function upstreamOf({ context, place, session }: View): Oid | null {
@@ -36,11 +28,22 @@ export function upstreamOf({ context, place, session }: View): Oid | null {
     null;
 }
 
-/** Whether the branch, as far as the clone has seen it, asks for the stops of 0.5. */
-export function hasNewStops(view: View, candidate: Oid): boolean {
+/** What the branch, as far as the clone has seen it, does with earlier work. */
+export function policyOf(view: View, candidate: Oid): Situation["policy"] {
   const { objects } = view.context.repository();
   const configAt = (commit: Oid | null): BranchConfig | null =>
     commit === null ? null : orElse(null, () => branchConfigAt(objects, commit));
   const config = configAt(upstreamOf(view)) ?? configAt(candidate);
-  return config !== null && isEnabled(config, "earlierWork");
+  if (config === null || !isEnabled(config, "earlierWork")) return "combine";
+  return isEnabled(config, "separateTasks") ? "separate" : "ask";
+}
+
+/** This clone's submissions for the queue. */
+export async function ownRecords(
+  { outbox, place }: Admission,
+  filter: { readonly undelivered?: true; readonly candidate?: Oid } = {},
+): Promise<SubmissionRecord[]> {
+  return (await outbox?.list(filter) ?? []).filter((one) =>
+    isOwn(one, place) && isForQueue(one, place)
+  );
 }

@@ -1,234 +1,229 @@
-/**
- * Keeps an earlier task from landing unseen with a new one. An agent that gives a task up often leaves its commits in
- * the clone.
- *
- *   the earlier task…                                       `submit`…
- *   has landed, or still waits                              leaves it to its own ticket
- *   still waits, and is here under other ids                names it in the ticket, in case it is cancelled later
- *   is the one that is submitted again, or is included      continues it
- *   was refused, and the new work changes a refused file    continues it
- *   was refused for a conflict, and has been merged since   continues it
- *   was cancelled, or refused in any other case             stops
- *
- * The refused files are those that the refusal names, or else all of the task's.
- * The clone's own notes decide, so the origin is asked only for a result that this clone has not read.
- */
-import { AgentqError } from "../../../errors.ts";
-import { type CommitReader, commitsBetween } from "../../../git/history/history.ts";
+/** Turns the relations of a candidate to earlier tasks into requests, withdrawals and a question. */
+import type { AgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { pathText } from "../../../merge/state.ts";
-import { commandFor, submitCommand } from "../../call/commands.ts";
-import { stateOrNull } from "../../call/session.ts";
-import { findResult } from "../../chain/early.ts";
-import { isBehindGap } from "../../chain/messages.ts";
+import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
-import { describeWork, flagFor, wayOut } from "../../integrate/earlier-work.ts";
-import { changedPaths, marksOf, parentsOf } from "../../integrate/provenance/commits.ts";
-import { newCommits } from "../../integrate/provenance/landed.ts";
-import { lineagesOf } from "../../integrate/provenance/originals.ts";
-import { partsOf } from "../../integrate/provenance/parts.ts";
-import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import { readControl } from "../../lease/control.ts";
+import { isPlaceholder } from "../../integrate/title.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
-import { isOnBranch, readTasks, type Task, type TaskClaim, writeTask } from "../../outbox/tasks.ts";
-import { isMergeRefusal } from "../conclude/refusals.ts";
-import { hasNewStops, orElse, upstreamOf } from "./clone-view.ts";
-import type { Admission, Superseded } from "./types.ts";
+import type { TaskClaim } from "../../tasks/claim.ts";
+import { endOf, holds } from "../../tasks/holdings.ts";
+import {
+  plainRequest,
+  replacedTicket,
+  taskFlagsOf,
+  union,
+  withFlags,
+} from "../../tasks/inherit.ts";
+import { subjectsOf, titleOf } from "../../tasks/new-work.ts";
+import { isHeld } from "../../tasks/relate.ts";
+import { inMemory } from "../../tasks/store.ts";
+import { isOnBranch, lastTicket } from "../../tasks/task.ts";
+import { describeCandidate } from "../prepare/candidate.ts";
+import { repeatedRefusal } from "./dissolved.ts";
+import { othersTickets } from "./others-tickets.ts";
+import { examineStack, type Related, type Stack } from "./stack.ts";
+import type { Admission, Claimed, Superseded } from "./types.ts";
 
-/** Only this many of a candidate's newest commits are examined. */
-const MAX_COMMITS = 1024;
-/** A ticket names at most this many of the tickets that it continues, and of those that it copies. */
+/** A ticket names at most this many of the candidates that it includes. */
 const MAX_INCLUDES = 256;
 
 export interface EarlierWork {
-  /** The request, with the candidates that it continues in `includes`, and those that it copies in `copies`. */
+  /** The request, with what it inherits. */
   readonly request: SubmitRequest;
   readonly task: TaskClaim | null;
-  readonly objection: AgentqError | null;
-}
-
-/** An unlanded commit of the candidate, or a commit that a rebuild made it from. */
-interface Commit {
-  readonly oid: Oid;
-  readonly isMerge: boolean;
-  /** The id of the commit in the candidate, and then its marks. */
-  readonly keys: readonly string[];
-  /** Undefined if it is new. */
-  readonly task: Task | undefined;
+  /** The tasks below the candidate that are queued again first. */
+  readonly requeued: readonly Claimed[];
+  readonly superseded: readonly Superseded[];
+  /** The task has been urgent so far. */
+  readonly wasUrgent?: boolean;
+  /** The agent knows this commit's refusal, so it wants a new ticket. */
+  readonly isRetry?: boolean;
+  /** The new work repairs a task that is not the top one of this stack. */
+  readonly misplaced?: Stack;
+  readonly question?: () => Promise<AgentqError | null>;
 }
 
 export async function examineEarlierWork(
   admission: Admission,
-  request: SubmitRequest,
-  superseded: readonly Superseded[],
+  asked: SubmitRequest,
 ): Promise<EarlierWork> {
-  const { context, replace, namesOtherWork } = admission;
-  const { candidate, includes: given = [] } = request;
-  const { objects } = context.repository();
+  const { context, command } = admission;
+  const nothing = { request: asked, task: null, requeued: [], superseded: [] };
   // A pull request shows its commits to its reviewers.
-  if (request.pr !== undefined || !stateOrNull(context) || !hasNewStops(admission, candidate)) {
-    return { request, task: null, objection: null };
+  if (asked.pr !== undefined) return nothing;
+  const store = command === "try" ? inMemory(tasksOf(context)) : tasksOf(context);
+  const { clone } = store;
+  let stack = await examineStack(admission, store, asked);
+  const having = (relation: string): Related[] =>
+    stack.related.filter((one) => one.relation === relation);
+  if (having("ask").length > 0) {
+    const question = async () => (await import("./question.ts")).askAbout(admission, asked, stack);
+    return { ...nothing, question };
   }
-  const commits = await unlandedCommits(admission, candidate);
-  const newest = commits.findLast(({ isMerge }) => !isMerge);
+  const [repaired] = having("repair");
+  const above = stack.related.slice(repaired ? stack.related.indexOf(repaired) + 1 : Infinity)
+    .filter(isApart);
+  if (above.length > 0 && !repaired!.isOwn && stack.policy === "separate" && command !== "try") {
+    return { ...nothing, misplaced: stack };
+  }
+  if (above.length > 0 && !repaired!.isOwn) {
+    const related = stack.related.map((one) =>
+      above.includes(one) ? { ...one, relation: "include" as const } : one
+    );
+    stack = { ...stack, related };
+  }
 
-  function isContinued(task: Task): boolean {
-    if (task.ticket === replace || given.includes(task.candidate)) return true;
-    if (commits.some((one) => one.task === task && given.includes(one.oid))) return true;
-    if (task.reason === REASONS.cancelled) return commits.at(-1)!.task === task && !namesOtherWork;
-    if (newest?.task === task) return true;
-    if (task.reason !== null) return isRepaired(objects, task, commits);
-    return superseded.some(({ record, copy }) => record.candidate === task.candidate && !copy);
-  }
-  const tasks = [...new Set(commits.flatMap(({ task, isMerge }) => task && !isMerge ? task : []))];
-  const continues = tasks.filter(isContinued);
-  const unseen = tasks.filter((task) => task.reason !== null && !continues.includes(task));
-  const keys = commits.flatMap(({ task, keys }) => !task || continues.includes(task) ? keys : []);
-  const inherited = continues.flatMap((task) => [task.candidate, ...task.includes]);
-  const includes = [...new Set([...given, ...inherited])]
-    .filter((oid) => oid !== candidate).slice(0, MAX_INCLUDES);
-  const copies = tasks.filter((task) =>
-    task.reason === null && !continues.includes(task) &&
-    !commits.some(({ keys }) => keys[0] === task.candidate)
-  ).slice(0, MAX_INCLUDES)
-    .map((task) => ({ candidate: task.candidate, commits: changesOf(task, commits) }));
+  const others = await othersTickets(admission, asked, stack);
+  stack = { ...stack, commits: stack.commits.filter((oid) => !others.commits.has(oid)) };
+  const requeued = having("requeue").map((one) => {
+    const commit = endOf(one);
+    const request = {
+      ...one.isNamed ? asked : plainRequest(commit),
+      ...describeCandidate(clone, commit),
+      ...(asked.worktree && { worktree: asked.worktree }),
+      ...(one.task.flags.urgent && { urgent: true }),
+      accepts: asked.accepts ?? [],
+    };
+    return claimOf(clone, stack, one, request);
+  });
+  const { request, task } = claimOf(clone, stack, repaired, asked);
+  const replaces = request.replaces ?? await repeatedRefusal(clone, stack, asked.candidate);
+  const awaited = having("after").filter(({ isAwaited }) => isAwaited).flatMap((one) => {
+    const { ticket } = lastTicket(one.task);
+    return ticket === null ? [] : { ticket, commit: endOf(one) };
+  });
+  const last = repaired && lastTicket(repaired.task);
   return {
-    request: {
-      ...request,
-      ...(includes.length > 0 && { includes }),
-      // An empty list replaces that of an earlier admission.
-      ...((copies.length > 0 || request.copies) && { copies }),
-    },
-    task: { keys, continues },
-    objection: unseen.length > 0 ? objectionTo(admission, request, unseen, commits) : null,
+    request: { ...request, ...(replaces && { replaces }), after: [...others.after, ...awaited] },
+    task,
+    requeued,
+    superseded: stack.related.flatMap((one) =>
+      supersededOf(one, asked, requeued.length > 0 || admission.isRequeue === true)
+    ),
+    wasUrgent: stack.related.some((one) =>
+      one.task.flags.urgent && one.state !== "landed" &&
+      (one === repaired && inherits(stack, one) ||
+        replaces && replacedTicket(one.task)?.ticket === replaces.ticket)
+    ),
+    isRetry: last !== undefined && last.reason !== null && !isOnBranch(last) &&
+      (last.replaced || last.seen && inherits(stack, repaired!)) === true,
   };
 }
 
-const changesOf = (task: Task, commits: readonly Commit[]): Oid[] =>
-  commits.filter((one) => one.task === task && !one.isMerge).map(({ oid }) => oid);
+/** Whether the candidate holds a task that lands by a ticket of its own. */
+const isApart = ({ relation }: Related): boolean => relation === "after" || relation === "requeue";
 
-/** The commits that the candidate would add, parents first. */
-async function unlandedCommits(admission: Admission, candidate: Oid): Promise<Commit[]> {
-  const { context, place } = admission;
-  const clone = context.repository();
-  const { objects } = clone;
-  const upstream = upstreamOf(admission);
-  if (upstream === null) return [];
-  const ahead = orElse([], () => newCommits(objects, upstream, candidate)).slice(-MAX_COMMITS);
-  const lineages = orElse(null, () => lineagesOf(objects, ahead, cloneHistory(clone, null)));
-  const versionsOf = (oid: Oid): Oid[] => [oid, ...lineages?.get(oid)?.versions ?? []];
-  // Nothing can ride along with a single new commit.
-  const isAlone = ahead.flatMap(versionsOf).length < 2;
-  const tasks = readTasks(context.stateDirectory, place, isAlone ? candidate : undefined);
-  const owners = new Map(tasks.toReversed().flatMap((task) => task.keys.map((key) => [key, task])));
-  const keysOf = (oid: Oid): string[] => [oid, ...orElse([], () => marksOf(objects, oid))];
-  // A commit that only looks like one of a task is no copy while the task's own commits are here.
-  const ownerOf = (oid: Oid): Task | undefined =>
-    owners.get(oid) ??
-      keysOf(oid).map((key) => owners.get(key)).find((task) =>
-        task && !ahead.includes(task.candidate)
-      );
-  const current = new Map<Task, Task>();
-  async function taskOf(oid: Oid): Promise<Task | undefined> {
-    const noted = ownerOf(oid);
-    if (noted && !current.has(noted)) current.set(noted, await withReason(admission, noted));
-    return noted && current.get(noted);
-  }
+/** Before `requires` 0.6, a plain `submit` has only the options that it is given. */
+const inherits = ({ policy }: Stack, { state, relation }: Related): boolean =>
+  state !== "landed" && (policy === "separate" || state === "reopened" || relation === "requeue");
 
-  /** Lists the parts of a rebuilt commit in its place, if one of them belongs to another unlanded task. */
-  async function split(commit: Commit): Promise<Commit[]> {
-    const parts: Commit[] = [];
-    for (
-      const oid of partsOf(objects, versionsOf(commit.oid), (part) => ownerOf(part) !== undefined)
-    ) {
-      const task = await taskOf(oid);
-      parts.push({ ...commit, oid, task: task && !isOnBranch(task) ? task : commit.task });
-    }
-    return parts.some(({ task }) => task !== commit.task) ? parts : [commit];
-  }
-
-  const landed = new Set<Oid>();
-  const commits: Commit[] = [];
-  for (const oid of ahead.toReversed()) {
-    if (landed.has(oid)) continue;
-    const task = await taskOf(oid);
-    const commit = { oid, keys: keysOf(oid), task, isMerge: parentsOf(objects, oid).length > 1 };
-    if (task === undefined || !isOnBranch(task)) commits.unshift(...await split(commit));
-    else if (task.candidate === oid) {
-      for (const squashed of commitsBetween(objects, upstream, oid)) landed.add(squashed);
-    }
-  }
-  return commits;
-}
-
-/** Asks the queue about a task whose end this clone has not seen. */
-async function withReason({ context: { signal }, session }: Admission, task: Task): Promise<Task> {
-  if (task.reason !== null || task.ticket === null || session === null) return task;
-  const { queue, snapshot } = session;
-  const result = await findResult(queue, snapshot, task.ticket, signal)
-    .catch((error) => isBehindGap(error) ? null : Promise.reject(error));
-  if (result === null) {
-    const { cancelled } = await readControl(queue, snapshot.lock, signal);
-    return cancelled.includes(task.ticket) ? { ...task, reason: REASONS.cancelled } : task;
-  }
-  const { candidate, landed, reason, files } = result.message;
-  // A queue that was restored from a backup gives the number to another ticket.
-  if (candidate !== task.candidate && landed) return task;
-  const finished = { ...task, reason: landed ? REASONS.landed : reason, files };
-  writeTask(finished);
-  return finished;
-}
-
-/** Whether the work after a refused task answers its refusal. */
-function isRepaired(objects: CommitReader, task: Task, commits: readonly Commit[]): boolean {
-  const own = commits.filter((one) => one.task === task);
-  const later = commits.slice(commits.indexOf(own.at(-1)!) + 1);
-  const isRebased = own.some(({ keys }) => !task.keys.includes(keys[0]!));
-  if (isMergeRefusal(task.reason!) && (isRebased || later.some(({ isMerge }) => isMerge))) {
-    return true;
-  }
-  const pathsOf = (some: readonly Commit[]): string[] =>
-    some.flatMap(({ oid, isMerge }) => isMerge ? [] : orElse([], () => changedPaths(objects, oid)))
-      .map((path) => pathText(path));
-  const refused = new Set(task.files?.length ? task.files : pathsOf(own));
-  return pathsOf(later).some((path) => refused.has(path));
-}
-
-function objectionTo(
-  { context, session, command, warn }: Admission,
-  request: SubmitRequest,
-  tasks: readonly Task[],
-  commits: readonly Commit[],
-): AgentqError | null {
-  const clone = context.repository();
-  const work = tasks.map((task) => ({
-    ticket: task.ticket,
-    reason: task.reason!,
-    commits: changesOf(task, commits),
-  }));
-  const lines = describeWork(clone.objects, work);
-  if (command === "try") {
-    warn(`submit will ask about the earlier work in these commits: ${lines.join("; ")}`);
-    return null;
-  }
-  const queue = session?.queue ?? {};
-  const includes = [...request.includes ?? [], ...work.map(({ commits }) => commits.at(-1)!)];
-  const include = submitCommand(context, queue, { ...request, includes });
-  const head = clone.head().oid!;
-  const setAside = [
-    commandFor(
-      context,
-      queue,
-      `sync ${flagFor("--set-aside", work.flatMap((one) => one.commits))}`,
-    ),
-    submitCommand(context, queue, { ...request, candidate: head }),
-  ].join(" && ");
-  const checkout = head === request.candidate ? null : request.candidate;
-  return new AgentqError(
-    "earlier-work",
-    ["nothing was queued, because earlier work would land with this change:", ...lines].join(
-      "\n  ",
-    ),
-    { hint: wayOut({ setAside, include, checkout }), details: { work, setAside, include } },
+/** @param continued the task that the request is a ticket of. Undefined for a new one. */
+function claimOf(
+  clone: Repository,
+  stack: Stack,
+  continued: Related | undefined,
+  asked: SubmitRequest,
+): Claimed {
+  const { candidate } = asked;
+  const old = continued?.task;
+  const within = continued?.relation === "requeue"
+    ? stack.related.slice(0, stack.related.indexOf(continued))
+    : stack.related;
+  const below = within.filter((one) => isApart(one) && endOf(one) !== candidate);
+  const isOwn = (oid: Oid): boolean =>
+    holds(clone, candidate, oid) && !below.some((one) => holds(clone, endOf(one), oid));
+  const included = within.filter(({ relation }) =>
+    relation === "include" || relation === "replace"
   );
+  // Without the branch, nothing says where the task begins.
+  const commits = stack.upstream === null ? [candidate] : stack.commits.filter(isOwn);
+  const sources = [...continued ? [continued] : [], ...included].map(({ task }) => task);
+  const includes = union(
+    asked.includes,
+    ...sources.map(({ flags }) => flags.includes),
+    included.map(({ task }) => task.head),
+  );
+  // A lander refuses a ticket that holds a cancelled one, unless it names it.
+  const withdrawn = sources.flatMap(({ tickets }) => tickets)
+    .filter(({ reason }) => reason === null || reason === REASONS.cancelled)
+    .map((one) => one.candidate);
+
+  const isHeir = continued !== undefined && inherits(stack, continued);
+  const given = isHeir ? withFlags(asked, old!.flags) : asked;
+  const keepsTitle = continued !== undefined && !isPlaceholder(old!.title) &&
+    !isReworded(clone, continued, commits);
+  const title = given.title ??
+    (keepsTitle ? old!.title : titleOf(clone, commits, asked.subject ?? ""));
+  const hasChanged = old?.head !== candidate || old.tickets.some(({ reason }) => reason !== null);
+  const isTitleGiven = old?.flags.title !== undefined || given.title !== old?.title;
+  const replaces = asked.replaces ?? sources.map(replacedTicket).find(Boolean);
+  return {
+    request: {
+      ...given,
+      ...((isHeir && keepsTitle && hasChanged ||
+        isOnEmptyTask(clone, stack) && !isPlaceholder(title)) && { title }),
+      ...(replaces && replaces.candidate !== candidate && { replaces }),
+      includes: union(includes, withdrawn).filter((oid) => oid !== candidate).slice(
+        0,
+        MAX_INCLUDES,
+      ),
+    },
+    task: {
+      name: old?.name ?? null,
+      title,
+      flags: taskFlagsOf({ ...given, includes, title: isTitleGiven ? given.title : null }),
+      head: candidate,
+      commits,
+      below: below.map((one) => ({ name: one.task.name, commit: endOf(one) })),
+      includes: included.map(({ task }) => task.name),
+      requeuesAbove: isHeir,
+      supersedes: continued !== undefined && isReplaced(continued),
+    },
+  };
+}
+
+/** The commits of a task that had nothing to land stay off the branch, so a lander would take its title. */
+function isOnEmptyTask(clone: Repository, { tasks, commits, upstream, policy }: Stack): boolean {
+  return policy === "separate" && commits.length > 0 && upstream !== null &&
+    tasks.some((task) =>
+      lastTicket(task).reason === REASONS.nothing && holds(clone, commits[0]!, task.head) &&
+      !holds(clone, upstream, task.head)
+    );
+}
+
+/** Whether the agent has changed the message that the title came from. */
+function isReworded(clone: Repository, { task, form }: Related, commits: readonly Oid[]): boolean {
+  return ["amended", "rebased", "dissolved"].includes(form) &&
+    subjectsOf(clone, task.commits).includes(task.title) &&
+    !subjectsOf(clone, commits).includes(task.title);
+}
+
+/** A ticket stays if the candidate only adds a merge to it. */
+function isReplaced(one: Related): boolean {
+  const { relation, form, isNamed, isOwn } = one;
+  if (relation !== "repair") return relation === "requeue" || relation === "replace";
+  return isNamed === true || !isOwn && (!isHeld(one) || form !== "same");
+}
+
+/** @param isOnRequeued a task below the candidate gets a later ticket than any that the candidate has */
+function supersededOf(
+  one: Related,
+  { candidate }: SubmitRequest,
+  isOnRequeued: boolean,
+): Superseded[] {
+  const { task, relation, form } = one;
+  const isStale = isOnRequeued && relation === "repair";
+  const commit = relation === "requeue" ? endOf(one) : candidate;
+  const cause = form === "same" ? "a task below it is queued again" : `it was ${form}`;
+  const why = relation === "requeue" || isStale && form === "same"
+    ? `${cause}; ${commit.slice(0, 12)} is queued in its place`
+    : "this commit replaces it";
+  return task.tickets.filter((attempt) => {
+    if (attempt.reason !== null) return isStale && attempt === lastTicket(task);
+    if (
+      attempt.candidate === commit && (attempt.ticket === null || relation === "repair" && !isStale)
+    ) return false;
+    return isStale || isReplaced(one) || relation === "repair" && attempt.replaced;
+  }).map((attempt) => ({ task, attempt, why }));
 }

@@ -10,7 +10,7 @@ import type { SubmitRequest } from "../../outbox/request.ts";
 import { guard, type GuardOptions } from "../../submit/guard.ts";
 import type { Destination } from "../../submit/unlanded-secrets.ts";
 import type { Context } from "../../call/context.ts";
-import { commandFor } from "../../call/commands.ts";
+import { spell } from "../../../advice/spell.ts";
 
 /** Null if the origin cannot be reached. */
 type Target = { readonly queue: Queue; readonly snapshot: Snapshot } | null;
@@ -50,7 +50,7 @@ async function assertNotPurged(
   const { purged } = await readRemoved(queue.origin, removedHead, context.signal);
   const found = commits.find((commit) => purged?.has(commit))?.slice(0, 12);
   if (found === undefined) return;
-  const command = commandFor(context, queue, "sync");
+  const command = spell("sync");
   throw new AgentqError(
     "needs-sync",
     `commit ${found} has landed under another id and was purged, and a ticket would publish it again`,

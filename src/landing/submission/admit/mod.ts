@@ -7,8 +7,8 @@ import { assertDeliverable, isCreatedByOutbox } from "../deliver/offline.ts";
 import { examineEarlierWork } from "./earlier-work.ts";
 import { guardRequest } from "./guard.ts";
 import { assertOwnWork } from "./own-work.ts";
-import { findRefusedOriginal, findSuperseded } from "./replaced.ts";
 import type { Admission, Admitted, Replacing } from "./types.ts";
+import { union } from "../../tasks/inherit.ts";
 
 /**
  * @throws `branch-unknown`, `branch-rewound`, `config-invalid`, `needs-sync`, `earlier-work`, `secret-found`,
@@ -20,25 +20,39 @@ export async function admit(
 ): Promise<Admitted | Replacing> {
   const { context, session, outbox, replace, hasWithdrawn, warn } = admission;
   await assertBranchTakes(admission, asked);
-  const own = session ? await assertOwnWork(context, session, asked) : asked;
-  const superseded = await findSuperseded(admission, own);
-  const earlier = await examineEarlierWork(admission, own, superseded);
-  let { request } = earlier;
-  const objection = earlier.objection ?? await objectionOfGuard(admission, own) ??
-    await askAboutOtherBranch(admission, request);
-  if (objection && !await hasTicket(admission, request)) throw objection;
-  if (!hasWithdrawn && (superseded.length > 0 || replace !== undefined)) {
-    return { admission, request, superseded };
+  const earlier = await examineEarlierWork(admission, asked);
+  const { superseded, requeued, misplaced } = earlier;
+  // The commands in an error repeat this request, and leave the rest to the task's record.
+  const checked = {
+    ...earlier.request,
+    title: asked.title,
+    includes: asked.includes,
+    accepts: union(earlier.request.accepts, ...requeued.map((one) => one.request.accepts)),
+  };
+  const { base, repeats } = session ? await assertOwnWork(context, session, checked) : checked;
+  if (misplaced) return { admission, request: asked, superseded, requeued, misplaced };
+  let request = { ...earlier.request, ...(base && { base }), ...(repeats && { repeats }) };
+  const objection = await earlier.question?.() ?? await objectionOfGuard(admission, checked) ??
+    await askAboutOtherBranch(admission, checked);
+  const withdraws = superseded.length + requeued.length > 0 || typeof replace === "number";
+  if (objection && (withdraws || !await hasTicket(admission, request))) throw objection;
+  const isTrial = admission.command === "try";
+  if (withdraws && !hasWithdrawn && !isTrial) {
+    return { admission, request: asked, superseded, requeued };
   }
 
-  const replaces = request.replaces ?? await findRefusedOriginal(admission, request.candidate);
-  if (replaces) request = { ...request, replaces };
-  if (session && outbox && (request.urgent || replaces) && admission.command !== "try") {
+  if (session && outbox && (request.urgent || earlier.wasUrgent) && !isTrial) {
     const { urgentRequest } = await import("./urgent.ts");
     request = await urgentRequest(context, session, outbox, request, warn);
   }
+  // `try` checks the candidate together with the tickets below it.
+  if (isTrial) request = { ...request, after: [] };
+  if (earlier.isRetry) admission = { ...admission, again: true };
+  const task = earlier.task && !objection
+    ? { ...earlier.task, flags: { ...earlier.task.flags, urgent: request.urgent } }
+    : null;
   const isCopy = request.candidate !== asked.candidate;
-  return { admission, request, isCopy, task: earlier.task, objection } as Admitted;
+  return { admission, request, isCopy, task, objection } as Admitted;
 }
 
 /**

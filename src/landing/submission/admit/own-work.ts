@@ -12,16 +12,21 @@ import { openEntryCache } from "../../chain/entry-cache.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { Removed } from "../../chain/removed.ts";
 import { recordedIn } from "../../integrate/provenance/headers.ts";
-import { type CloneHistory, cloneHistory, madeAnyOf } from "../../integrate/provenance/reflog.ts";
+import {
+  type CloneHistory,
+  cloneHistory,
+  isFirstHand,
+  madeAnyOf,
+} from "../../integrate/provenance/reflog.ts";
 import type { Provenance, TicketFacts } from "../../integrate/provenance/survey.ts";
 import type { WorkingObjects } from "../../storage/working-objects.ts";
 import type { WaitingTicket } from "../../integrate/types.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
+import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { trackedTip } from "../../storage/tracked-tip.ts";
 import { trackingRefOf } from "../../working-copy/tracking.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
-import { submitCommand } from "../../call/commands.ts";
+import { isMarked, isRewritten, summaryOf } from "../../integrate/provenance/commits.ts";
 
 /**
  * Returns the request, with what a lander needs to know of the clone.
@@ -38,6 +43,9 @@ export async function assertOwnWork(
     if (asked.restore || session.snapshot.tip === null) return asked;
     const base = baseOf(context, session, candidate);
     if (base !== undefined) request = { ...asked, base };
+    if (base !== undefined && onlySeemsRewritten(context, base, candidate)) {
+      request = { ...request, repeats: true };
+    }
     const isBaseRemoved = base !== undefined && await isRemoved(context, session, base);
     // An earlier urgent change may have landed as a copy, which leaves no trace in the clone.
     const mayHoldCopy = asked.urgent === true;
@@ -48,7 +56,8 @@ export async function assertOwnWork(
     const { objects, provenance } = await surveyOf(context, session, candidate, { ticket });
     await assertNeedsNoSync(context, session, asked, { objects, provenance });
     const { assertSoundResolutions } = await import("./resolutions.ts");
-    const flags = submitCommand(context, session.queue, asked).split(" ").slice(2);
+    const flags = spell("submit", submitFlags(asked, context.repository().head().oid)).split(" ")
+      .slice(2);
     await objects.withLazyFetch(
       () => assertSoundResolutions(objects, provenance, asked, flags),
       context.signal,
@@ -81,7 +90,7 @@ async function assertNeedsNoSync(
   const { choiceIn } = await import("../../working-copy/rebuild/choice.ts");
   const clone = context.repository();
   const head = clone.head().oid!;
-  const submit = submitCommand(context, session.queue, { ...request, candidate: head });
+  const submit = spell("submit", submitFlags(request, request.candidate));
   const choice = await lazily(() => choiceIn(clone, objects, provenance, { submit }));
   const command = spell("sync");
   const checkout = head === request.candidate
@@ -94,6 +103,20 @@ async function assertNeedsNoSync(
     hint: checkout + advice,
     details: { reason: objection.reason, command, ...choice?.details },
   });
+}
+
+/**
+ * A commit that took until the next second has two dates, as a rewritten one does. A lander would refuse it if a
+ * colleague's has the same author, second and message.
+ */
+function onlySeemsRewritten(context: Context, base: Oid, candidate: Oid): boolean {
+  const clone = context.repository();
+  const suspects = commitsBetween(clone.objects, base, candidate)
+    .filter((oid) => isRewritten(summaryOf(clone.objects, oid)));
+  if (suspects.length === 0) return false;
+  const history = cloneHistory(clone, null);
+  return suspects.every((oid) => isFirstHand(history, oid)) &&
+    !madeAnyOf(clone.objects, history, commitsBetween(clone.objects, base, candidate));
 }
 
 const trackingOf = (context: Context, { queue }: LandingSession): string | null =>
@@ -142,7 +165,6 @@ async function isInDoubt(
   const former = new Set(clone.formerTips.flatMap((old) => commitsBetween(objects, known, old)));
   if (own.some((oid) => former.has(oid))) return true;
   if (removedHead === undefined) return false;
-  const { isMarked } = await import("../../integrate/provenance/commits.ts");
   const { commits, marks } = await cachedRemoved(context, session);
   return commits.has(known) || own.some((oid) => commits.has(oid) || isMarked(objects, oid, marks));
 }

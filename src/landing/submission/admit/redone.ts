@@ -8,16 +8,19 @@ import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../git/types.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
-import { commandFor, submitCommand } from "../../call/commands.ts";
+import { spell } from "../../../advice/spell.ts";
 import { findResult } from "../../chain/early.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import { repeatsChanges } from "../../integrate/provenance/repeats.ts";
 import { isPlaceholder } from "../../integrate/title.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
+import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import type { SubmissionRecord } from "../../outbox/submissions.ts";
 import { dropCommand } from "../deliver/record-clone.ts";
-import { contains, hasNewStops } from "./clone-view.ts";
-import { isWaiting, type Reset } from "./replaced.ts";
+import { contains, policyOf } from "./clone-view.ts";
+import type { Reset } from "./dissolved.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { readControl } from "../../lease/control.ts";
+import { stateOf } from "../../outbox/state.ts";
 import type { Admission } from "./types.ts";
 
 /** @throws `earlier-work` if that is uncertain, `needs-sync` if the old commit has landed with more than the new one has */
@@ -41,11 +44,23 @@ export async function isRedone(
   } else if (!hasWithdrawn && await isWaiting(session, record, context.signal)) {
     objection = question(admission, request, record, differing);
   }
-  if (objection && hasNewStops(admission, request.candidate)) throw objection;
+  if (objection && policyOf(admission, request.candidate) !== "combine") throw objection;
   if (objection && !isCertain) {
     warn(`this commit may be a new version of ${nameOf(record)}, which can still land`);
   }
   return isCertain;
+}
+
+/** Whether the submission is known to be on its way. Offline, that is unknown for a ticket. */
+async function isWaiting(
+  session: LandingSession | null,
+  record: SubmissionRecord,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const state = stateOf(record, session?.snapshot);
+  if (state !== "queued" || session === null) return state === "saved";
+  const { cancelled } = await readControl(session.queue, session.snapshot.lock, signal);
+  return !cancelled.includes(record.ticket!);
 }
 
 interface Comparison {
@@ -85,7 +100,7 @@ async function ifLanded(
   const result = await findResult(session.queue, session.snapshot, ticket, context.signal);
   const landed = result?.message.landed;
   if (!landed || contains(context, candidate, landed)) return null;
-  const command = commandFor(context, session.queue, "sync");
+  const command = spell("sync");
   const paths = listPaths(differing);
   return new AgentqError(
     "needs-sync",
@@ -99,16 +114,16 @@ async function ifLanded(
 }
 
 function question(
-  { context, session }: Admission,
+  { context }: Admission,
   request: SubmitRequest,
   record: SubmissionRecord,
   differing: readonly string[],
 ): AgentqError {
-  const submit = submitCommand(context, session?.queue ?? {}, request);
-  const include = `${submit} --again`;
+  const flags = submitFlags(request, context.repository().head().oid);
+  const include = spell("submit", flags, { again: true });
   const setAside = record.ticket === null
-    ? `${dropCommand(context, record)} && ${submit}`
-    : `${submit} --replace ${record.ticket}`;
+    ? `${dropCommand(context, record)} && ${spell("submit", flags)}`
+    : spell("submit", flags, { replace: record.ticket });
   return new AgentqError(
     "earlier-work",
     `nothing was queued: this commit may be a new version of ${
@@ -116,7 +131,7 @@ function question(
     }, which still waits, ` +
       `and would land its own version of ${listPaths(differing)}`,
     {
-      hint: `If this commit replaces it, run: ${setAside}\nIf both should land, run: ${include}`,
+      hint: `If both should land, run: ${include}\nIf this commit replaces it, run: ${setAside}`,
       details: { setAside, include },
     },
   );

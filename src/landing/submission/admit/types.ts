@@ -1,12 +1,13 @@
 /** What admission takes and gives. */
 import type { AgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import type { SubmitPlace } from "../../outbox/matching.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
-import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
-import type { TaskClaim } from "../../outbox/tasks.ts";
+import type { Outbox } from "../../outbox/submissions.ts";
+import type { TaskClaim } from "../../tasks/claim.ts";
+import type { Attempt, Task } from "../../tasks/task.ts";
+import type { Stack } from "./stack.ts";
 
 export interface Admission {
   /** Its clone and remote are the submitter's, also when another clone delivers the submission. */
@@ -18,8 +19,12 @@ export interface Admission {
   readonly outbox: Outbox | null;
   /** Queue a new ticket, and keep the submissions that the candidate rewrites. */
   readonly again: boolean;
-  /** The ticket that the submitter says this one replaces. */
-  readonly replace?: number | undefined;
+  /** The task or ticket that the submitter says this one repairs. */
+  readonly replace?: number | string | undefined;
+  /** The refused task that the submitter says this one is stacked on. */
+  readonly after?: number | string | undefined;
+  /** agentq has replayed the request's task, whose earlier ticket cannot land. */
+  readonly isRequeue?: boolean;
   /** The submitter described another change than the candidate, so it does not mean to repeat a cancelled one. */
   readonly namesOtherWork?: boolean | undefined;
   /** The submissions that the candidate replaces have been withdrawn. */
@@ -31,9 +36,15 @@ export interface Admission {
 
 /** An earlier submission that must not land beside the candidate. */
 export interface Superseded {
-  readonly record: SubmissionRecord;
-  /** A rebase moved it below the candidate without changing it. This commit is queued in its place. */
-  readonly copy: Oid | null;
+  readonly task: Task;
+  readonly attempt: Attempt;
+  /** Completes "cancelled ticket 3, because". */
+  readonly why: string;
+}
+
+export interface Claimed {
+  readonly request: SubmitRequest;
+  readonly task: TaskClaim;
 }
 
 declare const admitted: unique symbol;
@@ -55,4 +66,8 @@ export interface Replacing {
   readonly admission: Admission;
   readonly request: SubmitRequest;
   readonly superseded: readonly Superseded[];
+  /** The tasks below it, which are saved and then delivered ahead of it. */
+  readonly requeued: readonly Claimed[];
+  /** The request has not been checked. It repairs a lower task of this stack, and must first move down. */
+  readonly misplaced?: Stack;
 }

@@ -5,12 +5,11 @@ import type { SubmitRequest } from "../../outbox/request.ts";
 import type { Outbox } from "../../outbox/submissions.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
-import { wasUrgent } from "../conclude/refusals.ts";
-import { type LandingSession, placeOfQueue, recentRepository } from "../../call/session.ts";
+import { type LandingSession, recentRepository } from "../../call/session.ts";
 import { withoutWaiting } from "./without-waiting.ts";
 
 /**
- * Leaves the waiting tickets out of an urgent request. The resolution of an urgent ticket's conflict is urgent too.
+ * Leaves the waiting tickets out of an urgent request. One without the flag repairs an urgent task.
  * @throws `depends-on-waiting-ticket`
  */
 export async function urgentRequest(
@@ -20,16 +19,11 @@ export async function urgentRequest(
   request: SubmitRequest,
   warn: (text: string) => void,
 ): Promise<SubmitRequest> {
-  const { urgent, replaces } = request;
-  const place = placeOfQueue(context, session.queue);
-  if (!urgent && !(replaces && wasUrgent(context.stateDirectory, place, replaces.ticket))) {
-    return request;
-  }
+  const { urgent } = request;
   try {
     const candidate = await withoutWaiting(context, session, outbox, request.candidate);
     if (!urgent) context.progress.line("this continues an urgent ticket, so it is urgent too");
-    const copies = candidate === request.candidate ? request.copies : undefined;
-    return { ...request, candidate, copies, urgent: true };
+    return { ...request, candidate, urgent: true };
   } catch (error) {
     if (urgent || !isAgentqError(error, "depends-on-waiting-ticket")) throw error;
     warn("this ticket is no longer urgent, because it depends on a waiting one");

@@ -17,7 +17,7 @@ import type { WorkingObjects } from "../../storage/working-objects.ts";
 import { commitSteps } from "../../working-copy/rebuild/rebuild.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
-import { commandFor } from "../../call/commands.ts";
+import { spell } from "../../../advice/spell.ts";
 import { surveyOf } from "./own-work.ts";
 
 /**
@@ -56,7 +56,7 @@ export async function withoutWaiting(
     return alone;
   }
   const isHead = context.repository().head().oid === candidate;
-  const command = commandFor(context, queue, isHead ? "submit" : `submit --candidate ${candidate}`);
+  const command = spell("submit", { candidate: !isHead && candidate });
   throw new AgentqError(
     "depends-on-waiting-ticket",
     `nothing was queued, because the urgent change does not apply by itself: ${sentences}`,

@@ -4,7 +4,7 @@ import { isAncestor } from "../../../git/history/history.ts";
 import { hasHalfWrittenMerge } from "../../../git/merge-state/in-progress-journal.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../git/types.ts";
-import { shellWord } from "../../../platform/process/shell-word.ts";
+import { spell } from "../../../advice/spell.ts";
 import { findResult, landingsOf } from "../../chain/early.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { readControl } from "../../lease/control.ts";
@@ -12,7 +12,7 @@ import type { ResultDocument } from "../../schemas.ts";
 import { isManagedByJj } from "../../working-copy/state.ts";
 import type { Context } from "../../call/context.ts";
 import { trackBranch } from "./results.ts";
-import { type LandingSession, printableRemote } from "../../call/session.ts";
+import type { LandingSession } from "../../call/session.ts";
 
 export interface WaitingTicket {
   readonly ticket: number;
@@ -59,10 +59,10 @@ export async function warnOfConflict(
     }
     const resolve = areGenerated
       ? "which regenerates the files"
-      : "resolve the conflicts, run agentq commit";
+      : `resolve the conflicts, run ${spell("commit")}`;
     warn(
       `${conflict}. You need not wait for its refusal: run ${
-        syncCommand(context, session)
+        spell("sync")
       }, ${resolve}, then submit again.`,
     );
   } catch (error) {
@@ -108,7 +108,7 @@ export async function offerResolution(
       if (await resolve?.(tip, left.isResolved === true)) return true;
       progress.line(
         `the merge with ${label} is left in progress in ${repository.workTree}. ` +
-          "To abandon it, run agentq sync --abort.",
+          `To abandon it, run ${spell("sync", { abort: true })}.`,
       );
     } else if (left.reason === "clean" && tip === document.tip) {
       const flags = left.drops.length === 0
@@ -118,7 +118,7 @@ export async function offerResolution(
         }, because a lander cannot see that a submodule was fast-forwarded`;
       progress.warn(
         `the merge with ${label} is clean in this clone, which has a setting or submodule that the ` +
-          `lander lacks. Run ${syncCommand(context, session)}, then submit again${flags}.`,
+          `lander lacks. Run ${spell("sync")}, then submit again${flags}.`,
       );
     } else if (left.reason === "clean") {
       progress.line(`${left.message} Submitting it again.`);
@@ -126,7 +126,7 @@ export async function offerResolution(
     } else if (left.reason === "io-error" && hasHalfWrittenMerge(repository)) {
       progress.warn(
         `the merge is half written here: ${left.message}. Free some space or fix that error, then run ` +
-          "agentq submit again, which repairs it. Don't commit before that.",
+          `${spell("submit")} again, which repairs it. Don't commit before that.`,
       );
     } else {
       const first = left.reason === "untracked files"
@@ -166,9 +166,9 @@ export function suggestMerge(
   if (reason !== "merge refused" || files.length === 0) return;
   const clone = context.repositoryOrNull();
   const [ours, theirs] = [candidate, session.lastTip() ?? tip].map((oid) => oid?.slice(0, 12));
-  const merge = needsGit ? `git merge ${theirs}` : syncCommand(context, session);
+  const merge = needsGit ? `git merge ${theirs}` : spell("sync");
   const isJj = clone !== null && isManagedByJj(clone);
-  const isInReport = !isJj && merge === "agentq sync" && clone?.head().oid === candidate;
+  const isInReport = !isJj && !needsGit && clone?.head().oid === candidate;
   if (isInReport && !afterWarning) return;
   context.progress[afterWarning ? "remedy" : "line"](
     isJj
@@ -177,11 +177,4 @@ export function suggestMerge(
       : `to resolve this, run ${merge} with ${ours} checked out.` +
         (needsGit ? " Conclude the merge with git commit -a." : ""),
   );
-}
-
-function syncCommand(context: Context, { queue }: LandingSession): string {
-  const remote = context.remote === "origin"
-    ? ""
-    : ` --remote ${shellWord(printableRemote(context))}`;
-  return `agentq sync${remote}${queue.options ?? ""}`;
 }

@@ -5,14 +5,13 @@ import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { withWarnings } from "../../documents.ts";
 import { termsOf } from "../../outbox/request.ts";
-import { finishTask } from "../../outbox/tasks.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
 import { forgetReported } from "./cleanup.ts";
 import { suggestMerge } from "./conflicts.ts";
 import { withContents } from "./contents.ts";
 import { withDecision } from "./decision.ts";
-import { rememberResult } from "./refusals.ts";
+import { noteResult, noteSeen, withTask } from "./task.ts";
 import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
 
@@ -40,21 +39,13 @@ export async function repairOrReport(
 /** Brings this machine up to date with a result, and returns its document. */
 export async function remember(
   context: Call<ResultDocument>,
-  { session, records }: Queued,
+  { session }: Queued,
   result: ResultEntry,
 ): Promise<ResultDocument> {
-  const { landed, reason, files } = result.message;
-  for (const record of records) {
-    rememberResult(context.stateDirectory, record, result);
-    finishTask(context.stateDirectory, record, landed ? REASONS.landed : reason, files);
-  }
-  const document = withContents(
-    context,
-    session,
-    result,
-    await concludeResult(context, session, result),
-  );
-  return await withDecision(session, document, context.signal);
+  await noteResult(context, session, result);
+  const document = await concludeResult(context, session, result);
+  const described = withTask(context, session, withContents(context, session, result, document));
+  return await withDecision(session, described, context.signal);
 }
 
 /** The records stay until the caller has received the document, so that a later call can report it again. */
@@ -65,7 +56,9 @@ export async function report(
 ): Promise<ResultDocument> {
   const { session, records, submitted } = queued;
   const isOwn = records.length > 0 || submitted !== undefined;
-  if (await context.report(document, { queueFlags: session.queue.options }) && isOwn) {
+  if (!await context.report(document, { queueFlags: session.queue.options })) return document;
+  await noteSeen(context, session, document);
+  if (isOwn) {
     await forgetAll(context, queued);
     await updateClone(context, session, document);
   }

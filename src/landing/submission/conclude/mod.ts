@@ -6,6 +6,8 @@ import type { Admission } from "../admit/types.ts";
 import type { Awaited } from "../await.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
 import type { Conclusion } from "./finished.ts";
+import { policyOf } from "../admit/clone-view.ts";
+import { withTask } from "./task.ts";
 
 export async function conclude(
   pipeline: Pipeline,
@@ -34,7 +36,7 @@ async function reportPending(
     await stopRuns(context, session, ({ last }) => last === ticket);
     pending = documentOfCancelled(what, ticket);
   }
-  const document = withWarnings(pending, warnings);
+  const document = withTask(context, session, withWarnings(pending, warnings));
   const isFinal = noWait || pending.outcome === "refused";
   if (await context.report(document, { queueFlags: queue.options }) && isFinal && submitted) {
     outbox!.setReported(record!, true);
@@ -45,12 +47,13 @@ async function reportPending(
 /** Answers a repeated submit with the commit's earlier result. Null if it needs a ticket. */
 export async function reportRepeat(
   { context, options, warnings }: Pipeline,
-  { session, outbox, again }: Admission,
+  { session, place, outbox, again }: Admission,
   { request, isRepeat, isRepair, isCopy, conflictAdvice }: Prepared & { readonly isCopy?: boolean },
 ): Promise<ResultDocument | null> {
   const isAsked = options.idempotent && !isRepair || (isRepeat || isCopy) && !again;
   if (session === null || !isAsked) return null;
   const { reportEarlier } = await import("./repeat.ts");
-  const includeRefusal = isRepeat === true && !again && !conflictAdvice;
+  const includeRefusal = isRepeat === true && !again && !conflictAdvice &&
+    policyOf({ context, session, place }, request.candidate) !== "separate";
   return await reportEarlier(context, session, outbox!, request, { includeRefusal, warnings });
 }

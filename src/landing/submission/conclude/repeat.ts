@@ -11,6 +11,8 @@ import type { Call } from "../../call/options.ts";
 import { earlierResult } from "./results.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
 import { remember, report } from "./finished.ts";
+import { spell } from "../../../advice/spell.ts";
+import { submitFlags } from "../../outbox/request.ts";
 
 /** Reports the commit's landing or, with `includeRefusal`, its refusal on this tip with these options. Null if there is none. */
 export async function reportEarlier(
@@ -43,5 +45,8 @@ export async function reportEarlier(
   const queued = { session, ticket, outbox, records: own, submitted: { request } };
   const document = withWarnings(await remember(context, queued, result), warnings);
   suggestMerge(context, session, document);
-  return await report(context, queued, document);
+  const again = spell("submit", submitFlags(request, context.repository().head().oid), {
+    again: true,
+  });
+  return await report(context, queued, landed ? document : { command: again, ...document });
 }

@@ -11,9 +11,9 @@ import type { RunSubject } from "../../runs/types.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { updateTrackingRef } from "../../working-copy/tracking.ts";
 import { type Context, toAgentqError } from "../../call/context.ts";
-import { isMergeRefusal } from "./refusals.ts";
+import { isMergeRefusal } from "../../chain/reasons.ts";
 import { type LandingSession, reaches, stateOrNull } from "../../call/session.ts";
-import { commandFor } from "../../call/commands.ts";
+import { spell } from "../../../advice/spell.ts";
 import { resultsSince } from "../../chain/early.ts";
 
 const hasOvertaken = ({ message }: ResultEntry): boolean => message.agentq?.overtook !== undefined;
@@ -49,7 +49,7 @@ async function currentDocument(
   const document = documentOfResult(result);
   const { reason, candidate } = document;
   const next = NEXT_COMMANDS[reason];
-  if (next) return { ...document, command: commandFor(context, session.queue, next) };
+  if (next) return { ...document, command: spell(...next) };
   const isHere = reason === REASONS.nothing && context.repositoryOrNull()?.objects.has(candidate);
   const landing = isHere ? await earlierResult(context, session, candidate) : result;
   const { landed, ticket, tip } = (landing ?? result).message;
@@ -64,11 +64,11 @@ async function currentDocument(
   return { ...rest, outcome: "refused", reason: how, landed: null, report, undone, command };
 }
 
-const NEXT_COMMANDS: Readonly<Record<string, string>> = {
-  [REASONS.removed]: "sync",
-  [REASONS.lost]: "sync",
-  [REASONS.repeated]: "sync",
-  [REASONS.waiting]: "submit --urgent",
+const NEXT_COMMANDS: Readonly<Record<string, Parameters<typeof spell>>> = {
+  [REASONS.removed]: ["sync"],
+  [REASONS.lost]: ["sync"],
+  [REASONS.repeated]: ["sync"],
+  [REASONS.waiting]: ["submit", { urgent: true }],
 };
 
 /** Moves `origin/<branch>` to the tip that this call saw last. A failure is only a warning. */

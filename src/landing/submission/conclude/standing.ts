@@ -11,7 +11,7 @@ import { userEmail } from "../../working-copy/rebuild/choice.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, reaches } from "../../call/session.ts";
-import { commandFor } from "../../call/commands.ts";
+import { spell } from "../../../advice/spell.ts";
 
 /** How the landing was undone. Null if it stands, or if the branch cannot be read here. */
 export async function howUndone(
@@ -20,12 +20,11 @@ export async function howUndone(
   { tip: before, landed }: { readonly tip: Oid; readonly landed: Oid },
 ): Promise<Undone | null> {
   const { signal } = context;
-  const { origin, queue, snapshot } = session;
+  const { origin, snapshot } = session;
   const tip = session.lastTip();
   if (tip === null || tip === landed) return null;
   const place = { clone: context.repositoryOrNull(), signal };
   const reading = <T>(work: (objects: ObjectReader) => T) => readingTip(origin, tip, place, work);
-  const spell = (words: string): string => commandFor(context, queue, words);
   async function findSurvivor(): Promise<Oid | null | undefined> {
     try {
       const store = place.clone?.objects;
@@ -59,7 +58,7 @@ export async function howUndone(
         `git commit -m "Land ${to} again"`,
         spell("submit"),
       ];
-    } else if (ticket !== null && revert.isByAgentq) steps = [spell(`revert ${ticket}`)];
+    } else if (ticket !== null && revert.isByAgentq) steps = [spell("revert", ticket)];
     const command = steps.join(" && ");
     return { how: "reverted", ticket, commit, command };
   } catch (error) {

@@ -13,7 +13,7 @@ import type { ResultDocument } from "../../schemas.ts";
 import { isManagedByJj } from "../../working-copy/state.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { commandFor } from "../../call/commands.ts";
+import { spell } from "../../../advice/spell.ts";
 
 /**
  * Moves a clean clone from the candidate to the commit that it became. Call it after the result was reported: until
@@ -52,7 +52,7 @@ export async function updateClone(
     if (!isAgentqError(error)) throw error;
     progress.line(
       `this clone was not moved to ${landed.slice(0, 12)}: ${error.message} ` +
-        `To catch up, run ${commandFor(context, queue, "sync")}`,
+        `To catch up, run ${spell("sync")}`,
     );
   }
 }

@@ -7,7 +7,8 @@ import { isOnBranch, requestCancel } from "../../lease/operator.ts";
 import { isSame } from "../../outbox/matching.ts";
 import { participantId } from "../../submit/participant.ts";
 import { stopRuns } from "../conclude/results.ts";
-import { finishTask } from "../../outbox/tasks.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { noteOutcome } from "../../tasks/events.ts";
 
 /**
  * Cancels a ticket and stops its checks on this machine.
@@ -37,7 +38,9 @@ export async function cancelIn(
     for (const record of await outbox?.list().catch(() => []) ?? []) {
       if (record.ticket !== ticket || !isSame(record, place)) continue;
       outbox!.setReported(record, true);
-      finishTask(context.stateDirectory, record, result);
+    }
+    if (context.repositoryOrNull() !== null) {
+      await noteOutcome(tasksOf(context), place, { ticket }, { reason: result, seen: true });
     }
   }
   return result;

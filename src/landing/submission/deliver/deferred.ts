@@ -7,7 +7,7 @@ import type { LandingSession } from "../../call/session.ts";
 import { MAX_SAVED_REFLOG, type SubmitRequest } from "../../outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import { leadsTo } from "../../storage/same-origin.ts";
-import { orElse } from "../admit/clone-view.ts";
+import { orElse } from "../../tasks/holdings.ts";
 import type { Admission } from "../admit/types.ts";
 
 export function withDeferredFacts(
@@ -23,7 +23,7 @@ export function withDeferredFacts(
     ...request,
     deferred: {
       supersedes: !again && !isWithdrawn,
-      ...(replace !== undefined && !isWithdrawn && { replace }),
+      ...(typeof replace === "number" && !isWithdrawn && { replace }),
       ...(reflog && { reflog }),
     },
   };

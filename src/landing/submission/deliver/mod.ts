@@ -7,7 +7,7 @@ import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import { hasResult } from "../../chain/early.ts";
 import type { LockReservation } from "../../lease/reservation.ts";
 import type { Draft } from "../../outbox/request.ts";
-import { recordTask } from "../../outbox/tasks.ts";
+import { deliverAsTask } from "./task.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { beforePush } from "../../submit/before-push.ts";
 import { ignoredOptions } from "../../submit/resubmit.ts";
@@ -41,7 +41,12 @@ export async function deliver(
       });
     }
     if (earlier?.obstacle) throw earlier.obstacle;
-    const { ticket: entry, record, fresh } = await push(pipeline, admitted, reservation);
+    const { ticket: entry, record, fresh } = await deliverAsTask(
+      admitted,
+      "push",
+      (request) => push(pipeline, { ...admitted, request }, reservation),
+      ({ ticket }) => numberOf(ticket),
+    );
     const ticket = numberOf(entry);
     (await configWarnings(context, session, request.candidate, ticket)).forEach(warn);
     await earlier?.rest?.().catch(namingTicket(ticket));
@@ -49,7 +54,11 @@ export async function deliver(
     // An earlier call may have marked the record as one whose result nobody waits for.
     else if (!fresh || record.kept) outbox.setReported(record, false);
     const conflictAdvice = admitted.isCopy ? adviceForCopy() : prepared.conflictAdvice;
-    const submitted = { ...prepared, request, conflictAdvice };
+    const submitted = {
+      ...prepared,
+      request: { ...request, task: entry.message.agentq?.task },
+      conflictAdvice,
+    };
     return { session, ticket, entry, outbox, records: [record], submitted };
   } catch (error) {
     const isBlocked = error === earlier?.obstacle;
@@ -66,7 +75,7 @@ export async function deliver(
 
 async function push(
   { context, options, me, budget, warn }: Pipeline,
-  { admission: { session, place, outbox, again }, request, task, objection }: Admitted,
+  { admission: { session, place, outbox, again }, request, objection }: Admitted,
   reservation: LockReservation | undefined,
 ): Promise<Submitted> {
   const { queue, snapshot } = session!;
@@ -96,9 +105,8 @@ async function push(
     onNote: progress.line,
     onWarning: warn,
   });
-  const { ticket: entry, record, fresh } = submitted;
+  const { ticket: entry, fresh } = submitted;
   const ignored = ignoredOptions(entry, request);
-  if (objection === null && ignored.length === 0) recordTask(stateDirectory, record, task);
   const [ticket, commit] = [numberOf(entry), request.candidate.slice(0, 12)];
   if (!fresh) {
     const then = waits && !hasResult(snapshot, ticket) ? ": waiting for its result" : "";
@@ -124,7 +132,8 @@ export async function saveForLater(
     again: admission.again,
     budget,
     warnings,
-    task,
+    around: (request, save) =>
+      deliverAsTask({ admission, request, task }, "save", save, ({ record }) => record.ticket),
     ...(admission.session && { place: admission.place }),
   });
 }

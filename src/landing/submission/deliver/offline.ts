@@ -16,7 +16,6 @@ import { type Context, stateFlags } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { callerOf, outboxOrNull, placeOf, warnInto, warnOfDamaged } from "../../call/session.ts";
 import { dropCommand } from "./record-clone.ts";
-import { recordTask, type TaskClaim } from "../../outbox/tasks.ts";
 import { unknownBranch } from "../../submit/new-branch.ts";
 
 /** True if the origin did not respond. */
@@ -68,6 +67,8 @@ async function assertSeenBefore({ branch, remote, repository }: Context): Promis
   throw unknownBranch(branch, `${remote}, when this clone last saw it,`, seen);
 }
 
+type Saving = ReturnType<typeof save>;
+
 const NOT_KNOWN = "its result is unknown, because the origin can't be reached";
 
 /**
@@ -79,8 +80,9 @@ export async function saveOffline(
   request: SubmitRequest,
   me: string,
   reason: AgentqError,
-  { noWait, again, place, budget, warnings, task = null }: {
-    readonly task?: TaskClaim | null;
+  { noWait, again, place, budget, warnings, around = (request, save) => save(request) }: {
+    /** Records the task as the request is saved. */
+    readonly around?: (request: SubmitRequest, save: (request: SubmitRequest) => Saving) => Saving;
     /** The warnings so far. More are added. */
     readonly warnings: string[];
     readonly budget: WaitBudget;
@@ -90,16 +92,20 @@ export async function saveOffline(
   },
 ): Promise<ResultDocument> {
   const submissions = await createOutbox(context.stateDirectory, callerOf(context));
-  const { record, fresh } = await save(request, place ?? await placeAsSet(context), {
-    clock: systemClock,
-    me,
-    submissions,
-    again,
-    budget,
-    signal: context.signal,
-    onNote: (text) => context.progress.line(text),
-    onWarning: warnInto(context, warnings),
-  });
+  const { record, fresh } = await around(
+    request,
+    async (request) =>
+      await save(request, place ?? await placeAsSet(context), {
+        clock: systemClock,
+        me,
+        submissions,
+        again,
+        budget,
+        signal: context.signal,
+        onNote: (text) => context.progress.line(text),
+        onWarning: warnInto(context, warnings),
+      }),
+  );
   warnOfDamaged(context, submissions);
   context.progress.line(reason.message.replaceAll("\n", " "));
   const { ticket } = record;
@@ -118,7 +124,6 @@ export async function saveOffline(
       summary,
     ]);
   } else {
-    recordTask(context.stateDirectory, record, task);
     context.progress.line(
       `${commit} will be delivered even if you amend it, unless you submit the amended commit. ` +
         `To withdraw it, run ${dropCommand(context, record)}`,

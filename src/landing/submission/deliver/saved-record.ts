@@ -1,7 +1,7 @@
 /** Admits and delivers one submission from the outbox. One that is not admitted stays there. */
 import { unnotedTicket } from "../../submit/find-ticket.ts";
 import { queueFlagsOf } from "../../call/caller.ts";
-import { submitFlags } from "../../outbox/request.ts";
+import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { spell, withCallerFlags } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -12,7 +12,7 @@ import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { isSame } from "../../outbox/matching.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
-import { recordTask } from "../../outbox/tasks.ts";
+import { deliverAsTask } from "./task.ts";
 import type { FlushDocument } from "../../schemas.ts";
 import { beforePush } from "../../submit/before-push.ts";
 import { findDuplicates, mergeDuplicates } from "../../submit/duplicates.ts";
@@ -98,7 +98,7 @@ async function admitRecord(delivery: SavedDelivery, record: SubmissionRecord): P
   const admitted = await withdrawReplaced(checked);
   if (admitted.objection) throw admitted.objection;
   const copies: Oid[] = "superseded" in checked
-    ? checked.superseded.flatMap(({ copy }) => copy ?? [])
+    ? checked.requeued.map(({ request }) => request.candidate)
     : [];
   for (const candidate of copies) {
     for (const copy of await delivery.outbox.list({ candidate, undelivered: true })) {
@@ -111,9 +111,18 @@ async function admitRecord(delivery: SavedDelivery, record: SubmissionRecord): P
 async function push(
   delivery: SavedDelivery,
   record: SubmissionRecord,
-  { admission: { context, session, place }, request, task }: Admitted,
+  admitted: Admitted,
 ): Promise<Delivered | null> {
-  const { context: { signal, progress, remote, stateDirectory }, clone, outbox } = delivery;
+  const pushed = (request: SubmitRequest) => pushRecord(delivery, record, { ...admitted, request });
+  return await deliverAsTask(admitted, "push", pushed, (delivered) => delivered?.ticket ?? null);
+}
+
+async function pushRecord(
+  delivery: SavedDelivery,
+  record: SubmissionRecord,
+  { admission: { context, session }, request }: Admitted,
+): Promise<Delivered | null> {
+  const { context: { signal, progress, remote }, clone, outbox } = delivery;
   const ticket = await deliver(session!.queue, session!.snapshot, record, {
     clock: systemClock,
     objects: clone.objects,
@@ -130,17 +139,6 @@ async function push(
   }).catch(async (error) => {
     throw await withScrubHint(context, session!, request, error);
   });
-  if (ticket !== null) {
-    const { branch, isDefault } = place;
-    const queued = {
-      ...record,
-      branch,
-      isDefault,
-      includes: request.includes,
-      ticket: numberOf(ticket),
-    };
-    recordTask(stateDirectory, queued, task);
-  }
   return describe(delivery, record, ticket);
 }
 

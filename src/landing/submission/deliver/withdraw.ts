@@ -1,18 +1,22 @@
 /** Withdraws the submissions that a candidate replaces. */
 import { ticketOf } from "../../submit/find-ticket.ts";
 import { spell } from "../../../advice/spell.ts";
-import type { Oid } from "../../../git/types.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import type { SubmissionRecord } from "../../outbox/submissions.ts";
-import { readTasks, recordTask } from "../../outbox/tasks.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { participantId } from "../../submit/participant.ts";
+import { updateTicket } from "../../tasks/events.ts";
+import { ownRecords, policyOf } from "../admit/clone-view.ts";
+import { deliverAsTask } from "./task.ts";
 import { findSubmission } from "../../submit/enqueue.ts";
 import { withdraw } from "../../submit/resume.ts";
 import { save } from "../../submit/save.ts";
 import { admit } from "../admit/mod.ts";
-import type { Admission, Admitted, Replacing, Superseded } from "../admit/types.ts";
+import type { Admission, Admitted, Claimed, Replacing, Superseded } from "../admit/types.ts";
 import { dropCommand } from "./record-clone.ts";
 
 const REPLACED = "this commit replaces it";
@@ -20,8 +24,8 @@ const REPLACED = "this commit replaces it";
 /** Withdraws what a request replaces. A ticket may land before it is cancelled, so the request is then admitted again. */
 export async function withdrawReplaced(checked: Admitted | Replacing): Promise<Admitted> {
   if (!("superseded" in checked)) return checked;
-  const { admission, request, superseded } = checked;
-  const session = await withdrawAll(admission, superseded);
+  const { admission, request, superseded, requeued } = checked;
+  const session = await withdrawAll(admission, superseded, requeued);
   return await withdrawReplaced(
     await admit({ ...admission, session, hasWithdrawn: true }, request),
   );
@@ -31,33 +35,59 @@ export async function withdrawReplaced(checked: Admitted | Replacing): Promise<A
 export async function withdrawAll(
   admission: Admission,
   superseded: readonly Superseded[],
+  requeued: readonly Claimed[],
 ): Promise<LandingSession | null> {
-  const { replace, session } = admission;
-  const tickets = new Map(replace === undefined ? [] : [[replace, REPLACED]]);
-  for (const { record, copy } of superseded) {
-    // The copy is saved first, so that a crash cannot lose both.
-    if (copy) await saveCopy(admission, record, copy);
-    const why = copy ? `it was rebased; ${copy.slice(0, 12)} is queued in its place` : REPLACED;
-    const ticket = await dropOrFindTicket(admission, record, why);
+  const { context, replace, session } = admission;
+  // These are saved first, so that a crash cannot lose both the old ticket and the new one.
+  for (const one of requeued) await saveRequeued(admission, one);
+  const store = tasksOf(context);
+  const tickets = new Map(typeof replace === "number" ? [[replace, REPLACED]] : []);
+  for (const { task, attempt, why } of superseded) {
+    await updateTicket(store, task, attempt, { replaced: true });
+    if (attempt.reason !== null) continue;
+    const record = (await ownRecords(admission, { candidate: attempt.candidate }))
+      .find(({ ticket }) => ticket === attempt.ticket || attempt.ticket === null);
+    const ticket = record
+      ? await dropOrFindTicket(admission, record, why)
+      : await confirmedTicket(admission, { task, attempt, why });
     if (ticket !== null) tickets.set(ticket, why);
+    else await updateTicket(store, task, attempt, { reason: REASONS.cancelled, seen: true });
   }
   return tickets.size === 0 ? session : await cancelAll(admission, tickets);
 }
 
 /**
- * Saves the rebased copy of a waiting submission, with the same options. It is delivered before the candidate. The old
- * ticket cannot stay instead: later commits that edit its lines would conflict with it.
+ * Saves a task below the candidate, which is delivered before it. The old ticket of a rebased task cannot stay
+ * instead: later commits that edit its lines would conflict with it.
  */
-async function saveCopy(
-  { context: { signal, stateDirectory }, place, outbox }: Admission,
-  old: SubmissionRecord,
-  copy: Oid,
-): Promise<void> {
-  const options = { clock: systemClock, me: old.submitter, submissions: outbox!, signal };
-  const { record } = await save({ ...old, candidate: copy }, place, options);
+async function saveRequeued(admission: Admission, claimed: Claimed): Promise<void> {
+  const { context: { signal }, place, outbox } = admission;
+  const options = {
+    clock: systemClock,
+    me: participantId(),
+    submissions: outbox!,
+    signal,
+    again: true,
+  };
+  const { record } = await deliverAsTask(
+    { admission, ...claimed },
+    "save",
+    (request) => save(request, place, options),
+    () => null,
+  );
   outbox!.setReported(record, true);
-  const [task] = readTasks(stateDirectory, place, old.candidate);
-  if (task) recordTask(stateDirectory, record, { keys: [copy, ...task.keys], continues: [task] });
+}
+
+/** A queue that was made anew gives a ticket's number to another, which must not be cancelled. */
+async function confirmedTicket(
+  { context: { signal }, session }: Admission,
+  { attempt: { ticket, candidate } }: Superseded,
+): Promise<number | null> {
+  if (ticket === null || session === null) return ticket;
+  const { queue: head } = await readSnapshot(session.queue, signal);
+  if (ticket > numberOf(head)) return null;
+  const { message } = await session.queue.chains.find("queue", head!, ticket, signal);
+  return message.candidate === candidate ? ticket : null;
 }
 
 /** Drops a submission that has no ticket. Otherwise returns its ticket, unless the queue has lost that. */
@@ -91,7 +121,7 @@ async function dropOrFindTicket(
 
 /** @param tickets maps each ticket to the reason for cancelling it */
 async function cancelAll(
-  { context, session, warn }: Admission,
+  { context, session, place, warn }: Admission,
   tickets: ReadonlyMap<number, string>,
 ): Promise<LandingSession | null> {
   if (session === null) {
@@ -119,6 +149,9 @@ async function cancelAll(
     }
     session = { ...session, snapshot: await readSnapshot(session.queue, context.signal) };
   }
+  // Where tasks are kept apart, no other ticket can land the cancelled work.
+  const { tip } = session.snapshot;
+  if (tip !== null && policyOf({ context, session, place }, tip) === "separate") return session;
   for (const ticket of cancelled) {
     (await dependentsOfCancelled(context, session, ticket)).forEach(warn);
   }

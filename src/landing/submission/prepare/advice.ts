@@ -16,6 +16,7 @@ import type { BranchConfig } from "../../checks/branch-config.ts";
 import { readLeftOut } from "../../working-copy/left-out.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
+import { spell } from "../../../advice/spell.ts";
 
 const LISTED = 5;
 
@@ -43,7 +44,7 @@ export function untrackedWarnings(repository: Repository, isQuick: boolean): str
     }).filter(isWork).sort().map(quotePath);
     return paths.length === 0 ? [] : [
       `untracked files are not part of this submission: ${listed(paths)}. ` +
-      "To include them, run agentq submit -m MSG.",
+      `To include them, run ${spell("submit", { message: "MSG" })}.`,
     ];
   } catch (error) {
     if (!isAgentqError(error)) throw error;

@@ -23,6 +23,10 @@ import type { Context } from "../../call/context.ts";
 import { flag, integer, seconds, text } from "../../call/options.ts";
 import { openSession, worktreeOf } from "../../call/session.ts";
 import { noteGivenSubject, wasGivenSubject } from "./given-subject.ts";
+import { spell } from "../../../advice/spell.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { withFlags } from "../../tasks/inherit.ts";
+import { reopenedTask } from "./task.ts";
 
 /** The default of `--verify-timeout`, in seconds. */
 export const VERIFY_TIMEOUT = 1800;
@@ -68,13 +72,27 @@ export async function prepareRequest(
     createBranch,
     ...flagsOf(options),
     ...(options.include?.length &&
-      { includes: options.include.map((name) => resolveCommit(repository, name)) }),
+      {
+        includes: options.include.map((name) =>
+          tasksOf(context).get(name)?.head ?? resolveCommit(repository, name)
+        ),
+      }),
     ...worktreeOf(context),
   };
   checkRequest(terms);
   await finishRebuild(repository, context.signal);
   if (message === undefined) {
     if (command === "try" && candidate !== undefined) await fetchSubmitted(context, candidate);
+    const reopened = command === "submit" && candidate === undefined && reopenedTask(context);
+    if (reopened) {
+      const { drops, accepts } = withFlags({ ...terms, candidate: reopened.head }, reopened.flags);
+      await commitChanges(context, {
+        message: `Repair "${reopened.title}"`,
+        noVerify,
+        drops,
+        accepts: accepts!,
+      }, warn);
+    }
     const request = { ...resolveCandidate(repository, candidate, command), ...terms };
     if (candidate === undefined) {
       untrackedWarnings(repository, options.noWait === true).forEach(warn);
@@ -226,7 +244,9 @@ export function checkedOutChanges(repository: Repository, limit: number): Change
     "work-tree-dirty",
     `nothing is checked out in ${repository.workTree}: it has no index`,
     {
-      hint: "Name the commit with agentq submit --candidate HEAD, or run git checkout first.",
+      hint: `Name the commit with ${
+        spell("submit", { candidate: "HEAD" })
+      }, or run git checkout first.`,
     },
   );
 }
@@ -243,8 +263,8 @@ function assertFinished(repository: Repository, command: Command): void {
       `${running.named} is in progress in ${repository.workTree}`,
       {
         hint: running.operation === "merge"
-          ? `Resolve the conflicts, run agentq commit, then ${command} again. ` +
-            "To abandon the merge, run agentq sync --abort."
+          ? `Resolve the conflicts, run ${spell("commit")}, then ${command} again. ` +
+            `To abandon the merge, run ${spell("sync", { abort: true })}.`
           : `Finish it, or run ${running.abort}. To ${command} another commit, pass --candidate REV.`,
         details: { operation: running.operation },
       },
@@ -268,8 +288,11 @@ function assertFinished(repository: Repository, command: Command): void {
       (paths.length > 5 ? ", …" : ""),
     {
       ...(command === "try" && {
-        hint: "try checks a commit. Run agentq commit -m MSG first, or check only what is " +
-          "committed with agentq try --candidate HEAD.",
+        hint:
+          `try checks a commit. Run ${
+            spell("commit", { message: "MSG" })
+          } first, or check only what is ` +
+          `committed with ${spell("try", { candidate: "HEAD" })}.`,
       }),
       details: { paths },
     },

@@ -7,6 +7,7 @@ import type { Admission } from "../admit/types.ts";
 import { isUnreachable, placeAsSet } from "../deliver/offline.ts";
 import { withOutboxHint } from "../deliver/warnings.ts";
 import type { Pipeline, Prepared } from "../types.ts";
+import { inheritBranch } from "./task.ts";
 
 export interface Target {
   readonly admission: Admission;
@@ -22,6 +23,7 @@ export async function openTarget(
   async function fail(error: unknown): Promise<never> {
     throw await withOutboxHint(context, request, error);
   }
+  if (!chosen) inheritBranch(context, request.candidate, options.replace ?? options.after);
   let session: LandingSession | null = null;
   let unreachable: AgentqError | null = null;
   try {
@@ -40,6 +42,7 @@ export async function openTarget(
     outbox: await createOutbox(context.stateDirectory, callerOf(context)).catch(fail),
     again: isRepair || options.again === true,
     replace: isRepair ? undefined : options.replace,
+    after: isRepair ? undefined : options.after,
     namesOtherWork,
     warn,
   };

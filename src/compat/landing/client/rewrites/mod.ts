@@ -7,10 +7,8 @@ import {
 } from "../../../../landing/call/session.ts";
 import type { SubmitRequest } from "../../../../landing/outbox/request.ts";
 import type { Outbox } from "../../../../landing/outbox/submissions.ts";
-import {
-  findRefusedOriginal,
-  findSuperseded,
-} from "../../../../landing/submission/admit/replaced.ts";
+import { examineEarlierWork } from "../../../../landing/submission/admit/earlier-work.ts";
+import { plainRequest } from "../../../../landing/tasks/inherit.ts";
 import type { Admission } from "../../../../landing/submission/admit/types.ts";
 import { withdrawAll } from "../../../../landing/submission/deliver/withdraw.ts";
 
@@ -23,10 +21,11 @@ export interface Rewriting extends Admission {
 export async function replaceEarlier(
   given: Rewriting,
 ): Promise<{ replaces: SubmitRequest["replaces"]; session: LandingSession | null }> {
-  const { candidate } = given;
-  const request = { candidate, verifyCmd: null, verifyTimeout: 1800, title: null, drops: [] };
-  const session = await withdrawAll(given, await findSuperseded(given, request));
-  return { replaces: await findRefusedOriginal({ ...given, session }, candidate), session };
+  const { request, superseded, requeued } = await examineEarlierWork(
+    given,
+    plainRequest(given.candidate),
+  );
+  return { replaces: request.replaces, session: await withdrawAll(given, superseded, requeued) };
 }
 
 /** The `replaces` that a submit of the candidate would set. It drops and cancels nothing. */
@@ -36,5 +35,14 @@ export async function findReplaced(
   candidate: Oid,
 ): Promise<SubmitRequest["replaces"]> {
   const [place, outbox] = [placeOfQueue(context, session.queue), await outboxOrNull(context)];
-  return await findRefusedOriginal({ context, session, place, outbox }, candidate);
+  const admission = {
+    context,
+    session,
+    place,
+    outbox,
+    again: true,
+    command: "try" as const,
+    warn() {},
+  };
+  return (await examineEarlierWork(admission, plainRequest(candidate))).request.replaces;
 }

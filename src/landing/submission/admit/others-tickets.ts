@@ -1,0 +1,63 @@
+/** Finds the tickets of other clones that a candidate is built on. The origin is asked only if it has commits from elsewhere. */
+import { commitInfo } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { hasResult, resultsSince } from "../../chain/early.ts";
+import type { After } from "../../chain/message-schemas.ts";
+import { isBehindGap } from "../../chain/messages.ts";
+import { ticketsFrom } from "../../chain/read-ahead.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { cloneHistory } from "../../integrate/provenance/reflog.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import { holds } from "../../tasks/holdings.ts";
+import type { Stack } from "./stack.ts";
+import type { Admission } from "./types.ts";
+
+/** How many waiting tickets are searched, and how many results. */
+const MAX_SEARCHED = 256;
+
+/** Returns the unlanded ones, and the commits that are not the submitter's. */
+export async function othersTickets(
+  { context, session }: Admission,
+  { candidate }: SubmitRequest,
+  { commits, tasks, policy }: Stack,
+): Promise<{ after: After[]; commits: ReadonlySet<Oid> }> {
+  const { signal } = context;
+  const clone = context.repository();
+  const none = { after: [], commits: new Set<Oid>() };
+  if (session === null || policy !== "separate" || commits.length < 2) return none;
+  const { committed } = cloneHistory(clone, null);
+  const submitted = new Set(tasks.flatMap(({ tickets, flags }) => [
+    ...tickets.map((one) => one.candidate),
+    ...flags.includes ?? [],
+  ]));
+  const foreign = commits.filter((oid) =>
+    oid !== candidate && !committed.has(oid) && !submitted.has(oid)
+  );
+  if (foreign.length === 0) return none;
+
+  const { queue, snapshot } = session;
+  const first = Math.max(snapshot.next, numberOf(snapshot.queue) + 1 - MAX_SEARCHED);
+  const waiting = await ticketsFrom(queue, snapshot, first, MAX_SEARCHED, signal)
+    .catch((error) => isBehindGap(error) ? [] : Promise.reject(error));
+  const tickets = new Map(
+    waiting.filter((one) => !hasResult(snapshot, numberOf(one)))
+      .map(({ message }) => [message.candidate, message.ticket]),
+  );
+  const landed = new Set<Oid>();
+  const since = Math.min(...foreign.map((oid) => commitInfo(clone.objects, oid).time));
+  for await (
+    const { message } of resultsSince(queue.chains, snapshot, since, MAX_SEARCHED, signal)
+  ) {
+    if (message.landed || message.reason === REASONS.nothing) landed.add(message.candidate);
+    if (!tickets.has(message.candidate)) tickets.set(message.candidate, message.ticket);
+  }
+  const found = foreign.filter((oid) => tickets.has(oid));
+  return {
+    after: found.filter((oid) => !landed.has(oid)).map((commit) => ({
+      ticket: tickets.get(commit)!,
+      commit,
+    })),
+    commits: new Set(commits.filter((oid) => found.some((one) => holds(clone, one, oid)))),
+  };
+}

@@ -1,0 +1,99 @@
+/** Asks what a candidate is to the refused or cancelled tasks below it. */
+import type { Flags } from "../../../advice/command.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { byteString } from "../../../merge/state.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { describeWork, shortIds } from "../../integrate/earlier-work.ts";
+import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
+import { markSeen } from "../../tasks/events.ts";
+import { endOf, isMerge } from "../../tasks/holdings.ts";
+import { describeTask, lastTicket, type Task } from "../../tasks/task.ts";
+import type { Stack } from "./stack.ts";
+import type { Admission } from "./types.ts";
+
+/** `try` only warns. */
+export async function askAbout(
+  { context, command, replace, after, warn }: Admission,
+  request: SubmitRequest,
+  { related, policy, newWork }: Stack,
+): Promise<AgentqError | null> {
+  const clone = context.repository();
+  const asked = related.filter(({ relation }) => relation === "ask");
+  const work = asked.map(({ task, state, commits }) => ({
+    task: task.name,
+    ticket: lastTicket(task).ticket,
+    reason: lastTicket(task).reason ?? (state === "given-up" ? REASONS.cancelled : state),
+    commits: commits.filter((oid) => !isMerge(clone, oid)),
+  }));
+  const lines = describeWork(clone.objects, work);
+  if (command === "try") {
+    warn(`submit will ask about the earlier work in these commits: ${lines.join("; ")}`);
+    return null;
+  }
+
+  const head = clone.head().oid;
+  const submit = (flags: Flags): string =>
+    spell("submit", submitFlags(request, head), { replace, after }, flags);
+  const include = submit({ include: shortIds([...request.includes ?? [], ...asked.map(endOf)]) });
+  const setAside = `${
+    spell("sync", { setAside: shortIds(work.flatMap((one) => one.commits)) })
+  } && ${submit({ candidate: null })}`;
+  const checkout = head === request.candidate
+    ? ""
+    : `check out ${request.candidate.slice(0, 12)} and `;
+  const leaveOut =
+    `To land only your new work, and keep the earlier work under a backup ref, ${checkout}run: ${setAside}`;
+  const isRepairable = asked.every(({ state, form }) =>
+    state !== "given-up" && form !== "combined"
+  );
+  if (policy !== "separate" || !isRepairable) {
+    const message = [
+      "nothing was queued, because earlier work would land with this change:",
+      ...lines,
+    ];
+    const ways = [`If the earlier work should land too, run: ${include}`, leaveOut];
+    // The agent has said already that it does not want a task that it gave up.
+    if (asked.every(({ state }) => state === "given-up")) ways.reverse();
+    return new AgentqError("earlier-work", message.join("\n  "), {
+      hint: ways.join("\n"),
+      details: { work, setAside, include },
+    });
+  }
+
+  const { task } = asked[0]!;
+  const { name } = task;
+  const { ticket, seen } = lastTicket(task);
+  const repair = submit({ replace: name });
+  const newTask = submit({ after: asked.at(-1)!.task.name });
+  const reopen = spell("reopen", name);
+  const ways = newWork === "none"
+    ? [`To repair ${name}, run: ${reopen}`, `To check it again as it is, run: ${repair}`]
+    : [
+      `If this change repairs ${name}, run: ${repair}`,
+      `If it is a new task, which can land once ${name} is repaired, run: ${newTask}`,
+    ];
+  // Work that was done without knowing of the refusal is hardly its repair.
+  if (newWork !== "none" && !seen) ways.reverse();
+  await markSeen(tasksOf(context), task);
+  const message = [
+    "nothing was queued, because this change is built on a task that has not landed:",
+    ...asked.map((one) => describeRefusal(one.task)),
+  ];
+  const show = ticket === null ? [] : [`To read the refusal, run: ${spell("show", ticket)}`];
+  return new AgentqError("earlier-work", message.join("\n  "), {
+    hint: [...ways, leaveOut, ...show].join("\n"),
+    details: { work, task: name, repair, newTask, reopen, setAside, include },
+  });
+}
+
+export function describeRefusal(task: Task): string {
+  const { ticket, reason, files = [] } = lastTicket(task);
+  if (task.mark === "reopened") return `${describeTask(task)} is reopened`;
+  const paths = files.length > 0 ? ` (${listPaths(files.map((file) => byteString(file)))})` : "";
+  return `${describeTask(task)} was refused${
+    ticket === null ? "" : ` as ticket ${ticket}`
+  }: ${reason}${paths}`;
+}

@@ -1,0 +1,167 @@
+/** Gathers the facts about a candidate and its clone's tasks, and has tasks/relate.ts decide. */
+import { AgentqError } from "../../../errors.ts";
+import { spell } from "../../../advice/spell.ts";
+import type { Oid } from "../../../git/types.ts";
+import { removeFile } from "../../../platform/fs/remove-file.ts";
+import { stateOrNull } from "../../call/session.ts";
+import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
+import { cloneHistory, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import { stateOf } from "../../outbox/state.ts";
+import { adopt, readOldNotes } from "../../tasks/adopt.ts";
+import { refreshTasks } from "../../tasks/events.ts";
+import {
+  findHoldings,
+  type Holding,
+  holds,
+  isMerge,
+  orElse,
+  unlandedCommits,
+} from "../../tasks/holdings.ts";
+import { hasSameMessage, kindOfWork, looksRepaired } from "../../tasks/new-work.ts";
+import {
+  isHeld,
+  relate,
+  type Relation,
+  type Situation,
+  type TaskFacts,
+} from "../../tasks/relate.ts";
+import type { TaskStore } from "../../tasks/store.ts";
+import { findTasks, isInQueue, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { ownRecords, policyOf, upstreamOf } from "./clone-view.ts";
+import { findDissolved, resetsBefore } from "./dissolved.ts";
+import type { Admission } from "./types.ts";
+
+export interface Related extends Holding, TaskFacts {
+  readonly relation: Relation;
+}
+
+export interface Stack extends Situation {
+  /** All tasks of the queue. */
+  readonly tasks: readonly Task[];
+  /** Those that the candidate holds, lowest first, and then the others. */
+  readonly related: readonly Related[];
+  /** The candidate's unlanded commits, and those among them that belong to no task. */
+  readonly commits: readonly Oid[];
+  readonly fresh: readonly Oid[];
+  readonly upstream: Oid | null;
+}
+
+/** @throws `ticket-unknown`, and the errors of redone.ts */
+export async function examineStack(
+  admission: Admission,
+  store: TaskStore,
+  request: SubmitRequest,
+): Promise<Stack> {
+  const { context, session, place, again, namesOtherWork = false } = admission;
+  const { candidate } = request;
+  const { clone } = store;
+  const upstream = upstreamOf(admission);
+  const history = cloneHistory(clone, null);
+  const rewritten = orElse(new Set<Oid>(), () => rewrittenCommits(clone, candidate, upstream));
+  const resets = again ? [] : orElse([], () => resetsBefore(clone, candidate, upstream, rewritten));
+  let tasks = await knownTasks(admission, store, rewritten.size + resets.length > 0);
+  if (session && tasks.length > 0) tasks = await refreshTasks(store, session, context.signal);
+
+  const commits = unlandedCommits(clone, tasks, candidate, upstream);
+  const { holdings, fresh } = findHoldings(clone, tasks, { commits, history, rewritten });
+  const isHere = (task: Task): boolean => task.worktree === (request.worktree ?? null);
+  const own = tasks.find(({ id }) => id === request.task) ??
+    tasks.findLast(({ head, tickets }) =>
+      head === candidate || tickets.some((one) => one.candidate === candidate)
+    );
+  const isReopened = (task: Task): boolean => {
+    const at = task.reopenedAt ?? task.head;
+    return task.mark === "reopened" && isHere(task) && (own ?? task) === task &&
+      (holds(clone, candidate, at) || rewritten.has(at));
+  };
+  const named = admission.isRequeue
+    ? own
+    : taskNamed(tasks, admission.replace, place.branch) ?? tasks.findLast(isReopened);
+  const others = tasks.filter((task) => !holdings.some((one) => one.task === task)).reverse();
+  const dissolved = await findDissolved(admission, request, others, {
+    ...{ holdings, rewritten, upstream },
+    resets: named?.mark === "reopened" ? [] : resets,
+  });
+
+  const awaited = [admission.after, ...request.after?.map(({ ticket }) => ticket) ?? []]
+    .map((one) => taskNamed(tasks, one, place.branch));
+  const lastAwaited = holdings.findLastIndex(({ task }) => awaited.includes(task));
+  const includes = request.includes ?? [];
+  const hasUnqueued = holdings.some(({ task }) => task !== own && taskState(task) === "unqueued");
+  const saved = hasUnqueued ? await ownRecords(admission, { undelivered: true }) : [];
+  const policy = policyOf(admission, candidate);
+
+  const facts = [
+    ...holdings,
+    ...others.map((task): Holding => ({
+      task,
+      form: dissolved.includes(task) ? "dissolved" : "absent",
+      commits: [],
+    })),
+  ].map((one, index): Holding & TaskFacts => {
+    const { task } = one;
+    const last = lastTicket(task);
+    // Its ticket was withdrawn in favour of this rewrite, which must not change the decision.
+    const isWithdrawn = last.replaced && last.reason === REASONS.cancelled && one.form !== "same" &&
+      !task.mark;
+    const state = isWithdrawn ? "waiting" : taskState(task);
+    const isRefused = state !== "landed" && state !== "waiting" && last.reason !== null;
+    return {
+      ...one,
+      state,
+      isOwn: task === own,
+      isNamed: task === named,
+      isIncluded: isHeld(one) && [task.head, ...one.commits].some((oid) => includes.includes(oid)),
+      isAwaited: isRefused && index <= lastAwaited,
+      isInterrupted: state === "unqueued" &&
+        !saved.some((record) => record.candidate === last.candidate && stateOf(record) === "saved"),
+      hasConflict: isRefused && isMergeRefusal(last.reason!),
+      hasSameMessage: isRefused && (isHeld(one) || isHere(task)) &&
+        hasSameMessage(clone, one, fresh),
+      looksRepaired: policy === "ask" && isHeld(one) && looksRepaired(clone, one, commits),
+    };
+  });
+  const isOnlyMerges = fresh.length > 0 && fresh.every((oid) => isMerge(clone, oid));
+  const situation: Situation = {
+    newWork: isOnlyMerges && policy !== "separate" ? "merge" : kindOfWork(clone, tasks, fresh),
+    keepsTickets: again,
+    namesOtherWork,
+    policy,
+  };
+  const relations = relate(facts, situation);
+  const related = facts.map((one, index) => ({ ...one, relation: relations[index]! }));
+  return { ...situation, tasks, related, commits, fresh, upstream };
+}
+
+/** A number may be that of somebody else's ticket. @throws `ticket-unknown` for an unknown name */
+function taskNamed(
+  tasks: readonly Task[],
+  wanted: string | number | undefined,
+  branch: string | null,
+): Task | undefined {
+  const task = wanted === undefined ? undefined : findTasks(tasks, wanted).at(-1);
+  if (task || typeof wanted !== "string") return task;
+  throw new AgentqError(
+    "ticket-unknown",
+    `this clone has no task ${wanted} for ${branch ?? "the default branch"}`,
+    { hint: `To list its tasks, run ${spell("status")}` },
+  );
+}
+
+/** The queue's tasks, with those that an earlier version submitted. The outbox is read only if it may matter. */
+async function knownTasks(
+  admission: Admission,
+  store: TaskStore,
+  hasRewrites: boolean,
+): Promise<Task[]> {
+  const { context, place, command } = admission;
+  const list = (): Task[] => store.list().filter((task) => isInQueue(task, place));
+  const [state, tasks] = [stateOrNull(context), list()];
+  const notes = state === null ? [] : readOldNotes(state, place);
+  if (!hasRewrites && notes.length === 0) return tasks;
+  const records = (await ownRecords(admission)).filter(({ pr }) => pr === undefined);
+  await adopt(store, place, notes, records);
+  if (command !== "try") { for (const { path } of notes) removeFile(path!); }
+  return list();
+}

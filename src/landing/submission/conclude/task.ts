@@ -1,0 +1,136 @@
+/** Notes a result in the record of its task, and tells the agent what to do with that task. */
+import { spell } from "../../../advice/spell.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Context } from "../../call/context.ts";
+import { type LandingSession, placeOfQueue, worktreeOf } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import type { ResultEntry } from "../../chain/chain.ts";
+import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import {
+  noteOutcome,
+  outcomeOf,
+  refreshTasks,
+  taskQueueOf,
+  updateTicket,
+} from "../../tasks/events.ts";
+import { readSnapshot } from "../../chain/snapshot.ts";
+import {
+  describeTask,
+  isInQueue,
+  isOpen,
+  lastTicket,
+  type Task,
+  tasksBelow,
+  taskState,
+} from "../../tasks/task.ts";
+import { policyOf } from "../admit/clone-view.ts";
+import { describeRefusal } from "../admit/question.ts";
+
+function taskOf(
+  context: Context,
+  { queue }: LandingSession,
+  { ticket, candidate }: ResultDocument,
+): Task | undefined {
+  if (context.repositoryOrNull() === null) return undefined;
+  return tasksOf(context).list().findLast((task) =>
+    task.tickets.some((one) => one.ticket === ticket && one.candidate === candidate) &&
+    isInQueue(task, taskQueueOf(queue))
+  );
+}
+
+/** The result stands even if the record cannot be written. A later call reads it from the queue again. */
+function ignoreFailure(error: unknown): void {
+  if (!isAgentqError(error)) throw error;
+}
+
+export async function noteResult(
+  context: Context,
+  session: LandingSession,
+  result: ResultEntry,
+): Promise<void> {
+  if (context.repositoryOrNull() === null) return;
+  const { signal } = context;
+  const { queue } = session;
+  const store = tasksOf(context);
+  try {
+    await noteOutcome(store, taskQueueOf(queue), result.message, outcomeOf(result));
+    if (!isBlocked(result.message.reason)) return;
+    await refreshTasks(store, { queue, snapshot: await readSnapshot(queue, signal) }, signal);
+  } catch (error) {
+    ignoreFailure(error);
+  }
+}
+
+/** Notes that a refusal has reached the agent whose task it is. */
+export async function noteSeen(
+  context: Context,
+  session: LandingSession,
+  document: ResultDocument,
+): Promise<void> {
+  const task = document.outcome === "refused" ? taskOf(context, session, document) : undefined;
+  if (task?.worktree !== (worktreeOf(context).worktree ?? null)) return;
+  await updateTicket(tasksOf(context), task, document, { seen: true }).catch(ignoreFailure);
+}
+
+const isBlocked = (reason: string): boolean =>
+  reason === REASONS.blocked || reason === REASONS.holdsCancelled;
+
+/** Adds the task's name and, after a refusal, the commands that repair it and give it up. */
+export function withTask(
+  context: Context,
+  session: LandingSession,
+  given: ResultDocument,
+): ResultDocument {
+  const task = taskOf(context, session, given);
+  if (task === undefined) return given;
+  const document = { ...given, task: task.name };
+  if (given.outcome !== "refused" || taskState(task) === "landed") return document;
+  const giveUp = spell("abandon", task.name, { keepAbove: true });
+  const view = { context, session, place: placeOfQueue(context, session.queue) };
+  const step = given.command === undefined && policyOf(view, given.candidate) === "separate" &&
+    nextStep(context, task, given);
+  if (!step) return { ...document, giveUp };
+  const { sentence, command } = step;
+  const line = `${sentence}, run: ${command}`;
+  const report = given.reason === REASONS.blocked ? line : `${line}\n${given.report}`;
+  return { ...document, giveUp, command, report };
+}
+
+function nextStep(
+  context: Context,
+  task: Task,
+  { ticket, reason, candidate, blame }: ResultDocument,
+): { sentence: string; command: string } | null {
+  const { name } = task;
+  if (lastTicket(task).ticket !== ticket) {
+    return {
+      sentence: `${name} has been queued again. To follow it`,
+      command: spell("wait", name),
+    };
+  }
+  if (isBlocked(reason)) {
+    const below = tasksBelow(tasksOf(context).list(), task);
+    const cause = below.findLast((one) => ["refused", "reopened"].includes(taskState(one)));
+    if (cause) {
+      return {
+        sentence: `${
+          describeRefusal(cause)
+        }.\n${name} is built on it, and is queued again with its repair. To repair ${cause.name}`,
+        command: spell("reopen", cause.name),
+      };
+    }
+    const parent = below.find(isOpen);
+    if (!parent || below.some((one) => taskState(one) === "given-up")) return null;
+    return {
+      sentence: `To queue ${name} again behind ${describeTask(parent)}`,
+      command: spell("wait"),
+    };
+  }
+  // With the task checked out, the report's own steps resolve a conflict.
+  const isCheckedOut = context.repository().head().oid === candidate;
+  const isFailure = (reason === REASONS.verify || reason === REASONS.timeout) && blame !== "branch";
+  const needsEdit = isMergeRefusal(reason) || reason === "protected path changed";
+  if (!isFailure && (isCheckedOut || !needsEdit)) return null;
+  return { sentence: `Before you repair ${describeTask(task)}`, command: spell("reopen", name) };
+}

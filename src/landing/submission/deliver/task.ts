@@ -1,0 +1,108 @@
+/** Keeps the record of a task in step with the delivery of its request. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { numberOf } from "../../chain/chain.ts";
+import type { After } from "../../chain/message-schemas.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import { absorb, noteTicket, recordClaim, type TaskClaim } from "../../tasks/claim.ts";
+import { holds } from "../../tasks/holdings.ts";
+import { openTasks, type TaskStore } from "../../tasks/store.ts";
+import { describeTask, isOnBranch, lastTicket, taskState } from "../../tasks/task.ts";
+import { ownRecords, policyOf } from "../admit/clone-view.ts";
+import type { Admission, Admitted } from "../admit/types.ts";
+import type { Context } from "../../call/context.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import type { SubmissionRecord } from "../../outbox/record.ts";
+import { noteOutcome } from "../../tasks/events.ts";
+import { cloneOf } from "./record-clone.ts";
+
+/** A ticket names at most this many of the nearest tickets below it. */
+const MAX_AFTER = 256;
+
+/**
+ * Records the task, delivers the request with its `task` and `after`, and notes the ticket.
+ * @param ticketOf gives null if the request has only been saved
+ * @throws `earlier-work` if a task below has no ticket to name
+ */
+export async function deliverAsTask<T>(
+  { admission, request, task: claim }: Pick<Admitted, "admission" | "request" | "task">,
+  how: "push" | "save",
+  deliver: (request: SubmitRequest) => Promise<T>,
+  ticketOf: (delivered: T) => number | null,
+): Promise<T> {
+  if (claim === null) return await deliver(request);
+  const { context, session, place } = admission;
+  const { candidate } = request;
+  const store = tasksOf(context);
+  const before = claim.name === null ? null : store.get(claim.name);
+  // The tasks below a saved request may have no numbers yet. It is admitted again before its push.
+  const after = how === "push" ? ticketsBelow(admission, store, claim, request) : request.after;
+  const since = how === "push" ? numberOf(session!.snapshot.queue) + 1 : undefined;
+  const { name, id } = await recordClaim(store, claim, request, place, since);
+
+  const delivered = await deliver({ ...request, task: id, after }).catch(async (error) => {
+    const records = await ownRecords(admission, { candidate, undelivered: true }).catch(() => null);
+    const current = store.get(name);
+    // Without a record, nothing is on its way.
+    if (records?.length === 0 && current && taskState(current) === "unqueued") {
+      await (before ? store.update(name, () => before) : store.remove(name)).catch(() => {});
+    }
+    throw error;
+  });
+  const ticket = ticketOf(delivered);
+  try {
+    if (ticket !== null) await noteTicket(store, name, { ticket, candidate });
+    const isOld = before?.tickets.some((one) => ticket !== null && one.ticket === ticket);
+    if (!isOld) await absorb(store, name, claim.includes);
+  } catch (error) {
+    context.progress.line(`could not note the ticket of ${name}: ${(error as Error).message}`);
+  }
+  return delivered;
+}
+
+function ticketsBelow(
+  admission: Admission,
+  store: TaskStore,
+  { below, head }: TaskClaim,
+  request: SubmitRequest,
+): After[] {
+  const { clone } = store;
+  // An urgent copy has left the waiting tickets behind.
+  const isHeld = ({ commit }: { commit: string }): boolean =>
+    request.candidate === head || holds(clone, request.candidate, commit);
+  const own = below.filter(isHeld).flatMap(({ name, commit }): After[] => {
+    const task = store.get(name);
+    if (task === null) return [];
+    const queued = task.tickets.filter(({ ticket }) => ticket !== null);
+    const attempt = queued.findLast(({ candidate }) => holds(clone, candidate, commit)) ??
+      lastTicket(task);
+    const { ticket, candidate } = attempt;
+    if (isOnBranch(attempt)) return [];
+    if (ticket !== null) return [{ ticket, commit, ...(candidate !== commit && { candidate }) }];
+    if (policyOf(admission, head) !== "separate") return [];
+    throw new AgentqError(
+      "earlier-work",
+      `nothing was queued, because this change is built on ${
+        describeTask(task)
+      }, which has no ticket yet`,
+      { hint: `To deliver it, or to learn why that fails, run ${spell("flush")}` },
+    );
+  });
+  const others = (request.after ?? []).filter((one) =>
+    isHeld(one) && !own.some(({ commit }) => commit === one.commit)
+  );
+  return [...others, ...own].slice(-MAX_AFTER);
+}
+
+/** Notes that the user has dropped a saved submission. Its clone may be gone. */
+export async function noteDropped(context: Context, record: SubmissionRecord): Promise<void> {
+  try {
+    const { repository, close } = cloneOf(context, record);
+    const outcome = { reason: REASONS.cancelled, seen: true };
+    await noteOutcome(openTasks(repository, context.stateDirectory), record, record, outcome)
+      .finally(close);
+  } catch (error) {
+    if (!isAgentqError(error)) throw error;
+  }
+}

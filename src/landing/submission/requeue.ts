@@ -1,0 +1,205 @@
+/**
+ * Queues tasks again after the one below them was repaired or given up. Each is replayed from its record, so there is
+ * no half-finished rebase to store, and a call that was killed can be repeated.
+ */
+import { spell } from "../../advice/spell.ts";
+import { isAgentqError } from "../../errors.ts";
+import { operationInProgress } from "../../git/merge-state/operation.ts";
+import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
+import type { Oid } from "../../git/types.ts";
+import type { Context } from "../call/context.ts";
+import { type Call, waitOptions } from "../call/options.ts";
+import { type LandingSession, worktreeOf } from "../call/session.ts";
+import { tasksOf } from "../call/tasks.ts";
+import { readSnapshot } from "../chain/snapshot.ts";
+import type { ResultDocument } from "../schemas.ts";
+import { refreshTasks } from "../tasks/events.ts";
+import { holds, orElse } from "../tasks/holdings.ts";
+import { plainRequest, withFlags } from "../tasks/inherit.ts";
+import {
+  describeTask,
+  isOnBranch,
+  isOpen,
+  lastTicket,
+  type Task,
+  tasksAbove,
+  tasksBelow,
+  taskState,
+} from "../tasks/task.ts";
+import { moveHead } from "../working-copy/rebuild/rebuild.ts";
+import { replayTask } from "../working-copy/rebuild/restack.ts";
+import { isManagedByJj } from "../working-copy/state.ts";
+import { admit } from "./admit/mod.ts";
+import { trackBranch } from "./conclude/results.ts";
+import { deliver } from "./deliver/mod.ts";
+import { NOT_ADMITTED } from "./deliver/saved-record.ts";
+import { withdrawReplaced } from "./deliver/withdraw.ts";
+import { createPipeline } from "./pipeline.ts";
+import { describeCandidate } from "./prepare/candidate.ts";
+import { openTarget } from "./prepare/target.ts";
+import type { Pipeline, Queued } from "./types.ts";
+import { rewrittenCommits } from "../integrate/provenance/reflog.ts";
+
+export interface Requeued {
+  /** The tasks that have a new ticket, as they are now, and those tickets. */
+  readonly queued: Task[];
+  readonly tickets: Queued[];
+  /** The tasks that do not apply, and have to be reopened. Those above them are in neither list. */
+  readonly stuck: Task[];
+}
+
+/**
+ * Replays each task on the nearest open one below it, or else on the branch, and queues it. It does not wait, and
+ * leaves the worktree alone. A task whose waiting ticket can land is passed over.
+ * @param wanted parents first
+ * @param keepsConflicts queue a task that has a conflict as it is, if its parent has only gained commits
+ */
+export async function requeue(
+  context: Context,
+  session: LandingSession,
+  wanted: readonly Task[],
+  { keepsConflicts = false } = {},
+): Promise<Requeued> {
+  const { signal, progress } = context;
+  const store = tasksOf(context);
+  const { clone } = store;
+  const done: Requeued = { queued: [], tickets: [], stuck: [] };
+  for (const { name } of wanted) {
+    session = { ...session, snapshot: await readSnapshot(session.queue, signal) };
+    const { tip } = session.snapshot;
+    const tasks = await refreshTasks(store, session, signal);
+    const task = tasks.find((one) => one.name === name);
+    if (!task || tip === null || !isOpen(task) || task.mark || canLand(tasks, task)) continue;
+    const parent = tasksBelow(tasks, task).find(isOpen);
+    if (parent && !canLand(tasks, parent)) continue;
+
+    if (!clone.objects.has(tip)) await session.origin.fetch([tip], clone.objects, { signal });
+    const head = clone.head().oid;
+    if (head && orElse(false, () => rewrittenCommits(clone, head, tip).has(task.head))) {
+      progress.warn(
+        `HEAD has a newer version of ${describeTask(task)}. To queue it, run ${spell("submit")}`,
+      );
+      continue;
+    }
+    if (!parent) await trackBranch(context, session);
+    const onto = parent?.head ?? tip;
+    const replayed = task.base === null
+      ? task.head
+      : await fetchingInto(context, session, () =>
+        replayTask({ clone, tasks, tip, signal }, task, onto));
+    const commit = replayed ??
+      (keepsConflicts && holds(clone, onto, task.base!) ? task.head : null);
+    const ticket = commit && await queueAgain(context, session, task, commit).catch((error) => {
+      if (!isAgentqError(error, "resolution-refused", ...NOT_ADMITTED)) throw error;
+      progress.warn(`${describeTask(task)}: ${error.message}`);
+    });
+    if (!ticket) {
+      done.stuck.push(task);
+      continue;
+    }
+    progress.line(`queued ${describeTask(task)} again, as ticket ${ticket.ticket}`);
+    done.queued.push(store.get(name)!);
+    done.tickets.push(ticket);
+  }
+  return done;
+}
+
+/** Whether the task waits behind a ticket of each task below it that has landed, or still can. */
+function canLand(tasks: readonly Task[], task: Task): boolean {
+  const { ticket, replaced } = lastTicket(task);
+  if (taskState(task) !== "waiting" || replaced) return false;
+  const below = tasksBelow(tasks, task);
+  const landed = below.findIndex((one) => taskState(one) === "landed");
+  return below.slice(0, landed < 0 ? undefined : landed + 1).every(({ tickets, mark }) =>
+    mark === "included" ||
+    tickets.some((one) =>
+      isOnBranch(one) || !mark && one.reason === null && (one.ticket ?? Infinity) < ticket!
+    )
+  );
+}
+
+async function queueAgain(
+  context: Context,
+  session: LandingSession,
+  task: Task,
+  commit: Oid,
+): Promise<Queued> {
+  const options = { ...waitOptions.parse({}), attempts: 1, noWait: true };
+  // Nothing is reported, and the cancellation of the old ticket is no news.
+  const call: Call<ResultDocument> = Object.create(context);
+  const pipeline = { ...createPipeline(call, options), warn: () => {} };
+  const request = {
+    ...withFlags(plainRequest(commit), task.flags),
+    ...describeCandidate(context.repository(), commit),
+    ...(task.worktree !== null && { worktree: task.worktree }),
+    task: task.id,
+  };
+  const prepared = { request, session, isRepair: true };
+  const { admission } = await openTarget(pipeline, prepared);
+  const admitted = await withdrawReplaced(await admit({ ...admission, isRequeue: true }, request));
+  const queued = await deliver(pipeline, admitted, prepared, undefined);
+  if ("failure" in queued) throw queued.failure;
+  queued.outbox!.setReported(queued.records[0]!, true);
+  return queued;
+}
+
+/** Queues the tasks above a repaired one, and leaves the worktree on the last. Returns that one's new ticket. */
+export async function requeueAbove(
+  { context, warn }: Pipeline,
+  { session, submitted }: Queued,
+  repaired: Task,
+): Promise<Queued | undefined> {
+  const store = tasksOf(context);
+  const isOlder = (task: Task): boolean =>
+    (lastTicket(task).ticket ?? -1) < lastTicket(repaired).ticket!;
+  const stale = tasksAbove(store.list(), repaired).filter(isOlder);
+  const keepsConflicts = submitted!.isRepair === true;
+  const { queued, tickets, stuck } = await requeue(context, session, stale, { keepsConflicts });
+  for (const task of stuck) {
+    warn(
+      `${
+        describeTask(task)
+      } does not apply on the repaired ${repaired.name}, and was not queued again. ` +
+        `To repair it, run ${spell("reopen", task.name)}`,
+    );
+  }
+  const { worktree = null } = worktreeOf(context);
+  const last = tasksAbove(store.list(), repaired).findLast((task) =>
+    task.worktree === worktree && !isOlder(task) && holds(store.clone, task.head, repaired.head)
+  );
+  if (last === undefined) return undefined;
+  try {
+    await moveWorktree(context, session, repaired.head, last.head);
+  } catch (error) {
+    if (!isAgentqError(error, "work-tree-dirty")) throw error;
+    warn(`this worktree stays on ${repaired.name}: ${error.message}`);
+  }
+  return tickets[queued.findIndex(({ name }) => name === last.name)];
+}
+
+/** Moves HEAD and the files, if HEAD is at `from`. @throws `work-tree-dirty` */
+export async function moveWorktree(
+  context: Context,
+  session: LandingSession,
+  from: Oid,
+  to: Oid,
+): Promise<void> {
+  const clone = context.repository();
+  if (clone.workTree === null || clone.head().oid !== from || isManagedByJj(clone)) return;
+  if (operationInProgress(clone) !== null) return;
+  const move = () => moveHead(clone, from, to, `submit: moving to ${to}`);
+  for (const warning of await fetchingInto(context, session, move)) context.progress.warn(warning);
+}
+
+/** Runs `work`, and fetches the objects that a partial clone lacks. */
+export async function fetchingInto<T>(
+  context: Context,
+  { origin }: LandingSession,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { signal } = context;
+  return await withLazyFetch(
+    work,
+    (oids) => origin.fetch(oids, context.repository().objects, { signal }),
+  );
+}

@@ -1,0 +1,113 @@
+/**
+ * Writes a submission into the record of its task.
+ *
+ *     claimed, without a ticket ──▶ saved or pushed ──▶ ticket noted ──▶ included tasks removed
+ *
+ * If the process dies after the push, `refreshTasks` finds the ticket by the task's id.
+ */
+import type { Oid } from "../../git/types.ts";
+import { marksOf } from "../integrate/provenance/commits.ts";
+import type { SubmitPlace } from "../outbox/matching.ts";
+import type { SubmitRequest } from "../outbox/request.ts";
+import { orElse } from "./holdings.ts";
+import { union } from "./inherit.ts";
+import type { TaskStore } from "./store.ts";
+import { type Attempt, isInQueue, lastTicket, type Task, type TaskFlags } from "./task.ts";
+
+/** A task keeps this many of its newest commits and marks. */
+const MAX_KEYS = 4096;
+
+/** What admission has found a request to be. */
+export interface TaskClaim {
+  /** Null for a new task. */
+  readonly name: string | null;
+  readonly title: string;
+  readonly flags: TaskFlags;
+  /** The commit in the clone. An urgent ticket's candidate may be a copy of it. */
+  readonly head: Oid;
+  readonly commits: readonly Oid[];
+  /** The tasks that it is stacked on, lowest first, each with its last commit in the candidate. */
+  readonly below: readonly { readonly name: string; readonly commit: Oid }[];
+  /** The names of the tasks that become a part of it. */
+  readonly includes: readonly string[];
+  /** The task's earlier tickets must not land beside this one. */
+  readonly supersedes: boolean;
+  /** The tasks above it are replayed and queued after it. */
+  readonly requeuesAbove: boolean;
+}
+
+/** Records that the request is about to be saved or pushed. @param since the least number that a push can give it */
+export async function recordClaim(
+  store: TaskStore,
+  { name, title, flags, head, commits, below, supersedes }: TaskClaim,
+  { candidate, worktree, replaces }: SubmitRequest,
+  place: SubmitPlace,
+  since?: number,
+): Promise<Task> {
+  const { remote, url, namespace, branch, isDefault = false } = place;
+  const parent = below.at(-1);
+  const base = candidate === head ? parent?.commit : undefined;
+  const pending: Attempt = { ticket: null, candidate, base, replaces, since, reason: null };
+  const fields = {
+    ...{ title, flags, head, remote, url, namespace, branch, isDefault },
+    worktree: worktree ?? null,
+    parent: parent?.name ?? null,
+    base: parent?.commit ?? null,
+    commits: [...commits],
+    marks: commits.flatMap((oid) => orElse([], () => marksOf(store.clone.objects, oid)))
+      .slice(-MAX_KEYS),
+  };
+  const continued = name && await store.update(name, (old) => ({
+    ...old,
+    ...fields,
+    branch: branch ?? old.branch,
+    commits: [...old.commits.filter((oid) => !commits.includes(oid)), ...commits].slice(-MAX_KEYS),
+    marks: union(old.marks, fields.marks).slice(-MAX_KEYS),
+    tickets: [
+      ...old.tickets.filter((one) => one.ticket !== null || one.candidate !== candidate)
+        .map((one) => supersedes && one.candidate !== candidate ? { ...one, replaced: true } : one),
+      pending,
+    ],
+    mark: undefined,
+    reopenedAt: undefined,
+  }));
+  const isSame = (other: Task): boolean => other.head === head && isInQueue(other, place);
+  return continued || await store.create({ ...fields, tickets: [pending] }, isSame);
+}
+
+/** Notes the ticket of a claim. A repeated submit may have found one that the task had already. */
+export async function noteTicket(
+  store: TaskStore,
+  name: string,
+  { ticket, candidate }: { readonly ticket: number; readonly candidate: Oid },
+): Promise<void> {
+  await store.update(name, (task) => {
+    const find = (number: number | null): Attempt | undefined =>
+      task.tickets.find((one) => one.ticket === number && one.candidate === candidate);
+    const [pending, known] = [find(null), find(ticket)];
+    // A queue that was made anew can give out the same number again.
+    const isKnown = known && ticket < (pending?.since ?? Infinity);
+    const noted = isKnown ? known : { ...pending, ticket, candidate, reason: null };
+    return {
+      ...task,
+      tickets: [...task.tickets.filter((one) => one !== pending && one !== known), noted],
+    };
+  });
+}
+
+/** Ends the tasks that have become a part of another. One whose own ticket can still land stays. */
+export async function absorb(
+  store: TaskStore,
+  into: string,
+  names: readonly string[],
+): Promise<void> {
+  for (const task of names.flatMap((name) => store.get(name) ?? [])) {
+    const { ticket, reason, landed } = lastTicket(task);
+    if (landed || reason === null && ticket !== null) continue;
+    await store.update(into, (one) => ({ ...one, commits: union(task.commits, one.commits) }));
+    for (const child of store.list().filter(({ parent }) => parent === task.name)) {
+      await store.update(child.name, (one) => ({ ...one, parent: into }));
+    }
+    await store.remove(task.name);
+  }
+}

@@ -1,0 +1,186 @@
+/** Finds which of a candidate's commits belong to which task. Git records no identity, so rewrites come from the reflog. */
+import { isAgentqError } from "../../errors.ts";
+import { commitsBetween, isAncestor } from "../../git/history/history.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { groupBy } from "../../platform/group-by.ts";
+import { marksOf, parentsOf, summaryOf } from "../integrate/provenance/commits.ts";
+import { newCommits } from "../integrate/provenance/landed.ts";
+import { type Lineage, lineagesOf } from "../integrate/provenance/originals.ts";
+import { partsOf } from "../integrate/provenance/parts.ts";
+import { type CloneHistory, isFirstHand } from "../integrate/provenance/reflog.ts";
+import type { Form } from "./relate.ts";
+import { isOnBranch, type Task, taskState } from "./task.ts";
+
+/** Only this many of a candidate's newest commits are examined. */
+const MAX_COMMITS = 1024;
+/** The limit for a clone that has no commit of the branch to start from. */
+const MAX_WITHOUT_BRANCH = 64;
+
+export interface Holding {
+  readonly task: Task;
+  readonly form: Form;
+  /** The task's commits in the candidate, parents first. For `combined`, the commits that it was made from. */
+  readonly commits: readonly Oid[];
+}
+
+export const endOf = ({ commits }: Holding): Oid => commits.at(-1)!;
+
+/** A shallow or partial clone may lack objects, which must not stop a submit. */
+export function orElse<T>(fallback: T, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!isAgentqError(error)) throw error;
+    return fallback;
+  }
+}
+
+export const holds = ({ objects }: Repository, commit: Oid, ancestor: Oid): boolean =>
+  orElse(false, () => isAncestor(objects, ancestor, commit));
+
+export const isMerge = ({ objects }: Repository, commit: Oid): boolean =>
+  orElse(false, () => parentsOf(objects, commit).length > 1);
+
+/** The commits that the candidate would add, as far as the clone knows, parents first. */
+export function unlandedCommits(
+  clone: Repository,
+  tasks: readonly Task[],
+  candidate: Oid,
+  upstream: Oid | null,
+): Oid[] {
+  const { objects } = clone;
+  const ahead = orElse(null, () => upstream && newCommits(objects, upstream, candidate)) ||
+    firstParents(clone, candidate);
+  const squashed = upstream === null || ahead.length < 2 ? [] : orElse([], () => {
+    const since = commitsBetween(objects, ahead[0]!, upstream);
+    return since.flatMap((oid) => summaryOf(objects, oid).claim ?? []);
+  });
+  const landed = new Set([
+    ...squashed,
+    ...tasks.flatMap(({ tickets }) => tickets.filter(isOnBranch).map((one) => one.candidate)),
+  ]);
+  for (const oid of ahead.toReversed()) {
+    if (landed.has(oid)) {
+      orElse([], () => parentsOf(objects, oid)).forEach((one) => landed.add(one));
+    }
+  }
+  return ahead.filter((oid) => !landed.has(oid)).slice(-MAX_COMMITS);
+}
+
+function firstParents({ objects }: Repository, head: Oid): Oid[] {
+  const line = [head];
+  for (const oid of line) {
+    const [parent] = orElse([], () => parentsOf(objects, oid));
+    if (parent && line.length < MAX_WITHOUT_BRANCH) line.push(parent);
+  }
+  return line.reverse();
+}
+
+interface Owned {
+  readonly oid: Oid;
+  readonly task: Task | undefined;
+  /** The recorded commit that it is, or was made from. */
+  readonly source?: Oid;
+  readonly form?: Form;
+}
+
+export interface Search {
+  /** See {@link unlandedCommits}. */
+  readonly commits: readonly Oid[];
+  readonly history: CloneHistory;
+  /** The commits that the candidate amends or rebases. */
+  readonly rewritten: ReadonlySet<Oid>;
+}
+
+/** The tasks that the commits hold, lowest first, and the commits on top that belong to none. */
+export function findHoldings(
+  clone: Repository,
+  tasks: readonly Task[],
+  search: Search,
+): { holdings: Holding[]; fresh: Oid[] } {
+  if (tasks.length === 0) return { holdings: [], fresh: [...search.commits] };
+  const owned = withInserted(clone, ownersOf(clone, tasks, search));
+  const holdings = [...groupBy(owned.toReversed(), ({ task }) => task)].reverse()
+    .flatMap(([task, own]) =>
+      task === undefined ? [] : [{
+        task,
+        form: formOf(clone, task, own, search),
+        commits: own.map(({ oid }) => oid).reverse(),
+      }]
+    );
+  return { holdings, fresh: owned.flatMap(({ oid, task }) => task ? [] : oid) };
+}
+
+function ownersOf(clone: Repository, tasks: readonly Task[], search: Search): Owned[] {
+  const { objects } = clone;
+  const { commits, history } = search;
+  const byId = new Map(tasks.flatMap((task) => task.commits.map((oid) => [oid, task])));
+  // A commit that only looks like one of a task is no copy while the task's own commits are here.
+  const elsewhere = tasks.filter((one) => !hasLanded(one) && !commits.includes(one.head));
+  const byMark = new Map(elsewhere.flatMap((task) => task.marks.map((mark) => [mark, task])));
+  const [all, byHeaders] = [history, undefined].map((known) =>
+    orElse(new Map<Oid, Lineage>(), () => lineagesOf(objects, commits, known))
+  );
+
+  function ownerOf(oid: Oid, { versions = [], amends = [], parts }: Partial<Lineage>): Owned {
+    if (byId.has(oid)) return { oid, task: byId.get(oid), source: oid, form: "same" };
+    const source = versions.find((one) => byId.has(one) && !parts?.has(one));
+    if (source !== undefined) {
+      const since = versions.slice(0, versions.indexOf(source) + 1);
+      const copied = byHeaders!.get(oid)?.versions.includes(source) ? "rebuilt" : "rebased";
+      const form = amends.some(({ old }) => since.includes(old)) ? "amended" : copied;
+      return { oid, task: unlessLanded(byId.get(source)), source, form };
+    }
+    const isNew = byMark.size === 0 || isFirstHand(history, versions.at(-1) ?? oid);
+    const marks = isNew ? [] : orElse([], () => marksOf(objects, oid));
+    return { oid, task: marks.map((mark) => byMark.get(mark)).find(Boolean), form: "resembled" };
+  }
+
+  return commits.flatMap((oid): Owned[] => {
+    const lineage = all!.get(oid);
+    const whole = ownerOf(oid, lineage ?? {});
+    if (!lineage?.parts.size) return [whole];
+    const parts = partsOf(objects, [oid, ...lineage.versions], (part) => byId.has(part))
+      .map((part): Owned => ({ oid: part, task: unlessLanded(byId.get(part)), form: "combined" }));
+    const last = parts.at(-1);
+    const own: Owned = whole.source || !last
+      ? whole
+      : { oid, task: last.task, source: last.oid, form: "rebuilt" };
+    return [...parts.filter(({ task }) => task && task !== own.task), own];
+  });
+}
+
+const hasLanded = (task: Task): boolean => taskState(task) === "landed";
+const unlessLanded = (task: Task | undefined): Task | undefined =>
+  task && !hasLanded(task) ? task : undefined;
+
+/** A new commit that a task was rebased onto amends the task below it, or else that task. */
+function withInserted(clone: Repository, owned: readonly Owned[]): Owned[] {
+  return owned.flatMap((commit, index): Owned[] => {
+    if (commit.task) return [commit];
+    const next = owned.slice(index).find(({ task, oid }) => task && holds(clone, oid, commit.oid));
+    if (next === undefined || next.form === "resembled") return [commit];
+    // It was submitted with that task, or is somebody else's.
+    if (next.form === "same") return [];
+    const previous = owned.slice(0, index).findLast(({ task }) => task)?.task;
+    const isFix = previous && ["refused", "reopened"].includes(taskState(previous));
+    return [{ oid: commit.oid, task: isFix ? previous : next.task, form: "amended" }];
+  });
+}
+
+function formOf(clone: Repository, task: Task, own: readonly Owned[], search: Search): Form {
+  const has = (wanted: Form): boolean => own.some(({ form }) => form === wanted);
+  const isRewritten = search.rewritten.has(task.head);
+  if (has("combined")) return "combined";
+  if (!isRewritten && own.every(({ form }) => form === "resembled")) return "resembled";
+  // A rebase leaves out the merges that follow a task's last change.
+  const lastChange = task.commits.findLast((oid) => !isMerge(clone, oid));
+  const hasEnd = own.some(({ source, form }) =>
+    source === task.head || form !== "same" && source === lastChange
+  );
+  if (!hasEnd && !isRewritten) return "part";
+  if (has("amended")) return "amended";
+  if (has("rebuilt")) return "rebuilt";
+  return has("rebased") || isRewritten ? "rebased" : "same";
+}

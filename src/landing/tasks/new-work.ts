@@ -1,0 +1,93 @@
+/** Describes the commits of a candidate that belong to no task yet. */
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { mergeCommits } from "../../merge/merge-commits.ts";
+import { pathText } from "../../merge/state.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
+import { isMergeRefusal } from "../chain/reasons.ts";
+import {
+  changedPaths,
+  mergeOptionsAt,
+  parentsOf,
+  summaryOf,
+  treeBefore,
+} from "../integrate/provenance/commits.ts";
+import { chooseTitle, isPlaceholder } from "../integrate/title.ts";
+import { taskHistory } from "./change.ts";
+import { endOf, type Holding, isMerge, orElse } from "./holdings.ts";
+import type { Situation } from "./relate.ts";
+import { lastTicket, type Task } from "./task.ts";
+
+const MAX_TITLE = 200;
+
+export const subjectsOf = ({ objects }: Repository, commits: readonly Oid[]): string[] =>
+  commits.map((oid) => orElse("", () => shorten(summaryOf(objects, oid).subject)));
+
+const shorten = (text: string): string => [...text].slice(0, MAX_TITLE).join("");
+
+const pathsOf = (clone: Repository, commits: readonly Oid[]): string[] =>
+  commits.filter((oid) => !isMerge(clone, oid))
+    .flatMap((oid) => orElse([], () => changedPaths(clone.objects, oid)))
+    .map((path) => pathText(path));
+
+export function kindOfWork(
+  clone: Repository,
+  tasks: readonly Task[],
+  fresh: readonly Oid[],
+): Situation["newWork"] {
+  if (fresh.length === 0) return "none";
+  const isPlain = (oid: Oid): boolean => orElse(true, () => onlyMerges(clone, tasks, oid));
+  return fresh.every((oid) => isMerge(clone, oid) && isPlain(oid)) ? "merge" : "commits";
+}
+
+/** Whether a merge has no message of its own, or edits only its conflicted files. */
+function onlyMerges({ objects }: Repository, tasks: readonly Task[], merge: Oid): boolean {
+  const { subject, tree } = summaryOf(objects, merge);
+  if (isPlaceholder(subject)) return true;
+  const history = taskHistory(objects, tasks);
+  const [ours, theirs] = parentsOf(objects, merge);
+  const merged = mergeCommits(history, ours!, theirs!, mergeOptionsAt(objects, theirs!));
+  const conflicted = new Set(merged.conflicts.map(({ path }) => path));
+  return treePaths(history).differences(merged.tree, tree).every(({ path }) =>
+    conflicted.has(path)
+  );
+}
+
+/**
+ * Whether the new commits have the task's message, and no other. Scripts reuse messages, so that is not enough
+ * for a task that the candidate does not hold: they must also change one of its files.
+ */
+export function hasSameMessage(
+  clone: Repository,
+  { task, form }: Holding,
+  fresh: readonly Oid[],
+): boolean {
+  const known = [task.title, ...subjectsOf(clone, [task.tickets[0]!.candidate])];
+  const given = subjectsOf(clone, fresh).filter((subject) => !isPlaceholder(subject));
+  if (given.length === 0 || !given.every((subject) => known.includes(subject))) return false;
+  if (form !== "absent") return true;
+  const paths = new Set(pathsOf(clone, task.commits));
+  return pathsOf(clone, fresh).some((path) => paths.has(path));
+}
+
+/** The guess of 0.5, which a branch keeps until it requires 0.6. @param unlanded all of the candidate's commits */
+export function looksRepaired(clone: Repository, held: Holding, unlanded: readonly Oid[]): boolean {
+  const { reason, files } = lastTicket(held.task);
+  if (reason === null) return false;
+  const later = unlanded.slice(unlanded.indexOf(endOf(held)) + 1);
+  const isMerged = held.form !== "same" || later.some((oid) => isMerge(clone, oid));
+  const refused = new Set(files?.length ? files : pathsOf(clone, held.commits));
+  return isMergeRefusal(reason) && isMerged ||
+    pathsOf(clone, later).some((one) => refused.has(one));
+}
+
+/** The title that a lander would give these commits, or a placeholder if none describes them. */
+export function titleOf(clone: Repository, commits: readonly Oid[], subject: string): string {
+  const { objects } = clone;
+  if (commits.length < 2 || subjectsOf(clone, commits).every(isPlaceholder)) return subject;
+  const candidate = commits.at(-1)!;
+  return orElse(subject, () => {
+    const trees = [treeBefore(objects, commits[0]!), summaryOf(objects, candidate).tree] as const;
+    return shorten(chooseTitle(objects, { candidate, commits, subject, trees }));
+  });
+}

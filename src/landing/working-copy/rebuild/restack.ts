@@ -1,0 +1,99 @@
+/** Makes the commits that move a task, or its repair, to another place in a stack. No ref or file changes. */
+import { isAncestor, mergeBases } from "../../../git/history/history.ts";
+import { serializeCommit } from "../../../git/objects/commit.ts";
+import { storeTree } from "../../../git/objects/tree-store.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { mergeCommits } from "../../../merge/merge-commits.ts";
+import { mergeTrees } from "../../../merge/merge-trees.ts";
+import type { Overlay } from "../../../merge/overlay.ts";
+import { mergeOptionsAt, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { newCommits } from "../../integrate/provenance/landed.ts";
+import { replay } from "../../integrate/provenance/replay.ts";
+import type { Classified } from "../../integrate/provenance/survey.ts";
+import { rewritesOf, taskHistory } from "../../tasks/change.ts";
+import type { Task } from "../../tasks/task.ts";
+import { signIfConfigured } from "../identity.ts";
+import { commitSteps } from "./rebuild.ts";
+
+export interface Restacking {
+  readonly clone: Repository;
+  readonly tasks: readonly Task[];
+  /** The tip of the branch, which the clone must have. */
+  readonly tip: Oid;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Replays a task's own commits on `onto`, and returns the last. Null if they have a conflict there, or change nothing.
+ * @throws `object-missing`
+ */
+export async function replayTask(
+  restacking: Restacking,
+  { base, head }: Pick<Task, "base" | "head">,
+  onto: Oid,
+): Promise<Oid | null> {
+  const { clone, tasks, tip, signal } = restacking;
+  if (base === onto) return head;
+  const history = taskHistory(clone.objects, tasks);
+  // The task may depend on the commits of the branch that it has merged.
+  const [fork] = mergeBases(clone.objects, tip, head);
+  if (fork !== undefined && !isAncestor(history, fork, onto)) {
+    const { clean, tree } = mergeCommits(history, onto, fork, mergeOptionsAt(history, tip));
+    if (!clean) return null;
+    const message = `Merge commit '${fork}'\n`;
+    onto = await commitLike(restacking, history, head, { tree, parents: [onto, fork], message });
+  }
+  const commits = newCommits(history, tip, head).map((oid): Classified => ({
+    oid,
+    subject: summaryOf(history, oid).subject,
+    kind: base !== null && isAncestor(history, oid, base) ? "set-aside" : "new",
+  }));
+  const rewrites = rewritesOf(clone.objects, tasks);
+  const replayed = replay(clone.objects, { tip, head, rewrites, commits, landed: [] }, { onto });
+  if (!replayed.clean || replayed.steps.length === 0) return null;
+  return await commitSteps(clone, replayed, onto, signal);
+}
+
+/**
+ * Makes one commit on `onto` of the commits `repair`, which follow `top`. Null unless it applies cleanly, and the
+ * tasks in between then give the same files again.
+ * @throws `object-missing`
+ */
+export async function moveRepair(
+  restacking: Restacking,
+  repair: readonly Oid[],
+  { top, onto }: { readonly top: Oid; readonly onto: Oid },
+): Promise<Oid | null> {
+  const { clone: { objects }, tasks, tip } = restacking;
+  const history = taskHistory(objects, tasks);
+  const options = mergeOptionsAt(history, tip);
+  const head = repair.at(-1)!;
+  const [before, after] = [summaryOf(history, top).tree, summaryOf(history, head).tree];
+  const forkOf = (commit: Oid): Oid => mergeBases(objects, tip, commit)[0] ?? onto;
+  const lower = mergeCommits(history, onto, forkOf(top), options);
+  const moved = mergeTrees(history, before, lower.tree, after, options);
+  const again = mergeTrees(history, lower.tree, moved.tree, before, options);
+  if (!lower.clean || !moved.clean || !again.clean || again.tree !== after) return null;
+  const parents = isAncestor(objects, forkOf(head), onto) ? [onto] : [onto, forkOf(head)];
+  const changes = repair.filter((oid) => parentsOf(objects, oid).length === 1);
+  const message = (changes.length > 0 ? changes : [head])
+    .map((oid) => `${summaryOf(objects, oid).message.trimEnd()}\n`).join("\n");
+  return await commitLike(restacking, history, head, { tree: moved.tree, parents, message });
+}
+
+/** Stores a commit with the identities and dates of `model`, so that a repeated call makes the same one. */
+async function commitLike(
+  { clone, signal }: Restacking,
+  scratch: Overlay,
+  model: Oid,
+  fields: { readonly tree: Oid; readonly parents: Oid[]; readonly message: string },
+): Promise<Oid> {
+  const { objects } = clone;
+  const { author, committer } = summaryOf(objects, model);
+  const unsigned = objects.batch(() => {
+    storeTree(objects, scratch, fields.tree);
+    return objects.write("commit", serializeCommit({ ...fields, author, committer }));
+  });
+  return await signIfConfigured(clone, unsigned, signal);
+}
