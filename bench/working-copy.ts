@@ -1,5 +1,5 @@
 /**
- * The compiled binary's `clone` and `commit` against git's, in one run, and the peak memory of cloning a large pack.
+ * The compiled binary's `clone`, `commit` and `status --worktrees` against git's, in one run, and the peak memory of cloning a large pack.
  * The targets are at most 2× git's time and less than 400 MB.
  *
  * Run with: ./compile.sh && bun bench/working-copy.ts [files] [megabytes of the pack; 0 skips it]
@@ -75,7 +75,30 @@ function compare(
 }
 
 const remove = (name: string) => rmSync(join(top, name), { recursive: true, force: true });
+
+/** A third of the worktrees are clean, a third have an edit, and a third have an unlanded commit. */
+async function compareOverview(count: number): Promise<void> {
+  const worktrees = Array.from({ length: count }, (_, i) => join(top, `worktree-${i}`));
+  const main = worktrees[0]!;
+  run(top, ["git", "clone", "--quiet", "origin.git", main]);
+  for (const [i, worktree] of worktrees.entries()) {
+    if (i > 0) run(main, ["git", "worktree", "add", "--quiet", worktree]);
+    if (i % 3 > 0) appendFileSync(join(worktree, pathOf(i % 5)), "edited\n");
+    if (i % 3 > 1) run(worktree, ["git", "commit", "--quiet", "--all", "--message", "work"]);
+  }
+  function look(tool: Tool): void {
+    if (tool === "git") worktrees.forEach((worktree) => run(worktree, ["git", "status"]));
+    else run(main, [AGENTQ, "status", "--worktrees", "--state", join(top, "state")]);
+  }
+  // The first git status refreshes the entries that are as new as their index.
+  await new Promise((resume) => setTimeout(resume, 1100));
+  look("git");
+  compare(`status of ${count} worktrees`, ROUNDS, () => {}, look);
+  for (const worktree of worktrees) rmSync(worktree, { recursive: true });
+}
+
 makeOrigin();
+await compareOverview(20);
 const daemon = await startDaemon(top, { push: false });
 const urlsOf = (name: string) =>
   Object.entries({ path: join(top, name), "git://": `git://127.0.0.1:${daemon.port}/${name}` });

@@ -1,12 +1,22 @@
 /** `agentq status` */
-import { isAgentqError } from "../../src/errors.ts";
+import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import type { ResultDetails } from "../../src/landing/client/mod.ts";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command } from "../client-command.ts";
-import { describeStatus, describeSubmissions } from "../output/status.ts";
+import { describeSubmissions } from "../output/status-own.ts";
+import { describeStatus } from "../output/status.ts";
 
 export const { run }: CommandModule = command(
   async ({ context, client, flags, options, print }) => {
+    if (flags.worktrees) {
+      if (flags.watch) {
+        throw new AgentqError("usage", "--worktrees cannot be combined with --watch");
+      }
+      const { describeWorktrees } = await import("../output/status-worktrees.ts");
+      const document = await client.worktrees();
+      print(document, () => describeWorktrees(document, process.stdout.columns || Infinity));
+      return 0;
+    }
     const isLive = flags.watch && !context.json && process.stdout.isTTY &&
       process.env.TERM !== "dumb";
     const screen = isLive ? (await import("../output/status-screen.ts")).openScreen() : null;

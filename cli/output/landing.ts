@@ -12,6 +12,7 @@ import type {
   ResultDocument,
 } from "../../src/landing/client/schemas.ts";
 import { describeUnconfirmed, type UnconfirmedFailure } from "../../src/landing/runs/labels.ts";
+import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
 
@@ -64,7 +65,7 @@ export function describeResult(
           ? "\n  The time ran out while this call was landing. If that repeats, use a longer --wait-timeout."
           : "") +
         (result.reason === "still queued"
-          ? `\n  To keep waiting, run ${spell("wait", ticket!)}`
+          ? `\n  ${expectation(result)}To keep waiting, run ${spell("wait", ticket!)}`
           : "");
     case "landed":
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
@@ -82,10 +83,24 @@ export function describeResult(
         room - 1 - log.length,
         `${spell("show", ticket!)} prints more`,
       );
-      return `ticket ${ticket}: refused ${short(candidate)}: ${escapeLine(result.reason)}\n` +
+      return `ticket ${ticket}: ${describeEnd(result)}\n` +
         indent([...details, ...log]);
     }
   }
+}
+
+/** A run that is overdue gives no basis for an estimate. */
+function expectation({ remainingMs = 0 }: ResultDocument): string {
+  return remainingMs < 1000 ? "" : `Expect its result in about ${formatDuration(remainingMs)}. `;
+}
+
+/** What a person has decided, or must decide, is no verdict on the change. */
+function describeEnd({ candidate, reason, decision }: ResultDocument): string {
+  if (reason === REASONS.approval) return `${short(candidate)} needs approval`;
+  if (reason === REASONS.cancelled || decision) {
+    return `${short(candidate)} was ${escapeLine(reason)}`;
+  }
+  return `refused ${short(candidate)}: ${escapeLine(reason)}`;
 }
 
 export function unconfirmedLines(failure: UnconfirmedFailure): string[] {

@@ -1,9 +1,12 @@
 /** The text output of `status`. Times come from other machines' clocks, so they only inform people. */
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
+import { describeAsked } from "../../src/landing/reports/activity.ts";
+import { timeLeft } from "../../src/landing/reports/estimate.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short, unconfirmedLines } from "./landing.ts";
+import { describeOwnWork } from "./status-own.ts";
 import { table } from "./table.ts";
 
 /** What is wrong, and what to run. Both are escaped. */
@@ -18,7 +21,7 @@ export function describeStatus(status: StatusDocument, now = Date.now()): string
     describeQueue(status, now),
     describeTickets(status, now),
     ...(status.unconfirmedFailures ?? []).map(unconfirmedLines),
-    status.submissions.length > 0 ? [describeSubmissions(status.submissions)] : [],
+    ...describeOwnWork(status, (ticket) => stageNow(status, ticket, now)),
   ]).join("\n");
 }
 
@@ -68,11 +71,13 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
     );
   }
   if (branchFailure) {
-    const { ticket, command } = branchFailure;
+    const { ticket, command, asked } = branchFailure;
     add(
       `the branch fails its own checks${command === null ? "" : `: ${command.slice(0, 200)}`}`,
-      `Submit a commit that repairs it, with a message that starts with "Revert" if it undoes another. ` +
-        (status.bypassed
+      (asked
+        ? describeAsked(asked)
+        : `Submit a commit that repairs it, with a message that starts with "Revert" if it undoes another. `) +
+        (status.bypassed && !asked
           ? `Read a commit below with ${
             spell("show", "COMMIT", { patch: true })
           }, and undo it with ${spell("revert", "COMMIT")}. `
@@ -193,6 +198,17 @@ function describeJobs(
   ];
 }
 
+/** A ticket whose lander has gone silent is waiting again. */
+function stageNow(
+  status: StatusDocument,
+  { ticket, state, stage }: StatusDocument["tickets"][number],
+  now: number,
+): string {
+  const hasRun = liveRuns(status, now).some(({ first, last }) => first <= ticket && ticket <= last);
+  const isNext = state === "processing" && isLanding(status, now);
+  return stage === "running" && !hasRun && !isNext ? "waiting" : stage;
+}
+
 /** The table of waiting tickets. */
 export function describeTickets(
   status: StatusDocument,
@@ -201,28 +217,23 @@ export function describeTickets(
 ): string[] {
   const runs = liveRuns(status, now);
   const isMoving = !isStopped(status) && (isLanding(status, now) || runs.length > 0);
-  // A run that takes longer than usual shortens the wait of the tickets behind it no further.
-  const elapsed = Math.min(
-    status.typicalDurationMs ?? 0,
-    Math.max(0, ...runs.map(({ startedAt }) => now - startedAt)),
-  );
   const hasWorktrees = status.tickets.some(({ worktree }) => worktree !== undefined);
-  const rows = status.tickets.map((ticket) => {
+  // A ticket that was refused ahead of its turn waits for nothing, and may have been repaired since.
+  const rows = status.tickets.filter(({ stage }) => stage !== "refused").map((ticket) => {
     const run = runs.find(({ first, last }) => first <= ticket.ticket && ticket.ticket <= last);
     const isCancelled = ticket.state === "cancelled";
     const left = ticket.estimatedWaitMs === null || !isMoving
       ? null
-      : ticket.estimatedWaitMs - elapsed;
-    const isNext = ticket.state === "processing" && isLanding(status, now);
-    const isSilent = ticket.stage === "running" && !run && !isNext;
+      : timeLeft(status, ticket.estimatedWaitMs, now);
+    const stage = stageNow(status, ticket, now);
     return [
       `${ticket.ticket}${ticket.urgent ? " (urgent)" : ""}`,
       short(ticket.candidate),
-      isSilent ? "waiting" : ticket.stage,
+      stage,
       ticket.submittedAt === null ? "-" : formatDuration(now - ticket.submittedAt),
       run && !isCancelled ? formatDuration(now - run.startedAt) : "-",
       left === null ? "-" : left < 1000 ? "soon" : `~${formatDuration(left)}`,
-      isSilent ? "a lander" : ticket.waitsFor ?? "-",
+      stage === ticket.stage ? ticket.waitsFor ?? "-" : "a lander",
       ticket.author ?? ticket.submitter,
       ...hasWorktrees ? [ticket.worktree ?? "-"] : [],
       (ticket.title || ticket.subject)?.replace(/\s+/g, " ") ?? "-",
@@ -249,22 +260,4 @@ export function describeTickets(
     ),
     ...unlisted > 0 ? [`… and ${unlisted} more`] : [],
   ];
-}
-
-const explanations = (): Readonly<Record<string, string>> => ({
-  lost: `lost: the origin no longer has this ticket; run ${spell("submit")} again`,
-  recorded: `recorded, but not delivered: run ${spell("submit")} again, or ${spell("flush")}`,
-  unknown: "not known now: the origin cannot be reached",
-});
-
-/** This machine's submissions, one a line below a heading. */
-export function describeSubmissions(
-  submissions: readonly { ticket: number | null; candidate: string; state: string }[],
-): string {
-  const lines = submissions.map(({ ticket, candidate, state }) =>
-    `  ${ticket === null ? "no ticket yet" : `ticket ${ticket}`} ${short(candidate)} ${
-      explanations()[state] ?? state
-    }`
-  );
-  return ["from this machine:", ...lines].join("\n");
 }

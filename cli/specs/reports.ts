@@ -17,7 +17,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
     summary: "Show problems, waiting tickets and runs in progress",
     details:
       "Lists each waiting ticket with its age, how long its checks have been running, and an\n" +
-      "estimate of the remaining wait. This machine's own submissions follow.",
+      "estimate of the remaining wait. This worktree's tasks follow.",
     flags: [
       {
         name: "limit",
@@ -26,6 +26,13 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
         default: "100",
         min: 0,
         description: "list at most N tickets, oldest first",
+      },
+      {
+        name: "worktrees",
+        kind: "boolean",
+        argvOnly: true,
+        description:
+          "list this clone's worktrees instead, with their tasks and the files that overlap",
       },
       {
         name: "watch",
@@ -45,6 +52,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
     examples: [
       "agentq status",
       "agentq status --watch",
+      "agentq status --worktrees",
       "agentq status --json --remote https://host/repo.git",
     ],
     load: () => import("../commands/status.ts"),

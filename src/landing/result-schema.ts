@@ -52,6 +52,8 @@ export const resultDocument = z.object({
   drops: z.array(z.string()),
   /** The lander's warnings, then the submitter's own. */
   warnings: z.optional(z.array(z.string())),
+  /** After a timeout: about how much longer the ticket needs, if it is expected to land. */
+  remainingMs: z.optional(z.number()),
   /** The work landed, but is no longer on the branch. */
   undone: z.optional(undone),
   /** After some refusals: the command to run next. */

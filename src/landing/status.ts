@@ -3,6 +3,8 @@ import { stateOf } from "./outbox/state.ts";
 import { sentTicket, ticketOf } from "./submit/find-ticket.ts";
 import type { Oid } from "../git/types.ts";
 import { numberOf, type TicketEntry } from "./chain/chain.ts";
+import type { Result } from "./chain/messages.ts";
+import { REASONS } from "./chain/reasons.ts";
 import { type Control, readControl } from "./lease/control.ts";
 import { isRewound, lastLanded, unfinishedPublication } from "./lease/branch-state.ts";
 import { stateOfTicket } from "./documents.ts";
@@ -14,11 +16,11 @@ import {
   countWaiting,
   lockStatus,
   recentResults,
-  roundsFor,
   type RunInProgress,
   runsInProgress,
   typicalDuration,
 } from "./reports/activity.ts";
+import { estimateWaits } from "./reports/estimate.ts";
 import { type Gap, gapAtTip } from "./reports/gaps.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./chain/snapshot.ts";
@@ -134,14 +136,6 @@ export async function statusOf(
   const needsConfig = !isTipValid || tickets.length > covered + (busySlots > 0 ? 0 : 1) ||
     hasFailure;
   const config = needsConfig ? await options.config?.(snapshot, control) : null;
-  const waitOf = (ticket: number) => {
-    if (duration === null || control.cancelled.includes(ticket)) return null;
-    if (earlyResult(snapshot, ticket)) return null;
-    const gone = new Set([...control.cancelled, ...(snapshot.early ?? []).map(numberOf)]);
-    const skipped = [...gone].filter((n) => n >= snapshot.next + covered && n < ticket);
-    const ahead = ticket - snapshot.next - skipped.length;
-    return duration * roundsFor(ahead, covered, config?.batch ?? 1);
-  };
   const known = { posted, local, running: runs };
   const { train, unfit, finishedRuns } = posted.length + local.length + runs.length === 0
     ? { train: { places: [], facts: [] }, unfit: [], finishedRuns: [] }
@@ -167,9 +161,7 @@ export async function statusOf(
   const lacksSlot = jobSlots?.awaited || busySlots >= (config?.jobs ?? 1);
   const stageOfTicket = ({ ticket, agentq }: TicketEntry["message"]) => {
     const early = earlyResult(snapshot, ticket)?.message;
-    if (early) {
-      return { stage: early.landed ? "landed" as const : "refused" as const, waitsFor: null };
-    }
+    if (early) return { stage: endOf(early), waitsFor: null };
     // A waiter on this machine would have started the run of its ticket if it had a free slot.
     const isHere = options.submissions.some((record) => record.ticket === ticket);
     const jobLimit = isHere && lacksSlot ? busySlots : null;
@@ -188,6 +180,9 @@ export async function statusOf(
     await lastLanded(queue.chains, newestResult(snapshot), signal),
   );
   const bypassed = gap && !rewound && await options.bypassed?.(gap);
+  const staged = tickets.map(({ message }) => ({ message, ...stageOfTicket(message) }));
+  const pushedTip = bypassed ? snapshot.tip : null;
+  const waits = estimateWaits(staged, { duration, batch: config?.batch ?? 1, runs, pushedTip });
   return {
     schema: "agentq.status/1",
     remote: options.remote,
@@ -226,10 +221,11 @@ export async function statusOf(
     ...(jobSlots && { jobSlots }),
     ...(unfit.length > 0 && { unfit }),
     typicalDurationMs: duration,
-    tickets: tickets.map(({ message }) => ({
+    tickets: staged.map(({ message, stage, waitsFor }) => ({
       ticket: message.ticket,
       state: stateOfTicket(message.ticket, snapshot, control),
-      ...stageOfTicket(message),
+      stage,
+      waitsFor,
       ...(message.agentq?.urgent && { urgent: true }),
       candidate: message.candidate,
       submitter: message.submitter,
@@ -238,7 +234,7 @@ export async function statusOf(
       subject: message.agentq?.subject ?? null,
       author: message.agentq?.author ?? null,
       ...(message.agentq?.worktree && { worktree: message.agentq.worktree }),
-      estimatedWaitMs: waitOf(message.ticket),
+      estimatedWaitMs: waits.get(message.ticket) ?? null,
     })),
     submissions: await Promise.all(
       options.submissions.map((record) =>
@@ -312,6 +308,10 @@ async function submissionState(
     const state = control.cancelled.includes(ticket) ? "cancelled" as const : "queued" as const;
     return { submission, candidate, ticket, state };
   }
-  const state = result.message.landed ? "landed" as const : "refused" as const;
-  return { submission, candidate, ticket, state };
+  return { submission, candidate, ticket, state: endOf(result.message) };
+}
+
+function endOf({ landed, reason }: Result): "landed" | "cancelled" | "refused" {
+  if (landed) return "landed";
+  return reason === REASONS.cancelled ? "cancelled" : "refused";
 }

@@ -32,7 +32,12 @@ const BEYOND_ASCII = /[\x80-\xff]/;
  * @returns null unless the index is intact, is version 2, is neither split nor sparse, has no flags or stages, and is
  *   known to match `tree`. The caller then uses `readSparseIndex`, which also reports any error.
  */
-export function scanIndex(path: string, tree: Oid, files: WorkTree): Scan | null {
+export function scanIndex(
+  path: string,
+  tree: Oid,
+  files: WorkTree,
+  onEntry?: (path: string, mode: number) => void,
+): Scan | null {
   const file = readWithTime(path);
   if (file === null) return null;
   const { data, timestamp } = file;
@@ -66,6 +71,7 @@ export function scanIndex(path: string, tree: Oid, files: WorkTree): Scan | null
     const mode = words[at + 6]!;
     if (path <= previous || data[name + length] !== 0 || mode === MODE.tree) return null;
     previous = path;
+    onEntry?.(path, mode);
     const parent = parentOf(path);
     if (parent !== directory) {
       directory = parent;

@@ -156,7 +156,7 @@ function* stagedChanges(repository: Repository, index: IndexFile, tree: Oid): Ge
   }
 }
 
-function* unstagedChanges(
+export function* unstagedChanges(
   repository: Repository,
   workTree: string,
   collapsed: IndexFile,

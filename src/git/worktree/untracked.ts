@@ -10,6 +10,8 @@ import { isDenied } from "./unreadable.ts";
 import { type Listed, parentOf, type WorkTree } from "./work-tree.ts";
 import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
 
+export type Tracked = Pick<TreeLeaf, "path" | "mode">;
+
 /**
  * Lists the paths (byte strings) that are neither tracked nor ignored, in no particular order. A nested repository is
  * listed as its directory.
@@ -19,7 +21,7 @@ import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
 export function untrackedPaths(
   repository: Repository,
   files: WorkTree,
-  entries: readonly TreeLeaf[],
+  entries: readonly Tracked[],
   allExist = false,
   onDenied?: (directory: string) => void,
 ): string[] {
@@ -27,7 +29,7 @@ export function untrackedPaths(
   const folding = foldingOf(files.root, config);
   const onDisk = folding === null ? (path: string) => path : spellingsOn(files);
   /** The directories that hold tracked files, by their spelling on disk: that in the index, and their own entries. */
-  const directories = new Map<string, { path: string; leaves: TreeLeaf[] }>();
+  const directories = new Map<string, { path: string; leaves: Tracked[] }>();
   const directoryAt = (path: string) => {
     let directory = directories.get(onDisk(path));
     if (directory === undefined) {

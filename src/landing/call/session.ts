@@ -10,8 +10,7 @@ import type { Oid, Origin } from "../../git/types.ts";
 import { directoryId, mountView } from "../../platform/fs/mount.ts";
 import { hash } from "../../platform/hash.ts";
 import { openEntryCache } from "../chain/entry-cache.ts";
-import { openQueue, type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { readControl } from "../lease/control.ts";
+import { openQueue, type Queue, type Snapshot } from "../chain/snapshot.ts";
 import type { SubmitPlace } from "../outbox/matching.ts";
 import { type Caller, isPathError, openOutbox, type Outbox } from "../outbox/submissions.ts";
 import type { Context } from "./context.ts";
@@ -274,21 +273,6 @@ export async function reaches(
   if (lacksHistory && await reachesNearby(origin, commit, ancestor, context.signal)) return true;
   const open = (shallow?: readonly Oid[]) => recentRepository(context, origin, shallow, clone);
   return await originReaches(origin, open, commit, ancestor, context.signal);
-}
-
-/** True if the ticket is cancelled but has no result yet. False if the origin is unreachable. */
-export async function isToBeCancelled(
-  { signal }: Context,
-  queue: Queue,
-  ticket: number,
-): Promise<boolean> {
-  try {
-    const now = await readSnapshot(queue, signal);
-    return (await readControl(queue, now.lock, signal)).cancelled.includes(ticket);
-  } catch {
-    signal.throwIfAborted();
-    return false;
-  }
 }
 
 /** Describes this call to the outbox, which needs it for the refs that protect saved commits. */

@@ -85,6 +85,8 @@ export interface Client {
   readonly flush: QueueMethod<typeof import("./flush.ts")>;
   /** Reads the queue and this machine's submissions. */
   readonly status: QueueMethod<typeof import("./status.ts")>;
+  /** Lists the clone's worktrees, as `status --worktrees` does. */
+  readonly worktrees: QueueMethod<typeof import("./overview/worktrees.ts")>;
   /** Returns results, newest first. With `follow`, passes each new one to `onResult` until `signal` aborts. */
   readonly log: QueueMethod<typeof import("./log.ts")>;
   /** Returns a ticket and its result, or the commit with this id. */
@@ -221,6 +223,7 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
     land: (options) => call(() => import("./land.ts"), 0, options),
     flush: (options) => call(() => import("./flush.ts"), 0, options),
     status: (options) => call(() => import("./status.ts"), 0, options),
+    worktrees: (options) => call(() => import("./overview/worktrees.ts"), 0, options),
     log: (options) => call(() => import("./log.ts"), 0, options),
     show: (ticket: number | string, options?: object) =>
       call(() => import("./show.ts"), ticket, options),

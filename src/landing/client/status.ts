@@ -1,5 +1,6 @@
 /** `status`: the queue from one snapshot, and this machine's own submissions. */
 import * as z from "zod/mini";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { repositoryInputs } from "../../git/repository/inputs.ts";
@@ -20,6 +21,7 @@ import {
 } from "../reports/surroundings.ts";
 import type { Bypassed, StatusDocument } from "../schemas.ts";
 import { stateWithoutTicket, statusOf, type TipConfig } from "../status.ts";
+import { taskDirectories } from "../tasks/directories.ts";
 import type { Context } from "../call/context.ts";
 import type { jobsReader } from "./hosted/jobs.ts";
 import { type Call, flag, integer, seconds } from "../call/options.ts";
@@ -183,6 +185,10 @@ export function statusReader(
       if (warning) warn(warning);
       repeatable = false;
     }
+    if (tasksIn(context).some((directory) => existsSync(directory))) {
+      const { addOwnTasks } = await import("./overview/own-tasks.ts");
+      if (await addOwnTasks(context, { queue, snapshot }, document)) repeatable = false;
+    }
     if (warnings.length > 0) document.warnings = warnings;
     // Whether a process is alive cannot be expressed as a cache input.
     const dependsOnProcess = runs !== null || recorded !== null ||
@@ -192,6 +198,11 @@ export function statusReader(
     const more = state === null ? [] : [idleInput(state), recordsInput(state, queue)];
     return { document, inputs: () => repeatable ? inputsOf(context, session, more) : null };
   };
+}
+
+function tasksIn(context: Context): string[] {
+  const clone = context.repositoryOrNull();
+  return clone === null ? [] : taskDirectories(clone.commonDir, stateOrNull(context));
 }
 
 /** Adds this machine's submissions to the error of an unreachable origin. */
@@ -241,6 +252,8 @@ function inputsOf(
     ["text", join(repository.commonDir, "refs/remotes", context.remote, "HEAD")],
     ...refs,
     ...outboxInputs(context.stateDirectory),
+    // A task's file is replaced by a rename, which changes its directory.
+    ...tasksIn(context).map((directory): Input => ["file", directory]),
     ...more,
   ];
   return [...new Map(all.map((input) => [input.join("\n"), input])).values()];

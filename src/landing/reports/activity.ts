@@ -3,6 +3,7 @@
  * expected wait. Nothing here reads the clock, so that an answer stays valid until the refs change.
  */
 import type { ChainReader, ResultEntry } from "../chain/chain.ts";
+import type { Breakage } from "../chain/message-schemas.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Control } from "../lease/control.ts";
 import type { StatusDocument } from "./schemas.ts";
@@ -109,8 +110,16 @@ export function branchFailure(
 ): StatusDocument["branchFailure"] {
   const found = recent.find(({ message }) => message.agentq?.blame && message.tip === tip)?.message;
   if (found?.agentq?.blame !== "branch") return null;
-  return { ticket: found.ticket, command: found.agentq.verify?.cmd ?? null };
+  const { verify, broken } = found.agentq;
+  return {
+    ticket: found.ticket,
+    command: verify?.cmd ?? null,
+    ...(broken && { asked: broken.asked }),
+  };
 }
+
+export const describeAsked = ({ ticket, who }: Breakage["asked"]): string =>
+  `The agent of ticket ${ticket} (${who.slice(0, 200)}) was asked to repair it. `;
 
 /** The mean time that recent tickets took. Conflicts end early and do not count. Null if unknown. */
 export function typicalDuration(recent: readonly ResultEntry[]): number | null {

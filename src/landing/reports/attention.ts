@@ -2,6 +2,7 @@
 import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
 import { REASONS } from "../chain/reasons.ts";
+import { describeAsked } from "./activity.ts";
 import type { Finished } from "./history.ts";
 import { type Markup, markup } from "./html.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
@@ -34,9 +35,13 @@ export function attentionSection(
   return markup`<div id="attention">${parts.length > 0 ? parts : calm}</div>`;
 }
 
-function brokenSection({ ticket, command }: NonNullable<Attention["branchFailure"]>): Markup {
+function brokenSection(
+  { ticket, command, asked }: NonNullable<Attention["branchFailure"]>,
+): Markup {
   const check = command !== null && markup`<code>${command.slice(0, MAX_LABEL)}</code> fails. `;
-  const next = markup`To see the failure, run <code>${spell("show", ticket)}</code>`;
+  const next = markup`${asked ? describeAsked(asked) : ""}To see the failure, run <code>${
+    spell("show", ticket)
+  }</code>`;
   return markup`<section id="broken" class="section"><h2>The branch fails its own checks</h2><p>${check}${next}</p></section>`;
 }
 

@@ -8,8 +8,15 @@ import {
   resultDocument,
   unconfirmedFailure,
 } from "../result-schema.ts";
-import { decisionSchema } from "../chain/message-schemas.ts";
+import { breakageSchema, decisionSchema } from "../chain/message-schemas.ts";
 import { STAGES } from "../train/states.ts";
+import { taskSummary, worktreesDocument } from "./worktrees/schemas.ts";
+
+export {
+  type TaskSummary,
+  type WorktreesDocument,
+  worktreesDocument,
+} from "./worktrees/schemas.ts";
 
 const ticketState = z.enum(["pending", "processing", "cancelled"]);
 
@@ -54,8 +61,14 @@ export const statusDocument = z.object({
   unpublished: z.optional(count),
   /** Set if commits have bypassed the queue since its last landing. */
   bypassed: z.optional(bypassed),
-  /** Set if the tip fails a required check: the ticket whose refusal showed it, and the check. */
-  branchFailure: z.nullable(z.object({ ticket: count, command: z.nullable(z.string()) })),
+  /** Set if the tip fails a required check: the ticket whose refusal showed it, the check, and who is to repair it. */
+  branchFailure: z.nullable(
+    z.object({
+      ticket: count,
+      command: z.nullable(z.string()),
+      asked: z.optional(breakageSchema.shape.asked),
+    }),
+  ),
   /** Why `agentq.json` at the tip is invalid. Null if it is valid, absent or was not read. */
   configError: z.nullable(z.string()),
   /** Set if the newest result or lock entry is weave's, whose landers ignore agentq's controls. */
@@ -111,7 +124,7 @@ export const statusDocument = z.object({
   tickets: z.array(z.object({
     ticket: count,
     state: ticketState,
-    /** A finer state. `landed` and `refused` are urgent tickets that went ahead of their number. */
+    /** A finer state. `landed` and `refused` are tickets that got their result ahead of their number. */
     stage: z.enum(STAGES),
     waitsFor: z.nullable(z.string()),
     urgent: z.optional(z.boolean()),
@@ -144,7 +157,11 @@ export const statusDocument = z.object({
       "refused",
       "lost",
     ]),
+    /** The name of its task, if that is one of this clone's. */
+    task: z.optional(z.string()),
   })),
+  /** This worktree's open tasks on all branches, and those that have landed without being reported. */
+  tasks: z.optional(z.array(taskSummary)),
   /** With `--watch`: the newest results, as `log --long` returns them. */
   recent: z.optional(z.array(resultDocument)),
   warnings: z.optional(z.array(z.string())),
@@ -271,6 +288,7 @@ export type ReportDocument = z.infer<typeof reportDocument>;
 
 export const REPORT_DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
   "agentq.status/1": statusDocument,
+  "agentq.worktrees/1": worktreesDocument,
   "agentq.show/1": showDocument,
   "agentq.show-commit/1": showCommitDocument,
   "agentq.stats/1": statsDocument,

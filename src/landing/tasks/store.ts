@@ -15,8 +15,9 @@ import { inTurn } from "../../platform/fs/directory-lock.ts";
 import { errnoOf, ioError, replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { isReadOnly } from "../../platform/fs/read-only.ts";
-import { hash, randomBytes } from "../../platform/hash.ts";
+import { randomBytes } from "../../platform/hash.ts";
 import { noteOwner } from "../storage/owner.ts";
+import { taskDirectories } from "./directories.ts";
 import { type Task, TASK_NAME, taskSchema, taskState } from "./task.ts";
 
 export const TASK_REFS = "refs/agentq-tasks/";
@@ -45,10 +46,8 @@ const numberIn = (name: string): number => Number(name.slice(1));
 
 /** Touches no file until a method is called. @param state the state directory, if there is one */
 export function openTasks(clone: Repository, state: string | null): TaskStore {
-  const shared = join(clone.commonDir, "agentq-tasks");
-  const fallback = state &&
-    join(state, "clone-tasks", hash("sha256", clone.commonDir).slice(0, 16));
-  const directories = fallback ? [shared, fallback] : [shared];
+  const directories = taskDirectories(clone.commonDir, state);
+  const [shared, fallback] = directories;
   const names = (): string[] =>
     [...new Set(directories.flatMap(namesIn))].sort((a, b) => numberIn(a) - numberIn(b));
   const list = (): Task[] => names().flatMap((name) => get(name) ?? []);

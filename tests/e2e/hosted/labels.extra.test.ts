@@ -190,3 +190,16 @@ test("--jobs 0 leaves local checks to others, and a plain origin has no labels",
   const args = ["land", "--label", "land", "--remote", repo.dir];
   assert.equal((await runJson(agent, args, 2, { cwd: tempDir() })).error.code, "host-unsupported");
 });
+
+test("a label does not approve a change to reviewed paths", async (repo) => {
+  pushTo(seed(repo, { ...LOCAL, requires: "0.6", review: ["/risky"] }), "topic", { risky: "1\n" });
+  const [agent, pr, tip] = [agentOf(repo), await openLabelled(repo, "topic"), mainOf(repo)];
+  await landLabelled(repo, agent);
+  assert.equal(mainOf(repo), tip);
+  assert.match(
+    (await repo.comments(pr))[0],
+    /needs approval.*once a person has approved this ticket/s,
+  );
+  await runJson(agent, ["approve", "0", "--yes"]);
+  assert.equal(git(repo.dir, "show", "main:risky"), "1");
+});

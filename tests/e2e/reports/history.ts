@@ -35,8 +35,10 @@ export function writeHistory(origin, tickets, lock = null) {
   for (const [ticket, entry] of tickets.entries()) {
     const { client, subject, author, submittedAt, reason, report = "", files = [], ...rest } =
       entry;
-    const common = { ticket, candidate: initial, submitter: "host-1-a" };
-    const facts = client ? {} : { subject, author, submittedAt };
+    // Tickets with the same candidate count as the same work.
+    const candidate = rest.task ? put([initial], { kind: rest.task }, 0) : initial;
+    const common = { ticket, candidate, submitter: "host-1-a" };
+    const facts = client ? {} : { subject, author, submittedAt, task: rest.task };
     const asked = {
       submission: `s${ticket}`,
       submittedAt,
@@ -45,7 +47,7 @@ export function writeHistory(origin, tickets, lock = null) {
     };
     append(
       "queue",
-      initial,
+      candidate,
       { kind: "ticket", ...common },
       client !== "weave" && asked,
       submittedAt,

@@ -40,7 +40,10 @@ scenario(
       await page.goto(pathToFileURL(path).href);
       assert.deepEqual(requests, [pathToFileURL(path).href]);
       assert.equal(await page.title(), "agentq: main");
-      assert.equal(await page.locator("img, script, [onerror], [src], [href]").count(), 0);
+      assert.equal(
+        await page.locator("img, script, [onerror], [src], [href]:not([href^='#ticket-'])").count(),
+        0,
+      );
 
       const text = (selector) => page.locator(selector).first().textContent();
       assert.equal(await text(`#ticket-${ticket} .subject`), MARKUP);

@@ -11,11 +11,28 @@ const now = Date.now();
 const tickets = fleetHistory(425, now);
 const first = tickets.findIndex((ticket) => !("reason" in ticket));
 const running = { first, last: first + 1, machine: "runner-b", startedAt: now - 150_000, at: now };
+const failed = tickets.findLast(({ reason }) => reason === "verify command failed");
+const retriedAt = failed.startedAt + 100_000;
+const firstRun = {
+  machine: failed.run.machine,
+  first: tickets.indexOf(failed),
+  control: false,
+  passed: false,
+  startedAt: failed.startedAt,
+  endedAt: retriedAt,
+};
+Object.assign(failed, { task: "t31-a", otherRuns: [firstRun], startedAt: retriedAt });
+Object.assign(tickets.findLast(({ reason }) => reason === "merge refused"), {
+  task: "t28-b",
+  subject: "Drop the coupons table",
+  reason: "needs approval",
+  files: ["migrations/0042_drop_coupons.sql"],
+});
 writeHistory(origin, tickets, { holder: "runner-b", at: now, agentq: { running } });
 const { path, stats } = await runJson(makeAgent(origin), ["report", "--out", "report.html"]);
 const browser = await launchChromium();
 try {
-  const page = await browser.newPage({ viewport: { width: 1200, height: 760 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 960 } });
   const html = readFileSync(path, "utf8");
   await page.setContent(html.replace(stats.url, "https://git.example.com/shop.git"));
   await page.screenshot({ path: join(import.meta.dirname, "../../../docs/report.png") });

@@ -30,7 +30,11 @@ export function resultComment(result: ResultDocument, step: NextStep | null): st
   }
   const unnamed = files.filter((file) => !report.includes(file));
   const details = codeBlock([reason, ...unnamed, report]);
-  return paragraphs(`agentq did not land ${subject}.`, details, advice);
+  const isHeld = reason === REASONS.approval && step === "push";
+  const next = isHeld
+    ? "It is queued again once a person has approved this ticket with agentq."
+    : advice;
+  return paragraphs(`agentq did not land ${subject}.`, details, next);
 }
 
 export const errorComment = (candidate: Oid, { message, hint }: AgentqError): string =>

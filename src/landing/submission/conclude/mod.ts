@@ -1,5 +1,4 @@
 /** Ends a submit or a wait. A submit that does not wait has no result, so the code for one is loaded on demand. */
-import { isToBeCancelled } from "../../call/session.ts";
 import { documentOfCancelled, documentOfQueued, withWarnings } from "../../documents.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import type { Admission } from "../admit/types.ts";
@@ -31,7 +30,11 @@ async function reportPending(
   const what = record ?? await fromQueue();
   let pending = documentOfQueued(what, ticket, noWait ? "queued" : "still queued", waitsFor);
   if (unconfirmedFailure) pending = { ...pending, unconfirmedFailure };
-  if (!noWait && await isToBeCancelled(context, queue, ticket)) {
+  const outlook = noWait
+    ? null
+    : await (await import("./outlook.ts")).outlookOf(context, queue, ticket);
+  if (outlook?.remainingMs !== undefined) pending.remainingMs = outlook.remainingMs;
+  if (outlook?.isCancelled) {
     const { stopRuns } = await import("./results.ts");
     await stopRuns(context, session, ({ last }) => last === ticket);
     pending = documentOfCancelled(what, ticket);

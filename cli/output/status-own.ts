@@ -1,0 +1,63 @@
+/** The end of `status`: this worktree's tasks, and this machine's other submissions. */
+import { spell } from "../../src/advice/spell.ts";
+import type { StatusDocument, TaskSummary } from "../../src/landing/client/schemas.ts";
+import { escapeLine } from "./escape.ts";
+import { short } from "./landing.ts";
+import { truncate } from "./table.ts";
+
+const MAX_TITLE = 80;
+
+/**
+ * Two blocks of lines.
+ * @param stageOf the state that the table of tickets shows, so that both agree
+ */
+export function describeOwnWork(
+  { tasks = [], submissions, tickets, branch }: StatusDocument,
+  stageOf: (ticket: StatusDocument["tickets"][number]) => string,
+): string[][] {
+  const stages = new Map<number | null, string>(tickets.map((one) => [one.ticket, stageOf(one)]));
+  const lines = tasks.map((task) => {
+    const isListed = task.state === "waiting" && (task.branch ?? branch) === branch;
+    const state = isListed ? stages.get(task.ticket) : undefined;
+    return `  ${
+      escapeLine(describeTask(task, branch, state) + (task.reason ? ` (${task.reason})` : ""))
+    }`;
+  });
+  // A task stands for its tickets, but does not explain a failed delivery.
+  const others = submissions.filter(({ task, ticket, state }) =>
+    task === undefined || ticket === null || state === "lost"
+  )
+    .map((one) =>
+      one.state === "queued" ? { ...one, state: stages.get(one.ticket) ?? one.state } : one
+    );
+  return [
+    lines.length > 0 ? ["tasks of this worktree:", ...lines] : [],
+    others.length > 0 ? [describeSubmissions(others)] : [],
+  ];
+}
+
+/** @param usual the branch that need not be named */
+export function describeTask(task: TaskSummary, usual: string, state: string = task.state): string {
+  const { name, ticket, branch, title } = task;
+  const number = ticket === null ? "" : `, ticket ${ticket}`;
+  const where = branch === null || branch === usual ? "" : ` on ${branch}`;
+  return `${name} ${state}${number}${where}: ${truncate(title, MAX_TITLE)}`;
+}
+
+const explanations = (): Readonly<Record<string, string>> => ({
+  lost: `lost: the origin no longer has this ticket; run ${spell("submit")} again`,
+  recorded: `recorded, but not delivered: run ${spell("submit")} again, or ${spell("flush")}`,
+  unknown: "not known now: the origin cannot be reached",
+});
+
+/** This machine's submissions, one a line below a heading. */
+export function describeSubmissions(
+  submissions: readonly { ticket: number | null; candidate: string; state: string }[],
+): string {
+  const lines = submissions.map(({ ticket, candidate, state }) =>
+    `  ${ticket === null ? "no ticket yet" : `ticket ${ticket}`} ${short(candidate)} ${
+      explanations()[state] ?? state
+    }`
+  );
+  return ["from this machine:", ...lines].join("\n");
+}

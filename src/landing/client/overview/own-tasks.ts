@@ -1,0 +1,39 @@
+/** Adds this worktree's tasks to the document of `status`. */
+import type { Context } from "../../call/context.ts";
+import { worktreeOf } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import {
+  currentTasks,
+  type OpenQueue,
+  queuesBeside,
+  summarizeTask,
+} from "../../reports/worktrees/tasks.ts";
+import type { StatusDocument } from "../../schemas.ts";
+import { isOpen, type Task, taskState } from "../../tasks/task.ts";
+
+/** @returns whether the answer depends on another queue */
+export async function addOwnTasks(
+  context: Context,
+  opened: OpenQueue,
+  document: StatusDocument,
+): Promise<boolean> {
+  const { signal } = context;
+  const { worktree = null } = worktreeOf(context);
+  const queues = queuesBeside(opened, signal);
+  const isOwn = (task: Task): boolean => task.worktree === worktree && queues.has(task);
+  const all = await currentTasks(tasksOf(context), queues, signal, isOwn);
+  for (const submission of document.submissions) {
+    const task = all.find(({ tickets }) =>
+      tickets.some(({ ticket, candidate }) =>
+        ticket === submission.ticket && candidate === submission.candidate
+      )
+    );
+    if (task) submission.task = task.name;
+  }
+  const hasJustLanded = (task: Task): boolean =>
+    taskState(task) === "landed" &&
+    document.submissions.some((one) => one.task === task.name && one.state === "landed");
+  const tasks = all.filter(isOwn).filter((task) => isOpen(task) || hasJustLanded(task));
+  if (tasks.length > 0) document.tasks = tasks.map(summarizeTask);
+  return tasks.some(({ branch }) => branch !== document.branch);
+}

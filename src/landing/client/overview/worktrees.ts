@@ -1,0 +1,191 @@
+/** `status --worktrees`: what each worktree of the clone holds. It fetches objects, and changes no ref, file or task. */
+import * as z from "zod/mini";
+import { operationInProgress } from "../../../git/merge-state/operation.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { findEdits } from "../../../git/worktree/edits.ts";
+import { pathText } from "../../../merge/state.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import { expectMuchWork } from "../../../platform/jit.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { type Context, toAgentqError } from "../../call/context.ts";
+import type { Call } from "../../call/options.ts";
+import { openSession, warnInto } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { summaryOf } from "../../integrate/provenance/commits.ts";
+import {
+  isLocked,
+  lastChange,
+  listWorktrees,
+  openWorktree,
+  type Worktree,
+} from "../../reports/worktrees/list.ts";
+import type {
+  TaskSummary,
+  WorktreesDocument,
+  WorktreeSummary,
+} from "../../reports/worktrees/schemas.ts";
+import {
+  currentTasks,
+  type Queues,
+  queuesBeside,
+  summarizeTask,
+} from "../../reports/worktrees/tasks.ts";
+import { createWorkingObjects, type WorkingObjects } from "../../storage/working-objects.ts";
+import { isOpen, type Task, taskState } from "../../tasks/task.ts";
+import { findUnlanded, type Unlanded } from "./commits.ts";
+
+export const OPTIONS = z.object({});
+
+const MAIN = "(main)";
+const MAX_SUBJECTS = 100;
+
+/** What the worktrees share. */
+interface Clone {
+  readonly context: Context;
+  readonly objects: WorkingObjects;
+  readonly queues: Queues;
+  readonly tasks: readonly Task[];
+}
+
+interface Examined {
+  readonly summary: WorktreeSummary;
+  /** The files that it is changing, committed or not. */
+  readonly changes: readonly Pick<Unlanded, "branch" | "paths">[];
+}
+
+/** @throws `not-a-repository` */
+export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDocument> {
+  const { signal } = context;
+  const repository = context.repository();
+  const session = await openSession(context, { cached: true });
+  const queues = queuesBeside(session, signal);
+  const tasks = await currentTasks(tasksOf(context), queues, signal);
+  const objects = createWorkingObjects(session.origin, repository.objects);
+  const worktrees = listWorktrees(repository);
+  const warnings: string[] = [];
+  const examined: Examined[] = [];
+  expectMuchWork();
+  for (const worktree of worktrees) {
+    let opened: Repository | undefined;
+    try {
+      opened = openWorktree(worktree);
+      examined.push(await examine({ context, objects, queues, tasks }, worktree, opened));
+    } catch (error) {
+      signal.throwIfAborted();
+      warnInto(context, warnings)(`cannot read ${worktree.path}: ${toAgentqError(error).message}`);
+      examined.push({ summary: unexamined(worktree, tasks), changes: [] });
+    } finally {
+      opened?.close();
+    }
+  }
+  const names = new Set(worktrees.map(({ name }) => name));
+  const document: WorktreesDocument = {
+    schema: "agentq.worktrees/1",
+    branch: session.queue.names.branchName,
+    worktrees: examined.map(({ summary }) => summary),
+    orphaned: tasks.filter((task) => isWanted(task) && !names.has(task.worktree)).map(
+      summarizeTask,
+    ),
+    overlaps: overlapsOf(examined),
+    ...(warnings.length > 0 && { warnings }),
+  };
+  await context.report(document);
+  return document;
+}
+
+/** A cancelled task is open until its agent has been told, but that agent may never come back. */
+const isWanted = (task: Task): boolean => isOpen(task) && summarizeTask(task).state !== "cancelled";
+
+function unexamined({ name, path }: Worktree, tasks: readonly Task[]): WorktreeSummary {
+  return {
+    name: name ?? MAIN,
+    path,
+    head: null,
+    state: "unknown",
+    changedAt: null,
+    uncommitted: 0,
+    unsubmitted: [],
+    drafts: [],
+    tasks: tasks.filter((task) => task.worktree === name && isWanted(task)).map(summarizeTask),
+  };
+}
+
+async function examine(
+  clone: Clone,
+  worktree: Worktree,
+  repository: Repository,
+): Promise<Examined> {
+  const { context: { signal }, objects, queues } = clone;
+  // The files come first. An agent that commits in between is then seen in HEAD.
+  const edits = findEdits(repository, worktree.path);
+  const head = repository.head().oid;
+  const tasks = clone.tasks.filter((task) => task.worktree === worktree.name);
+  const checkedOut = await unlandedInHead(clone, head, tasks);
+  const submitted: Unlanded[] = [];
+  for (const task of tasks.filter((one) => isWanted(one) && queues.has(one))) {
+    submitted.push(await findUnlanded(objects, await queues.of(task.branch), task.head, signal));
+  }
+  const inTasks = new Set(submitted.flatMap(({ commits }) => commits));
+  const summary: WorktreeSummary = {
+    ...unexamined(worktree, tasks),
+    head,
+    changedAt: lastChange(worktree, edits),
+    uncommitted: edits.paths.length,
+    unsubmitted: checkedOut.commits.filter((commit) => !inTasks.has(commit)).slice(0, MAX_SUBJECTS)
+      .map((commit) => summaryOf(objects, commit).subject),
+  };
+  summary.state = operationInProgress(repository) ? "mid-merge" : stateOf(summary);
+  if (summary.state === "finished") {
+    summary.tasks = tasks.filter((task) => taskState(task) === "landed").slice(-1).map(
+      summarizeTask,
+    );
+    // Git refuses to remove the others.
+    if (worktree.name !== null && !edits.hasSubmodules && !isLocked(worktree)) {
+      summary.remove = `git worktree remove ${shellWord(worktree.path)}`;
+    }
+  }
+  return {
+    summary,
+    changes: [{ branch: checkedOut.branch, paths: edits.paths }, checkedOut, ...submitted],
+  };
+}
+
+/** A worktree may have worked for several branches. HEAD is taken to be for the one that lacks the least of it. */
+async function unlandedInHead(
+  { context: { signal }, objects, queues }: Clone,
+  head: Oid | null,
+  tasks: readonly Task[],
+): Promise<Unlanded> {
+  const usual = queues.first.queue.names.branchName;
+  if (head === null) return { branch: usual, commits: [], paths: [] };
+  const found: Unlanded[] = [];
+  for (const branch of new Set([usual, ...tasks.filter(queues.has).map((task) => task.branch)])) {
+    found.push(await findUnlanded(objects, await queues.of(branch), head, signal));
+  }
+  return found.sort((a, b) => a.commits.length - b.commits.length)[0]!;
+}
+
+function stateOf(
+  { uncommitted, unsubmitted, drafts, tasks }: WorktreeSummary,
+): WorktreeSummary["state"] {
+  const has = (...states: TaskSummary["state"][]): boolean =>
+    tasks.some(({ state }) => states.includes(state));
+  if (uncommitted > 0) return "editing";
+  if (unsubmitted.length + drafts.length > 0 || has("unqueued", "reopened")) return "unsubmitted";
+  if (has("refused", "blocked", "needs approval")) return "refused";
+  return tasks.length > 0 ? "queued" : "finished";
+}
+
+function overlapsOf(examined: readonly Examined[]): WorktreesDocument["overlaps"] {
+  const changes = examined.flatMap(({ summary: { name }, changes }) =>
+    changes.flatMap(({ branch, paths }) => paths.map((path) => ({ name, branch, path })))
+  );
+  return [...groupBy(changes, ({ branch, path }) => `${path}\0${branch}`)]
+    .sort(([a], [b]) => a < b ? -1 : 1)
+    .map(([, same]) => ({
+      path: pathText(same[0]!.path),
+      worktrees: [...new Set(same.map(({ name }) => name))],
+    }))
+    .filter(({ worktrees }) => worktrees.length > 1);
+}

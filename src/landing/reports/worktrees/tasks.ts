@@ -1,0 +1,70 @@
+/** Reads the current state of a clone's tasks without recording anything. */
+import { REASONS } from "../../chain/reasons.ts";
+import { openQueue, type Queue, type Snapshot } from "../../chain/snapshot.ts";
+import { refreshTasks, taskQueueOf } from "../../tasks/events.ts";
+import { inMemory, type TaskStore } from "../../tasks/store.ts";
+import {
+  awaitsApproval,
+  isInQueue,
+  isOpen,
+  lastTicket,
+  type Task,
+  taskState,
+} from "../../tasks/task.ts";
+import type { TaskSummary } from "./schemas.ts";
+
+export interface OpenQueue {
+  readonly queue: Queue;
+  readonly snapshot: Snapshot;
+}
+
+/** The queues of one origin and namespace. Each is read once. */
+export interface Queues {
+  readonly first: OpenQueue;
+  /** Null stands for the default branch. */
+  of(branch: string | null): Promise<OpenQueue>;
+  has(task: Task): boolean;
+}
+
+export function queuesBeside(first: OpenQueue, signal: AbortSignal): Queues {
+  const { origin, names: { namespace, branchName }, isDefault } = first.queue;
+  const opened = new Map<string | null, OpenQueue>([[branchName, first]]);
+  if (isDefault) opened.set(null, first);
+  return {
+    first,
+    has: (task) => isInQueue(task, { ...taskQueueOf(first.queue), branch: task.branch }),
+    async of(branch) {
+      if (!opened.has(branch)) {
+        opened.set(branch, await openQueue(origin, { namespace, branch, signal }));
+      }
+      return opened.get(branch)!;
+    },
+  };
+}
+
+/** All tasks of the clone. The wanted ones are up to date, unless they are for another origin. */
+export async function currentTasks(
+  store: TaskStore,
+  queues: Queues,
+  signal: AbortSignal,
+  isWanted: (task: Task) => boolean = () => true,
+): Promise<Task[]> {
+  const copy = inMemory(store);
+  const open = copy.list().filter((task) => isWanted(task) && isOpen(task) && queues.has(task));
+  for (const branch of new Set(open.map((task) => task.branch))) {
+    await refreshTasks(copy, await queues.of(branch), signal, isWanted);
+  }
+  return copy.list();
+}
+
+export function summarizeTask(task: Task): TaskSummary {
+  const { name, title, branch } = task;
+  const { ticket, reason, closed = null } = lastTicket(task);
+  const summary = { name, title, branch, state: taskState(task), ticket, reason: null };
+  if (summary.state !== "refused" && summary.state !== "blocked") return summary;
+  if (awaitsApproval(task)) return { ...summary, state: "needs approval" };
+  if (closed || reason === REASONS.cancelled) {
+    return { ...summary, state: "cancelled", reason: closed };
+  }
+  return { ...summary, reason };
+}

@@ -1,0 +1,69 @@
+/** One more look at the queue, for a call whose time is up. */
+import { isAgentqError } from "../../../errors.ts";
+import type { Context } from "../../call/context.ts";
+import { stateOrNull } from "../../call/session.ts";
+import { hasResult } from "../../chain/early.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
+import { readControl } from "../../lease/control.ts";
+import { timeLeft } from "../../reports/estimate.ts";
+import { configAtTip, localRuns, recordedRuns } from "../../reports/surroundings.ts";
+import { statusOf } from "../../status.ts";
+
+/** An estimate reads the tickets ahead. */
+const MAX_AHEAD = 100;
+
+export interface Outlook {
+  readonly isCancelled: boolean;
+  /** The time that `status` would show for the ticket. */
+  readonly remainingMs?: number | undefined;
+}
+
+/** If the origin cannot be read, the ticket is taken to be waiting. */
+export async function outlookOf(context: Context, queue: Queue, ticket: number): Promise<Outlook> {
+  const { signal } = context;
+  try {
+    const snapshot = await readSnapshot(queue, signal);
+    const { cancelled } = await readControl(queue, snapshot.lock, signal);
+    if (cancelled.includes(ticket)) return { isCancelled: true };
+    return { isCancelled: false, remainingMs: await estimate(context, queue, snapshot, ticket) };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!isAgentqError(error)) throw error;
+    return { isCancelled: false };
+  }
+}
+
+async function estimate(
+  context: Context,
+  queue: Queue,
+  snapshot: Snapshot,
+  ticket: number,
+): Promise<number | undefined> {
+  const { signal, remote } = context;
+  const { tip, done, next } = snapshot;
+  if (tip === null || done === null || hasResult(snapshot, ticket) || ticket - next > MAX_AHEAD) {
+    return;
+  }
+  const state = stateOrNull(context);
+  const running = state === null ? null : await localRuns(state, queue);
+  const recorded = state === null ? null : await recordedRuns(state, queue, [ticket]);
+  const status = await statusOf(queue, snapshot, {
+    remote,
+    limit: MAX_AHEAD + 1,
+    submissions: [],
+    localRuns: running ?? [],
+    localFacts: recorded?.facts,
+    endedRuns: recorded?.ended,
+    // A rewound branch would have ended the wait with an error.
+    contains: () => Promise.resolve(true),
+    config: () =>
+      configAtTip(queue.origin, tip, {
+        clone: context.repositoryOrNull(),
+        mayFetch: false,
+        signal,
+      }),
+    signal,
+  });
+  const waitMs = status.tickets.find((one) => one.ticket === ticket)?.estimatedWaitMs ?? null;
+  return waitMs === null ? undefined : timeLeft(status, waitMs, Date.now());
+}
