@@ -18,6 +18,7 @@ import { holds, orElse } from "../tasks/holdings.ts";
 import { plainRequest, withFlags } from "../tasks/inherit.ts";
 import {
   describeTask,
+  isCalledOff,
   isOnBranch,
   isOpen,
   lastTicket,
@@ -70,6 +71,8 @@ export async function requeue(
     const tasks = await refreshTasks(store, session, signal);
     const task = tasks.find((one) => one.name === name);
     if (!task || tip === null || !isOpen(task) || task.mark || canLand(tasks, task)) continue;
+    // Only the agent can bring back a task that was called off, or say that another should land without it.
+    if (unlandedLine(tasks, task).some(isCalledOff)) continue;
     const parent = tasksBelow(tasks, task).find(isOpen);
     if (parent && !canLand(tasks, parent)) continue;
 
@@ -104,13 +107,20 @@ export async function requeue(
   return done;
 }
 
+/** The task and those below it, down to the first that has landed. */
+function unlandedLine(tasks: readonly Task[], task: Task): Task[] {
+  const line = [task, ...tasksBelow(tasks, task)];
+  const landed = line.findIndex((one) => taskState(one) === "landed");
+  return landed < 0 ? line : line.slice(0, landed);
+}
+
 /** Whether the task waits behind a ticket of each task below it that has landed, or still can. */
 function canLand(tasks: readonly Task[], task: Task): boolean {
   const { ticket, replaced } = lastTicket(task);
   if (taskState(task) !== "waiting" || replaced) return false;
-  const below = tasksBelow(tasks, task);
-  const landed = below.findIndex((one) => taskState(one) === "landed");
-  return below.slice(0, landed < 0 ? undefined : landed + 1).every(({ tickets, mark }) =>
+  return tasksBelow(tasks, task).slice(0, unlandedLine(tasks, task).length).every((
+    { tickets, mark },
+  ) =>
     mark === "included" ||
     tickets.some((one) =>
       isOnBranch(one) || !mark && one.reason === null && (one.ticket ?? Infinity) < ticket!

@@ -7,11 +7,16 @@ import { count, oid } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
 import type { SubmitPlace } from "../outbox/matching.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
-import { holds } from "./holdings.ts";
+import { holds, orElse, unlandedCommits } from "./holdings.ts";
 import { taskFlagsOf, union } from "./inherit.ts";
 import { subjectsOf } from "./new-work.ts";
 import type { TaskStore } from "./store.ts";
 import { isInQueue, isOnBranch, type Task } from "./task.ts";
+import { isAgentqError } from "../../errors.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { marksOf } from "../integrate/provenance/commits.ts";
+import { repeatsChanges } from "../integrate/provenance/repeats.ts";
 
 /** A note of 0.5 in `tasks/`, or a refusal of 0.2 to 0.5 in `refusals/`. */
 const noteSchema = z.object({
@@ -44,6 +49,38 @@ export function readOldNotes(state: string, place: SubmitPlace): OldNote[] {
         return [];
       }
     }).filter((note) => isInQueue(note, place));
+}
+
+/** What is being submitted. */
+export interface Work {
+  readonly candidate: Oid;
+  readonly upstream: Oid | null;
+  readonly rewritten: ReadonlySet<Oid>;
+}
+
+/** Earlier versions did not record that a refused task was given up. So one counts only once a candidate has its work. */
+export async function notesToAdopt(
+  clone: Repository,
+  notes: readonly OldNote[],
+  { candidate, upstream, rewritten }: Work,
+): Promise<OldNote[]> {
+  if (notes.length === 0) return [];
+  const keys = new Set([
+    ...rewritten,
+    ...unlandedCommits(clone, [], candidate, upstream).flatMap((
+      oid,
+    ) => [oid, ...orElse([], () => marksOf(clone.objects, oid))]),
+  ]);
+  async function isWanted(note: OldNote): Promise<boolean> {
+    if (note.reason === null || isOnBranch(note)) return true;
+    if ([note.candidate, ...note.keys ?? []].some((key) => keys.has(key))) return true;
+    return note.original !== undefined && upstream !== null &&
+      await repeatsChanges(clone, candidate, note.candidate, upstream)
+        .catch((error) => isAgentqError(error, "object-missing") ? false : Promise.reject(error));
+  }
+  const wanted = new Set<Oid>();
+  for (const note of notes) if (await isWanted(note)) wanted.add(note.candidate);
+  return notes.filter((note) => wanted.has(note.candidate));
 }
 
 /** Submissions that a task covers already are passed over. */

@@ -12,7 +12,14 @@ import type { SubmitRequest } from "../outbox/request.ts";
 import { orElse } from "./holdings.ts";
 import { union } from "./inherit.ts";
 import type { TaskStore } from "./store.ts";
-import { type Attempt, isInQueue, lastTicket, type Task, type TaskFlags } from "./task.ts";
+import {
+  type Attempt,
+  isInQueue,
+  isOnBranch,
+  lastTicket,
+  type Task,
+  type TaskFlags,
+} from "./task.ts";
 
 /** A task keeps this many of its newest commits and marks. */
 const MAX_KEYS = 4096;
@@ -36,13 +43,13 @@ export interface TaskClaim {
   readonly requeuesAbove: boolean;
 }
 
-/** Records that the request is about to be saved or pushed. @param since the least number that a push can give it */
+/** Records that the request is about to be saved or pushed. `since` is the least number that a push can give it. */
 export async function recordClaim(
   store: TaskStore,
   { name, title, flags, head, commits, below, supersedes }: TaskClaim,
   { candidate, worktree, replaces }: SubmitRequest,
   place: SubmitPlace,
-  since?: number,
+  { since, again }: { readonly since: number | undefined; readonly again: boolean },
 ): Promise<Task> {
   const { remote, url, namespace, branch, isDefault = false } = place;
   const parent = below.at(-1);
@@ -63,16 +70,25 @@ export async function recordClaim(
     branch: branch ?? old.branch,
     commits: [...old.commits.filter((oid) => !commits.includes(oid)), ...commits].slice(-MAX_KEYS),
     marks: union(old.marks, fields.marks).slice(-MAX_KEYS),
-    tickets: [
-      ...old.tickets.filter((one) => one.ticket !== null || one.candidate !== candidate)
-        .map((one) => supersedes && one.candidate !== candidate ? { ...one, replaced: true } : one),
-      pending,
-    ],
+    tickets: withPending(old, pending, again)
+      .map((one) => supersedes && one.candidate !== candidate ? { ...one, replaced: true } : one),
     mark: undefined,
     reopenedAt: undefined,
   }));
   const isSame = (other: Task): boolean => other.head === head && isInQueue(other, place);
   return continued || await store.create({ ...fields, tickets: [pending] }, isSame);
+}
+
+function withPending(task: Task, pending: Attempt, again: boolean): Attempt[] {
+  const isSame = ({ candidate }: Attempt): boolean => candidate === pending.candidate;
+  const last = lastTicket(task);
+  // A repeated submit finds this ticket, which stands even if that submit is killed.
+  const stands = last.ticket !== null && (last.reason === null || isOnBranch(last));
+  if (!again && isSame(last) && stands) return task.tickets;
+  const earlier = task.tickets.find((one) => one.ticket === null && isSame(one));
+  // An earlier push may have succeeded unnoticed.
+  const since = earlier?.since ?? pending.since;
+  return [...task.tickets.filter((one) => one !== earlier), { ...pending, since }];
 }
 
 /** Notes the ticket of a claim. A repeated submit may have found one that the task had already. */

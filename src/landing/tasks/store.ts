@@ -3,7 +3,7 @@
  * and they outlive the one that made them. `refs/agentq-tasks/<name>` keeps an unlanded task's commits from `git gc`.
  *
  * A file is replaced atomically, under a kernel lock on the directory. A process may die at any point.
- * Where a sandbox makes the git directory read-only, changes go to the state directory instead.
+ * Where that directory is read-only, as in a sandbox, changes go to the state directory instead.
  */
 import fs from "node:fs";
 import { join } from "node:path";
@@ -59,7 +59,7 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
   }
 
   async function locked<T>(work: (directory: string) => T): Promise<T> {
-    const directory = fallback && isReadOnly(clone.commonDir) ? fallback : shared;
+    const directory = fallback && isReadOnly(shared) ? fallback : shared;
     writingTo(directory, () => makeBelow(directory === shared ? clone.commonDir : null, directory));
     if (directory === fallback) noteOwner(directory, clone.commonDir);
     const what = `another process to finish writing ${directory}`;

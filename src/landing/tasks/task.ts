@@ -108,14 +108,20 @@ export const lastTicket = (task: Task): Attempt => task.tickets.at(-1)!;
 export const isOnBranch = ({ reason }: Attempt): boolean =>
   reason === REASONS.landed || reason === REASONS.nothing;
 
+/** Whether somebody has cancelled or declined it, other than for a repair. The agent may not know that yet. */
+export function isCalledOff(task: Task): boolean {
+  const { reason, closed, replaced } = lastTicket(task);
+  return task.mark === undefined && !replaced &&
+    (reason === REASONS.cancelled || closed !== undefined);
+}
+
 export function taskState(task: Task): TaskState {
   const last = lastTicket(task);
   if (isOnBranch(last) || task.mark === "included") return "landed";
   if (task.mark !== undefined) return task.mark;
   if (last.reason === null) return last.ticket === null ? "unqueued" : "waiting";
   // Somebody else may have cancelled it, and then the agent has to be told.
-  const isEnded = last.reason === REASONS.cancelled && !last.replaced || last.closed;
-  if (isEnded && last.seen) return "given-up";
+  if (isCalledOff(task) && last.seen) return "given-up";
   const isBlocked = last.reason === REASONS.blocked || last.reason === REASONS.holdsCancelled;
   return isBlocked ? "blocked" : "refused";
 }

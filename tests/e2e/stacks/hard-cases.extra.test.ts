@@ -159,3 +159,31 @@ test("an unknown task is an error, and queues nothing", () =>
     await ada("agentq submit --after task", 64);
     assert.equal((await ada.json("submit")).ticket, 0);
   }));
+
+test("a repair neither brings back a task that somebody cancelled, nor drops it from the stack", () =>
+  withWorld(async ({ ada, ben, titles }) => {
+    await ada(`${queue("One", "one.c")}; ${queue("Two", "two")}; ${queue("Three", "three")}`);
+    await ben("agentq cancel 1; agentq land");
+    await ada(`git checkout HEAD~2; ${FIX}; agentq submit -m One; agentq land`);
+    assert.deepEqual(titles(), ["One"]);
+  }));
+
+test("a task keeps its title on a parent that is known to have had nothing to land", () =>
+  withWorld(async ({ ada, ben, titles }) => {
+    await ada(queue("Same", "same"));
+    await ben("save Same same; git push; agentq land");
+    await ada("save Two two; agentq submit");
+    assert.deepEqual(titles(), ["Same", "Two"]);
+  }));
+
+test("an urgent task and a task with its own check keep their flags when they are queued again", () =>
+  withWorld(async ({ ada, titles }) => {
+    await ada(
+      `${queue("One", "one.c", "--urgent")}; ${
+        queue("Two", "two", "--verify-cmd false")
+      }; agentq land; ${FIX}`,
+    );
+    const { task, reason } = await ada.json("submit -m One");
+    assert.deepEqual([task, reason, titles()], ["t2", "verify command failed", ["One"]]);
+    assert.equal((await ada.json("wait 2")).urgent, true);
+  }));

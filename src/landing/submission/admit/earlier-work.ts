@@ -132,7 +132,7 @@ function claimOf(
     : stack.related;
   const below = within.filter((one) => isApart(one) && endOf(one) !== candidate);
   const isOwn = (oid: Oid): boolean =>
-    holds(clone, candidate, oid) && !below.some((one) => holds(clone, endOf(one), oid));
+    !below.findLast((one) => holds(clone, endOf(one), oid)) && holds(clone, candidate, oid);
   const included = within.filter(({ relation }) =>
     relation === "include" || relation === "replace"
   );

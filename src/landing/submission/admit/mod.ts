@@ -33,7 +33,7 @@ export async function admit(
   if (misplaced) return { admission, request: asked, superseded, requeued, misplaced };
   let request = { ...earlier.request, ...(base && { base }), ...(repeats && { repeats }) };
   const objection = await earlier.question?.() ?? await objectionOfGuard(admission, checked) ??
-    await askAboutOtherBranch(admission, checked);
+    await askAboutOtherBranch(admission, checked, earlier.task?.below);
   const withdraws = superseded.length + requeued.length > 0 || typeof replace === "number";
   if (objection && (withdraws || !await hasTicket(admission, request))) throw objection;
   const isTrial = admission.command === "try";

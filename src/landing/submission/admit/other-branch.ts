@@ -22,6 +22,9 @@ interface Branch {
   readonly tip: Oid;
 }
 
+/** The last commits of the tickets that the candidate is stacked on. */
+type Below = readonly { readonly commit: Oid }[];
+
 /** A branch whose tip is this many seconds older than a commit cannot have it, even if clocks differ. */
 const CLOCK_SKEW = 24 * 3600;
 
@@ -29,6 +32,7 @@ const CLOCK_SKEW = 24 * 3600;
 export async function askAboutOtherBranch(
   admission: Admission,
   request: SubmitRequest,
+  tasksBelow: Below = [],
 ): Promise<AgentqError | null> {
   const { context, session, command } = admission;
   if (request.merge && request.flatten) {
@@ -41,7 +45,9 @@ export async function askAboutOtherBranch(
     // Most submits end here, without a request to the origin.
     const isOwn = upstream !== null &&
       branchesWith(admission, commitsBetween(objects, upstream, request.candidate)).length === 0;
-    return isOwn && !request.merge ? null : await examine(admission, request);
+    return isOwn && !request.merge
+      ? null
+      : await examine(admission, request, [...tasksBelow, ...request.after ?? []]);
   } catch (error) {
     // A shallow clone cannot tell, and the lander reports the other two.
     if (isAgentqError(error, "object-missing", "unrelated-histories", "pins-invalid")) return null;
@@ -49,7 +55,11 @@ export async function askAboutOtherBranch(
   }
 }
 
-async function examine(admission: Admission, request: SubmitRequest): Promise<AgentqError | null> {
+async function examine(
+  admission: Admission,
+  request: SubmitRequest,
+  below: Below,
+): Promise<AgentqError | null> {
   const { context } = admission;
   const session = admission.session!;
   if (!request.merge && otherBranches(admission).length === 0) return null;
@@ -70,7 +80,7 @@ async function examine(admission: Admission, request: SubmitRequest): Promise<Ag
   if (request.merge || !isAsked) return null;
   // The tickets below have answered for their own commits.
   const added = provenance.commits.filter(({ oid, kind }) =>
-    kind === "new" && !request.after?.some(({ commit }) => contains(context, commit, oid))
+    kind === "new" && !below.some(({ commit }) => contains(context, commit, oid))
   ).map(({ oid }) => oid);
   const shared = await sharedAmong(admission, request, branchesWith(admission, added));
   return shared.length === 0 ? null : question(admission, request, config, shared);

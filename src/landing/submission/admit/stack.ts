@@ -8,7 +8,7 @@ import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
 import { cloneHistory, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { stateOf } from "../../outbox/state.ts";
-import { adopt, readOldNotes } from "../../tasks/adopt.ts";
+import { adopt, notesToAdopt, readOldNotes, type Work } from "../../tasks/adopt.ts";
 import { refreshTasks } from "../../tasks/events.ts";
 import {
   findHoldings,
@@ -27,7 +27,14 @@ import {
   type TaskFacts,
 } from "../../tasks/relate.ts";
 import type { TaskStore } from "../../tasks/store.ts";
-import { findTasks, isInQueue, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import {
+  findTasks,
+  isCalledOff,
+  isInQueue,
+  lastTicket,
+  type Task,
+  taskState,
+} from "../../tasks/task.ts";
 import { ownRecords, policyOf, upstreamOf } from "./clone-view.ts";
 import { findDissolved, resetsBefore } from "./dissolved.ts";
 import type { Admission } from "./types.ts";
@@ -60,7 +67,12 @@ export async function examineStack(
   const history = cloneHistory(clone, null);
   const rewritten = orElse(new Set<Oid>(), () => rewrittenCommits(clone, candidate, upstream));
   const resets = again ? [] : orElse([], () => resetsBefore(clone, candidate, upstream, rewritten));
-  let tasks = await knownTasks(admission, store, rewritten.size + resets.length > 0);
+  let tasks = await knownTasks(
+    admission,
+    store,
+    { candidate, upstream, rewritten },
+    resets.length > 0,
+  );
   if (session && tasks.length > 0) tasks = await refreshTasks(store, session, context.signal);
 
   const commits = unlandedCommits(clone, tasks, candidate, upstream);
@@ -105,7 +117,8 @@ export async function examineStack(
     // Its ticket was withdrawn in favour of this rewrite, which must not change the decision.
     const isWithdrawn = last.replaced && last.reason === REASONS.cancelled && one.form !== "same" &&
       !task.mark;
-    const state = isWithdrawn ? "waiting" : taskState(task);
+    const recorded = isCalledOff(task) ? "given-up" : taskState(task);
+    const state = isWithdrawn ? "waiting" : recorded;
     const isRefused = state !== "landed" && state !== "waiting" && last.reason !== null;
     return {
       ...one,
@@ -153,13 +166,16 @@ function taskNamed(
 async function knownTasks(
   admission: Admission,
   store: TaskStore,
-  hasRewrites: boolean,
+  work: Work,
+  hasResets: boolean,
 ): Promise<Task[]> {
   const { context, place, command } = admission;
   const list = (): Task[] => store.list().filter((task) => isInQueue(task, place));
   const [state, tasks] = [stateOrNull(context), list()];
-  const notes = state === null ? [] : readOldNotes(state, place);
-  if (!hasRewrites && notes.length === 0) return tasks;
+  const notes = state === null
+    ? []
+    : await notesToAdopt(store.clone, readOldNotes(state, place), work);
+  if (!hasResets && work.rewritten.size + notes.length === 0) return tasks;
   const records = (await ownRecords(admission)).filter(({ pr }) => pr === undefined);
   await adopt(store, place, notes, records);
   if (command !== "try") { for (const { path } of notes) removeFile(path!); }

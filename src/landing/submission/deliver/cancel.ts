@@ -1,14 +1,15 @@
 /** Cancels a ticket, for `cancel` and for a submission that replaces it. */
 import { systemClock } from "../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, outboxOrNull, placeOfQueue } from "../../call/session.ts";
+import { type LandingSession, outboxOrNull, placeOfQueue, worktreeOf } from "../../call/session.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
 import { isOnBranch, requestCancel } from "../../lease/operator.ts";
 import { isSame } from "../../outbox/matching.ts";
 import { participantId } from "../../submit/participant.ts";
 import { stopRuns } from "../conclude/results.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { noteOutcome } from "../../tasks/events.ts";
+import { updateTicket } from "../../tasks/events.ts";
+import { findTasks, isInQueue } from "../../tasks/task.ts";
 
 /**
  * Cancels a ticket and stops its checks on this machine.
@@ -40,7 +41,13 @@ export async function cancelIn(
       outbox!.setReported(record, true);
     }
     if (context.repositoryOrNull() !== null) {
-      await noteOutcome(tasksOf(context), place, { ticket }, { reason: result, seen: true });
+      const store = tasksOf(context);
+      const { worktree = null } = worktreeOf(context);
+      for (const task of findTasks(store.list(), ticket).filter((one) => isInQueue(one, place))) {
+        // The agent of another worktree has yet to be told.
+        const seen = task.worktree === worktree && { seen: true };
+        await updateTicket(store, task, { ticket }, { reason: result, ...seen });
+      }
     }
   }
   return result;

@@ -32,14 +32,14 @@ export async function deliverAsTask<T>(
   ticketOf: (delivered: T) => number | null,
 ): Promise<T> {
   if (claim === null) return await deliver(request);
-  const { context, session, place } = admission;
+  const { context, session, place, again } = admission;
   const { candidate } = request;
   const store = tasksOf(context);
   const before = claim.name === null ? null : store.get(claim.name);
   // The tasks below a saved request may have no numbers yet. It is admitted again before its push.
   const after = how === "push" ? ticketsBelow(admission, store, claim, request) : request.after;
   const since = how === "push" ? numberOf(session!.snapshot.queue) + 1 : undefined;
-  const { name, id } = await recordClaim(store, claim, request, place, since);
+  const { name, id } = await recordClaim(store, claim, request, place, { since, again });
 
   const delivered = await deliver({ ...request, task: id, after }).catch(async (error) => {
     const records = await ownRecords(admission, { candidate, undelivered: true }).catch(() => null);

@@ -70,7 +70,7 @@ async function saveRequeued(admission: Admission, claimed: Claimed): Promise<voi
     again: true,
   };
   const { record } = await deliverAsTask(
-    { admission, ...claimed },
+    { admission: { ...admission, again: true }, ...claimed },
     "save",
     (request) => save(request, place, options),
     () => null,
