@@ -1,5 +1,6 @@
 /** Collects the licence notices of agentq, of every package that it depends on, and of its runtime. */
 import * as z from "zod/mini";
+import type { NoticeSources } from "./notices/components.ts";
 import {
   dependenciesOf,
   manifestOf,
@@ -42,11 +43,8 @@ const CREDITS = `agentq implements three published designs:
 - The job queues' SQLite schema and Redis keys are those of OpenViking's ragfs crate, which is under
   Apache-2.0 (https://github.com/volcengine/OpenViking).`;
 
-/**
- * @param root the directory of agentq's package.json, with its dependencies installed
- * @param nodeLicence the licence file of Node.js, which has the notices of some of Bun's libraries
- */
-export function collectNotices(root: string, nodeLicence = ""): string {
+/** @param root the directory of agentq's package.json, with its dependencies installed */
+export function collectNotices(root: string, sources: NoticeSources = {}): string {
   const libraries = [...dependenciesOf(root)].map((path) =>
     packageNotice(path, sourceNotices(path))
   );
@@ -59,7 +57,6 @@ export function collectNotices(root: string, nodeLicence = ""): string {
   return [
     packageNotice(root),
     section("Credits", CREDITS),
-    ...runtimeNotices(root, nodeLicence),
-    ...new Set([...libraries, ...inlined].sort()),
+    ...new Set([...runtimeNotices(root, sources), ...[...libraries, ...inlined].sort()]),
   ].join("\n");
 }

@@ -1,10 +1,11 @@
-/** Writes dist/LICENSES.txt, and prints the same text in the form that compile.sh embeds. */
+/** Writes dist/LICENSES.txt, and prints the same text in the form that compile.sh embeds. With --complete, a missing notice is an error. */
 import { execFileSync } from "node:child_process";
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, constants } from "node:zlib";
 import { collectNotices } from "../cli/licenses.ts";
+import { missingFrom, runtimeComponents } from "../cli/notices/components.ts";
 import { readText } from "../cli/notices/packages.ts";
 
 const root = resolve(import.meta.dirname!, "..");
@@ -12,8 +13,25 @@ const node = execFileSync("node", ["-p", "process.execPath"], { encoding: "utf8"
 const nodeLicence = ["../LICENSE", "../../LICENSE", "../../share/doc/nodejs/LICENSE"].map((path) =>
   resolve(node, path)
 ).find((path) => existsSync(path));
-const notices = collectNotices(root, nodeLicence && readText(nodeLicence));
+const sources = {
+  nodeLicence: nodeLicence && readText(nodeLicence),
+  fetched: join(root, "dist", "notices"),
+  debianDocs: "/usr/share/doc",
+};
+const missing = process.argv.includes("--complete")
+  ? missingFrom(runtimeComponents(root, sources))
+  : [];
+if (missing.length > 0) {
+  console.error(`These notices are missing: ${missing.join(", ")}.`);
+  console.error(
+    "Run npm ci and npx bun scripts/fetch-notices.ts, with a Node.js that has its LICENSE file.",
+  );
+  process.exit(1);
+}
+const notices = collectNotices(root, sources);
 const part = join(root, "dist", `.part-${process.pid}-LICENSES.txt`);
 writeFileSync(part, notices);
 renameSync(part, join(root, "dist", "LICENSES.txt"));
-console.log(JSON.stringify(gzipSync(notices).toString("base64")));
+// The text becomes one argument, which Linux limits to 128 KiB. Brotli finds the repetitions that gzip misses.
+const compressed = brotliCompressSync(notices, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } });
+console.log(JSON.stringify(compressed.toString("base64")));

@@ -1,4 +1,4 @@
-# Pushing a tag such as v0.6.0 tests that commit, and drafts a release with the binaries, checksums and notices.
+# Pushing a tag such as v0.6.0 tests that commit, and drafts a release with the binaries, source, checksums and notices.
 name: Release
 
 on:
@@ -25,11 +25,18 @@ jobs:
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - name: Install the dependencies, and the programs that the tests use
         run: npm ci && sudo node_modules/.bin/bun scripts/install-programs.ts
+      - name: Fetch the notices of the runtime, and check that none is missing
+        run: |
+          node_modules/.bin/bun scripts/fetch-notices.ts
+          node_modules/.bin/bun scripts/licenses.ts --complete > /dev/null
       # The tests run as an ordinary user, and name the groups that need root.
       - name: Test
         run: npm test
       - name: Build
         run: ./compile.sh --all
+      # The LGPL requires that users can link agentq with a changed JavaScriptCore.
+      - name: Pack the source
+        run: git archive --prefix="agentq-${GITHUB_REF_NAME#v}/" --output=dist/agentq-source.tar.gz HEAD
       - uses: actions/upload-artifact@v4
         with:
           name: unsigned

@@ -34,10 +34,19 @@ export function packageNotice(directory: string, more: readonly string[] = []): 
   const texts = readdirSync(directory, { withFileTypes: true })
     .filter((entry) => entry.isFile() && NOTICE_FILE.test(entry.name))
     .map(({ name }) => readText(directory, name));
+  if (texts.length === 0) texts.push(...licenceInReadme(directory));
   const kind = typeof license === "string" ? license : licenses?.[0]?.type ?? "see below";
   const by = author ? ` Its author is ${typeof author === "string" ? author : author.name}.` : "";
   const own = texts.length > 0 ? texts.sort() : [`The package has no licence file.${by}`];
   return section(`${name} ${version} (${kind})`, [...own, ...more].join("\n\n"));
+}
+
+/** Some packages have their notice only at the end of the README. */
+function licenceInReadme(directory: string): string[] {
+  return readdirSync(directory).filter((name) => /^readme\b/i.test(name))
+    .flatMap((name) =>
+      /^#+ *licen[cs]e\b[^]*copyright[^]*/im.exec(readText(directory, name)) ?? []
+    );
 }
 
 /** The copyright comments in a package's code. They cover code that it took from elsewhere, and minifying drops them. */

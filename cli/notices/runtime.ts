@@ -1,5 +1,6 @@
 /** The notices of Bun and of the libraries that it links. Bun's packages list those, but lack their licence files. */
 import * as z from "zod/mini";
+import { missingFrom, type NoticeSources, runtimeComponents } from "./components.ts";
 import { manifestOf, notInstalled, pinnedPackage, readText, section } from "./packages.ts";
 
 /** The licences that Bun's notice names or implies, by their SPDX ids. */
@@ -17,37 +18,24 @@ const LICENCES = [
   "Unicode-3.0",
 ];
 
-/** Libraries of Bun that Node.js has too, as its licence file names them. */
-const SHARED_WITH_NODE = [
-  "Acorn",
-  "brotli",
-  "c-ares",
-  "HdrHistogram",
-  "ICU",
-  "libuv",
-  "llhttp",
-  "Punycode.js",
-  "simdutf",
-  "zstd",
-];
-const NODE_ENTRY = /^- ([^,\n]+), located at .*\n {2}"""\n([^]*?)\n {2}"""/gm;
-
 const licenceSchema = z.object({ name: z.string(), licenseText: z.string() });
 
-const introduction = (version: string, included: readonly string[]): string =>
+const introduction = (version: string, missing: readonly string[]): string =>
   `The executable contains the Bun runtime. Bun statically links JavaScriptCore and TinyCC, which are under the
 GNU LGPL, and further libraries. Its source is at https://github.com/oven-sh/bun/tree/bun-v${version}.
 
-To run agentq on a changed library, build Bun as its notice explains. Then run this in agentq's source:
+To run agentq on a changed library, build Bun as its notice explains. Then run this in agentq's source,
+which each release has as agentq-source.tar.gz:
 
     BUN=/path/to/your/bun ./compile.sh
 
-NOT INCLUDED: Bun's packages do not have the copyright notices of Bun, or of the libraries and polyfills
-in it. Bun's notice links to each project, where you can get them.` +
-  (included.length > 0 ? `\nOnly these follow below: ${included.join(", ")}.` : "");
+The notices of Bun's libraries and polyfills follow its own. They may be from other versions than Bun has.
+SQLite is in the public domain. This software is based in part on the work of the Independent JPEG Group.` +
+  (missing.length > 0
+    ? `\n\nNOT INCLUDED in this build: ${missing.join(", ")}.\nBun's notice links to each project.`
+    : "");
 
-/** @param nodeLicence the licence file of an installed Node.js, or the empty string */
-export function runtimeNotices(root: string, nodeLicence: string): string[] {
+export function runtimeNotices(root: string, sources: NoticeSources): string[] {
   const version = manifestOf(root).devDependencies!.bun!;
   const documentation = pinnedPackage("bun-types", root);
   const notice = documentation
@@ -58,18 +46,11 @@ export function runtimeNotices(root: string, nodeLicence: string): string[] {
     : `${
       notInstalled("bun-types")
     }\nSee https://github.com/oven-sh/bun/blob/bun-v${version}/LICENSE.md.`;
-  const shared = [...nodeLicence.matchAll(NODE_ENTRY)].filter(([, name]) =>
-    SHARED_WITH_NODE.includes(name!)
-  );
+  const components = runtimeComponents(root, sources);
   return [
-    section(`Bun ${version}`, introduction(version, shared.map(([, name]) => name!))),
+    section(`Bun ${version}`, introduction(version, missingFrom(components))),
     section("Bun's notice", notice),
-    ...shared.map(([, name, text]) =>
-      section(
-        `${name} (in Bun)`,
-        `This copy comes from Node.js, which may have another version of the library.\n\n${text}`,
-      )
-    ),
+    ...components.flatMap(({ sections }) => sections),
     ...licenceTexts(root),
   ];
 }

@@ -1,0 +1,65 @@
+/** Finds the notice of each part of Bun among the texts on this machine. */
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { fetchedName, POLYFILLS, SHARED_WITH_NODE, type Upstream, UPSTREAMS } from "./libraries.ts";
+import { dependenciesOf, packageNotice, pinnedPackage, readText, section } from "./packages.ts";
+
+export interface NoticeSources {
+  /** The text of the licence file of Node.js. */
+  readonly nodeLicence?: string | undefined;
+  /** The directory that scripts/fetch-notices.ts has filled. */
+  readonly fetched?: string;
+  /** The directory with the documentation of the installed Debian packages. */
+  readonly debianDocs?: string;
+}
+
+export interface Component {
+  readonly name: string;
+  /** Empty if no source has its notice. */
+  readonly sections: readonly string[];
+}
+
+const NODE_ENTRY = /^- ([^,\n]+), located at .*\n {2}"""\n([^]*?)\n {2}"""/gm;
+
+export function runtimeComponents(root: string, sources: NoticeSources): Component[] {
+  const inNode = new Map(
+    [...(sources.nodeLicence ?? "").matchAll(NODE_ENTRY)].map(([, name, text]) => [name, text]),
+  );
+  return [
+    ...UPSTREAMS.map((upstream) => fromUpstream(upstream, sources)),
+    ...Object.entries(SHARED_WITH_NODE).map(([name, alias]) =>
+      library(name, "Node.js", inNode.get(alias))
+    ),
+    ...POLYFILLS.map((name) => {
+      const path = pinnedPackage(name, root);
+      const bundled = path ? [path, ...dependenciesOf(path)] : [];
+      return { name, sections: bundled.map((directory) => packageNotice(directory)) };
+    }),
+  ];
+}
+
+export const missingFrom = (components: readonly Component[]): string[] =>
+  components.filter(({ sections }) => sections.length === 0).map(({ name }) => name);
+
+function fromUpstream(upstream: Upstream, { fetched, debianDocs }: NoticeSources): Component {
+  const { name, repository, ref, debian } = upstream;
+  const text = fetched && readIfPresent(join(fetched, fetchedName(upstream)));
+  if (text) return library(name, `https://github.com/${repository}/tree/${ref}`, text);
+  if (!debian || !debianDocs || !existsSync(debianDocs)) return { name, sections: [] };
+  const found = readdirSync(debianDocs).sort().find((one) => debian.test(one));
+  return library(
+    name,
+    `the Debian package ${found}`,
+    found && readIfPresent(join(debianDocs, found, "copyright")),
+  );
+}
+
+function library(name: string, source: string, text: string | undefined): Component {
+  const sections = text
+    ? [section(`${name} (in the runtime)`, `This copy comes from ${source}.\n\n${text}`)]
+    : [];
+  return { name, sections };
+}
+
+const readIfPresent = (path: string): string | undefined =>
+  existsSync(path) ? readText(path) : undefined;
