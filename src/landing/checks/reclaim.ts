@@ -72,17 +72,33 @@ function staysFull(path: string): Error {
   return ioError("run a check in", path, full);
 }
 
+/** Those of the places where a check writes that have little space. */
+const lowPlaces = (checkout: string): string[] =>
+  [checkout, tmpdir(), homedir()].filter((path) => isDiskFull(path, LOW_BYTES));
+
+/**
+ * Examines the disks after a failed check has complained of a full one.
+ * @throws `io-error` if one is nearly full even without the files of the checkout
+ */
+export function assertRoom(checkout: string, warn?: (text: string) => void): void {
+  const isCrowded = lowPlaces(checkout).includes(checkout) && isNearlyFull(checkout);
+  if (isCrowded && emptyWorktree(checkout)) warn?.(emptied(checkout));
+  const full = lowPlaces(checkout).find(isNearlyFull);
+  if (full !== undefined) throw staysFull(full);
+}
+
 /**
  * Whether a failed check ran out of space in its checkout, in the temporary directory or in the home directory.
- * @throws `io-error` if one of them is nearly full even without the files of the checkout
+ * @throws what {@link assertRoom} throws
  */
-export function ranOutOfSpace(checkout: string, output: string): boolean {
-  if (!NO_SPACE.test(output)) return false;
-  const low = [checkout, tmpdir(), homedir()].filter((path) => isDiskFull(path, LOW_BYTES));
-  if (low.includes(checkout) && isNearlyFull(checkout)) emptyWorktree(checkout);
-  const full = low.find(isNearlyFull);
-  if (full !== undefined) throw staysFull(full);
-  return low.length > 0;
+export function ranOutOfSpace(
+  checkout: string,
+  output: string,
+  warn?: (text: string) => void,
+): boolean {
+  if (!mentionsFullDisk(output) || lowPlaces(checkout).length === 0) return false;
+  assertRoom(checkout, warn);
+  return true;
 }
 
 /** Runs `work`. If the disk is full, empties the idle worktrees and, if that removed any files, retries once. */

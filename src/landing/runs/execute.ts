@@ -13,6 +13,7 @@ import { cacheRule } from "../checks/cache.ts";
 import { namesTicket } from "../checks/check-list.ts";
 import { copyLocalFiles, type LocalFile, removeLocalFiles } from "../checks/local-files.ts";
 import {
+  assertRoom,
   diskNotes,
   emptyIfFull,
   isFull,
@@ -104,12 +105,12 @@ export async function execute(
   const log = options.log === undefined ? null : openLog(options.log, hide);
   const warn = options.onWarning ?? ((text: string) => log?.write(`agentq: ${text}\n`));
   let excerpt: Excerpt;
-  /** Output of the current step that mentions a full disk. A test runner may print much more after it. */
-  let diskComplaint = "";
+  /** The current step has mentioned a full disk. A test runner may print much more after it. */
+  let hasComplained = false;
   const blocks = splitBlocks(hide, job.secrets, (block) => {
     log?.write(block);
     excerpt.add(block);
-    if (mentionsFullDisk(block)) diskComplaint = block;
+    hasComplained ||= mentionsFullDisk(block);
     options.onOutput?.(new TextEncoder().encode(hide(block)));
   });
 
@@ -164,7 +165,7 @@ export async function execute(
 
   async function runStep(step: Step): Promise<Failure | null> {
     current = step;
-    diskComplaint = "";
+    hasComplained = false;
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
     ms += result.ms;
     if (result.exit !== 0) return { step, result };
@@ -216,13 +217,13 @@ export async function execute(
     return null;
   }
 
-  function assertHadSpace(): void {
+  function assertHadSpace({ result }: Failure): void {
     let why: string | undefined;
     try {
       [why] = diskNotes(job.path, warn);
-      if (ranOutOfSpace(job.path, diskComplaint)) {
+      if (ranOutOfSpace(job.path, new TextDecoder().decode(result.tail), warn)) {
         why ??= "the check ran out of disk space";
-      }
+      } else if (hasComplained) assertRoom(job.path, warn);
     } catch (error) {
       throw diskError = error;
     }
@@ -254,7 +255,7 @@ export async function execute(
 
   function assertNotInterrupted(failure: Failure): void {
     const { timedOut, exit, killedBy } = failure.result;
-    assertHadSpace();
+    assertHadSpace(failure);
     if (!existsSync(job.path)) throw new Interruption("the checkout was removed during the run");
     if (!timedOut && (exit === KILLED || killedBy === "SIGKILL")) {
       throw new Interruption(describeFailure(failure));
