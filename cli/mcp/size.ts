@@ -28,7 +28,7 @@ export function fit(document: Document, bytes: number = MAX_DOCUMENT_BYTES): Doc
     const shorten = (name: string, value: unknown): unknown => {
       if (typeof value === "string" && value.length > length) {
         truncated.add(name);
-        if (name.endsWith("report") && length >= MIN_EXCERPT_BYTES) {
+        if (name.endsWith("report") && value.includes("\n") && length >= MIN_EXCERPT_BYTES) {
           return shortenLog(value, { bytes: length });
         }
         return `${value.slice(0, length / 2)}\n[…]\n${value.slice(-length / 2)}`.toWellFormed();

@@ -66,8 +66,12 @@ export function createFailureFinder(): FailureFinder {
 
   function distanceOfMark(text: string): number | null {
     const plain = text.slice(0, MAX_LINE_BYTES).replace(NO_FAILURES, "");
-    const mark = marks.find(({ pattern }) => pattern.test(plain));
-    if (mark === undefined || mark.count >= REACH.repetitions) return null;
+    const [mark, ...others] = marks.filter(({ pattern }) => pattern.test(plain));
+    if (mark === undefined || mark.count >= REACH.repetitions) {
+      // A flood uses up all the marks that it has, so that `wants` lets the rest of it be skipped.
+      for (const other of others) other.count++;
+      return null;
+    }
     mark.count++;
     return mark.pattern === WORD ? mark.count * STEP.word : (mark.count - 1) * STEP.repetition;
   }
