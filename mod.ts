@@ -43,6 +43,7 @@ export type {
   DiffDocument,
   SyncDocument,
 } from "./src/landing/working-copy/mod.ts";
+export type { TaskDocument, WaitDocument } from "./src/landing/client/tasks/schemas.ts";
 export type { InitDocument, TryDocument } from "./src/landing/setup/schemas.ts";
 
 // The parts that the client is built from.

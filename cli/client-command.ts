@@ -4,6 +4,7 @@ import { AgentqError, isAgentqError } from "../src/errors.ts";
 import { type Client, createClient } from "../src/landing/client/mod.ts";
 import type { ResultDocument } from "../src/landing/client/schemas.ts";
 import { whenWaiting } from "../src/platform/waiting.ts";
+import { sourceOf } from "./args/settings.ts";
 import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";
 import type { Context } from "./context.ts";
 import { describeResult, type Layout } from "./output/landing.ts";
@@ -46,17 +47,22 @@ export function command(
       const short = !isFull && piped === "short" ? createShortOutput(progress) : null;
       if (short) whenWaiting((text) => text && short.onProgress({ kind: "line", text }));
       const warned = new Set<string>();
-      const client = createClient({
-        ...settings,
-        signal,
-        onProgress(event) {
-          const { kind, text } = event;
-          if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
-          if (short) short.onProgress(event);
-          else if (kind !== "stream") progress[kind](text);
-          else if (isFull) progress.stream(text, event.label);
+      const namesBranch = settings.branch !== undefined && sourceOf(flags, "branch") === null;
+      const client = createClient(
+        {
+          ...settings,
+          signal,
+          onProgress(event) {
+            const { kind, text } = event;
+            if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
+            if (short) short.onProgress(event);
+            else if (kind !== "stream") progress[kind](text);
+            else if (isFull) progress.stream(text, event.label);
+          },
         },
-      }, context.repositoryOrNull);
+        context.repositoryOrNull,
+        namesBranch,
+      );
       const options = Object.fromEntries(
         Object.entries(flags).filter(([name]) => !GLOBAL_FLAGS.some((flag) => flag.name === name))
           .map(([name, value]) => [name.replace(/-(.)/g, (_, next) => next.toUpperCase()), value]),
@@ -97,9 +103,15 @@ export function ticketNumber(text: string | undefined): number {
   return Number(text);
 }
 
-/** A ticket number or a commit id as an argument. The client decides about a long number. @throws `usage` */
+const isTaskName = (text = ""): text is `t${number}` => /^t\d+$/.test(text);
+
+/** A ticket number or a task's name as an argument. @throws `usage` */
+export const ticketOrTask = (text = ""): number | `t${number}` =>
+  isTaskName(text) ? text : ticketNumber(text);
+
+/** A ticket number, a task's name or a commit id as an argument. The client decides about a long number. @throws `usage` */
 export function ticketOrCommit(text = ""): number | string {
-  if (/^[0-9a-f]{7,64}$/i.test(text)) return text;
+  if (isTaskName(text) || /^[0-9a-f]{7,64}$/i.test(text)) return text;
   if (/^\d+$/.test(text)) return ticketNumber(text);
   throw new AgentqError(
     "usage",

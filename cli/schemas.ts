@@ -6,6 +6,7 @@ import {
   LANDING_DOCUMENTS,
   SECRET_DOCUMENTS,
   SETUP_DOCUMENTS,
+  TASK_DOCUMENTS,
   WORKING_COPY_DOCUMENTS,
 } from "../src/landing/client/schemas.ts";
 import { mergeDocument } from "../src/merge/merge-pair.ts";
@@ -50,6 +51,7 @@ export const DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
   "agentq.error/1": errorDocument,
   ...LANDING_DOCUMENTS,
   ...WORKING_COPY_DOCUMENTS,
+  ...TASK_DOCUMENTS,
   ...SETUP_DOCUMENTS,
   ...SECRET_DOCUMENTS,
   "agentq.licenses/1": licensesDocument,

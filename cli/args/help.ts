@@ -100,6 +100,7 @@ Run agentq ${path.join(" ")} --help for the exit codes and all flags.
 const TASKS: Readonly<Record<string, readonly string[]>> = {
   "Get started": ["demo", "init", "mcp", "doctor"],
   "Land your work": ["submit", "try", "wait", "cancel", "revert", "scrub", "flush"],
+  "Move between tasks": ["start", "reopen", "abandon"],
   "Work without git": ["clone", "diff", "commit", "sync"],
   "See what the queue is doing": ["status", "log", "show", "stats", "report"],
   "Operate the queue": ["land", "approve", "pause", "resume", "purge"],

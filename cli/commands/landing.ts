@@ -5,7 +5,7 @@ import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
-import { command, EXIT, ticketNumber, ticketOrCommit } from "../client-command.ts";
+import { command, EXIT, ticketOrCommit, ticketOrTask } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
 
@@ -23,15 +23,22 @@ function waiting(
       onResult: (result, { summary }) =>
         print(result, (room) => summary ?? describe(result, { room })),
     }, args[0]);
-    return outcome === "queued" && flags["no-wait"] ? 0 : EXIT[outcome];
+    return outcome === "queued" && (flags["no-wait"] || flags.background) ? 0 : EXIT[outcome];
   }, "short");
 }
 
 export const submit: CommandModule = waiting((client, options) => client.submit(options));
 
-export const wait: CommandModule = waiting((client, options, ticket) =>
-  client.wait(ticketNumber(ticket), options)
+const waitForTicket: CommandModule = waiting((client, options, ticket) =>
+  client.wait(ticketOrTask(ticket), options)
 );
+
+export const wait: CommandModule = {
+  async run(context, args, flags) {
+    const chosen = args[0] === undefined ? (await import("./tasks.ts")).wait : waitForTicket;
+    return await chosen.run(context, args, flags);
+  },
+};
 
 export const revert: CommandModule = waiting((client, options, ticket) =>
   client.revert(ticketOrCommit(ticket), options)
@@ -64,7 +71,7 @@ export const flush: CommandModule = command(async ({ context, client, flags, opt
 });
 
 export const cancel: CommandModule = command(async ({ client, args, options, print, describe }) => {
-  const document = await client.cancel(ticketNumber(args[0]), options);
+  const document = await client.cancel(ticketOrTask(args[0]), options);
   if (document.schema === "agentq.result/1") {
     print(document, () => `too late: the ticket already has a result\n${describe(document)}`);
     return document.reason === "cancelled" ? 0 : 1;
@@ -81,8 +88,8 @@ export const cancel: CommandModule = command(async ({ client, args, options, pri
     document,
     () =>
       cancelled
-        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them. To give up all unlanded work there, run ${
-          spell("sync", { discard: true })
+        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them. To take them out there, run ${
+          spell("abandon", ticket, { keepAbove: true })
         }`
         : `too late: ticket ${ticket} is already on the branch, or is being published. A lander will record its result.`,
   );

@@ -3,7 +3,7 @@
  * agentq's own.
  */
 import type { Flags } from "../../src/advice/command.ts";
-import { spell } from "../../src/advice/spell.ts";
+import { callerFlags, spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import { REASONS } from "../../src/landing/chain/reasons.ts";
 import type {
@@ -31,12 +31,14 @@ const REUSED_PASS = /(?<=^agentq: )reused the pass .*/m;
 export interface Layout {
   /** The most lines to print. */
   readonly room?: number;
+  /** It is one of several results, and the caller says how to keep waiting. */
+  readonly isListed?: boolean;
 }
 
 /** One result, with everything its submitter needs. */
 export function describeResult(
   result: ResultDocument,
-  { room = Infinity }: Layout = {},
+  { room = Infinity, isListed = false }: Layout = {},
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const notes = [
@@ -64,8 +66,15 @@ export function describeResult(
         (result.report.endsWith(": merging")
           ? "\n  The time ran out while this call was landing. If that repeats, use a longer --wait-timeout."
           : "") +
+        (result.reason === "queued" && callerFlags().background
+          ? `\n  ${
+            result.task ? `This is task ${result.task}. ` : ""
+          }Work on, and before you finish, run ${spell("wait", { branch: null })}`
+          : "") +
         (result.reason === "still queued"
-          ? `\n  ${expectation(result)}To keep waiting, run ${spell("wait", ticket!)}`
+          ? `\n  ${expectation(result)}${
+            isListed ? "" : `To keep waiting, run ${spell("wait", ticket!)}`
+          }`
           : "");
     case "landed":
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +

@@ -51,7 +51,7 @@ export const LANDER_FLAGS: readonly FlagSpec[] = [
 export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
   "What to land": ["message", "no-verify", "candidate", "pr", "title", "urgent", "create-branch"],
   "Checks": ["verify-cmd", "verify-timeout"],
-  "Waiting": ["wait-timeout", "no-wait", "no-detach", "offline"],
+  "Waiting": ["background", "wait-timeout", "no-wait", "no-detach", "offline"],
   "Overriding a refusal": [
     "accept",
     "drop",
@@ -177,6 +177,11 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     kind: "boolean",
     argvOnly: true,
     description: 'allow changes to the paths that "protect" lists in agentq.json',
+  },
+  {
+    name: "background",
+    kind: "boolean",
+    description: "queue the commit, start its check, and exit; agentq wait gets the result",
   },
   {
     name: "no-wait",

@@ -6,7 +6,11 @@ import { REPORT_COMMANDS } from "./reports.ts";
 const load = (name: keyof typeof import("../commands/landing.ts")) => async () =>
   (await import("../commands/landing.ts"))[name];
 
-const TICKET = { name: "ticket", description: "the ticket's number", required: true } as const;
+const TICKET = {
+  name: "ticket",
+  description: "the ticket's number, or a task such as t3",
+  required: true,
+} as const;
 
 export const LANDING_COMMANDS: readonly CommandSpec[] = [
   {
@@ -19,11 +23,19 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       "There is no server: while submit waits, it checks and lands the queued tickets, including its own.\n" +
       "After exit 3, run agentq wait N. After a crash, run submit again: it finds the same ticket. If the commit\n" +
       "amends or rebases one that is still waiting, the old ticket is cancelled.\n" +
-      "Exit codes: 0 landed (or queued, with --no-wait), 1 refused, 2 error, 3 still queued, 64 bad usage.\n" +
+      "Exit codes: 0 landed (or queued, with --background or --no-wait), 1 refused, 2 error, 3 still queued, 64 bad usage.\n" +
       "--wait-timeout does not interrupt a push. A push times out after 120 s without a response.",
     flags: SUBMIT_FLAGS,
     flagGroups: SUBMIT_FLAG_GROUPS,
-    everydayFlags: ["message", "candidate", "wait-timeout", "no-wait", "urgent", "json"],
+    everydayFlags: [
+      "message",
+      "candidate",
+      "background",
+      "wait-timeout",
+      "no-wait",
+      "urgent",
+      "json",
+    ],
     examples: [
       'agentq submit -m "Fix the parser"',
       'agentq submit --verify-cmd "npm ci && npm test"',
@@ -34,11 +46,13 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["wait"],
     brief: true,
-    summary: "Wait for a ticket's result, landing queued tickets meanwhile",
-    details: "Exit codes: 0 landed, 1 refused, 2 error, 3 still queued, 64 bad usage.",
-    arguments: [TICKET],
+    summary: "Wait for your tasks or for one ticket, landing queued tickets meanwhile",
+    details:
+      "Without a ticket, it follows this worktree's tasks on all branches, until one needs you or none is left.\n" +
+      "Exit codes: 0 landed, 1 refused, 2 error, 3 still queued, 64 bad usage.",
+    arguments: [{ ...TICKET, required: false }],
     flags: [...WAIT_FLAGS, ...LANDER_FLAGS],
-    examples: ["agentq wait 7 --wait-timeout 600 --json"],
+    examples: ["agentq wait", "agentq wait 7 --wait-timeout 600 --json"],
     load: load("wait"),
   },
   {
@@ -67,6 +81,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
           "candidate",
           "pr",
           "offline",
+          "background",
           "create-branch",
           "include",
           "after",

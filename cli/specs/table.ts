@@ -7,6 +7,7 @@ import { LANDING_COMMANDS } from "./landing.ts";
 import { SECRET_COMMANDS } from "./secrets.ts";
 import { SETUP_COMMANDS } from "./setup.ts";
 import { STORE_COMMANDS } from "./store.ts";
+import { TASK_COMMANDS } from "./tasks.ts";
 import { WORKING_COPY_COMMANDS } from "./working-copy.ts";
 
 const OTHER_COMMANDS: readonly CommandSpec[] = [
@@ -86,6 +87,7 @@ const OTHER_COMMANDS: readonly CommandSpec[] = [
 export const COMMANDS: readonly CommandSpec[] = [
   ...SETUP_COMMANDS,
   ...LANDING_COMMANDS,
+  ...TASK_COMMANDS,
   ...WORKING_COPY_COMMANDS,
   ...SECRET_COMMANDS,
   ...MESSAGE_SPECS,

@@ -1,4 +1,4 @@
-/** The ways in which an agent calls agentq. Each offers only what the generated AGENTS.md teaches. */
+/** The ways in which an agent calls agentq. */
 import { Client } from "@modelcontextprotocol/client";
 import { StdioClientTransport } from "@modelcontextprotocol/client/stdio";
 import assert from "node:assert/strict";
@@ -23,6 +23,12 @@ export interface Answer {
 export interface Caller {
   submit(message: string, waitSeconds: number): Promise<Answer>;
   wait(ticket: number): Promise<Answer>;
+  /** Submits in the background. A repair needs no message. */
+  queue(message?: string): Promise<void>;
+  /** Waits for all tasks, and returns the one that needs a repair, if any. */
+  waitForTasks(): Promise<string | undefined>;
+  reopen(task: string): Promise<void>;
+  abandon(ticket: number): Promise<void>;
   sync(): Promise<void>;
   close?(): Promise<void>;
 }
@@ -38,13 +44,25 @@ export async function shell(place: Place, options: StartOptions = {}): Promise<C
     assert.ok(text.trimEnd().split("\n").length <= limit, `more than ${limit} lines:\n${text}`);
     return { outcome, text, ticket: Number(/ticket (\d+)/i.exec(stdout + stderr)?.[1]) };
   }
+  async function succeed(...args: string[]): Promise<void> {
+    const { status, stdout, stderr } = await run(place, args, options);
+    assert.equal(status, 0, stderr + stdout);
+  }
+  async function waitForTasks(): Promise<string | undefined> {
+    const { status, stdout, stderr } = await run(place, ["wait", "--wait-timeout", "60"], options);
+    if (status === 3) return await waitForTasks();
+    const task = /agentq reopen (t\d+)/.exec(stdout)?.[1];
+    assert.equal(status, task ? 1 : 0, stderr + stdout);
+    return task;
+  }
   return {
     submit: (message, seconds) => answer("submit", "-m", message, "--wait-timeout", `${seconds}`),
     wait: (ticket) => answer("wait", `${ticket}`, "--wait-timeout", "60"),
-    async sync() {
-      const { status, stdout, stderr } = await run(place, ["sync"], options);
-      assert.equal(status, 0, stderr + stdout);
-    },
+    queue: (message) => succeed("submit", ...message ? ["-m", message] : [], "--background"),
+    waitForTasks,
+    reopen: (task) => succeed("reopen", task),
+    abandon: (ticket) => succeed("abandon", `${ticket}`, "--keep-above"),
+    sync: () => succeed("sync"),
   };
 }
 
@@ -77,6 +95,14 @@ export async function mcp({ dir, clone, env }: Place): Promise<Caller> {
   return {
     submit: (message) => call("submit", { message }),
     wait: (ticket) => call("wait", { ticket }),
+    queue: (message) => call("submit", { message, background: true }),
+    async waitForTasks() {
+      let document = await call("wait", {});
+      while (document.outcome === "queued") document = await call("wait", {});
+      return document.outcome === "done" ? undefined : document.results.at(-1).task;
+    },
+    reopen: (task) => call("reopen", { task }),
+    abandon: (task) => call("abandon", { task, keepAbove: true }),
     sync: () => call("sync", {}),
     close: () => client.close(),
   };

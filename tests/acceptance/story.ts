@@ -1,6 +1,6 @@
-/** A working day of three agents who follow AGENTS.md: thirteen tickets, three of them refused. */
+/** A working day of three agents who follow AGENTS.md: a conflict, two failed checks, a stack and a direct push. */
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { git, write } from "../helpers/git.ts";
@@ -28,25 +28,39 @@ async function resolveConflict({ agents: [ada, ben] }: Team): Promise<void> {
 async function refuseBrokenRename({ agents: [ada] }: Team, { module }: Project): Promise<void> {
   const [from, to] = [module, module.replace("twice", "doubled")].map((to) => join(ada.dir, to));
   renameSync(from, to);
-  assert.match((await ada.fail("Rename the module")).text, /verify command failed/);
-  renameSync(to, from);
+  const { text, ticket } = await ada.fail("Rename the module");
+  assert.match(text, /verify command failed/);
+  await ada.abandon(ticket);
 }
 
 /** The failing test would stay in the build output, and fail the tickets after it. */
 async function refuseFailingTest({ agents: [, ben, cy] }: Team): Promise<void> {
-  const path = cy.addTest("mistaken", 5);
+  cy.addTest("mistaken", 5);
   const [refusal, bystander] = await Promise.all([cy.fail("Expect 5"), landTest(ben, "four")]);
   assert.match(refusal.text, /mistaken/);
   assert.doesNotMatch(bystander.text, /mistaken/);
-  rmSync(join(cy.dir, path));
-  await landTest(cy, "five");
+  await cy.abandon(refusal.ticket);
+}
+
+/** Cy works on while her first task waits, and repairs it below the second and an unfinished third. */
+async function repairInStack({ agents: [, , cy] }: Team): Promise<void> {
+  cy.addTest("five", 5, 1);
+  await cy.queue("Test five");
+  write(cy.dir, "FIVE.md", "Twice two is not five.\n");
+  await cy.queue("Explain five");
+  const unfinished = cy.addTest("unfinished");
+  await cy.reopen(await cy.waitForTasks());
+  cy.addTest("five");
+  await cy.queue();
+  assert.equal(await cy.waitForTasks(), undefined);
+  assert.ok(existsSync(join(cy.dir, unfinished)));
 }
 
 /** Ada's first call ends before her check does. */
 async function outlastLease({ agents: [ada, ben] }: Team): Promise<void> {
   ada.addTest("slow", 4, TTL + 1);
   const answers = await Promise.all([ada.land("Test slowly", 2), landTest(ben, "six")]);
-  assert.deepEqual(answers.map(({ ticket }) => ticket).sort(), [11, 12]);
+  assert.deepEqual(answers.map(({ ticket }) => ticket).sort(), [10, 11]);
 }
 
 export function runStory(setting: Setting, inspect?: (team: Team) => void): Promise<void> {
@@ -58,6 +72,7 @@ export function runStory(setting: Setting, inspect?: (team: Team) => void): Prom
     await team.pushDirectly(Object.fromEntries([project.test("direct", 4, 0)]));
     await refuseFailingTest(team);
     await outlastLease(team);
+    await repairInStack(team);
 
     const clone = await team.testFreshClone();
     const pathOf = (name: string) => project.test(name, 4, 0)[0];
@@ -66,8 +81,9 @@ export function runStory(setting: Setting, inspect?: (team: Team) => void): Prom
       "first one two three direct four five slow six".split(" ").map(pathOf).sort(),
     );
     assert.equal(notesIn(clone), "# Notes\nAda was here.\nBen was here.\n");
-    // The history has the first commit, the direct push and ten landings, but no refused attempt.
-    assert.equal(git(clone, "rev-list", "--count", "HEAD"), "12");
+    // The history has the first commit, the direct push and eleven landings, but no refused attempt.
+    assert.equal(git(clone, "rev-list", "--count", "HEAD"), "13");
+    assert.equal(git(clone, "log", "-2", "--format=%s"), "Explain five\nTest five");
     inspect?.(team);
   });
 }

@@ -33,6 +33,8 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     flags.filter((flag) => flag.argvOnly).map(({ name }) => `${path.join(" ")} --${name}`)
   );
   assert.deepEqual(only.sort(), [
+    "abandon --keep-above",
+    "abandon --with-above",
     "clone --depth",
     "commit --amend",
     "commit --drop",
@@ -60,6 +62,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "queue failed retry --all",
     "queue requeue --delay",
     "queue requeue --lease",
+    "reopen --abort",
     "resume --accept-tip",
     "revert --accept",
     "revert --allow-protected",

@@ -46,6 +46,8 @@ export type CallOptions<Document> = ClientOptions & { readonly onResult?: OnResu
 export interface Call<Document> extends Context {
   /** The settings that were passed to the method itself. */
   readonly given: Settings;
+  /** The caller chose the branch. It does not come from the environment or from git's configuration. */
+  readonly namesBranch?: boolean;
   /** Gives notice of something that happened to another ticket. */
   readonly aside?: (text: string) => void;
   /** Passes a document to the caller. Returns false if the caller did not receive it. */

@@ -38,6 +38,7 @@ interface Method<Schema extends z.ZodMiniObject, Document, Result> {
   runOnCommit?(call: Call<unknown>, options: z.output<Schema>, id: string): Promise<unknown>;
 }
 
+const taskName = z.string().check(z.regex(/^t\d+$/));
 const commitId = z.string().check(z.regex(/^[0-9a-f]{7,64}$/i));
 
 type Options<M> = M extends Method<infer Schema, infer Document, unknown> ?
@@ -47,11 +48,13 @@ type Options<M> = M extends Method<infer Schema, infer Document, unknown> ?
   : never;
 type Result<M> = M extends { run(...args: never[]): infer R } ? R : never;
 type QueueMethod<M> = (options?: Options<M>) => Result<M>;
-type TicketMethod<M> = (ticket: number, options?: Options<M>) => Result<M>;
+/** A task's name stands for its newest ticket. */
+type TicketMethod<M> = (ticket: number | `t${number}`, options?: Options<M>) => Result<M>;
 type CommitMethod<M, Document> = (
   ticketOrCommit: number | string,
   options?: Omit<Options<M>, "onResult"> & CallOptions<Document>,
 ) => Promise<Document>;
+type TaskMethod<M, Task> = (task: Task, options?: Omit<Options<M>, "task">) => Result<M>;
 type WorkingCopy = typeof import("./working-copy.ts");
 
 /** Methods reject with an {@link AgentqError}. A refused ticket is a result, not an error. */
@@ -75,8 +78,16 @@ export interface Client {
   readonly scrub: QueueMethod<typeof import("./scrub.ts")>;
   /** Writes `agentq.json` and instructions for agents into the work tree. */
   readonly init: QueueMethod<typeof import("./init.ts")>;
-  /** Waits for a ticket's result, landing tickets meanwhile. */
-  readonly wait: TicketMethod<typeof import("./wait.ts")>;
+  /** Waits for a ticket's result, or without one for all tasks of the worktree. It lands tickets meanwhile. */
+  readonly wait:
+    & QueueMethod<typeof import("./tasks/wait.ts")>
+    & TicketMethod<typeof import("./wait.ts")>;
+  /** Begins an independent task at the tip of the branch. Unfinished work is kept as a draft. */
+  readonly start: QueueMethod<typeof import("./tasks/start.ts")>;
+  /** Puts the worktree on a task to repair it, or on a draft. With `abort`, it takes no task. */
+  readonly reopen: TaskMethod<typeof import("./tasks/reopen.ts"), string | number | undefined>;
+  /** Gives up one task or draft. */
+  readonly abandon: TaskMethod<typeof import("./tasks/abandon.ts"), string | number>;
   /** Queues a commit that undoes a landed ticket or the commit with this id, and returns the new ticket's result. */
   readonly revert: CommitMethod<typeof import("./revert.ts"), ResultDocument>;
   /** Lands the queued tickets and returns their results, oldest first. */
@@ -143,8 +154,16 @@ export async function openClient(options: ClientOptions = {}): Promise<Client> {
   });
 }
 
-/** Creates a client from valid options. The CLI passes `shared`, the clone that it has opened already. */
-export function createClient(defaults: ClientOptions, shared?: RepositoryOpener): Client {
+/**
+ * Creates a client from valid options.
+ * @param shared the clone that the CLI has opened already
+ * @param namesBranch false if the default branch comes from the environment or from git's configuration
+ */
+export function createClient(
+  defaults: ClientOptions,
+  shared?: RepositoryOpener,
+  namesBranch: boolean = defaults.branch !== undefined,
+): Client {
   const running = new Map<AbortController, Promise<unknown>>();
   let isClosed = false;
 
@@ -161,7 +180,8 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
       onResult: callback(),
     });
     const options = validate(schema, given, "options") as z.output<S> & CallOptions<D>;
-    const target = (method.runOnCommit && commitId.safeParse(ticket).data) ??
+    const task = taskName.safeParse(ticket).data;
+    const target = task ?? (method.runOnCommit && commitId.safeParse(ticket).data) ??
       validate(integer(0), ticket, "ticket");
     const own = Object.entries(options).filter(([, value]) => value !== undefined);
     const settings: ClientOptions = { ...defaults, ...Object.fromEntries(own) };
@@ -179,10 +199,17 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
         signal.addEventListener("abort", stop);
       }
       abort.signal.throwIfAborted();
-      const call = Object.assign(context, { given: options, report, aside });
+      const call = Object.assign(context, {
+        given: options,
+        report,
+        aside,
+        namesBranch: namesBranch || options.branch !== undefined,
+      });
       return await withCallerFlags(() => flagsOfCall(context, options), async () => {
         if (typeof target === "number") return await method.run(call, options, target);
-        return await method.runOnCommit!(call, options, target) as R;
+        if (task === undefined) return await method.runOnCommit!(call, options, target) as R;
+        const { onTicketOf } = await import("./tasks/find.ts");
+        return await onTicketOf(call, task, (inner, ticket) => method.run(inner, options, ticket));
       });
     } catch (error) {
       throw toAgentqError(error);
@@ -218,7 +245,14 @@ export function createClient(defaults: ClientOptions, shared?: RepositoryOpener)
     try: (options) => call(() => import("./try.ts"), 0, options),
     scrub: (options) => call(() => import("./scrub.ts"), 0, options),
     init: (options) => call(() => import("./init.ts"), 0, options),
-    wait: (ticket, options) => call(() => import("./wait.ts"), ticket, options),
+    wait:
+      ((ticket?: unknown, options?: object) =>
+        options === undefined && (ticket === undefined || typeof ticket === "object")
+          ? call(() => import("./tasks/wait.ts"), 0, ticket)
+          : call(() => import("./wait.ts"), ticket, options)) as Client["wait"],
+    start: (options) => call(() => import("./tasks/start.ts"), 0, options),
+    reopen: (task, options) => call(() => import("./tasks/reopen.ts"), 0, { ...options, task }),
+    abandon: (task, options) => call(() => import("./tasks/abandon.ts"), 0, { ...options, task }),
     revert: (ticket, options) => call(() => import("./revert.ts"), ticket, options),
     land: (options) => call(() => import("./land.ts"), 0, options),
     flush: (options) => call(() => import("./flush.ts"), 0, options),

@@ -24,6 +24,7 @@ export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
   pr: true,
   noVerify: true,
   offline: true,
+  background: true,
   createBranch: true,
   include: true,
   after: true,

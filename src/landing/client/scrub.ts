@@ -2,6 +2,7 @@
 import * as z from "zod/mini";
 import { spell } from "../../advice/spell.ts";
 import { resolveCommit } from "../../git/refs/revision.ts";
+import { followLine } from "../call/line.ts";
 import type { ScrubDocument } from "../secrets/schemas.ts";
 import { scrub } from "../working-copy/scrub.ts";
 import { type Call, text } from "../call/options.ts";
@@ -20,6 +21,7 @@ export async function run(
   context: Call<ScrubDocument>,
   { revision = "HEAD", accept }: z.output<typeof OPTIONS>,
 ): Promise<ScrubDocument> {
+  await followLine(context);
   const repository = context.repository();
   const commit = resolveCommit(repository, revision);
   const session = await openSession(context).catch((error) =>

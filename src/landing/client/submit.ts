@@ -9,6 +9,7 @@ import { openSession } from "../call/session.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
 import type { Pipeline, Prepared } from "../submission/types.ts";
 import { TASK_NAME } from "../tasks/task.ts";
+import { aroundSubmit } from "./tasks/around.ts";
 
 const taskOrTicket = z.optional(
   z.union(
@@ -22,6 +23,7 @@ export const OPTIONS = z.object({
   ...requestOptions.shape,
   attempts: z._default(integer(1), 3),
   noWait: flag,
+  background: z.optional(z.boolean()),
   offline: flag,
   again: flag,
   replace: taskOrTicket,
@@ -38,7 +40,12 @@ type Options =
   & Pick<z.output<typeof requestOptions>, "include">
   & TicketFlags;
 
-export async function run(
+export function run(context: Call<ResultDocument>, options: Options): Promise<ResultDocument> {
+  const noWait = options.noWait || options.background === true;
+  return aroundSubmit(context, options, () => submit(context, { ...options, noWait }));
+}
+
+async function submit(
   context: Call<ResultDocument>,
   options: Options,
 ): Promise<ResultDocument> {

@@ -1,6 +1,7 @@
 /** `try`: merges, gates and checks a commit as a lander would, without writing to the origin. */
 import * as z from "zod/mini";
 import { spellReport } from "../../advice/spell.ts";
+import { followLine } from "../call/line.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { recordsOf } from "../integrate/provenance/queue.ts";
@@ -36,6 +37,7 @@ export async function run(
   context: Call<TryDocument>,
   options: z.output<typeof OPTIONS>,
 ): Promise<TryDocument> {
+  await followLine(context, options.candidate);
   const { signal, progress } = context;
   const clone = context.repository();
   const asked = requestOptions.parse(options);

@@ -17,12 +17,13 @@ import { deliverOutbox } from "../submission/deliver/saved.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../call/session.ts";
 import { openSessionOfTicket } from "../call/branch.ts";
 import { createPipeline, followTicket } from "../submission/run.ts";
+import type { PipelineOptions } from "../submission/types.ts";
 
 export const OPTIONS = waitOptions;
 
 export async function run(
   context: Call<ResultDocument>,
-  options: z.output<typeof OPTIONS>,
+  options: z.output<typeof OPTIONS> & Pick<PipelineOptions, "stopsAt">,
   ticket: number,
 ): Promise<ResultDocument> {
   // A wait starts no merge that the agent would have to finish, so it makes no further attempt.

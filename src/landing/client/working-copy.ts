@@ -1,6 +1,8 @@
 /** `clone`, `diff`, `commit` and `sync`: the client's methods for the files of a clone. */
 import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
+import { resolveCommit } from "../../git/refs/revision.ts";
+import { followLine } from "../call/line.ts";
 import * as workingCopy from "../working-copy/mod.ts";
 import type { OutgoingOptions } from "../working-copy/outgoing.ts";
 import type { UpstreamOptions } from "../working-copy/upstream.ts";
@@ -61,6 +63,7 @@ export const diff = method(
     { outgoing, onPatch, onCommits },
   ) => {
     const { repository, origin, signal } = context;
+    if (outgoing) await followLine(context);
     if (!outgoing) return await workingCopy.diff(repository(), { signal, onPatch });
     const { diffOutgoing } = await import("../working-copy/outgoing.ts");
     const options = { ...upstreamOptions(context), onProgress: undefined, onPatch, onCommits };
@@ -78,8 +81,14 @@ export const commit = method(
     /** Generated files in which your own changes may be lost when they are regenerated. */
     drop: z.optional(z.array(text)),
   }),
-  (context, { drop, ...options }) =>
-    commitInClone(context, { ...options, drops: drop, onWarning: context.progress.warn }),
+  async (context, { drop, ...options }) => {
+    if (options.amend) await followLine(context);
+    return await commitInClone(context, {
+      ...options,
+      drops: drop,
+      onWarning: context.progress.warn,
+    });
+  },
 );
 
 export const sync = method(
@@ -101,12 +110,16 @@ export const sync = method(
     }
     const repository = context.repository();
     if (abort) return await workingCopy.abortSync(repository);
+    await followLine(context);
+    const named = setAside.map((revision) => resolveCommit(repository, revision));
     const options = {
       ...upstreamOptions(context),
       discard,
       setAside,
       onNote: context.progress.line,
     };
-    return await workingCopy.sync(repository, await context.origin(), options);
+    const document = await workingCopy.sync(repository, await context.origin(), options);
+    const { afterSync } = await import("./tasks/around.ts");
+    return await afterSync(context, document, named);
   },
 );

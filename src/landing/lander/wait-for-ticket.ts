@@ -38,6 +38,10 @@ export async function waitForTicket(
     readonly candidate?: Oid;
     /** Receives a description of the current wait or activity whenever it changes. */
     readonly onWaiting?: (text: string) => void;
+    /** Return as soon as there is nothing to do but wait. The runs that were started go on. */
+    readonly background?: boolean | undefined;
+    /** Ends the wait early, as a timeout does. */
+    readonly stopsAt?: ((snapshot: Snapshot) => boolean) | undefined;
     /** Receives the refusals of other tickets that this call publishes, because nobody may be waiting for them. */
     readonly onNote?: (text: string) => void;
   },
@@ -88,13 +92,16 @@ export async function waitForTicket(
       throw lostTicket(ticket);
     }
     [result, missingSince, seen] = [found, null, head];
-    if (isLate) timeUp.abort(new TimeUp());
+    if (isLate || options.stopsAt?.(snapshot)) timeUp.abort(new TimeUp());
     return true;
   }
 
   void clock.sleep(options.timeout, ended.signal).then(() => timeUp.abort(new TimeUp()), () => {});
   try {
-    await runLander(queue, begin, bounded, { onSnapshot, endsAt: ({ why }) => why === "until" });
+    await runLander(queue, begin, bounded, {
+      onSnapshot,
+      endsAt: ({ why }) => why === "until" || options.background === true,
+    });
   } catch (error) {
     if (!timeUp.signal.aborted || options.signal.aborted) throw error;
   } finally {

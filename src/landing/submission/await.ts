@@ -60,7 +60,8 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
     await warnOfConflict(context, session, waiting, warn);
   }
   let waitsFor = "";
-  if (options.noWait) {
+  const { background, stopsAt } = options;
+  if (options.noWait && (!background || options.noDetach)) {
     // A commit that was submitted before may have its result already.
     return { result: await findResult(queue, snapshot, ticket, context.signal), waitsFor };
   }
@@ -75,8 +76,10 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
       waitForTicket(queue, submitted ? null : snapshot, ticket, {
         ...lander,
         timeout: budget.left,
+        background,
+        stopsAt,
         ...(candidate && { candidate }),
-        onWaiting: (text) => waitsFor = text,
+        onWaiting: (text) => waitsFor = background ? "" : text,
         onTrain: failure.see,
         onNote: context.aside ?? context.progress.line,
       }),

@@ -3,6 +3,7 @@ import type * as z from "zod/mini";
 import type { Call, waitOptions } from "../call/options.ts";
 import type { LandingSession } from "../call/session.ts";
 import type { TicketEntry } from "../chain/chain.ts";
+import type { Snapshot } from "../chain/snapshot.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { WaitBudget } from "../outbox/wait-for-holder.ts";
@@ -11,6 +12,10 @@ import type { ResultDocument } from "../schemas.ts";
 export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly attempts: number;
   readonly noWait?: boolean;
+  /** With `noWait`: first publish what is ready, and start the checks that can start. */
+  readonly background?: boolean | undefined;
+  /** Ends the wait early. */
+  readonly stopsAt?: (snapshot: Snapshot) => boolean;
   readonly offline?: boolean;
   readonly again?: boolean;
   readonly idempotent?: boolean;

@@ -36,6 +36,8 @@ const attemptSchema = z.object({
   seen: z.optional(z.boolean()),
   /** A later ticket of the task takes its place, so it must not land. */
   replaced: z.optional(z.boolean()),
+  /** `reopen` cancelled it for a repair that was not finished. The task is still wanted. */
+  withdrawn: z.optional(z.boolean()),
 });
 
 /** The options of `submit` that later tickets inherit, under their names in a request. */
@@ -110,8 +112,8 @@ export const isOnBranch = ({ reason }: Attempt): boolean =>
 
 /** Whether somebody has cancelled or declined it, other than for a repair. The agent may not know that yet. */
 export function isCalledOff(task: Task): boolean {
-  const { reason, closed, replaced } = lastTicket(task);
-  return task.mark === undefined && !replaced &&
+  const { reason, closed, replaced, withdrawn } = lastTicket(task);
+  return task.mark === undefined && !replaced && !withdrawn &&
     (reason === REASONS.cancelled || closed !== undefined);
 }
 

@@ -21,7 +21,13 @@ export async function discardWork(
   const stored = storeFiles(repository, copy);
   const keep = backupOf(repository, copy, stored, tip);
   const notes = { ...readNotes(repository), detour: undefined };
-  await switchWorktree(repository, stored, { head: tip, label: upstream, keep, notes });
+  await switchWorktree(repository, stored, {
+    head: tip,
+    label: upstream,
+    isReset: true,
+    keep,
+    notes,
+  });
   return { saved: keep?.ref ?? null, warnings: [...stored.warnings] };
 }
 

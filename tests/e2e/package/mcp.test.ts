@@ -46,6 +46,9 @@ scenario("a landing, then a conflict that is resolved without git", async () => 
     assert.deepEqual(tools.map(({ name }) => name), [
       "submit",
       "wait",
+      "reopen",
+      "start",
+      "abandon",
       "status",
       "show",
       "cancel",

@@ -13,7 +13,6 @@ import { refreshTasks } from "../../tasks/events.ts";
 import {
   findHoldings,
   type Holding,
-  holds,
   isMerge,
   orElse,
   unlandedCommits,
@@ -26,6 +25,7 @@ import {
   type Situation,
   type TaskFacts,
 } from "../../tasks/relate.ts";
+import { continuesReopened } from "../../tasks/reopened.ts";
 import type { TaskStore } from "../../tasks/store.ts";
 import {
   findTasks,
@@ -82,11 +82,8 @@ export async function examineStack(
     tasks.findLast(({ head, tickets }) =>
       head === candidate || tickets.some((one) => one.candidate === candidate)
     );
-  const isReopened = (task: Task): boolean => {
-    const at = task.reopenedAt ?? task.head;
-    return task.mark === "reopened" && isHere(task) && (own ?? task) === task &&
-      (holds(clone, candidate, at) || rewritten.has(at));
-  };
+  const isReopened = (task: Task): boolean =>
+    isHere(task) && (own ?? task) === task && continuesReopened(clone, task, candidate, upstream);
   const named = admission.isRequeue
     ? own
     : taskNamed(tasks, admission.replace, place.branch) ?? tasks.findLast(isReopened);

@@ -62,13 +62,13 @@ export async function noteResult(
   }
 }
 
-/** Notes that a refusal has reached the agent whose task it is. */
+/** Notes that a result has reached the agent whose task it is. */
 export async function noteSeen(
   context: Context,
   session: LandingSession,
   document: ResultDocument,
 ): Promise<void> {
-  const task = document.outcome === "refused" ? taskOf(context, session, document) : undefined;
+  const task = document.outcome !== "queued" ? taskOf(context, session, document) : undefined;
   if (task?.worktree !== (worktreeOf(context).worktree ?? null)) return;
   await updateTicket(tasksOf(context), task, document, { seen: true }).catch(ignoreFailure);
 }

@@ -5,6 +5,7 @@ import { printableRemote, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import { holds, orElse } from "../../tasks/holdings.ts";
+import { continuesReopened } from "../../tasks/reopened.ts";
 import { isOpen, lastTicket, type Task } from "../../tasks/task.ts";
 
 /** The task that this worktree is repairing. */
@@ -12,8 +13,8 @@ export function reopenedTask(context: Context): Task | undefined {
   const clone = context.repository();
   const [head, { worktree = null }] = [clone.head().oid, worktreeOf(context)];
   return tasksOf(context).list().findLast((task) =>
-    task.mark === "reopened" && task.worktree === worktree && head !== null &&
-    holds(clone, head, task.reopenedAt ?? task.head)
+    task.worktree === worktree && head !== null &&
+    continuesReopened(clone, task, head, null)
   );
 }
 

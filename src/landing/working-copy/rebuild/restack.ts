@@ -9,7 +9,7 @@ import { mergeTrees } from "../../../merge/merge-trees.ts";
 import type { Overlay } from "../../../merge/overlay.ts";
 import { mergeOptionsAt, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
 import { newCommits } from "../../integrate/provenance/landed.ts";
-import { replay } from "../../integrate/provenance/replay.ts";
+import { type Replay, replay, type ReplayOptions } from "../../integrate/provenance/replay.ts";
 import type { Classified } from "../../integrate/provenance/survey.ts";
 import { rewritesOf, taskHistory } from "../../tasks/change.ts";
 import type { Task } from "../../tasks/task.ts";
@@ -33,26 +33,44 @@ export async function replayTask(
   { base, head }: Pick<Task, "base" | "head">,
   onto: Oid,
 ): Promise<Oid | null> {
-  const { clone, tasks, tip, signal } = restacking;
   if (base === onto) return head;
+  const parent = await withMergedBranch(restacking, head, onto);
+  if (parent === null) return null;
+  const replayed = replayOwnCommits(restacking, { base, head }, { onto: parent });
+  if (!replayed.clean || replayed.steps.length === 0) return null;
+  return await commitSteps(restacking.clone, replayed, parent, restacking.signal);
+}
+
+/** `onto`, with the commits of the branch that `head` has merged and may depend on. Null if they conflict. */
+export async function withMergedBranch(
+  restacking: Restacking,
+  head: Oid,
+  onto: Oid,
+): Promise<Oid | null> {
+  const { clone, tasks, tip } = restacking;
   const history = taskHistory(clone.objects, tasks);
-  // The task may depend on the commits of the branch that it has merged.
   const [fork] = mergeBases(clone.objects, tip, head);
-  if (fork !== undefined && !isAncestor(history, fork, onto)) {
-    const { clean, tree } = mergeCommits(history, onto, fork, mergeOptionsAt(history, tip));
-    if (!clean) return null;
-    const message = `Merge commit '${fork}'\n`;
-    onto = await commitLike(restacking, history, head, { tree, parents: [onto, fork], message });
-  }
+  if (fork === undefined || isAncestor(history, fork, onto)) return onto;
+  const { clean, tree } = mergeCommits(history, onto, fork, mergeOptionsAt(history, tip));
+  if (!clean) return null;
+  const message = `Merge commit '${fork}'\n`;
+  return await commitLike(restacking, history, head, { tree, parents: [onto, fork], message });
+}
+
+/** Applies the commits after `base`, and stores nothing. */
+export function replayOwnCommits(
+  { clone, tasks, tip }: Restacking,
+  { base, head }: Pick<Task, "base" | "head">,
+  options: ReplayOptions,
+): Replay {
+  const history = taskHistory(clone.objects, tasks);
   const commits = newCommits(history, tip, head).map((oid): Classified => ({
     oid,
     subject: summaryOf(history, oid).subject,
     kind: base !== null && isAncestor(history, oid, base) ? "set-aside" : "new",
   }));
   const rewrites = rewritesOf(clone.objects, tasks);
-  const replayed = replay(clone.objects, { tip, head, rewrites, commits, landed: [] }, { onto });
-  if (!replayed.clean || replayed.steps.length === 0) return null;
-  return await commitSteps(clone, replayed, onto, signal);
+  return replay(clone.objects, { tip, head, rewrites, commits, landed: [] }, options);
 }
 
 /**

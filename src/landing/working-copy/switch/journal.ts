@@ -24,7 +24,7 @@ import { replaceFileDurable } from "../../../platform/fs/durable.ts";
 import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { oid } from "../../chain/message-schemas.ts";
 import { noteUnignored } from "../left-out.ts";
-import { notesSchema, readJson, writeNotes } from "./notes.ts";
+import { notesSchema, readJson, switchJournalPath, writeNotes } from "./notes.ts";
 
 const journalSchema = z.object({
   nonce: z.string().check(z.regex(/^[0-9a-f]{16}$/)),
@@ -45,10 +45,8 @@ export type SwitchJournal = z.infer<typeof journalSchema>;
 
 type IndexLock = ReturnType<typeof lockIndex>;
 
-const pathOf = ({ gitDir }: Repository): string => join(gitDir, "agentq-switch");
-
 export function writeSwitchJournal(repository: Repository, journal: SwitchJournal): void {
-  replaceFileDurable(pathOf(repository), JSON.stringify(journal), { mode: 0o644 });
+  replaceFileDurable(switchJournalPath(repository), JSON.stringify(journal), { mode: 0o644 });
 }
 
 /** The steps after the files are written. They can be repeated. @param known entries whose file times are still valid */
@@ -76,7 +74,7 @@ export function finishSwitch(
   }
   writeNotes(repository, notes);
   removeRef(repository, release);
-  removeFile(pathOf(repository));
+  removeFile(switchJournalPath(repository));
 }
 
 /** The new files of uncommitted work that an ignore rule covers. Only the index keeps them in the next commit. */
@@ -119,11 +117,13 @@ function removeRef(repository: Repository, held: SwitchJournal["keep"]): void {
  */
 export function recoverSwitch(repository: Repository): string[] {
   const { gitDir, workTree, objects } = repository;
-  if (workTree === null || readJson(pathOf(repository), journalSchema) === null) return [];
+  if (workTree === null || readJson(switchJournalPath(repository), journalSchema) === null) {
+    return [];
+  }
   const lock = lockIndex(join(gitDir, "index"), repository);
   try {
     // Its writer may have been alive, and have finished by now.
-    const journal = readJson(pathOf(repository), journalSchema);
+    const journal = readJson(switchJournalPath(repository), journalSchema);
     if (journal === null) return [];
     const { from, to, nonce, unignored } = journal;
     const head = repository.head().oid;
@@ -144,7 +144,7 @@ export function recoverSwitch(repository: Repository): string[] {
       edited = undoChanges(writers.before, writers.after, changes);
       if (edited.length === 0) removeRef(repository, journal.keep);
     }
-    removeFile(pathOf(repository));
+    removeFile(switchJournalPath(repository));
     return edited;
   } finally {
     lock.release();

@@ -7,7 +7,7 @@ import type { Repository } from "../../../git/repository/repository.ts";
 import { errnoOf, ioError, replaceFileDurable } from "../../../platform/fs/durable.ts";
 import { oid } from "../../chain/message-schemas.ts";
 
-/** A line of commits that is meant for another branch than the usual one. */
+/** A line of commits and the branch that it is meant for. */
 const lineSchema = z.object({
   /** The ref that HEAD points to on this line. Null if HEAD is detached. */
   local: z.nullable(z.string()),
@@ -15,6 +15,10 @@ const lineSchema = z.object({
   branch: z.string(),
   /** A commit of that branch which the line contains. */
   fork: oid,
+  /** The branch that the clone uses otherwise. */
+  usual: z.string(),
+  /** Seconds since 1970. */
+  since: z.number(),
 });
 
 /** Where a worktree was. */
@@ -33,9 +37,13 @@ export const notesSchema = z.object({
   /** The local branch that was left for a detached HEAD, and its commit at that time. */
   home: z.optional(z.object({ local: z.string(), head: oid })),
   /** After the repair of `task`, the worktree returns to `from`, and gets the draft back. */
-  detour: z.optional(
-    z.object({ task: z.string(), from: positionSchema, draft: z.nullable(z.string()) }),
-  ),
+  detour: z.optional(z.object({
+    task: z.string(),
+    /** The state that the task was in. */
+    was: z.string(),
+    from: positionSchema,
+    draft: z.nullable(oid),
+  })),
   /** A submit with this message has brought a draft back on `head`. Repeating that submit must not queue it. */
   restored: z.optional(z.object({ head: oid, task: z.string(), message: z.nullable(z.string()) })),
 });
@@ -45,6 +53,12 @@ export type Position = z.infer<typeof positionSchema>;
 export type WorktreeNotes = z.infer<typeof notesSchema>;
 
 const NOTES = "agentq-worktree";
+
+export const switchJournalPath = ({ gitDir }: Repository): string => join(gitDir, "agentq-switch");
+
+/** The notes may be outdated then, until the switch is recovered. */
+export const hasSwitchJournal = (repository: Repository): boolean =>
+  fs.existsSync(switchJournalPath(repository));
 
 /** @throws `io-error` */
 export function readNotes({ gitDir }: Repository): WorktreeNotes {

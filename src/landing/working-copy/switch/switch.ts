@@ -62,6 +62,8 @@ export interface Switch extends Partial<Pick<SwitchJournal, "keep" | "release" |
   readonly files?: Oid;
   /** How the reflog names the destination. */
   readonly label: string;
+  /** The old work is dropped. A commit after a reset may be taken for a new version of it. */
+  readonly isReset?: boolean;
 }
 
 /**
@@ -83,7 +85,7 @@ export async function switchWorktree(
     nonce: randomBytes(8).toString("hex"),
     from: { head: from.head, files: from.files },
     to: { head, local, files },
-    message: `reset: moving to ${label}`,
+    message: `${wanted.isReset ? "reset" : "switch"}: moving to ${label}`,
     notes,
     keep: keep && refs.get(keep.ref) !== keep.commit ? keep : undefined,
     release,

@@ -1,0 +1,38 @@
+/** `start`, `reopen`, `abandon`, and `wait` without a ticket. */
+import type { Client } from "../../src/landing/client/mod.ts";
+import type { TaskDocument } from "../../src/landing/client/schemas.ts";
+import type { CommandModule } from "../args/spec.ts";
+import { command, EXIT, ticketNumber } from "../client-command.ts";
+import { describeMove, describeWait } from "../output/tasks.ts";
+
+function moving(
+  call: (client: Client, options: object, task?: string | number) => Promise<TaskDocument>,
+): CommandModule {
+  return command(async ({ client, args: [task], options, print }) => {
+    const document = await call(
+      client,
+      options,
+      /^\d+$/.test(task ?? "") ? ticketNumber(task) : task,
+    );
+    print(document, () => describeMove(document));
+    return document.outcome === "landed" ? 1 : 0;
+  }, "short");
+}
+
+export const start: CommandModule = moving((client, options) => client.start(options));
+
+export const reopen: CommandModule = moving((client, options, task) =>
+  client.reopen(task, options)
+);
+
+export const abandon: CommandModule = moving((client, options, task) =>
+  client.abandon(task!, options)
+);
+
+export const wait: CommandModule = command(async ({ client, options, print, describe }) => {
+  const { outcome } = await client.wait({
+    ...options,
+    onResult: (document) => print(document, (room) => describeWait(document, room, describe)),
+  });
+  return outcome === "done" ? 0 : EXIT[outcome];
+}, "short");

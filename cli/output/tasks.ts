@@ -1,0 +1,77 @@
+/** The text output of the commands that work on tasks. */
+import type {
+  ResultDocument,
+  TaskDocument,
+  WaitDocument,
+} from "../../src/landing/client/schemas.ts";
+import { escapeLine } from "./escape.ts";
+import type { Layout } from "./landing.ts";
+import { fold } from "./short.ts";
+
+const MAX_CONFLICTS = 40;
+const MAX_TASKS = 10;
+/** A refusal gets this many lines, however many tasks are listed around it. */
+const MIN_REFUSAL_LINES = 30;
+const LANDING_LINES = 6;
+
+const escaped = (lines: readonly string[]): string[] => lines.map((line) => escapeLine(line));
+
+function draftLines(drafts: TaskDocument["drafts"], returning: string | null = null): string[] {
+  return drafts.map(({ draft, command }) =>
+    `Your unfinished work is kept as draft ${draft}` +
+    (draft === returning
+      ? ", and comes back after the repair."
+      : `. When you want it back, run ${command}`)
+  );
+}
+
+function headline({ outcome, task, title, branch, head, abandoned }: TaskDocument): string {
+  const name = task === null ? abandoned[0] : `${task} "${title}"`;
+  switch (outcome) {
+    case "started":
+      return `started a task on ${branch} (${head!.slice(0, 12)})`;
+    case "reopened":
+      return `reopened ${name} for ${branch}`;
+    case "restored":
+      return `your unfinished work for ${branch} is back`;
+    case "aborted":
+      return `left ${name} as it was`;
+    case "abandoned":
+      return `gave up ${[name, ...abandoned.slice(1)].join(", ")}`;
+    case "landed":
+      return `too late: ${name} has landed on ${branch}`;
+  }
+}
+
+export function describeMove(document: TaskDocument): string {
+  const { conflicts, hint, drafts, draft } = document;
+  return escaped([
+    headline(document) + (conflicts.length > 0 ? ", with conflicts:" : ""),
+    ...fold(conflicts.map(({ path, message }) => `  ${path}: ${message}`), MAX_CONFLICTS),
+    ...hint?.split("\n") ?? [],
+    ...draftLines(drafts, draft),
+  ]).join("\n");
+}
+
+export function describeWait(
+  { outcome, results, open, drafts, hint }: WaitDocument,
+  room: number,
+  describe: (result: ResultDocument, layout: Layout) => string,
+): string {
+  const refusal = outcome === "refused" && hint === null ? results.at(-1) : undefined;
+  const others = open.filter(({ task }) => !results.some((result) => result.task === task));
+  const before = results.filter((result) => result !== refusal)
+    .flatMap((result) =>
+      describe(result, { room: LANDING_LINES, isListed: true }).trimEnd().split("\n")
+    );
+  const after = escaped([
+    ...fold(others.map(({ task, title, state }) => `${task} "${title}" is ${state}`), MAX_TASKS),
+    ...outcome === "done"
+      ? ["no task of this worktree is left to land", ...draftLines(drafts)]
+      : [],
+    ...hint?.split("\n") ?? [],
+  ]);
+  const left = Math.max(MIN_REFUSAL_LINES, room - before.length - after.length);
+  return [...before, ...refusal ? [describe(refusal, { room: left }).trimEnd()] : [], ...after]
+    .join("\n");
+}

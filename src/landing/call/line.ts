@@ -1,0 +1,96 @@
+/** Gives a call the branch of the line of commits that HEAD is on. See working-copy/switch/lines.ts. */
+import { isAgentqError } from "../../errors.ts";
+import { isAncestor, mergeBases } from "../../git/history/history.ts";
+import { isRefName } from "../../git/refs/ref-name.ts";
+import { resolveCommit } from "../../git/refs/revision.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import { isReadOnly } from "../../platform/fs/read-only.ts";
+import {
+  currentLine,
+  hasLeftLine,
+  lastSeenTip,
+  shortName,
+  trackedBy,
+  withLine,
+} from "../working-copy/switch/lines.ts";
+import { hasSwitchJournal, readNotes, writeNotes } from "../working-copy/switch/notes.ts";
+import type { Context } from "./context.ts";
+import type { Call } from "./options.ts";
+
+/**
+ * From here on, the call behaves as if that branch had been named.
+ * @param revision what the call is about. A commit outside HEAD is not on its line.
+ * @throws `usage` if HEAD may be meant for either branch
+ */
+export async function followLine(context: Call<unknown>, revision = "HEAD"): Promise<void> {
+  const repository = context.repositoryOrNull();
+  if (!repository?.workTree) return;
+  if (hasSwitchJournal(repository)) {
+    const { openWorkingCopy } = await import("../working-copy/state.ts");
+    for (const warning of openWorkingCopy(repository).warnings) context.progress.warn(warning);
+  }
+  const line = context.namesBranch ? null : currentLine(repository, context.remote);
+  if (line === null || line.branch === context.branch) return;
+  if (!isInHead(repository, revision)) return;
+  if (hasLeftLine(repository, line)) {
+    const { whichBranch } = await import("./branch.ts");
+    throw whichBranch(
+      `this work began on ${line.branch}, but HEAD now has commits that only ${line.usual} has`,
+      [line.usual, line.branch],
+    );
+  }
+  Object.assign(context, { branch: line.branch });
+  context.progress.line(`this work is for the branch ${line.branch}`);
+}
+
+function isInHead(repository: Repository, revision: string): boolean {
+  try {
+    return isAncestor(
+      repository.objects,
+      resolveCommit(repository, revision),
+      repository.head().oid!,
+    );
+  } catch (error) {
+    if (!isAgentqError(error, "revision-unknown", "object-missing")) throw error;
+    return false;
+  }
+}
+
+/** The branch that a command means in this clone if nothing names one. */
+export async function usualBranch(context: Context): Promise<string> {
+  const { config, refs } = context.repository();
+  const configured = process.env.AGENTQ_BRANCH || config.get("agentq.branch");
+  if (configured) return configured;
+  const prefix = `refs/remotes/${context.remote}/`;
+  const known = isRefName(`${prefix}HEAD`) ? refs.read(`${prefix}HEAD`)?.target : null;
+  if (known?.startsWith(prefix)) return known.slice(prefix.length);
+  const { head } = await (await context.origin()).refs(["refs/heads/main"], context.signal);
+  return shortName(head ?? "main");
+}
+
+/**
+ * Records that HEAD is for the branch that the call named, unless git's configuration says what HEAD tracks.
+ * A failure is only a warning.
+ */
+export async function noteLine(context: Call<unknown>): Promise<void> {
+  const { remote, branch } = context;
+  const repository = context.repository();
+  const { objects, gitDir } = repository;
+  const { oid: head, branch: local } = repository.head();
+  if (!context.namesBranch || branch === null || head === null || isReadOnly(gitDir)) return;
+  const tip = lastSeenTip(repository, remote, branch);
+  if (tip === null || trackedBy(repository, remote, local) !== null) return;
+  const { branchConfigAt } = await import("../checks/branch-config.ts");
+  const { isEnabled } = await import("../checks/requires.ts");
+  try {
+    const isRecorded = currentLine(repository, remote) !== null;
+    if (!isRecorded && !isEnabled(branchConfigAt(objects, tip), "separateTasks")) return;
+    const usual = await usualBranch(context);
+    const [fork] = mergeBases(objects, tip, head);
+    if (fork === undefined || local === `refs/heads/${usual}`) return;
+    writeNotes(repository, withLine(readNotes(repository), { local, remote, branch, usual, fork }));
+  } catch (error) {
+    if (!isAgentqError(error)) throw error;
+    context.progress.warn(`could not record that this work is for ${branch}: ${error.message}`);
+  }
+}

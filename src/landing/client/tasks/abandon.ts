@@ -1,0 +1,127 @@
+/**
+ * `abandon`: gives one task up, and leaves all other work alone.
+ *
+ *   withdraw and mark the tasks ─▶ queue those above again ─▶ take the change out of the worktree
+ *
+ * After a kill, the same command takes the remaining steps. The task keeps its ref, so `reopen` can bring it back.
+ */
+import * as z from "zod/mini";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import { type Call, flag } from "../../call/options.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { requeue } from "../../submission/requeue.ts";
+import { describeTask, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
+import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
+import { isManagedByJj } from "../../working-copy/state.ts";
+import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
+import { isBeingRepaired, leaveRepair } from "./detour.ts";
+import { about, type Outcome, reporting, RESOLVE_MOVED } from "./document.ts";
+import { ANY_BRANCH, findTask, inQueueOf, taskOrTicket } from "./find.ts";
+import { planRestore, restore } from "./restore.ts";
+import type { TaskDocument } from "./schemas.ts";
+import { giveUp, openTaskQueue, withdraw } from "./withdraw.ts";
+import { editedFiles, editsOutsideMerge, holdsTask, openWorktree } from "./worktree.ts";
+
+export const OPTIONS = z.object({ task: taskOrTicket, keepAbove: flag, withAbove: flag });
+
+type Options = z.output<typeof OPTIONS>;
+type Context = Call<TaskDocument>;
+
+export function run(context: Context, options: Options): Promise<TaskDocument> {
+  const { task: wanted, keepAbove, withAbove } = options;
+  if (keepAbove && withAbove) {
+    throw new AgentqError("usage", "--keep-above cannot be combined with --with-above", {
+      hint: "--keep-above queues the later tasks without this one. --with-above gives them up too.",
+    });
+  }
+  return reporting(context, async () => {
+    if (typeof wanted === "string" && DRAFT_NAME.test(wanted)) return abandonDraft(context, wanted);
+    const task = findTask(context, wanted);
+    return await inQueueOf(context, task, (call) => abandonTask(call, task, options));
+  });
+}
+
+function abandonDraft(context: Context, name: string): Outcome {
+  const repository = context.repository();
+  const { ref, commit, position: { branch } } = findDraft(repository, name);
+  const saved = BACKUP_REFS + commit.slice(0, 12);
+  updateRef(repository, { ref: saved, new: commit });
+  updateRef(repository, { ref, old: commit, new: null });
+  return { outcome: "abandoned", branch, abandoned: [name], hint: `Its work is saved as ${saved}` };
+}
+
+async function abandonTask(
+  context: Context,
+  task: Task,
+  { keepAbove, withAbove }: Options,
+): Promise<Outcome> {
+  const session = await openTaskQueue(context);
+  const subject = { ...about(task), branch: session.queue.names.branchName };
+  const above = tasksAbove(tasksOf(context).list(), task);
+  const hasLanded = taskState(tasksOf(context).get(task.name)!) === "landed";
+  if (!hasLanded && above.length > 0 && !keepAbove && !withAbove) throw whatAboutAbove(task, above);
+
+  const abandoned: Task[] = [];
+  for (const one of withAbove ? [task, ...above] : [task]) {
+    if (!await withdraw(context, session, one.name)) {
+      const hint = `To undo it, run ${spell("revert", one.name, ANY_BRANCH)}`;
+      return { outcome: "landed", ...subject, ...about(one), abandoned: namesOf(abandoned), hint };
+    }
+    await giveUp(context, session, one.name);
+    abandoned.push(one);
+  }
+  const { queued, stuck } = await requeue(context, session, withAbove ? [] : above);
+  const conflicts = await takeOut(context, abandoned);
+  const hints = [
+    ...conflicts.length > 0 ? [`Your unfinished work builds on it. ${RESOLVE_MOVED}`] : [],
+    ...stuck.map((one) =>
+      `${describeTask(one)} does not apply without it. To repair that task, run ${
+        spell("reopen", one.name, ANY_BRANCH)
+      }`
+    ),
+  ];
+  const lists = { abandoned: namesOf(abandoned), queued: namesOf(queued) };
+  return { outcome: "abandoned", ...subject, ...lists, conflicts, hint: hints.join("\n") || null };
+}
+
+const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name);
+
+function whatAboutAbove(task: Task, above: readonly Task[]): AgentqError {
+  const keepAbove = spell("abandon", task.name, { keepAbove: true }, ANY_BRANCH);
+  const withAbove = spell("abandon", task.name, { withAbove: true }, ANY_BRANCH);
+  return new AgentqError(
+    "needs-choice",
+    `nothing was changed: other work is stacked on ${describeTask(task)}: ${
+      above.map(describeTask).join(", ")
+    }`,
+    {
+      hint:
+        `To land that work without ${task.name}, run ${keepAbove}. To give it up too, run ${withAbove}`,
+      details: { tasks: namesOf(above), keepAbove, withAbove },
+    },
+  );
+}
+
+/** Returns the conflicts of the unfinished work. A worktree on a task that is stuck stays, until that is reopened. */
+async function takeOut(
+  context: Context,
+  abandoned: readonly Task[],
+): Promise<TaskDocument["conflicts"]> {
+  const { workTree } = context.repository();
+  if (workTree === null || isManagedByJj({ workTree })) return [];
+  const worktree = await openWorktree(context);
+  const { repository, position, notes: { detour } } = worktree;
+  const isHeld = (task: Task): boolean => holdsTask(repository, position.head, task);
+  const repaired = abandoned.find((task) =>
+    isBeingRepaired(worktree, task) &&
+      (task.mark === "reopened" || editsOutsideMerge(worktree) === null) ||
+    task.name === detour?.task && task.name === position.task
+  );
+  if (repaired) return await leaveRepair(worktree, repaired);
+  if (!abandoned.some(isHeld)) return [];
+  const plan = await planRestore(worktree, { position, files: editedFiles(worktree) });
+  if (plan.waitsFor !== null) return [];
+  return await restore(worktree, plan, { label: `the work without ${abandoned[0]!.name}`, detour });
+}

@@ -1,0 +1,102 @@
+/** What `submit` and `sync` do for the worktree's other tasks, before and after their own work. */
+import { isAgentqError } from "../../../errors.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import { followLine, noteLine } from "../../call/line.ts";
+import type { Call } from "../../call/options.ts";
+import { openSession } from "../../call/session.ts";
+import { withWarnings } from "../../documents.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import {
+  awaitsApproval,
+  hasUnseenRefusal,
+  isOpen,
+  lastTicket,
+  type Task,
+} from "../../tasks/task.ts";
+import type { SyncDocument } from "../../working-copy/schemas.ts";
+import { readNotes } from "../../working-copy/switch/notes.ts";
+import { callOn, ownTasks } from "./find.ts";
+import { refreshWaiting, unseenRefusals } from "./reminders.ts";
+
+interface SubmitOptions {
+  readonly message?: string | undefined;
+  readonly candidate?: string | undefined;
+  readonly pr?: number | undefined;
+  readonly noWait: boolean;
+}
+
+/** The draft comes back only after the report, because until then a repeated call finds its ticket by HEAD. */
+export async function aroundSubmit(
+  context: Call<ResultDocument>,
+  options: SubmitOptions,
+  submit: () => Promise<ResultDocument>,
+): Promise<ResultDocument> {
+  const repository = context.repository();
+  const { report, progress } = context;
+  const message = options.message ?? null;
+  const isOfHead = repository.workTree !== null && options.candidate === undefined &&
+    options.pr === undefined;
+  if (options.pr === undefined) await followLine(context, options.candidate);
+  if (isOfHead && readNotes(repository).restored) {
+    (await import("./detour.ts")).refuseRepeatedRepair(repository, message);
+  }
+
+  let reminders: string[] = [];
+  let isReceived = false;
+  context.report = async (document, details) => {
+    if (isOfHead) await noteLine(context);
+    if (document.ticket !== null) await refreshWaiting(context, document.task, options.noWait);
+    reminders = unseenRefusals(context, document.task);
+    for (const reminder of reminders) progress.warn(reminder);
+    return isReceived = await report(withWarnings(document, reminders), details);
+  };
+  const document = withWarnings(await submit(), reminders);
+  if (!isOfHead || !isReceived || document.outcome === "refused" || !readNotes(repository).detour) {
+    return document;
+  }
+
+  const { endDetour } = await import("./detour.ts");
+  const note = await endDetour(context, document.task, message).catch((error) => {
+    if (!isAgentqError(error)) throw error;
+    return `this worktree stays on the repair: ${error.message}`;
+  });
+  if (note === null) return document;
+  progress.remedy(note);
+  return withWarnings(document, [note]);
+}
+
+/** @param setAside the commits that the agent has named. Dropping all of a refused task gives it up. */
+export async function afterSync(
+  context: Call<unknown>,
+  document: SyncDocument,
+  setAside: readonly Oid[],
+): Promise<SyncDocument> {
+  const { outcome, before } = document;
+  const { objects } = context.repository();
+  const isDiscarded = outcome === "discarded";
+  if (isDiscarded) await noteLine(context);
+  await refreshWaiting(context);
+  function isDropped({ commits, head }: Task): boolean {
+    const held = [head, ...commits].filter((oid) =>
+      objects.has(oid) && isAncestor(objects, oid, before!)
+    );
+    return held.length > 0 &&
+      held.every((oid) =>
+        isDiscarded || setAside.includes(oid) || objects.commitInfo(oid).parents.length > 1
+      );
+  }
+  if (before !== null && (isDiscarded || setAside.length > 0)) {
+    const { endRepairs, giveUp } = await import("./withdraw.ts");
+    for (const task of ownTasks(context)) {
+      if (!isOpen(task) || lastTicket(task).reason === null || !isDropped(task)) continue;
+      // The agent may have discarded its files in the belief that the task would land.
+      if (
+        isDiscarded && task.mark === undefined && (hasUnseenRefusal(task) || awaitsApproval(task))
+      ) continue;
+      await giveUp(context, await openSession(callOn(context, task)), task.name);
+    }
+    if (isDiscarded) await endRepairs(context);
+  }
+  return { ...document, warnings: [...document.warnings, ...unseenRefusals(context)] };
+}

@@ -1,0 +1,140 @@
+/**
+ * A repair is a detour. `reopen` notes where the worktree was, and the repair's `submit` takes it back there.
+ *
+ *   t1───t2───edits    reopen t1    t1───fix    submit    t1'───t2'───edits
+ */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import type { Context } from "../../call/context.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { continuesReopened } from "../../tasks/reopened.ts";
+import { type Task, tasksBelow, taskState } from "../../tasks/task.ts";
+import { backupOf } from "../../working-copy/discard.ts";
+import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
+import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/switch/notes.ts";
+import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
+import { planRestore, restore } from "./restore.ts";
+import type { TaskDocument } from "./schemas.ts";
+import { editedFiles, openWorktree, unfinishedWork, type Worktree } from "./worktree.ts";
+
+export type Detour = NonNullable<WorktreeNotes["detour"]>;
+
+export const draftOf = (repository: Repository, { draft }: Detour): Draft | undefined =>
+  listDrafts(repository).find(({ commit }) => commit === draft);
+
+/** Whether a task is the repaired one, or is stacked on it. */
+function isInStack(
+  tasks: readonly Task[],
+  name: string | null | undefined,
+  detour: Detour,
+): boolean {
+  const task = tasks.find((one) => one.name === name);
+  return task !== undefined &&
+    [task, ...tasksBelow(tasks, task)].some((one) => one.name === detour.task);
+}
+
+/** Whether HEAD is where `reopen` left it. */
+const isJustReopened = ({ context, position }: Worktree): boolean =>
+  ownTasks(context).some(({ mark, reopenedAt }) =>
+    mark === "reopened" && reopenedAt === position.head
+  );
+
+/** Whether the worktree has a repair of the task under way. After a conflict, `submit` starts one too. */
+export function isBeingRepaired(
+  { context, repository, position, copy, tip }: Worktree,
+  task: Task,
+): boolean {
+  if (copy.merging.length > 0 && position.head === task.head) return true;
+  return task.worktree === worktreeName(context) &&
+    continuesReopened(repository, task, position.head, tip);
+}
+
+/** The work to keep if the worktree moves on. What `reopen` has made can be made again. */
+export async function leftBehind(worktree: Worktree): Promise<Draft | undefined> {
+  if (isJustReopened(worktree) && editedFiles(worktree) === headTree(worktree.repository)) {
+    return undefined;
+  }
+  return await unfinishedWork(worktree);
+}
+
+/** One repair often leads to the next. The worktree then still returns to where it was before the first. */
+export function detourFor(worktree: Worktree, task: Task, draft: Draft | undefined): Detour {
+  const { context, position, notes: { detour } } = worktree;
+  const isContinued = detour && draft === undefined &&
+    (isJustReopened(worktree) || position.task === null ||
+      isInStack(tasksOf(context).list(), position.task, detour));
+  const was = taskState(task);
+  if (isContinued) return { ...detour, task: task.name, was };
+  return { task: task.name, was, from: position, draft: draft?.commit ?? null };
+}
+
+/** Ends the detour after a `submit` that was not refused, and returns a sentence about it. */
+export async function endDetour(
+  context: Context,
+  submitted: string | undefined,
+  message: string | null,
+): Promise<string | null> {
+  const repository = context.repository();
+  const detour = readNotes(repository).detour!;
+  const tasks = tasksOf(context).list();
+  if (tasks.some((task) => task.name === detour.task && taskState(task) === "reopened")) {
+    return null;
+  }
+  const draft = draftOf(repository, detour);
+  function stay(why: string): string | null {
+    writeNotes(repository, { ...readNotes(repository), detour: undefined });
+    if (draft === undefined) return null;
+    return `your unfinished work ${why}. To go on with it, run ${
+      spell("reopen", draft.name, ANY_BRANCH)
+    }`;
+  }
+  const isBack = draft === undefined && isInStack(tasks, detour.from.task, detour);
+  if (isBack || !isInStack(tasks, submitted, detour)) return stay("is still set aside");
+  const worktree = await openWorktree(context);
+  if (await unfinishedWork(worktree)) return stay("is still set aside");
+
+  const plan = await planRestore(worktree, { position: detour.from, files: draft?.files });
+  if (plan.waitsFor !== null && isInStack(tasks, plan.waitsFor.name, detour)) {
+    return `your unfinished work comes back once ${plan.waitsFor.name} is queued again`;
+  }
+  const { carried } = plan;
+  if (carried.conflict) return stay("conflicts with the repair, and is still set aside");
+  const restored = draft && { head: carried.head, task: detour.task, message };
+  await restore(worktree, plan, { label: draft?.name ?? carried.head, release: draft, restored });
+  if (draft) return "your unfinished work is back in this worktree, and was not queued";
+  return `this worktree is back on ${detour.from.task ?? detour.from.branch}`;
+}
+
+/** An agent may repeat a command whose end it did not see. @throws `usage` if that would queue the draft */
+export function refuseRepeatedRepair(repository: Repository, message: string | null): void {
+  const { restored } = readNotes(repository);
+  if (restored?.head !== repository.head().oid || restored.message !== message) return;
+  throw new AgentqError(
+    "usage",
+    `nothing was queued: the repair of ${restored.task} has its ticket, and your unfinished work is back`,
+    {
+      hint: `To follow the repair, run ${spell("wait", ANY_BRANCH)}. ` +
+        `To submit the other work under its own title, run ${spell("submit", { message: "MSG" })}`,
+    },
+  );
+}
+
+/** Goes back without submitting the repair, which a backup ref keeps. Returns the conflicts of the draft. */
+export async function leaveRepair(
+  worktree: Worktree,
+  task: Task,
+): Promise<TaskDocument["conflicts"]> {
+  const { context, repository, copy, stored, notes: { detour } } = worktree;
+  const draft = detour && draftOf(repository, detour);
+  const position = detour?.from ??
+    { ...worktree.position, head: task.head, task: task.name, base: task.head };
+  const kept = task.reopenedAt ?? task.head;
+  const isUntouched = stored.head === kept && stored.files === repository.refs.get("AUTO_MERGE");
+  const keep = isUntouched ? undefined : backupOf(repository, copy, stored, kept);
+  const plan = await planRestore(worktree, { position, files: draft?.files });
+  const conflicts = await restore(worktree, plan, { label: position.head, keep, release: draft });
+  if (keep) context.progress.warn(`your changes to ${task.name} are saved as ${keep.ref}`);
+  return conflicts;
+}

@@ -1,0 +1,74 @@
+/** What `start`, `reopen` and `abandon` report. */
+import { spell } from "../../../advice/spell.ts";
+import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import type { Context } from "../../call/context.ts";
+import type { Call } from "../../call/options.ts";
+import type { Task } from "../../tasks/task.ts";
+import { listDrafts } from "../../working-copy/switch/drafts.ts";
+import { readNotes } from "../../working-copy/switch/notes.ts";
+import { ANY_BRANCH, worktreeName } from "./find.ts";
+import type { TaskDocument } from "./schemas.ts";
+
+export type Outcome = Pick<TaskDocument, "outcome" | "branch"> & Partial<TaskDocument>;
+
+export const RESOLVE = "Edit the conflicted files so that the changes of both sides remain.";
+export const RESOLVE_MOVED =
+  `${RESOLVE} Delete any line that only a task which you gave up has added.`;
+
+export const about = ({ name, title }: Task): Pick<TaskDocument, "task" | "title"> => ({
+  task: name,
+  title,
+});
+
+/** The worktree knows the branch, and a repair knows its title. */
+export const nextSubmit = (message?: string): string =>
+  spell("submit", { message, background: true }, ANY_BRANCH);
+
+export function ownDrafts(context: Context): TaskDocument["drafts"] {
+  return listDrafts(context.repository()).filter(({ worktree }) =>
+    worktree === worktreeName(context)
+  )
+    .map(({ name }) => ({ draft: name, command: spell("reopen", name, ANY_BRANCH) }));
+}
+
+/** From here on, the call's warnings are also added to the list that this returns. */
+export function collectWarnings(context: Context): string[] {
+  const warnings: string[] = [];
+  const { progress } = context;
+  function warn(text: string): void {
+    if (warnings.includes(text)) return;
+    warnings.push(text);
+    progress.warn(text);
+  }
+  Object.assign(context, { progress: { ...progress, warn } });
+  return warnings;
+}
+
+export async function reporting(
+  context: Call<TaskDocument>,
+  work: () => Promise<Outcome>,
+): Promise<TaskDocument> {
+  const warnings = collectWarnings(context);
+  const { outcome, ...rest } = await work();
+  const repository = context.repository();
+  const drafts = ownDrafts(context);
+  const returning = readNotes(repository).detour?.draft;
+  const document: TaskDocument = {
+    schema: "agentq.task/1",
+    outcome,
+    task: null,
+    title: null,
+    head: repository.head().oid,
+    merging: readMergeHeads(repository.gitDir).length > 0,
+    conflicts: [],
+    draft: listDrafts(repository).find(({ commit }) => commit === returning)?.name ?? null,
+    drafts,
+    abandoned: [],
+    queued: [],
+    hint: null,
+    warnings,
+    ...rest,
+  };
+  await context.report(document);
+  return document;
+}

@@ -1,0 +1,93 @@
+/** Finds the tasks that a command means, and turns the call to their queues. */
+import * as z from "zod/mini";
+import { spell, withCallerFlags } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { queueFlagsOf } from "../../call/caller.ts";
+import { type Context, createContext } from "../../call/context.ts";
+import { type Call, integer, text } from "../../call/options.ts";
+import { printableRemote, worktreeOf } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { describeTask, findTasks, lastTicket, type Task } from "../../tasks/task.ts";
+
+/** A task's name, or the number of any of its tickets. */
+export const taskOrTicket = z.union([integer(0), text]);
+
+/** A name says which branch is meant, and `wait` follows all branches. */
+export const ANY_BRANCH = { branch: null } as const;
+
+export const worktreeName = (context: Context): string | null =>
+  worktreeOf(context).worktree ?? null;
+
+/** The tasks that were last submitted from this worktree, oldest first. */
+export const ownTasks = (context: Context): Task[] =>
+  tasksOf(context).list().filter(({ worktree }) => worktree === worktreeName(context));
+
+/** @throws `ticket-unknown`, and `usage` if the number is that of several tasks */
+export function findTask(context: Call<unknown>, wanted: string | number): Task {
+  const isNumber = typeof wanted === "number";
+  const found = findTasks(tasksOf(context).list(), wanted)
+    .filter(({ branch }) => !isNumber || !context.namesBranch || branch === context.branch);
+  if (found.length === 1) return found[0]!;
+  if (found.length > 1) {
+    throw new AgentqError("usage", `this clone has a ticket ${wanted} on several branches`, {
+      hint: `Name the task instead: ${found.map(describeTask).join(" or ")}.`,
+    });
+  }
+  const what = isNumber ? `with ticket ${wanted}` : JSON.stringify(wanted.slice(0, 100));
+  throw new AgentqError("ticket-unknown", `this clone has no task ${what}`, {
+    hint: `A task has a name such as t3. To list yours, run ${spell("status")}`,
+  });
+}
+
+export type QueueAddress = Pick<Task, "remote" | "namespace" | "branch">;
+
+export const queueKey = ({ remote, namespace, branch }: QueueAddress): string =>
+  JSON.stringify([remote, namespace, branch]);
+
+/** The same call on another queue, with its own connection to the origin. */
+export function callOn<Document>(context: Call<Document>, queue: QueueAddress): Call<Document> {
+  const settings = {
+    repo: context.repo,
+    // A record has no credentials.
+    remote: queue.remote === printableRemote(context) ? context.remote : queue.remote,
+    namespace: queue.namespace,
+    branch: queue.branch ?? undefined,
+    state: context.stateDirectory,
+  };
+  const clone = Object.assign(() => context.repository(), { problem: () => null, close() {} });
+  const inner = createContext(settings, clone, context.signal, context.progress);
+  context.defer(inner.close);
+  const { given, report, aside } = context;
+  return Object.assign(inner, { given, report, aside, namesBranch: true });
+}
+
+/** Runs `work` so that its hints name the call's queue. The default branch is named only in a clone that uses others too. */
+export function withQueueFlags<T>(call: Context, work: () => T): T {
+  const tasks = tasksOf(call).list();
+  const isObvious = tasks.length > 0 &&
+    tasks.every(({ isDefault, branch }) => isDefault && branch === call.branch);
+  return withCallerFlags(() => ({ ...queueFlagsOf(call), ...isObvious && ANY_BRANCH }), work);
+}
+
+export function inQueueOf<Document, T>(
+  context: Call<Document>,
+  queue: QueueAddress,
+  work: (call: Call<Document>) => T,
+): T {
+  const call = callOn(context, queue);
+  return withQueueFlags(call, () => work(call));
+}
+
+/** Runs a command that takes a ticket on the newest one of a task. @throws `ticket-unknown` */
+export function onTicketOf<Document, T>(
+  context: Call<Document>,
+  name: string,
+  work: (call: Call<Document>, ticket: number) => T,
+): T {
+  const task = findTask(context, name);
+  const { ticket } = lastTicket(task);
+  if (ticket !== null) return inQueueOf(context, task, (call) => work(call, ticket));
+  throw new AgentqError("ticket-unknown", `${describeTask(task)} has no ticket yet`, {
+    hint: `To queue it, run ${spell("wait", ANY_BRANCH)}`,
+  });
+}

@@ -1,0 +1,64 @@
+/** Decides what `wait` does about an open task, without I/O. */
+import type { Oid } from "../../../git/types.ts";
+import type { Result } from "../../chain/messages.ts";
+import {
+  awaitsApproval,
+  isOpen,
+  lastTicket,
+  type Task,
+  tasksBelow,
+  taskState,
+} from "../../tasks/task.ts";
+
+export type Step =
+  /** Its ticket waits. */
+  | { readonly do: "follow" }
+  /** What it was refused for has gone. */
+  | { readonly do: "requeue" }
+  /** Somebody else has to act. The agent's own turn comes at `until`. */
+  | { readonly do: "park"; readonly waitsFor: string; readonly until?: number }
+  /** The agent has to act. `inTurn`: it is to repair the branch, because the one who was asked has not. */
+  | { readonly do: "tell"; readonly inTurn?: boolean };
+
+export interface QueueFacts {
+  /** All tasks of the clone. */
+  readonly tasks: readonly Task[];
+  /** The last results of the worktree's refused tasks, by name. */
+  readonly refusals: ReadonlyMap<string, Result>;
+  readonly tip: Oid | null;
+  readonly now: number;
+  /** An urgent ticket that waits, which may be the repair of a broken branch. */
+  readonly urgent: number | undefined;
+}
+
+export function nextStep(task: Task, facts: QueueFacts): Step {
+  const state = taskState(task);
+  if (state === "waiting") return { do: "follow" };
+  if (state === "reopened" || state === "unqueued" || lastTicket(task).closed) {
+    return { do: "tell" };
+  }
+  if (awaitsApproval(task) && lastTicket(task).seen) return { do: "park", waitsFor: "an approval" };
+  const refusal = facts.refusals.get(task.name);
+  const broken = refusal?.agentq?.broken;
+  if (state !== "blocked" && !broken) return { do: "tell" };
+
+  const below = tasksBelow(facts.tasks, task);
+  // Only the agent can say whether a task should land without one that was given up.
+  if (below[0] && taskState(below[0]) === "given-up") return { do: "tell" };
+  if (broken && refusal.tip === facts.tip) {
+    const waitsFor = "a repair of the branch";
+    if (facts.urgent !== undefined) return { do: "park", waitsFor };
+    if (broken.asked.ticket === refusal.ticket) return { do: "tell" };
+    return facts.now < broken.dueAt
+      ? { do: "park", waitsFor, until: broken.dueAt }
+      : { do: "tell", inTurn: true };
+  }
+  const blocker = below.findLast((one) => isOpen(one) && taskState(one) !== "waiting");
+  if (blocker) {
+    return blocker.worktree === task.worktree
+      ? { do: "park", waitsFor: blocker.name }
+      : { do: "tell" };
+  }
+  const isRepairedBelow = below.some((one) => lastTicket(one).ticket! > lastTicket(task).ticket!);
+  return broken || isRepairedBelow ? { do: "requeue" } : { do: "tell" };
+}

@@ -1,0 +1,196 @@
+/**
+ * `reopen`: puts the worktree on a task to repair it, or on a draft.
+ *
+ *   switch the worktree ─▶ mark the task ─▶ withdraw its ticket ─▶ merge the branch
+ *
+ * The mark makes the next `submit` a repair, so it comes after the unfinished work has left. After a kill, the same
+ * command takes the remaining steps.
+ */
+import * as z from "zod/mini";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { type Call, flag } from "../../call/options.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { requeue } from "../../submission/requeue.ts";
+import { markTask } from "../../tasks/events.ts";
+import {
+  describeTask,
+  isOpen,
+  lastTicket,
+  type Task,
+  tasksAbove,
+  tasksBelow,
+  taskState,
+} from "../../tasks/task.ts";
+import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
+import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
+import { sync } from "../../working-copy/sync.ts";
+import { detourFor, isBeingRepaired, leaveRepair, leftBehind } from "./detour.ts";
+import { about, nextSubmit, type Outcome, reporting, RESOLVE, RESOLVE_MOVED } from "./document.ts";
+import { ANY_BRANCH, findTask, inQueueOf, ownTasks, taskOrTicket, worktreeName } from "./find.ts";
+import { planRestore, restore } from "./restore.ts";
+import type { TaskDocument } from "./schemas.ts";
+import { endRepairs, openTaskQueue, withdraw } from "./withdraw.ts";
+import { holdsTask, openWorktree, type Worktree } from "./worktree.ts";
+
+export const OPTIONS = z.object({ task: z.optional(taskOrTicket), abort: flag });
+
+type Context = Call<TaskDocument>;
+
+export function run(
+  context: Context,
+  { task: wanted, abort }: z.output<typeof OPTIONS>,
+): Promise<TaskDocument> {
+  if (abort === (wanted !== undefined)) {
+    throw new AgentqError("usage", "reopen needs either a task or --abort", {
+      hint: `A task has a name such as t3. To list yours, run ${spell("status")}`,
+    });
+  }
+  return reporting(context, () => {
+    if (wanted === undefined) return abortRepair(context);
+    if (typeof wanted === "string" && DRAFT_NAME.test(wanted)) return reopenDraft(context, wanted);
+    const task = findTask(context, wanted);
+    return inQueueOf(context, task, (call) => reopenTask(call, task.name));
+  });
+}
+
+async function reopenTask(context: Context, name: string): Promise<Outcome> {
+  const store = tasksOf(context);
+  const session = await openTaskQueue(context);
+  const branch = session.queue.names.branchName;
+  const task = store.get(name)!;
+  const tooLate: Outcome = {
+    outcome: "landed",
+    ...about(task),
+    branch,
+    hint: "Submit a further change as a new task.",
+  };
+  if (taskState(task) === "landed") return tooLate;
+  refuseBlocked(store.list(), task);
+
+  const worktree = await openWorktree(context);
+  const { repository } = worktree;
+  const mark = (): Promise<unknown> =>
+    store.update(name, (now) => ({
+      ...now,
+      mark: "reopened",
+      reopenedAt: repository.head().oid!,
+      worktree: worktreeName(context),
+    }));
+  const isResumed = isBeingRepaired(worktree, task);
+  const moved = isResumed ? [] : await checkOut(worktree, task, branch);
+  if (!isResumed || task.mark !== "reopened") await mark();
+  if (!await withdraw(context, session, name)) {
+    await abortRepair(context);
+    return tooLate;
+  }
+  const conflicts = moved.length > 0 ? moved : await mergeBranch(context);
+  if (!isResumed) await mark();
+
+  const isMoved = moved.length > 0 ||
+    isResumed && worktree.copy.merging.some((oid) => isRebuilding(repository, oid));
+  const fix = conflicts.length === 0 ? "Make your fix." : isMoved ? RESOLVE_MOVED : RESOLVE;
+  const hint = `${fix} Then run ${nextSubmit()}\nTo go back without a repair, run ${
+    spell("reopen", { abort: true }, ANY_BRANCH)
+  }`;
+  return { outcome: "reopened", ...about(task), branch, conflicts, hint };
+}
+
+/** Its merge would show the conflicts of the task below, and its ticket could not land. @throws `earlier-work` */
+function refuseBlocked(tasks: readonly Task[], task: Task): void {
+  const below = tasksBelow(tasks, task).findLast((one) =>
+    isOpen(one) && !["waiting", "unqueued"].includes(taskState(one))
+  );
+  if (below === undefined) return;
+  const command = spell("reopen", below.name, ANY_BRANCH);
+  throw new AgentqError(
+    "earlier-work",
+    `${describeTask(task)} is stacked on ${describeTask(below)}, which is ${taskState(below)}`,
+    {
+      hint: `To repair that task first, run ${command}. ` +
+        `To give it up, run ${spell("abandon", below.name, { keepAbove: true }, ANY_BRANCH)}`,
+      details: { command },
+    },
+  );
+}
+
+/** Returns the conflicts with a parent that has been repaired or given up. */
+async function checkOut(
+  worktree: Worktree,
+  task: Task,
+  branch: string,
+): Promise<TaskDocument["conflicts"]> {
+  const { context, repository, position } = worktree;
+  const keep = await leftBehind(worktree);
+  const detour = detourFor(worktree, task, keep);
+  const local = holdsTask(repository, position.head, task) ? position.local : null;
+  const plan = await planRestore(worktree, {
+    position: { head: task.head, local, branch, task: task.parent, base: task.base },
+  });
+  await endRepairs(context, task.name);
+  return await restore(worktree, plan, { label: task.name, keep, detour }, `${task.title}\n`);
+}
+
+async function mergeBranch(context: Context): Promise<TaskDocument["conflicts"]> {
+  const { remote, branch, namespace, signal, progress } = context;
+  const options = { remote, branch, namespace, signal, onNote: progress.line };
+  try {
+    const { conflicts, warnings } = await sync(
+      context.repository(),
+      await context.origin(),
+      options,
+    );
+    for (const warning of warnings) progress.warn(warning);
+    return conflicts;
+  } catch (error) {
+    if (!isAgentqError(error, "work-tree-dirty", "needs-choice")) throw error;
+    progress.warn(`the branch was not merged: ${error.message} ${error.hint}`);
+    return [];
+  }
+}
+
+/** @throws `ticket-unknown` */
+async function reopenDraft(context: Context, name: string): Promise<Outcome> {
+  const worktree = await openWorktree(context);
+  const draft = findDraft(worktree.repository, name);
+  const keep = await leftBehind(worktree);
+  const plan = await planRestore(worktree, draft);
+  await endRepairs(context);
+  const conflicts = await restore(worktree, plan, { label: name, keep, release: draft });
+  const hint = `${conflicts.length > 0 ? `${RESOLVE_MOVED} ` : ""}When the work is ready, run ${
+    nextSubmit("MSG")
+  }`;
+  return { outcome: "restored", branch: draft.position.branch, conflicts, hint };
+}
+
+/** @throws `no-merge-in-progress` */
+async function abortRepair(context: Context): Promise<Outcome> {
+  const store = tasksOf(context);
+  const worktree = await openWorktree(context);
+  const { detour } = worktree.notes;
+  const task = ownTasks(context).find(({ mark }) => mark === "reopened") ??
+    (detour && store.get(detour.task));
+  if (!task) {
+    throw new AgentqError("no-merge-in-progress", "No task is reopened in this worktree.", {
+      hint: `To list your tasks, run ${spell("status")}`,
+    });
+  }
+  await endRepairs(context);
+  const wasWaiting = lastTicket(task).reason === REASONS.cancelled && detour?.was === "waiting";
+  if (detour?.was === "given-up") await markTask(store, task.name, "given-up");
+  const queued = !wasWaiting ? [] : await inQueueOf(context, task, async (call) => {
+    const stack = [task, ...tasksAbove(store.list(), task)];
+    return (await requeue(call, await openTaskQueue(call), stack)).queued.map(({ name }) => name);
+  });
+  const conflicts = await leaveRepair(worktree, task);
+  const { branch } = detour?.from ?? worktree.position;
+  return {
+    outcome: "aborted",
+    ...about(task),
+    branch,
+    queued,
+    conflicts,
+    hint: conflicts.length > 0 ? RESOLVE_MOVED : null,
+  };
+}

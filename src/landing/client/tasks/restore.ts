@@ -1,0 +1,72 @@
+/** Takes a worktree back to earlier work. If the task below has been repaired or given up since, the work moves along. */
+import type { Oid } from "../../../git/types.ts";
+import { pathText } from "../../../merge/state.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { summaryOf } from "../../integrate/provenance/commits.ts";
+import type { Task } from "../../tasks/task.ts";
+import { identityLine } from "../../working-copy/identity.ts";
+import { leaveConflict } from "../../working-copy/rebuild/conflict.ts";
+import { type Carried, carry, isOutdated, successorOf } from "../../working-copy/switch/carry.ts";
+import type { Position } from "../../working-copy/switch/notes.ts";
+import type { TaskDocument } from "./schemas.ts";
+import { fetchTip, lazily, type Move, moveTo, type Worktree } from "./worktree.ts";
+
+export interface EarlierWork {
+  readonly position: Position;
+  /** The tree with its uncommitted changes, if there are any. */
+  readonly files?: Oid;
+}
+
+export interface Restoration {
+  readonly position: Position;
+  readonly tip: Oid;
+  readonly carried: Carried;
+  /** The task below, if that has still to be moved itself. The work then stays on its old commit. */
+  readonly waitsFor: Task | null;
+}
+
+/** Changes no file. */
+export async function planRestore(
+  { context, repository }: Worktree,
+  { position, files }: EarlierWork,
+): Promise<Restoration> {
+  const { head, base, task, branch } = position;
+  const tasks = tasksOf(context).list();
+  const { tip } = await fetchTip(context, branch);
+  const below = successorOf(tasks, task);
+  const waitsFor = below && isOutdated(tasks, below.parent, below.base) ? below : null;
+  const restacking = { clone: repository, tasks, tip, signal: context.signal };
+  const carried = waitsFor === null && isOutdated(tasks, task, base)
+    ? await lazily(
+      context,
+      () => carry(restacking, { base, head, files }, below?.head ?? tip, below?.name ?? branch),
+    )
+    : { head, files: files ?? summaryOf(repository.objects, head).tree };
+  return { position, tip, carried, waitsFor };
+}
+
+/**
+ * A conflict is left as a merge in progress.
+ * @param message that of the commit which will resolve it
+ */
+export async function restore(
+  worktree: Worktree,
+  { position, tip, carried }: Restoration,
+  extra: Pick<Move, "label" | "keep" | "release" | "detour" | "restored">,
+  message = "wip\n",
+): Promise<TaskDocument["conflicts"]> {
+  const { context, repository } = worktree;
+  const move = { ...extra, branch: position.branch, tip, continues: position };
+  if (carried.conflict === undefined) {
+    await moveTo(worktree, { ...move, ...carried });
+    return [];
+  }
+  const { conflict, onto, head } = carried;
+  const sources = conflict.steps.at(-1)!.sources.map(({ oid }) => oid);
+  const author = identityLine(repository.config, "author");
+  await moveTo(worktree, { ...move, head });
+  const unfinished = { head, onto, author, message, sources };
+  const warnings = await lazily(context, () => leaveConflict(repository, conflict, unfinished));
+  for (const warning of warnings) context.progress.warn(warning);
+  return conflict.conflicts.map(({ path, message }) => ({ path: pathText(path), message }));
+}

@@ -1,0 +1,61 @@
+/** The `--json` documents of the commands that work on tasks. */
+import * as z from "zod/mini";
+import { count, nullableOid, resultDocument } from "../../result-schema.ts";
+
+const warnings = z.array(z.string());
+
+/** This worktree's unfinished work that is set aside, and the command that brings it back. */
+const drafts = z.array(z.object({ draft: z.string(), command: z.string() }));
+
+const taskDocument = z.object({
+  schema: z.literal("agentq.task/1"),
+  /** `restored`: a draft is back. `landed`: it is too late to reopen the task or to give it up. */
+  outcome: z.enum(["started", "reopened", "restored", "aborted", "abandoned", "landed"]),
+  task: z.nullable(z.string()),
+  title: z.nullable(z.string()),
+  branch: z.string(),
+  head: nullableOid,
+  /** True if a merge is in progress now. */
+  merging: z.boolean(),
+  conflicts: z.array(z.object({ path: z.string(), message: z.string() })),
+  /** The draft that comes back by itself after the repair. */
+  draft: z.nullable(z.string()),
+  drafts,
+  /** The tasks that this call has given up, and those that it has queued again. */
+  abandoned: z.array(z.string()),
+  queued: z.array(z.string()),
+  /** What to do next. */
+  hint: z.nullable(z.string()),
+  warnings,
+});
+
+const waitDocument = z.object({
+  schema: z.literal("agentq.wait/1"),
+  /** `done`: no task is left. `refused`: one needs the agent. `queued`: the time is up. */
+  outcome: z.enum(["done", "refused", "queued"]),
+  /** The landings that had not been reported, and then the refusal or the tickets that are being waited for. */
+  results: z.array(resultDocument),
+  /** The worktree's tasks that have not landed. */
+  open: z.array(z.object({
+    task: z.string(),
+    title: z.string(),
+    branch: z.nullable(z.string()),
+    ticket: z.nullable(count),
+    /** Such as `waiting`, `refused`, `blocked` or `reopened`. */
+    state: z.string(),
+  })),
+  drafts,
+  /** What to do next, unless the last result says so. */
+  hint: z.nullable(z.string()),
+  /** The command to run next. */
+  command: z.nullable(z.string()),
+  warnings,
+});
+
+export type TaskDocument = z.infer<typeof taskDocument>;
+export type WaitDocument = z.infer<typeof waitDocument>;
+
+export const TASK_DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
+  "agentq.task/1": taskDocument,
+  "agentq.wait/1": waitDocument,
+};

@@ -1,0 +1,108 @@
+/** Reads what `wait` has to know about one queue, and queues the tasks again that need nothing else. */
+import type { Call } from "../../call/options.ts";
+import { cloneHere, type LandingSession, outboxOrNull } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { findResult, hasResult } from "../../chain/early.ts";
+import { isBehindGap, type Result } from "../../chain/messages.ts";
+import { ticketsFrom } from "../../chain/read-ahead.ts";
+import { isOwn } from "../../outbox/matching.ts";
+import type { SubmissionRecord } from "../../outbox/record.ts";
+import { requeue } from "../../submission/requeue.ts";
+import { isOnBranch, isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { ownTasks, queueKey, worktreeName } from "./find.ts";
+import { nextStep, type QueueFacts, type Step } from "./next-step.ts";
+import { openTaskQueue } from "./withdraw.ts";
+
+export interface Item {
+  /** Null for a submission without a task, such as one from an earlier release. */
+  readonly task: Task | null;
+  readonly ticket: number | null;
+  readonly step: Step;
+}
+
+export interface Survey extends Pick<QueueFacts, "urgent"> {
+  readonly call: Call<unknown>;
+  readonly session: LandingSession;
+  /** In the order of their tickets. A landing that has not been reported is one to `tell`. */
+  readonly items: readonly Item[];
+}
+
+/** How many waiting tickets are searched for an urgent one. */
+const MAX_SEARCHED = 256;
+
+/** The worktree's tasks that are open, or whose landing is news. */
+export const pendingTasks = (context: Call<unknown>): Task[] =>
+  ownTasks(context).filter((task) =>
+    isOpen(task) || isOnBranch(lastTicket(task)) && !lastTicket(task).seen
+  );
+
+/** The worktree's unfinished submissions that belong to no task. */
+export async function looseRecords(context: Call<unknown>): Promise<SubmissionRecord[]> {
+  const known = new Set(
+    tasksOf(context).list().flatMap(({ tickets }) => tickets.map(({ candidate }) => candidate)),
+  );
+  const here = cloneHere(context);
+  return (await (await outboxOrNull(context))?.list() ?? []).filter((record) =>
+    record.task === undefined && !known.has(record.candidate) && isOwn(record, here) &&
+    (record.worktree ?? null) === worktreeName(context)
+  );
+}
+
+/** @param tried the tickets that could not be queued again, as `task:ticket` */
+export async function surveyQueue(
+  call: Call<unknown>,
+  key: string,
+  tried: Set<string>,
+): Promise<Survey> {
+  const session = await openTaskQueue(call);
+  const tasks = pendingTasks(call).filter((task) => queueKey(task) === key);
+  const facts = await readFacts(call, session, tasks);
+  const items: Item[] = [];
+  for (const task of tasks) {
+    const { ticket } = lastTicket(task);
+    const step: Step = isOpen(task) ? nextStep(task, facts) : { do: "tell" };
+    const attempt = `${task.name}:${ticket}`;
+    if (step.do === "requeue" && !tried.has(attempt)) {
+      tried.add(attempt);
+      await requeue(call, session, [task]);
+      return await surveyQueue(call, key, tried);
+    }
+    items.push({ task, ticket, step });
+  }
+  for (
+    const { ticket } of (await looseRecords(call)).filter((record) => queueKey(record) === key)
+  ) {
+    const isWaiting = ticket !== null && !hasResult(session.snapshot, ticket);
+    items.push({ task: null, ticket, step: { do: isWaiting ? "follow" : "tell" } });
+  }
+  return {
+    call,
+    session,
+    urgent: facts.urgent,
+    items: items.sort((a, b) => (a.ticket ?? -1) - (b.ticket ?? -1)),
+  };
+}
+
+async function readFacts(
+  call: Call<unknown>,
+  { queue, snapshot }: LandingSession,
+  own: readonly Task[],
+): Promise<QueueFacts> {
+  const { signal } = call;
+  const refusals = new Map<string, Result>();
+  for (const task of own.filter((one) => taskState(one) === "refused")) {
+    const { ticket } = lastTicket(task);
+    const result = ticket !== null && await findResult(queue, snapshot, ticket, signal)
+      .catch((error) => isBehindGap(error) ? null : Promise.reject(error));
+    if (result) refusals.set(task.name, result.message);
+  }
+  const isBroken = [...refusals.values()].some(({ agentq }) => agentq?.broken);
+  const count = Math.min(MAX_SEARCHED, (snapshot.queue?.message.ticket ?? -1) + 1 - snapshot.next);
+  const waiting = isBroken && count > 0
+    ? await ticketsFrom(queue, snapshot, snapshot.next, count, signal)
+    : [];
+  const urgent = waiting.find(({ message }) =>
+    message.agentq?.urgent && !hasResult(snapshot, message.ticket)
+  )?.message.ticket;
+  return { tasks: tasksOf(call).list(), refusals, tip: snapshot.tip, now: Date.now(), urgent };
+}

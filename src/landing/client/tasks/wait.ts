@@ -1,0 +1,178 @@
+/**
+ * `wait` without a ticket: follows the worktree's tasks, and drives the queues of all their branches at once.
+ *
+ *   survey each queue ─▶ collect the landings ─▶ a task needs the agent, none is left, or the time is up ─▶ report
+ *          ▲                     │
+ *          └── land until any of the queues has news
+ *
+ * It keeps no state of its own, and it reports a refusal each time until the task is repaired or given up.
+ */
+import type * as z from "zod/mini";
+import { spell } from "../../../advice/spell.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { type Call, waitOptions } from "../../call/options.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import { markSeen } from "../../tasks/events.ts";
+import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
+import { askInTurn } from "../../train/broken/advice.ts";
+import { collectWarnings, nextSubmit, ownDrafts } from "./document.ts";
+import { ANY_BRANCH, callOn, ownTasks, queueKey, withQueueFlags } from "./find.ts";
+import type { WaitDocument } from "./schemas.ts";
+import { type Item, looseRecords, pendingTasks, type Survey, surveyQueue } from "./survey.ts";
+import { untilNews, waitOn } from "./watch.ts";
+
+export const OPTIONS = waitOptions;
+
+type Options = z.output<typeof OPTIONS>;
+type Advice = Pick<WaitDocument, "hint" | "command">;
+
+export async function run(context: Call<WaitDocument>, options: Options): Promise<WaitDocument> {
+  const warnings = collectWarnings(context);
+  const deadline = systemClock.monotonic() + options.waitTimeout * 1000;
+  const timeLeft = (): Options => ({
+    ...options,
+    waitTimeout: Math.max(0, deadline - systemClock.monotonic()) / 1000,
+  });
+  const queues = new Map(
+    [...pendingTasks(context), ...await looseRecords(context)].map((one) => [queueKey(one), one]),
+  );
+  const calls = [...queues].map(([key, queue]) => ({
+    key,
+    call: callOn(context as Call<unknown>, queue),
+  }));
+  for (const { call } of calls) call.rateLimitWaitMs = options.waitTimeout * 1000;
+  const tried = new Set<string>();
+  const landings: ResultDocument[] = [];
+  let waiting: ResultDocument[] = [];
+
+  const documentOf = (
+    outcome: WaitDocument["outcome"],
+    more: ResultDocument[],
+    advice: Advice,
+  ): WaitDocument => ({
+    schema: "agentq.wait/1",
+    outcome,
+    results: [...landings, ...more],
+    open: openTasksOf(context),
+    drafts: ownDrafts(context),
+    ...advice,
+    warnings,
+  });
+  async function finish(...args: Parameters<typeof documentOf>): Promise<WaitDocument> {
+    const document = documentOf(...args);
+    await context.report(document);
+    return document;
+  }
+
+  /** Collects a landing, or reports what needs the agent. A refusal counts as seen once the caller has it. */
+  async function tell(survey: Survey, item: Item): Promise<WaitDocument | null> {
+    const advice = withQueueFlags(survey.call, () => adviceWithoutResult(item));
+    if (advice) return await finish("refused", [], advice);
+    let document: WaitDocument | null = null;
+    await waitOn(survey, item.ticket!, timeLeft(), async (given) => {
+      // After a conflict in generated files, the task has a new ticket.
+      if (given.outcome === "queued") return true;
+      const result = withNextCommand(given, item);
+      if (result.outcome === "landed" || result.reason === REASONS.nothing) landings.push(result);
+      else {document = documentOf("refused", [result], {
+          hint: null,
+          command: result.command ?? null,
+        });}
+      const isReceived = document === null || await context.report(document);
+      if (isReceived && item.task) await markSeen(tasksOf(context), item.task);
+      return isReceived;
+    });
+    return document;
+  }
+
+  for (let isFirst = true;; isFirst = false) {
+    const surveys: Survey[] = [];
+    for (const { key, call } of calls) {
+      surveys.push(await withQueueFlags(call, () => surveyQueue(call, key, tried)));
+    }
+    const all = surveys.flatMap((survey) => survey.items.map((item) => ({ survey, item })));
+    const news = all.filter(({ item: { step } }) => step.do === "tell" || step.do === "requeue");
+    for (const { survey, item } of news.sort((a, b) => urgencyOf(a.item) - urgencyOf(b.item))) {
+      const document = await tell(survey, item);
+      if (document) return document;
+    }
+    if (all.length === news.length && openTasksOf(context).length === 0) {
+      return await finish("done", [], { hint: null, command: null });
+    }
+    if (!isFirst && timeLeft().waitTimeout === 0) {
+      const command = spell("wait", ANY_BRANCH);
+      const hint = [
+        ...all.flatMap(({ item }) => describeParked(item)),
+        `To keep waiting, run ${command}`,
+      ].join("\n");
+      const followed = new Set(
+        all.map(({ item }) => item.step.do === "follow" ? item.ticket : null),
+      );
+      return await finish("queued", waiting.filter(({ ticket }) => followed.has(ticket)), {
+        hint,
+        command,
+      });
+    }
+    waiting = await untilNews(context, surveys, timeLeft());
+  }
+}
+
+/** Landings come first, then the repair that is under way, and then the oldest task, on which others may depend. */
+function urgencyOf({ task }: Item): number {
+  if (task === null) return 0;
+  if (!isOpen(task)) return -2;
+  return taskState(task) === "reopened" ? -1 : Number(task.name.slice(1));
+}
+
+function openTasksOf(context: Call<WaitDocument>): WaitDocument["open"] {
+  return ownTasks(context).filter(isOpen).map((task) => ({
+    task: task.name,
+    title: task.title,
+    branch: task.branch,
+    ticket: lastTicket(task).ticket,
+    state: taskState(task),
+  }));
+}
+
+const describeParked = ({ task, step }: Item): string[] =>
+  step.do === "park" ? [`${task!.name} waits for ${step.waitsFor}.`] : [];
+
+/** Every refusal of an open task gets a command, whatever the worktree has moved on to. */
+function withNextCommand(result: ResultDocument, { task, step }: Item): ResultDocument {
+  const { outcome, reason, broken, report } = result;
+  if (broken && step.do === "tell" && step.inTurn) return { ...result, ...askInTurn(broken) };
+  const isOver = task === null || !isOpen(task) || lastTicket(task).closed ||
+    reason === REASONS.cancelled;
+  if (outcome !== "refused" || result.command !== undefined || isOver) return result;
+  const command = spell("reopen", task.name, ANY_BRANCH);
+  return {
+    ...result,
+    command,
+    report: `Before you repair ${describeTask(task)}, run: ${command}\n${report}`,
+  };
+}
+
+/** Null if the ticket's result says what to do. */
+function adviceWithoutResult({ task, ticket, step }: Item): Advice | null {
+  const advise = (text: string, command: string): Advice => ({
+    hint: `${text}, run ${command}`,
+    command,
+  });
+  if (task === null) {
+    return ticket === null
+      ? advise("A submission has no ticket yet. To deliver it", spell("flush"))
+      : null;
+  }
+  if (!isOpen(task)) return null;
+  const name = describeTask(task);
+  const reopen = spell("reopen", task.name, ANY_BRANCH);
+  if (task.mark === "reopened") {
+    return advise(`${name} is reopened. When its repair is ready`, nextSubmit());
+  }
+  if (step.do === "requeue") return advise(`${name} no longer applies. To repair it`, reopen);
+  if (ticket === null) return advise(`${name} was never queued. To go on with it`, reopen);
+  if (!lastTicket(task).withdrawn) return null;
+  return advise(`${name} was withdrawn for a repair. To go on with it`, reopen);
+}

@@ -1,0 +1,254 @@
+/** Finds out where a worktree is among its tasks, and takes it somewhere else without losing unfinished work. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { isAncestor, mergeBases } from "../../../git/history/history.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { storeTree } from "../../../git/objects/tree-store.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import { mergeTrees } from "../../../merge/merge-trees.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import type { Context } from "../../call/context.ts";
+import { usualBranch } from "../../call/line.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { newCommits } from "../../integrate/provenance/landed.ts";
+import { ownChange, taskHistory } from "../../tasks/change.ts";
+import type { Task } from "../../tasks/task.ts";
+import { finishRebuild } from "../../working-copy/rebuild/conflict.ts";
+import {
+  isManagedByJj,
+  openWorkingCopy,
+  refuseGitOperation,
+  refuseReadOnly,
+  type WorkingCopy,
+} from "../../working-copy/state.ts";
+import { type Draft, newDraft } from "../../working-copy/switch/drafts.ts";
+import {
+  currentLine,
+  isAsLeft,
+  lastSeenTip,
+  trackedBy,
+  withLine,
+} from "../../working-copy/switch/lines.ts";
+import { type Position, readNotes, type WorktreeNotes } from "../../working-copy/switch/notes.ts";
+import {
+  type StoredFiles,
+  storeFiles,
+  type Switch,
+  switchWorktree,
+} from "../../working-copy/switch/switch.ts";
+import { fetchUpstream } from "../../working-copy/upstream.ts";
+import { worktreeName } from "./find.ts";
+
+export interface Worktree {
+  readonly context: Context;
+  readonly repository: Repository;
+  readonly copy: WorkingCopy;
+  readonly stored: StoredFiles;
+  readonly notes: WorktreeNotes;
+  readonly position: Position;
+  /** The newest commit of the position's branch that the clone has. */
+  readonly tip: Oid;
+  /** See {@link usualBranch}. */
+  readonly usual: string;
+}
+
+/** Repeats `work` after fetching what a partial clone lacks. */
+export function lazily<T>(context: Context, work: () => T | Promise<T>): Promise<T> {
+  const { objects } = context.repository();
+  const { signal } = context;
+  return withLazyFetch(
+    work,
+    async (oids) => (await context.origin()).fetch(oids, objects, { signal }),
+  );
+}
+
+/** @throws `branch-unknown`, and the errors of a fetch */
+export async function fetchTip(
+  context: Context,
+  named: string | null,
+): Promise<{ branch: string; tip: Oid }> {
+  const { remote, signal, progress } = context;
+  const options = { remote, branch: named, signal, onProgress: progress.update };
+  const { branch, upstream, tip } = await fetchUpstream(
+    context.repository(),
+    await context.origin(),
+    options,
+  );
+  if (tip !== null) return { branch, tip };
+  throw new AgentqError("branch-unknown", `${upstream} has no commits yet.`, {
+    hint: `Submit the first one with ${spell("submit", { message: "MSG" })}`,
+  });
+}
+
+/** @throws `operation-in-progress`, `not-a-repository`, `usage`, `io-error` */
+export async function openWorktree(context: Context): Promise<Worktree> {
+  const { remote, signal, progress } = context;
+  const repository = context.repository();
+  const copy = openWorkingCopy(repository);
+  for (const warning of copy.warnings) progress.warn(warning);
+  refuseGitOperation(repository);
+  refuseReadOnly(repository);
+  if (isManagedByJj(repository)) {
+    throw new AgentqError("usage", "jj manages this clone, so agentq does not move it.", {
+      hint: "Use jj new, jj edit or jj abandon.",
+    });
+  }
+  await finishRebuild(repository, signal);
+  const { oid: head, branch: local } = repository.head();
+  if (head === null) {
+    throw new AgentqError("usage", "This worktree has no commit yet.", {
+      hint: `Run ${spell("sync")} first.`,
+    });
+  }
+  const usual = await usualBranch(context);
+  const tipOf = async (branch: string): Promise<Oid> =>
+    lastSeenTip(repository, remote, branch) ?? (await fetchTip(context, branch)).tip;
+  const line = currentLine(repository, remote);
+  const tracked = trackedBy(repository, remote, local);
+  const followed = [line?.branch, tracked].find((name) =>
+    name && lastSeenTip(repository, remote, name)
+  );
+  const top = topTask(repository, tasksOf(context).list(), await tipOf(usual), head);
+  // The usual branch, or a line, may have merged the tasks of another branch.
+  const isOwn = top !== null && (top.task.branch === (line?.branch ?? top.task.branch));
+  const branch = line?.branch ?? (isOwn ? top.task.branch : followed) ?? usual;
+  const position = {
+    head,
+    local,
+    branch,
+    task: isOwn ? top.task.name : null,
+    base: isOwn ? top.base : null,
+  };
+  const tip = await tipOf(branch).catch((error) =>
+    isAgentqError(error, "branch-unknown") ? tipOf(usual) : Promise.reject(error)
+  );
+  const stored = await lazily(context, () => storeFiles(repository, copy));
+  return { context, repository, copy, stored, notes: readNotes(repository), position, tip, usual };
+}
+
+function topTask(
+  { objects }: Repository,
+  tasks: readonly Task[],
+  tip: Oid,
+  head: Oid,
+): { task: Task; base: Oid } | null {
+  const owners = new Map(
+    tasks.flatMap((task) => versionsOf(task).map((oid) => [oid, task] as const)),
+  );
+  const base = newCommits(objects, tip, head).findLast((oid) => owners.has(oid));
+  return base === undefined ? null : { task: owners.get(base)!, base };
+}
+
+const versionsOf = (
+  { head, tickets }: Task,
+): Oid[] => [head, ...tickets.map(({ candidate }) => candidate)];
+
+/** Whether a commit contains any version of a task. */
+export const holdsTask = ({ objects }: Repository, commit: Oid, task: Task): boolean =>
+  versionsOf(task).some((oid) => objects.has(oid) && isAncestor(objects, oid, commit));
+
+/**
+ * The tree of HEAD with the agent's edits. A merge in progress is no part of it, because it can be started again.
+ * Null if the agent has begun to resolve that merge.
+ */
+export function editsOutsideMerge({ repository, copy, stored }: Worktree): Oid | null {
+  if (copy.merging.length === 0) return stored.files;
+  const { objects, refs } = repository;
+  const merged = refs.get("AUTO_MERGE");
+  const scratch = overlay(objects);
+  const edits = merged && objects.has(merged) &&
+    mergeTrees(scratch, merged, stored.files, headTree(repository), {});
+  if (!edits || !edits.clean) return null;
+  objects.batch(() => storeTree(objects, scratch, edits.tree));
+  return edits.tree;
+}
+
+/** Like {@link editsOutsideMerge}. @throws `operation-in-progress` */
+export function editedFiles(worktree: Worktree): Oid {
+  const files = editsOutsideMerge(worktree);
+  if (files !== null) return files;
+  throw new AgentqError(
+    "operation-in-progress",
+    "A merge is in progress, and you have edited it.",
+    {
+      hint: `Conclude it with ${spell("commit")}, or abandon it with ${
+        spell("sync", { abort: true })
+      }. Then repeat this command.`,
+    },
+  );
+}
+
+/** The edits and commits that belong to no task, as a draft that has no ref yet. @throws `operation-in-progress` */
+export function unfinishedWork(worktree: Worktree): Promise<Draft | undefined> {
+  const { context, repository, position, tip } = worktree;
+  const { objects } = repository;
+  function hasOwnCommits(): boolean {
+    if (position.head === position.base) return false;
+    if (mergeBases(objects, tip, position.head).length === 0) return true;
+    const { from, to } = ownChange(taskHistory(objects, tasksOf(context).list()), position, tip);
+    return from !== to;
+  }
+  return lazily(context, () => {
+    const files = editedFiles(worktree);
+    if (files === headTree(repository) && !hasOwnCommits()) return undefined;
+    return newDraft(repository, files, { worktree: worktreeName(context), position });
+  });
+}
+
+export interface Move
+  extends Omit<Switch, "notes" | "local">, Pick<WorktreeNotes, "detour" | "restored"> {
+  /** The branch that the work at `head` is for, and its tip. */
+  readonly branch: string;
+  readonly tip: Oid;
+  /** The earlier position whose work this continues. Its local branch is used if it is free. */
+  readonly continues?: Position | undefined;
+}
+
+/** Switches the worktree, and records the branch of its new line. */
+export async function moveTo(worktree: Worktree, move: Move): Promise<void> {
+  const { context, repository, stored, position, usual } = worktree;
+  const { branch, tip, head, detour, restored } = move;
+  const { remote } = context;
+  const local = localBranchFor(worktree, move);
+  const left = position.local === null
+    ? worktree.notes.home
+    : { local: position.local, head: position.head };
+  let notes: WorktreeNotes = {
+    ...worktree.notes,
+    home: local === null ? left : undefined,
+    detour,
+    restored,
+  };
+  const isAsBefore = local === move.continues?.local && ownBranchOf(worktree, local) !== null;
+  if (!isAsBefore) {
+    const [fork = head] = mergeBases(repository.objects, tip, head);
+    notes = withLine(notes, { local, remote, branch, usual, fork });
+  }
+  await lazily(context, () => switchWorktree(repository, stored, { ...move, local, notes }));
+}
+
+/** The branch of the remote that a local branch stands for, if any. */
+const ownBranchOf = (
+  { context, repository, usual }: Worktree,
+  local: string | null,
+): string | null =>
+  trackedBy(repository, context.remote, local) ?? (local === `refs/heads/${usual}` ? usual : null);
+
+/** A local branch is reset only to work for the branch that it served. Otherwise HEAD is detached. */
+function localBranchFor(worktree: Worktree, { branch, continues }: Move): string | null {
+  const { repository, position, usual, notes: { home } } = worktree;
+  if (continues?.local) {
+    const { local, head } = continues;
+    if (local === position.local || isAsLeft(repository, local, head)) return local;
+  }
+  if (position.local !== null) {
+    const own = ownBranchOf(worktree, position.local);
+    return (own === null ? [usual, position.branch] : [own]).includes(branch)
+      ? position.local
+      : null;
+  }
+  if (home === undefined || (ownBranchOf(worktree, home.local) ?? usual) !== branch) return null;
+  return isAsLeft(repository, home.local, home.head) ? home.local : null;
+}

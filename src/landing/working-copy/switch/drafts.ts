@@ -1,0 +1,70 @@
+/**
+ * A draft is work that was not submitted when its worktree moved on. It is a commit under `refs/agentq-drafts/`, whose
+ * parent is the old HEAD, whose tree has the uncommitted changes, and whose message says where it belongs.
+ */
+import * as z from "zod/mini";
+import { AgentqError } from "../../../errors.ts";
+import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { positionSchema } from "./notes.ts";
+import { backupCommit } from "./switch.ts";
+
+export const DRAFT_NAME = /^d[1-9]\d{0,14}$/;
+
+const REFS = "refs/agentq-drafts/";
+const SUBJECT = "Draft\n\n";
+
+const recordSchema = z.object({ worktree: z.nullable(z.string()), position: positionSchema });
+type DraftRecord = z.infer<typeof recordSchema>;
+
+export interface Draft extends DraftRecord {
+  readonly name: string;
+  readonly ref: string;
+  readonly commit: Oid;
+  readonly files: Oid;
+}
+
+/** The drafts of all worktrees. A ref that agentq did not write is passed over. */
+export function listDrafts({ refs, objects }: Repository): Draft[] {
+  return refs.list(REFS).flatMap(({ name: ref, oid: commit }) => {
+    const name = ref.slice(REFS.length);
+    const parsed = parseCommit(objects.read(commit).data, commit);
+    const record = parseRecord(commitMessage(parsed).slice(SUBJECT.length));
+    return record && DRAFT_NAME.test(name)
+      ? { ...record, name, ref, commit, files: parsed.tree }
+      : [];
+  });
+}
+
+function parseRecord(text: string): DraftRecord | null {
+  try {
+    return recordSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+/** Stores the commit and chooses a name. The switch that takes the work away creates the ref. */
+export function newDraft(repository: Repository, files: Oid, record: DraftRecord): Draft {
+  const taken = repository.refs.list(REFS).map(({ name }) =>
+    Number(name.slice(REFS.length + 1)) || 0
+  );
+  const name = `d${Math.max(0, ...taken) + 1}`;
+  const message = `${SUBJECT}${JSON.stringify(record)}\n`;
+  const commit = backupCommit(repository, files, [record.position.head], message);
+  return { ...record, name, ref: REFS + name, commit, files };
+}
+
+/** @throws `ticket-unknown` */
+export function findDraft(repository: Repository, name: string): Draft {
+  const drafts = listDrafts(repository);
+  const draft = drafts.find((one) => one.name === name);
+  if (draft) return draft;
+  const others = drafts.length === 0
+    ? ""
+    : ` The drafts are ${drafts.map((one) => one.name).join(", ")}.`;
+  throw new AgentqError("ticket-unknown", `this clone has no draft ${name}`, {
+    hint: `A draft ends when its work comes back.${others}`,
+  });
+}

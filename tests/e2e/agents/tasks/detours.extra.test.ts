@@ -1,0 +1,165 @@
+/** Conflicts in stacks and drafts, aborted repairs, lines of commits, and a broken branch. */
+import assert from "node:assert/strict";
+import { git } from "../../../helpers/git.ts";
+import { run, runJson } from "../../harness/agent.ts";
+import { scenario } from "../../harness/scenario.ts";
+import { edit, obey, push, queue, taskWorld, textOf, uncommitted } from "./steps.ts";
+
+for (const method of ["squash", "merge", "rebase"]) {
+  scenario(`${method}: each conflict of a stack is repaired in turn`, async () => {
+    const { ada, ben, read, history } = taskWorld({ method });
+    await queue(ada, "One", { a: "a\n", list: "one\na\n" });
+    await queue(ada, "Two", { b: "b\n", list: "one\na\nb\n" });
+    edit(ada, { list: "one\na\nb\nc\n" });
+    push(ben, "Other", { list: "one\nz\n" });
+    for (const [task, list] of [["t1", "one\na\nz\n"], ["t2", "one\na\nb\nz\n"]]) {
+      const reopened = await obey(ada, (await runJson(ada, ["wait"], 1)).command);
+      assert.deepEqual([reopened.task, reopened.draft, reopened.merging], [task, "d1", true]);
+      edit(ada, { list });
+      await obey(ada, reopened.hint);
+    }
+    const { drafts } = await runJson(ada, ["wait"]);
+    assert.equal(read("list").trim(), "one\na\nb\nz");
+    assert.equal((await obey(ada, drafts[0].command)).merging, true);
+    await queue(ada, "Three", { list: "one\na\nb\nc\nz\n" });
+    await runJson(ada, ["wait"]);
+    assert.equal(read("list").trim(), "one\na\nb\nc\nz");
+    if (method !== "squash") return;
+    assert.deepEqual(history(), ["Other: list", "One: a list", "Two: b list", "Three: list"]);
+  });
+}
+
+scenario("an aborted reopen queues the withdrawn task again, and keeps the edits", async () => {
+  const { ada, history, read } = taskWorld();
+  await queue(ada, "One", { a: "a\n" });
+  await queue(ada, "Two", { b: "b\n" });
+  edit(ada, { c: "c\n" });
+  await runJson(ada, ["reopen", "0"]);
+  edit(ada, { a: "second thoughts\n" });
+  await runJson(ada, ["reopen", "t1"]);
+  assert.match((await runJson(ada, ["wait"], 1)).hint, /t1 "One" is reopened/);
+  const { warnings } = await runJson(ada, ["reopen", "--abort"]);
+  assert.equal(git(ada.dir, "show", `${/refs\/\S+/.exec(warnings[0])[0]}:a`), "second thoughts");
+  assert.deepEqual(uncommitted(ada), ["?? c"]);
+  await runJson(ada, ["wait"]);
+  assert.deepEqual([history(), read("a").trim()], [["One: a", "Two: b"], "a"]);
+});
+
+scenario("a withdrawn task is not forgotten when the agent starts another", async () => {
+  const { ada, history } = taskWorld();
+  await queue(ada, "One", { a: "a\n" });
+  await runJson(ada, ["reopen", "t1"]);
+  await runJson(ada, ["start"]);
+  await queue(ada, "Two", { b: "b\n" });
+  await runJson(ada, ["wait"], 1);
+  const { hint } = await obey(ada, (await runJson(ada, ["wait"], 1)).command);
+  await obey(ada, hint);
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["Two: b", "One: a"]);
+});
+
+scenario("a task that needs the abandoned one is reopened without it", async () => {
+  const { ada, history, read } = taskWorld();
+  await queue(ada, "One", { a: "a\n", list: "one\na\n" });
+  await queue(ada, "Two", { b: "b\n", list: "one\na\nb\n" });
+  edit(ada, { c: "c\n" });
+  const { hint } = await obey(ada, (await runJson(ada, ["abandon", "t1", "--keep-above"])).hint);
+  edit(ada, { list: "one\nb\n" });
+  await obey(ada, hint);
+  await runJson(ada, ["wait"]);
+  assert.deepEqual([history(), read("list").trim()], [["Two: b list"], "one\nb"]);
+  assert.deepEqual(uncommitted(ada), ["?? c"]);
+});
+
+scenario("giving up a whole stack keeps later commits, and reopen brings a task back", async () => {
+  const { ada, history } = taskWorld();
+  await queue(ada, "One", { a: "a\n" });
+  await queue(ada, "Two", { b: "b\n" });
+  edit(ada, { c: "c\n" });
+  await runJson(ada, ["commit", "-m", "Three"]);
+  assert.deepEqual((await runJson(ada, ["abandon", "t1", "--with-above"])).abandoned, ["t1", "t2"]);
+  await runJson(ada, ["submit"]);
+  await obey(ada, (await runJson(ada, ["reopen", "t2"])).hint);
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["Three: c", "Two: b"]);
+});
+
+scenario("after the repair of a hotfix, the worktree is back on the default branch", async () => {
+  const { ada, ben, history } = taskWorld();
+  push(ben, "Pin", { pin: "1\n" }, "release");
+  await runJson(ada, ["start", "--branch", "release"]);
+  await queue(ada, "Hotfix", { fix: "bad\n" });
+  await runJson(ada, ["start"]);
+  const { hint } = await obey(ada, (await runJson(ada, ["wait"], 1)).command);
+  edit(ada, { fix: "good\n" });
+  await obey(ada, hint);
+  await queue(ada, "Feature", { a: "a\n" });
+  await runJson(ada, ["wait"]);
+  assert.deepEqual([history(), history("release")], [["Feature: a"], ["Pin: pin", "Hotfix: fix"]]);
+});
+
+scenario("the branch follows the line of commits through git's commands", async () => {
+  const { ada, ben } = taskWorld();
+  git(ben.dir, "push", "-q", "origin", "main:release");
+  push(ben, "Unreleased", { new: "1\n" });
+  const upstream = async () => (await runJson(ada, ["sync"])).upstream;
+  await runJson(ada, ["start", "--branch", "release"]);
+  git(ada.dir, "checkout", "-qb", "hotfix");
+  assert.equal(await upstream(), "origin/release");
+  git(ada.dir, "checkout", "-q", "main");
+  assert.equal(await upstream(), "origin/main");
+  git(ada.dir, "checkout", "-q", "hotfix");
+  git(ada.dir, "reset", "-q", "--hard", "origin/main");
+  assert.deepEqual((await runJson(ada, ["sync"], 64)).error.details.branches, ["main", "release"]);
+  await runJson(ada, ["start"]);
+  assert.equal(await upstream(), "origin/main");
+});
+
+scenario("discarding a refused task gives it up", async () => {
+  const { ada } = taskWorld();
+  await queue(ada, "One", { a: "bad\n" });
+  await runJson(ada, ["wait"], 1);
+  await runJson(ada, ["sync", "--discard"]);
+  assert.deepEqual([(await runJson(ada, ["wait"])).open, textOf(ada, "a")], [[], null]);
+});
+
+scenario("one agent repairs a broken branch, and wait queues the tasks again", async () => {
+  const { ada, ben, history } = taskWorld();
+  push(ben, "Break it", { core: "bad\n" });
+  await queue(ben, "Ben's", { b: "b\n" });
+  await queue(ada, "One", { a: "a\n" });
+  await queue(ada, "Two", { c: "c\n" });
+  const { command } = await runJson(ben, ["wait"], 1);
+  await run(ada, ["land"]);
+  const { hint } = await runJson(ada, ["wait", "--wait-timeout", "0"], 3);
+  assert.match(hint, /^t1 waits for a repair of the branch/);
+  await obey(ben, command);
+  edit(ben, { core: "good\n" });
+  await runJson(ben, ["submit", "-m", "Repair", "--urgent", "--no-wait"]);
+  await runJson(ada, ["wait"]);
+  await runJson(ben, ["wait"]);
+  assert.deepEqual(history().slice(1), ["Repair: core", "One: a", "Two: c", "Ben's: b"]);
+});
+
+scenario("an unknown task or draft changes nothing", async () => {
+  const { ada } = taskWorld();
+  edit(ada, { a: "a\n" });
+  for (
+    const [command, code] of [
+      ["reopen t9", "ticket-unknown"],
+      ["reopen d9", "ticket-unknown"],
+      ["abandon ../x", "ticket-unknown"],
+      ["show t9", "ticket-unknown"],
+      ["reopen", "usage"],
+      ["reopen --abort", "no-merge-in-progress"],
+      ["start --branch nowhere", "branch-unknown"],
+    ]
+  ) {
+    assert.equal(
+      (await run(ada, [...command.split(" "), "--json"])).json.error.code,
+      code,
+      command,
+    );
+  }
+  assert.deepEqual(uncommitted(ada), ["?? a"]);
+});

@@ -1,0 +1,80 @@
+/** The loop that AGENTS.md teaches: submit, work on, wait, and repair or give up one task. */
+import assert from "node:assert/strict";
+import { git } from "../../../helpers/git.ts";
+import { run, runJson } from "../../harness/agent.ts";
+import { scenario } from "../../harness/scenario.ts";
+import { edit, obey, push, queue, taskWorld, textOf, uncommitted } from "./steps.ts";
+
+scenario("a repair queues the stack again, and brings the unfinished work back", async () => {
+  const { ada, history } = taskWorld();
+  await queue(ada, "One", { a: "bad\n" });
+  await queue(ada, "Two", { b: "b\n" });
+  edit(ada, { b: "b\nmore\n", c: "c\n", ".env": "KEY=1\n" });
+  const { command } = await runJson(ada, ["wait"], 1);
+  assert.equal(command, "agentq reopen t1");
+  const { stdout } = await run(ada, ["reopen", "t1"]);
+  assert.equal(
+    stdout,
+    `reopened t1 "One" for main
+Make your fix. Then run agentq submit --background
+To go back without a repair, run agentq reopen --abort
+Your unfinished work is kept as draft d1, and comes back after the repair.
+`,
+  );
+  assert.deepEqual([textOf(ada, "b"), uncommitted(ada)], [null, ["?? .env"]]);
+  edit(ada, { a: "good\n" });
+  await obey(ada, stdout);
+  assert.deepEqual(uncommitted(ada), ["M b", "?? .env", "?? c"]);
+  assert.match((await obey(ada, stdout, 64)).error.message, /unfinished work is back/);
+
+  const { outcome, open, drafts } = await runJson(ada, ["wait"]);
+  assert.deepEqual([outcome, open, drafts], ["done", [], []]);
+  assert.deepEqual(history(), ["One: a", "Two: b"]);
+});
+
+scenario("giving up a task keeps the tasks above it and the unfinished work", async () => {
+  const { ada, history } = taskWorld();
+  await queue(ada, "One", { a: "a\n", ".gitignore": "data/\n", "data/dump": "rows\n" });
+  await queue(ada, "Two", { b: "b\n" });
+  edit(ada, { c: "c\n" });
+  const { error } = await runJson(ada, ["abandon", "t1"], 1);
+  const { abandoned, queued } = await obey(ada, error.hint);
+  assert.deepEqual([abandoned, queued, textOf(ada, "a")], [["t1"], ["t2"], null]);
+  assert.match((await queue(ada, "Three", {})).warnings.join(), /left out data\/dump/);
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["Two: b", "Three: c"]);
+  assert.equal((await runJson(ada, ["abandon", "t2"], 1)).outcome, "landed");
+});
+
+scenario("a hotfix has its own branch, and one wait lands both", async () => {
+  const { ada, ben, history } = taskWorld();
+  push(ben, "Pin", { pin: "1\n" }, "release");
+  const { candidate } = await queue(ada, "Feature", { a: "a\n" });
+  edit(ada, { b: "b\n" });
+  const { drafts } = await runJson(ada, ["start", "--branch", "release"]);
+  await queue(ada, "Hotfix", { fix: "fix\n" });
+  assert.equal(git(ada.dir, "rev-parse", "main"), candidate);
+  assert.equal((await runJson(ada, ["sync"])).upstream, "origin/release");
+  assert.match((await runJson(ada, ["reopen", "0"], 64)).error.hint, /t1 "Feature" or t2 "Hotfix"/);
+
+  await obey(ada, drafts[0].command);
+  assert.equal(git(ada.dir, "branch", "--show-current"), "main");
+  await queue(ada, "Next", {});
+  assert.equal((await runJson(ada, ["wait"])).results.length, 3);
+  assert.deepEqual(history(), ["Feature: a", "Next: b"]);
+  assert.deepEqual(history("release"), ["Pin: pin", "Hotfix: fix"]);
+  assert.deepEqual((await runJson(ada, ["wait", "t2"])).changed.paths, ["fix"]);
+});
+
+scenario("submit and sync mention a refusal until wait has shown it", async () => {
+  const { ada, ben } = taskWorld();
+  await queue(ada, "One", { a: "bad\n" });
+  await runJson(ada, ["start"]);
+  await run(ben, ["land"]);
+  const reminder =
+    't1 "One" (ticket 0: verify command failed) did not land. To see why, run agentq wait';
+  assert.deepEqual((await runJson(ada, ["sync"])).warnings, [reminder]);
+  assert.deepEqual((await queue(ada, "Two", { b: "b\n" })).warnings, [reminder]);
+  await obey(ada, reminder, 1);
+  assert.deepEqual((await runJson(ada, ["sync"])).warnings, []);
+});
