@@ -15,4 +15,5 @@ const length = Number(process.env.AGENTQ_TEST_SEEDS) || size(8, 200);
 const seeds = Array.from({ length }, (_, index) => first + index);
 
 playSeeds("full", seeds);
+playSeeds("tasks", seeds);
 playSeeds("plain", seeds.slice(0, Math.ceil(length / 10)));

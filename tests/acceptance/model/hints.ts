@@ -4,6 +4,7 @@
 const ALTERNATIVES = [
   /To abandon .*/g,
   /To give .*/g,
+  /To go back without .*/g,
   /otherwise restore the branch .*/g,
   /For the whole output, .*/g,
   /(?<=^landing on \w+ is paused.*)To continue, .*/gm,
@@ -12,7 +13,7 @@ const ALTERNATIVES = [
 
 /** The words of a command end where the sentence goes on. */
 const COMMAND =
-  /\b(?:agentq (?:sync|commit|submit|wait|revert|resume|cancel|flush)|git (?:revert|cherry-pick))(?: (?:--branch \w+|--?[a-z-]+|[0-9a-f]{7,40}|\d+)\b)*|\bsubmit again\b|\bundo the change by hand and submit that\b/g;
+  /\b(?:agentq (?:sync|commit|submit|wait|revert|resume|cancel|flush|reopen|abandon)|git (?:revert|cherry-pick))(?: (?:--branch \w+|--?[a-z-]+|[0-9a-f]{7,40}|[td]?\d+)\b)*|\bsubmit again\b|\bundo the change by hand and submit that\b/g;
 
 export const AGAIN = "submit again";
 export const BY_HAND = "undo the change by hand and submit that";
@@ -23,11 +24,17 @@ export function hintsIn(text: string): string[] {
   return advice.match(COMMAND) ?? [];
 }
 
+/** The words of the command that follows `phrase`, if `text` has that. */
+export function commandAfter(phrase: string, text: string): string[] | undefined {
+  const at = text.indexOf(phrase);
+  return at < 0 ? undefined : text.slice(at).match(COMMAND)[0].split(" ");
+}
+
 /** The steps of the two answers, if `text` asks whether some work should land. */
 export function answersIn(text: string): { setAside: string[]; include: string[] } | null {
   const setAside = /agentq sync --set-aside [0-9a-f]{12}[^.\n]*/.exec(text);
   const include = /agentq submit[^.\n]* --(?:restore|include)\b.*/.exec(
-    text.slice(setAside?.index + setAside?.[0].length),
+    text.replace(setAside?.[0], ""),
   );
   if (!setAside || !include && !/without that work/.test(text)) return null;
   return { setAside: hintsIn(setAside[0]), include: hintsIn(include?.[0] ?? "") };

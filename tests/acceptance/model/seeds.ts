@@ -5,19 +5,24 @@ import { after } from "node:test";
 import fc from "fast-check";
 import { binary } from "../../e2e/harness/agent.ts";
 import { scenario } from "../../e2e/harness/scenario.ts";
-import { type Action, methodOf, play, STORIES } from "./stories.ts";
+import { methodOf, play, STORIES } from "./stories.ts";
+import { playTasks, TASK_STORIES } from "./tasks/stories.ts";
 
 export function playSeeds(kind, chosen) {
-  const total = { commands: 0, questions: 0 };
+  const [stories, playStory] = kind === "tasks" ? [TASK_STORIES, playTasks] : [STORIES[kind], play];
+  const total = { commands: 0, questions: 0, kills: 0 };
   after(() =>
-    console.log(`${kind} stories: ${total.questions} of ${total.commands} commands stopped to ask`)
+    console.log(
+      `${kind} stories: ${total.questions} of ${total.commands} commands stopped to ask, and ${total.kills} were killed`,
+    )
   );
   for (const seed of chosen) {
     const method = methodOf(seed);
-    const holds = fc.asyncProperty(STORIES[kind], async (story: Action[]) => {
-      const { commands, questions } = await play(binary(), method, story);
+    const holds = fc.asyncProperty(stories, async (story) => {
+      const { commands, questions, kills } = await playStory(binary(), method, story);
       if (kind === "plain") assert.equal(questions, 0);
       total.commands += commands;
+      total.kills += kills;
       total.questions += questions;
     });
     scenario(`${kind} seed ${seed} (${method})`, () =>

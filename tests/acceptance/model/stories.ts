@@ -6,7 +6,7 @@ import { DETOURS } from "./detours.ts";
 import { unlanded } from "./model.ts";
 import { Team } from "./team.ts";
 import { EDITS } from "./turn.ts";
-import { type Method, withWorld } from "./world.ts";
+import { KILLED, type Method, withWorld, type World } from "./world.ts";
 
 const ALL = { ...ACTIONS, ...DETOURS };
 
@@ -58,9 +58,16 @@ export const STORIES = {
 };
 
 export interface Counts {
-  /** How many agentq commands ran, and how many of them stopped to ask. */
+  /** How many agentq commands ran, and how many of them stopped to ask or were killed. */
   commands: number;
   questions: number;
+  kills: number;
+}
+
+export function countsOf({ transcript }: World, questions: number): Counts {
+  const commands = transcript.filter((line) => /^\w+: agentq /.test(line));
+  const kills = commands.filter((line) => line.endsWith(`(exit ${KILLED})`)).length;
+  return { commands: commands.length, questions, kills };
 }
 
 /** Plays a story. In the end, every agent submits one more task, which lands whatever its clone still holds. */
@@ -75,8 +82,7 @@ export function play(binary: string, method: Method, story: readonly Action[]): 
       await act({ name: "submit", agent }, story.length + agent + 1);
     }
     assert.deepEqual(team.agents.flatMap(unlanded), []);
-    const commands = world.transcript.filter((line) => /^\w+: agentq /.test(line)).length;
-    return { commands, questions: team.questions };
+    return countsOf(world, team.questions);
   });
 }
 

@@ -198,7 +198,6 @@ export class Team {
       // An agent still wants its refused tasks. It accepts what others have done to landed work.
       const isWanted = /--include/.test(answers.include[0]) && !goal.hasGivenUp;
       hints = isWanted ? answers.include : answers.setAside;
-      if (command.includes("--no-wait")) hints.push(`${hints.pop()} --no-wait`);
     }
     if (/If this is intended, run: agentq submit/.test(text)) {
       // The gate offers a choice. The agent knows whether it meant to remove those lines.

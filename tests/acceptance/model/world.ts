@@ -14,6 +14,9 @@ export type Method = "squash" | "rebase" | "merge";
 /** The check fails while this file exists. */
 export const BUG = "bug";
 
+/** The status of a command that a signal has ended. */
+export const KILLED = -1;
+
 export interface Output {
   readonly status: number;
   /** Both streams, as an agent's tool call returns them. */
@@ -32,6 +35,7 @@ export class Clone {
       TMPDIR: tmpdir(),
       AGENTQ_POLL: "0.1",
       AGENTQ_WAIT_TIMEOUT: "30",
+      AGENTQ_LEASE_TTL: "15",
       GIT_EDITOR: "true",
       GIT_AUTHOR_NAME: name,
       GIT_AUTHOR_EMAIL: email,
@@ -41,7 +45,22 @@ export class Clone {
   }
 
   /** Runs git or agentq, and adds it to the transcript. It does not block, because the server is in this process. */
-  async run(program: string, ...args: string[]): Promise<Output> {
+  run(program: string, ...args: string[]): Promise<Output> {
+    return this.execute([], program, args);
+  }
+
+  /** Runs agentq, and kills it as it is about to rename a file for the `nth` time, if it gets that far. */
+  kill(nth: number, ...args: string[]): Promise<Output> {
+    const inject = `-einject=/^rename:signal=SIGKILL:when=${nth}`;
+    this.note(`sets a kill at rename ${nth}`);
+    return this.execute(
+      ["/usr/bin/strace", "-qqo", "/dev/null", "-etrace=/^rename", inject],
+      "agentq",
+      args,
+    );
+  }
+
+  private async execute(wrapper: string[], program: string, args: string[]): Promise<Output> {
     const [file, PATH] = program === "agentq"
       ? [this.world.binary, toolPath()]
       : [program, process.env.PATH];
@@ -49,9 +68,10 @@ export class Clone {
     const date = args.includes("--amend") &&
       { GIT_COMMITTER_DATE: `${Math.floor(Date.now() / 1000) + 1} +0000` };
     const options = { cwd: this.dir, env: { ...this.env, ...date, PATH } };
+    const [first, ...rest] = [...wrapper, file, ...args];
     const output = await new Promise<Output>((resolve) =>
-      execFile(file, args, options, (error, stdout, stderr) => {
-        resolve({ status: error ? Number(error.code ?? -1) : 0, text: stderr + stdout });
+      execFile(first, rest, options, (error, stdout, stderr) => {
+        resolve({ status: error ? Number(error.code ?? KILLED) : 0, text: stderr + stdout });
       })
     );
     this.note(`${[program, ...args].join(" ")}${output.status ? ` (exit ${output.status})` : ""}`);
@@ -140,8 +160,8 @@ export class World {
     this.origin = join(dir, "origin.git");
   }
 
-  tip(): string {
-    return fs.readFileSync(join(this.origin, "refs/heads/main"), "utf8").trim();
+  tip(branch = "main"): string {
+    return fs.readFileSync(join(this.origin, "refs/heads", branch), "utf8").trim();
   }
 
   private readonly known = new Map<string, string[]>();

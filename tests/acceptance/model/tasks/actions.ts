@@ -1,0 +1,137 @@
+/** The loop that AGENTS.md teaches, among plain git commands. An action that makes no sense at the moment does nothing. */
+import assert from "node:assert/strict";
+import { git } from "../../../helpers/git.ts";
+import { commandAfter } from "../hints.ts";
+import { LIST } from "../model.ts";
+import { keepBothSides } from "../team.ts";
+import { choose } from "../turn.ts";
+import type { Clone } from "../world.ts";
+import type { Ledger, Task } from "./ledger.ts";
+import type { Worker } from "./worker.ts";
+
+/** Every task adds a file. It may also append to the shared list, delete a landed file, or fail the check. */
+export const EDITS = ["add", "append", "append", "delete", "bug"] as const;
+
+const WAYS_OF_WAITING = [["--background"], ["--no-wait"], ["--background"], [
+  "--wait-timeout",
+  "40",
+]];
+
+export interface Turn {
+  readonly ledger: Ledger;
+  readonly owner: Clone;
+  readonly worker: Worker;
+  readonly edit: (typeof EDITS)[number];
+  readonly pick: number;
+  readonly id: number;
+}
+
+function edit({ ledger: { tasks }, worker, edit, pick, id }: Turn): Task {
+  if (worker.draft) return worker.draft;
+  const added = [`src/f${id}:text${id}`, ...edit === "append" ? [`${LIST}:entry${id}`] : []];
+  const landed = tasks.filter(({ state }) => state === "landed").map(({ change }) =>
+    change.added[0]
+  );
+  const old = worker.clone.lines().filter((line) =>
+    landed.includes(line) && !tasks.some(({ change }) => change.removed.includes(line))
+  );
+  const removed = edit === "delete" && old.length > 0 ? [choose(old, pick)] : [];
+  const isBroken = edit === "bug" && !worker.wanted().some((task) => task.isBroken);
+  return worker.begin(`Task ${id}`, { added, removed }, isBroken);
+}
+
+async function submit(turn: Turn): Promise<void> {
+  const { worker, pick } = turn;
+  const task = edit(turn);
+  [task.state, worker.draft] = ["wanted", undefined];
+  await worker.pursue("agentq", "submit", "-m", task.title, ...WAYS_OF_WAITING[pick]);
+}
+
+async function commit(clone: Clone, ...flags: string[]): Promise<void> {
+  git(clone.dir, "add", "-A");
+  await clone.must("git", "commit", "-q", ...flags);
+}
+
+const isClean = ({ dir }: Clone): boolean => git(dir, "status", "--porcelain") === "";
+const named = (worker: Worker): Task[] => worker.wanted().filter(({ name }) => name);
+
+export const ACTIONS = {
+  submit,
+  edit,
+
+  /** The draft is committed with git, which does not make it ready. */
+  async commit(turn: Turn) {
+    const { title } = edit(turn);
+    if (!isClean(turn.worker.clone)) await commit(turn.worker.clone, "-m", title);
+  },
+
+  async wait({ worker }: Turn) {
+    await worker.pursue("agentq", "wait", "--wait-timeout", "40");
+    const left = worker.wanted().map(({ title }) => title);
+    assert.ok(left.length === 0, `wait has exited with 0, but ${left.join(", ")} has not landed.`);
+  },
+
+  /** Somebody else lands, so that refusals go unseen. */
+  land: ({ owner }: Turn) => owner.must("agentq", "land"),
+
+  /** The agent adds to one of its tasks, or only has a look at it. */
+  async reopen({ worker, edit, pick }: Turn) {
+    const task = choose(named(worker), pick);
+    if (!task) return;
+    const { status, text } = await worker.run(["agentq", "reopen", task.name]);
+    if (status !== 0) {
+      const first = commandAfter("To repair that task first", text);
+      assert.ok(first, "A task cannot be reopened.");
+      return await worker.pursue(...first);
+    }
+    if (edit === "delete") return await worker.must(...commandAfter("To go back", text));
+    keepBothSides(worker.clone);
+    worker.improve(task);
+    await worker.pursue(...commandAfter("Then run", text));
+  },
+
+  async abandon({ worker, pick }: Turn) {
+    const task = choose(named(worker), pick);
+    if (!task) return;
+    task.state = "given up";
+    const text = await worker.must("agentq", "abandon", task.name, "--keep-above");
+    const repair = commandAfter("To repair that task", text);
+    if (repair) await worker.pursue(...repair);
+  },
+
+  /** An independent task, for main or for the release. The agent then returns to its draft, or to main. */
+  async start(turn: Turn) {
+    const { worker, worker: { draft }, pick, id } = turn;
+    const isHotfix = id % 2 === 0;
+    await worker.must("agentq", "start", ...isHotfix ? ["--branch", "release"] : []);
+    [worker.draft, worker.branch] = [undefined, isHotfix ? "release" : "main"];
+    await submit({ ...turn, edit: draft?.isBroken ? "add" : turn.edit });
+    [worker.draft, worker.branch] = [draft, "main"];
+    if (draft || !isHotfix) return;
+    await worker.must(...pick < 2 ? ["agentq", "start"] : ["git", "checkout", "-q", "main"]);
+  },
+
+  async amend({ worker, worker: { clone }, pick }: Turn) {
+    const subject = git(clone.dir, "log", "-1", "--format=%s");
+    const task = worker.wanted().find(({ title }) => title === subject);
+    if (!task || worker.draft) return;
+    worker.improve(task);
+    await commit(clone, "--amend", "--no-edit");
+    await worker.pursue("agentq", "submit", ...WAYS_OF_WAITING[pick]);
+  },
+
+  async sync({ worker }: Turn) {
+    if (isClean(worker.clone)) await worker.pursue("agentq", "sync");
+  },
+
+  /** The agent pulls with git, and backs out of a conflict. */
+  async pull({ worker: { clone }, pick }: Turn) {
+    if (!isClean(clone)) return;
+    // A rebase leaves merges out, so git itself would lose a fix that was made in one.
+    const rebases = pick % 2 === 0 &&
+      git(clone.dir, "rev-list", "--merges", "origin/main..") === "";
+    const flags = rebases ? ["--rebase"] : ["--no-rebase", "--no-edit"];
+    const { status } = await clone.run("git", "pull", "-q", ...flags, "origin", "main");
+    if (status !== 0) await clone.must("git", rebases ? "rebase" : "merge", "--abort");
+  },
+};

@@ -1,0 +1,143 @@
+/** An agent with several tasks under way. It runs hints as they are printed, and repeats a command that was killed. */
+import assert from "node:assert/strict";
+import { write } from "../../../helpers/git.ts";
+import { AGAIN, commandAfter, hintsIn } from "../hints.ts";
+import type { Change } from "../model.ts";
+import { keepBothSides } from "../team.ts";
+import { BUG, type Clone, KILLED, type Output } from "../world.ts";
+import type { Branch, Ledger, Task } from "./ledger.ts";
+
+/** Hints that need more commands than this go round in circles. */
+const MAX_COMMANDS = 60;
+/** What a repeated command may answer if the killed one had done its work. */
+const ALREADY_DONE = /unfinished work is back|has no draft|No task is reopened/;
+
+export class Worker {
+  readonly tasks: Task[] = [];
+  /** The task that it is editing, and has not submitted. */
+  draft?: Task;
+  branch: Branch = "main";
+  /** For each of its next agentq commands, the rename at which it is killed. Zero spares it. */
+  kills: number[] = [];
+  /** The name under which agentq last said that it keeps the draft. */
+  private draftName?: string;
+  private fixes = 0;
+
+  constructor(readonly clone: Clone, private readonly ledger: Ledger) {}
+
+  wanted(): Task[] {
+    return this.tasks.filter(({ state }) => state === "wanted");
+  }
+
+  begin(title: string, change: Change, isBroken: boolean): Task {
+    const task: Task = { title, branch: this.branch, change, state: "draft", isBroken };
+    this.clone.edit(change);
+    if (isBroken) {
+      write(this.clone.dir, BUG, "\n");
+      this.clone.note("writes a bug");
+    }
+    this.tasks.push(task);
+    this.ledger.tasks.push(task);
+    return this.draft = task;
+  }
+
+  /** Adds a file to a task that is checked out, and removes its bug. */
+  improve(task: Task): void {
+    const name = `${this.clone.name}${++this.fixes}`;
+    const added = [`src/${name}:fix of ${task.title}`];
+    this.clone.edit({ added, removed: [] });
+    task.change = { ...task.change, added: [...task.change.added, ...added] };
+    if (task.isBroken) this.clone.save(BUG, []);
+    task.isBroken = false;
+  }
+
+  async run(command: readonly string[]): Promise<Output> {
+    const [program, ...args] = command;
+    const nth = program === "agentq" && this.kills.shift();
+    let output = await (nth ? this.clone.kill(nth, ...args) : this.clone.run(program, ...args));
+    if (output.status === KILLED) {
+      output = await this.clone.run(program, ...args);
+      if (ALREADY_DONE.test(output.text)) output = { status: 0, text: "" };
+    }
+    for (const task of this.tasks) {
+      const name = new RegExp(`\\b(t\\d+) "${task.title}"`).exec(output.text)?.[1] ?? task.name;
+      assert.ok(
+        name === (task.name ??= name),
+        `${task.title} was ${task.name}, and is now ${name}.`,
+      );
+    }
+    this.draftName = /(?:draft|reopen) (d\d+)/.exec(output.text)?.[1] ?? this.draftName;
+    return output;
+  }
+
+  async must(...command: string[]): Promise<string> {
+    const { status, text } = await this.run(command);
+    assert.ok(status === 0, `${command.slice(0, 2).join(" ")} has failed.`);
+    return text;
+  }
+
+  /** Runs a command, and then whatever its output asks for. */
+  async pursue(...first: string[]): Promise<void> {
+    let steps = [first];
+    let submit = ["agentq", "submit"];
+    for (let count = 0; steps.length > 0; count++) {
+      assert.ok(count < MAX_COMMANDS, "The hints do not lead to the goal.");
+      const step = steps.shift();
+      const command = step[0] === AGAIN ? submit : step;
+      const isMerging = this.clone.has(".git/MERGE_HEAD");
+      if (command[1] === "submit") submit = command;
+      if (command[1] === "sync" && isMerging || command[1] === "commit" && !isMerging) continue;
+      if (command[1] === "commit") keepBothSides(this.clone);
+      const next = this.stepsAfter(command, await this.run(command));
+      steps = [...next, ...steps];
+    }
+  }
+
+  private stepsAfter(command: string[], { status, text }: Output): string[][] {
+    const [, name, argument] = command;
+    if (name === "reopen" && status === 0) {
+      keepBothSides(this.clone);
+      const task = this.tasks.find((one) => one.name === argument);
+      if (task.isBroken) this.improve(task);
+      return [commandAfter("Then run", text)];
+    }
+    if (status === 0) return [];
+    if (status === 3) return [commandAfter("To keep waiting", text)];
+    assert.ok(status === 1, `agentq ${name} has failed.`);
+    if (/: verify command failed$/m.test(text)) {
+      assert.ok(this.wanted().some(({ isBroken }) => isBroken), "A sound task was refused.");
+    }
+    const answer = commandAfter("If it is a new task", text);
+    if (answer) return [answer];
+    const hints = hintsIn(text.replace(/^.*warning: .*/gm, "")).map((hint) =>
+      hint === AGAIN ? [hint] : hint.split(" ")
+    );
+    assert.ok(hints.length > 0, "The output names no command.");
+    assert.doesNotMatch(
+      hints[0].join(" "),
+      /abandon|--set-aside|--discard|--include/,
+      "The first hint removes or combines tasks.",
+    );
+    const steps = hints[0][1] === "reopen" ? [hints[0]] : hints;
+    return name === "wait" ? [...steps, command] : steps;
+  }
+
+  /** Takes the draft up again if agentq has set it aside, and checks that it is whole. */
+  async returnToDraft(): Promise<void> {
+    const { clone, draft } = this;
+    if (draft === undefined) return;
+    if (!clone.lines().includes(draft.change.added[0])) {
+      assert.ok(this.draftName, "The draft is gone, and nothing has said where to.");
+      await this.must("agentq", "reopen", this.draftName);
+    }
+    keepBothSides(clone);
+    const lines = clone.lines();
+    const { added, removed } = draft.change;
+    const lost = [
+      ...added.filter((line) => !lines.includes(line)),
+      ...removed.filter((line) => lines.includes(line)),
+    ];
+    assert.ok(lost.length === 0, `The draft has lost its change to ${lost.join(", ")}.`);
+    this.branch = draft.branch;
+  }
+}
