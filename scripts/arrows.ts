@@ -8,10 +8,12 @@
  *   they decide the order of loading. Type-only imports are erased, and a dynamic `import()` runs
  *   after its importer has loaded. Both must still follow the layers.
  * - A folder holds at most 30 files.
+ * - Only src/advice spells a suggested command.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
+import { handwrittenCommands } from "./handwritten-commands.ts";
 
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "advice": [],
@@ -127,7 +129,7 @@ export function violations(sources: Sources): string[] {
   for (const [file, text] of sources) {
     const code = text.replace(/^\s*\/\*[\s\S]*?\*\/|(?:^|\s)\/\/.*$/gm, "");
     const imports = importsOf(file, code);
-    found.push(...layerViolations(file, code, imports));
+    found.push(...layerViolations(file, code, imports), ...handwrittenCommands(file, code));
     graph.set(file, imports.filter(({ eager }) => eager).map(({ target }) => target));
   }
   return [...found, ...cycles(graph), ...crowdedFolders(sources.keys())];

@@ -65,3 +65,9 @@ test("the folders of src/landing have an order, also for types, and nothing impo
   assert.equal(count("unlisted/a.ts", "./b.ts"), 1);
   assert.equal(count("client/a.ts", "../../compat/landing/b.ts"), 1);
 });
+
+test("only fixed text, such as help, may write a command by hand", () => {
+  const hint = 'const hint = "Run agentq submit again.";';
+  assert.match(check({ "src/git/a.ts": hint }).join(), /writes "agentq submit" by hand/);
+  assert.deepEqual(check({ "cli/specs/a.ts": hint, "src/git/a.ts": `// ${hint}` }), []);
+});

@@ -5,7 +5,6 @@ import { AgentqError } from "../../errors.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
 import type { GuardSettings } from "../checks/secret-settings.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import { describeFinding, documentOfFinding, MAX_EXAMINED_BYTES } from "../secrets/findings.ts";
@@ -92,26 +91,6 @@ export async function guard(
 export function scrubCommand(clone: Repository, candidate: Oid, accept: readonly string[]): string {
   const revision = clone.head().oid === candidate ? undefined : candidate.slice(0, 12);
   return spell("scrub", revision, { accept });
-}
-
-type Word = string | false | null | undefined;
-
-export const acceptFlags = (ids: readonly string[]): string[] =>
-  [...new Set(ids)].map((id) => `--accept ${shellWord(id)}`);
-
-export function requestFlags(request: SubmitRequest, revision: string | null): Word[] {
-  const { pr, verifyCmd, title } = request;
-  return [
-    pr === undefined ? revision && `--candidate ${revision}` : `--pr ${pr}`,
-    verifyCmd && `--verify-cmd ${shellWord(verifyCmd)}`,
-    title && `--title=${shellWord(title)}`,
-    request.urgent && "--urgent",
-    request.allowProtected && "--allow-protected",
-    request.restore && "--restore",
-    request.createBranch && "--create-branch",
-    ...(request.includes ?? []).map((oid) => `--include ${oid.slice(0, 12)}`),
-    ...request.drops.map((path) => `--drop=${shellWord(path)}`),
-  ];
 }
 
 interface SecretTerm {

@@ -1,5 +1,5 @@
 /** Withdraws the submissions that a candidate replaces. */
-import { ticketOf } from "../../submit/find-ticket.ts";
+import { ticketOf, unnotedTicket } from "../../submit/find-ticket.ts";
 import { spell } from "../../../advice/spell.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import type { LandingSession } from "../../call/session.ts";
@@ -12,7 +12,6 @@ import { participantId } from "../../submit/participant.ts";
 import { updateTicket } from "../../tasks/events.ts";
 import { ownRecords, policyOf } from "../admit/clone-view.ts";
 import { deliverAsTask } from "./task.ts";
-import { findSubmission } from "../../submit/enqueue.ts";
 import { withdraw } from "../../submit/resume.ts";
 import { save } from "../../submit/save.ts";
 import { admit } from "../admit/mod.ts";
@@ -107,7 +106,7 @@ async function dropOrFindTicket(
     const { queue } = session;
     const now = await readSnapshot(queue, signal);
     if (ticket !== null) return await ticketOf(queue, now.queue, record, ticket, signal) && ticket;
-    const found = await findSubmission(queue, now, record.submission, record.since ?? null, signal);
+    const found = await unnotedTicket(queue, now, record, signal);
     ticket = found && numberOf(found);
   }
   if (ticket === null) {

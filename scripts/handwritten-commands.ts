@@ -1,0 +1,32 @@
+/** Finds suggested commands that bypass src/advice/, and so would lose the caller's flags. arrows.ts reports them. */
+import { KEPT_FLAGS } from "../src/advice/command.ts";
+
+/** Text that is the same for every caller. */
+const FIXED_TEXT: readonly string[] = [
+  // Help and the demonstration.
+  "cli/args/",
+  "cli/specs/",
+  "cli/commands/demo.ts",
+  "src/landing/checks/config-schema.ts",
+  // Files that are written into a project.
+  "src/landing/setup/instructions.ts",
+  "src/landing/setup/hook/script.ts",
+  "src/landing/setup/upgrade/",
+  "src/landing/setup/workflow.ts",
+  // It describes what a maintainer runs elsewhere.
+  "src/landing/chain/pull-request-route.ts",
+  // It reads the reflog messages of commands.
+  "src/landing/integrate/provenance/reflog.ts",
+  "src/compat/",
+];
+
+const NAMES = Object.keys(KEPT_FLAGS).join("|");
+const HANDWRITTEN = new RegExp(`\\bagentq (?:${NAMES})\\b|\\b[Rr]un:? agentq \\$\\{`, "g");
+
+/** @param code a source file without its comments */
+export function handwrittenCommands(file: string, code: string): string[] {
+  if (FIXED_TEXT.some((prefix) => file.startsWith(prefix))) return [];
+  return [...new Set(code.match(HANDWRITTEN))].map((text) =>
+    `${file}: writes "${text}" by hand; use spell() to suggest a command, or commandName() to mention one`
+  );
+}
