@@ -5,7 +5,7 @@
  * 2. No line that an agent wrote leaves its branch and working copy, unless it has landed or the agent dropped it.
  */
 import assert from "node:assert/strict";
-import { AGAIN, answersIn, BY_HAND, hintsIn } from "./hints.ts";
+import { AGAIN, answersIn, BY_HAND, commandAfter, hintsIn } from "./hints.ts";
 import {
   apply,
   assertLines,
@@ -36,6 +36,8 @@ export interface Agent extends Work {
   hasAmended?: boolean;
   /** The change that it is setting aside. Its removals stand until `sync` has finished. */
   givingUp?: Change;
+  /** It has reopened a task, so its other work is out of sight until all repairs are done. */
+  isRepairing?: boolean;
 }
 
 export interface Goal {
@@ -48,7 +50,7 @@ export interface Goal {
 }
 
 /** Hints that need more commands than this go round in circles. */
-const MAX_COMMANDS = 16;
+const MAX_COMMANDS = 32;
 const LANDED = /^ticket (\d+): landed \w+ as (\w+) on (\w+)/m;
 const isLanding = ([, name]: readonly string[]): boolean =>
   ["submit", "wait", "revert"].includes(name);
@@ -73,6 +75,7 @@ export class Team {
   }
 
   assertNothingLost(agent: Agent): void {
+    if (agent.isRepairing) return;
     const present = [...agent.clone.lines(), ...this.world.linesAt()];
     const lost = apply([], ...unlanded(agent))
       .filter((line) => !agent.givingUp?.removed.includes(line))
@@ -103,6 +106,11 @@ export class Team {
         agent.drafts.push(goal.undo);
         command = ["agentq", "submit", "-m", "Undo by hand", ...goal.isUrgent ? ["--urgent"] : []];
       }
+      if (command[1] === "reopen") {
+        await this.resume();
+        goal.isUrgent = false;
+        agent.isRepairing = true;
+      }
       if (command[1] === "submit") submit = command;
       if (command[1] === "commit" && !this.resolve(clone)) continue;
       if (command.join(" ") === "agentq sync" && clone.has(".git/MERGE_HEAD")) continue;
@@ -115,8 +123,28 @@ export class Team {
       steps = next.some((step) => isLanding(step) || step.length === 1)
         ? next
         : [...next, ...steps];
+      if (steps.length === 0 && agent.isRepairing) {
+        steps = await this.afterRepair(agent, command, output);
+      }
     }
     return landing;
+  }
+
+  /** The agent waits until its whole stack has landed, and then returns to its unfinished work. */
+  private async afterRepair(
+    agent: Agent,
+    [, name]: string[],
+    { text }: Output,
+  ): Promise<string[][]> {
+    if (name !== "wait") return [["agentq", "wait"]];
+    const back = commandAfter("When you want it back", text);
+    if (back) {
+      await agent.clone.must("agentq", ...back.slice(1));
+      if (this.resolve(agent.clone)) await agent.clone.must("agentq", "commit");
+    }
+    agent.isRepairing = false;
+    this.assertNothingLost(agent);
+    return [];
   }
 
   /** Updates the model with what a command claims, and checks the branch. */
@@ -142,7 +170,7 @@ export class Team {
     if (name === "revert") alone = isDone ? [goal.undo] : undefined;
     else if (name === "submit" && goal.isUrgent) {
       alone = isDone ? agent.drafts.splice(0) : undefined;
-    } else if (isLanding(command)) {
+    } else if (isLanding(command) && !(agent.isRepairing && name === "submit")) {
       if (name === "submit" && ticket !== undefined) {
         agent.queued.push(agent.drafts.splice(0));
         [agent.ticket, agent.hasAmended] = [Number(ticket), false];
@@ -173,9 +201,23 @@ export class Team {
     goal: Goal,
   ): Promise<string[][]> {
     const { clone } = agent;
+    if (command[1] === "reopen" && status === 0) {
+      keepBothSides(clone);
+      clone.save(BUG, []);
+      return [commandAfter("Then run", text)];
+    }
+    if (agent.isRepairing && status === 0 && isLanding(command)) return [];
+    const asNewTask = commandAfter("If it is a new task", text);
+    if (asNewTask) {
+      this.questions++;
+      return [asNewTask];
+    }
+    const [firstHint] = hintsIn(text.replace(/^.*warning: .*/gm, ""));
+    const isFailure = /: verify command failed$/m.test(text);
+    assert.ok(!isFailure || clone.has(BUG), "A sound change was refused.");
+    if (status !== 0 && firstHint?.startsWith("agentq reopen")) return [firstHint.split(" ")];
     if (/: nothing to land$/m.test(text)) return [];
-    if (/: verify command failed$/m.test(text)) {
-      assert.ok(clone.has(BUG), "A sound change was refused.");
+    if (isFailure) {
       clone.save(BUG, []);
       return [["agentq", "submit", "-m", "wip"]];
     }
