@@ -4,7 +4,7 @@
  *     npm install --prefix DIR @actions/workflow-parser@0.3.61
  *     bun bench/expected-workflows.ts --parser DIR REPO… [--limit N]
  *
- * Each of the last commits of a repository stands for a pull request onto its first parent. GitHub's parser reads the
+ * Each of the last commits of a repository stands for one squashed ticket on its first parent. GitHub's parser reads the
  * triggers. It does not evaluate their filters, so regular expressions do that here, independently of agentq's matcher.
  * `pull_request_target` is compared as if it had run on the tip.
  */
@@ -46,8 +46,8 @@ function isSelected(patterns: readonly string[], name: string): boolean {
   }, false);
 }
 
-function starts(events: Events, { base, source, paths }: Proposal): boolean {
-  return ["pull_request", "pull_request_target", "push"].some((event) => {
+function starting(events: Events, { base, source, paths }: Proposal): string[] {
+  return ["pull_request", "pull_request_target", "push"].filter((event) => {
     const filters = events[event];
     if (!filters || filters.types?.includes("opened") === false) return false;
     const has = (key: string) => filters[key] ?? filters[`${key}-ignore`];
@@ -71,7 +71,13 @@ for (const repository of positionals) {
   for (const line of git("rev-list", "--parents", ...range).split("\n")) {
     const [commit, tip] = line.split(" ") as [string, string];
     const { workflows, changed: paths } = readCiFiles(objects, "github", tip, commit);
-    const proposal: Proposal = { base, source: "agentq/staged", activity: "opened", paths };
+    const proposal: Proposal = {
+      base,
+      source: "agentq/staged",
+      activity: "opened",
+      paths,
+      isOneCommit: true,
+    };
     for (
       const [, blob, path] of git("ls-tree", commit, ".github/workflows/").matchAll(
         /^100\d+ blob (\w+)\t(.*\.ya?ml)$/gm,
@@ -79,8 +85,8 @@ for (const repository of positionals) {
     ) {
       if (!parsed.has(blob!)) parsed.set(blob!, await eventsIn(path!, git("show", blob!)));
       const [events, workflow] = [parsed.get(blob!), workflows.get(path!)];
-      const theirs = events ? starts(events, proposal) : false;
-      const ours = workflow ? eventsThatStart(workflow, proposal).length > 0 : false;
+      const theirs = events ? starting(events, proposal).join() : "";
+      const ours = workflow ? eventsThatStart(workflow, proposal).join() : "";
       total.all++;
       if (theirs) total.started++;
       if (ours === theirs) total.agreed++;

@@ -71,6 +71,21 @@ scenario("one changed file is enough for a path filter", async () => {
   }
 });
 
+const BOTH = workflow("{pull_request: null, push: {paths: ['src/**']}}");
+test(
+  "a filtered push is awaited if it has the whole change",
+  { files: { [CI]: BOTH } },
+  async ({ stage }) => {
+    const { look, report } = await stage({ "src/a": "" });
+    report("test", "success", { workflow: "CI" });
+    assert.equal(await look(), `pending ${CI}`);
+    report("test", "success", { workflow: "CI", event: "push" });
+    assert.equal(await look(), "passed");
+    const stacked = { base: "main", source: "a", activity: "opened", paths: ["src/a"] };
+    assert.deepEqual(eventsThatStart(parseWorkflow(BOTH), stacked), ["pull_request"]);
+  },
+);
+
 test("a service is awaited for its name, and not for its status on the tip", {
   requires: "0.6",
   entry: { expected: ["lint - pr"] },

@@ -122,6 +122,7 @@ export function createJudge(target: Target): Judge {
       base: subject.pull.base,
       source: subject.pull.source ?? "",
       activity: subject.inPlace ? "synchronize" : "opened",
+      isOneCommit: !subject.inPlace && files.isOnTip,
     } as const;
     const jobs = withOpenFailures(reports, files, checks);
     const verdictWithout = (disabled: readonly string[]): Verdict => {

@@ -26,6 +26,8 @@ export interface CiFiles {
   readonly top: readonly string[];
   /** The paths that differ from the branch's tip. */
   readonly changed: readonly string[];
+  /** The tip is the commit's only parent. */
+  readonly isOnTip: boolean;
   /** The commit's own settings, if they are valid. */
   readonly config: BranchConfig | null;
 }
@@ -58,6 +60,7 @@ export function readCiFiles(objects: ObjectReader, kind: HostKind, tip: Oid, com
     ),
     top: [...trees.entries(tree).keys()],
     changed: trees.differences(treeOf(tip), tree).map(({ path }) => pathText(path)),
+    isOnTip: parseCommit(objects.read(commit).data, commit).parents.join() === tip,
     config: validConfig(objects, tree),
   };
 }

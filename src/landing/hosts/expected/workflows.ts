@@ -76,6 +76,8 @@ export interface Proposal {
   readonly activity: "opened" | "synchronize";
   /** The paths that differ from the base. Null leaves the path filters out. */
   readonly paths: readonly string[] | null;
+  /** A new branch has one commit on top of the base, so its push changes the same paths as its pull request. */
+  readonly isOneCommit?: boolean;
 }
 
 export function eventsThatStart({ on }: Workflow, proposal: Proposal): string[] {
@@ -92,6 +94,7 @@ export function eventsThatStart({ on }: Workflow, proposal: Proposal): string[] 
   const isForTags = (push.tags || push["tags-ignore"]) && !push.branches &&
     !push["branches-ignore"];
   // The host filters a push by the pushed commits alone, so the pull request's run is the one to rely on.
-  const isUncertain = events.includes("pull_request") && (push.paths || push["paths-ignore"]);
+  const isUncertain = !proposal.isOneCommit && events.includes("pull_request") &&
+    (push.paths || push["paths-ignore"]);
   return isForTags || isUncertain ? events : [...events, "push"];
 }
