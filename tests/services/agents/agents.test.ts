@@ -1,0 +1,27 @@
+/** The real agent programs, set up as the manual says. story.ts has the steps. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { basename, join } from "node:path";
+import process from "node:process";
+import { binary } from "../../e2e/harness/agent.ts";
+import { scenario } from "../../e2e/harness/scenario.ts";
+import { installPackage } from "../../helpers/npm-packages.ts";
+import { runIsolated } from "./isolated.ts";
+import { PROGRAMS } from "./programs.ts";
+
+for (const [name, program] of Object.entries(PROGRAMS)) {
+  scenario(`${name} lands a task and repairs a refused one, with nothing else`, () => {
+    const executable = join(installPackage(...program.package), program.executable);
+    const { status, stdout, stderr } = runIsolated([
+      "bun",
+      join(import.meta.dirname, "story.ts"),
+      name,
+    ], {
+      [basename(executable)]: executable,
+      agentq: binary(),
+      bun: process.execPath,
+      node: String(execFileSync("node", ["-p", "process.execPath"])).trim(),
+    });
+    assert.equal(status, 0, stdout + stderr);
+  });
+}
