@@ -71,6 +71,16 @@ scenario("one changed file is enough for a path filter", async () => {
   }
 });
 
+test("the ticket that sets a project up does not wait for a status of the tip", {
+  requires: "0.4",
+  onTip: ["lint - push"],
+}, async ({ stage, settings }) => {
+  const config = JSON.stringify({ ...settings(), requires: "0.6" });
+  const { look, report } = await stage({ "agentq.json": config, "AGENTS.md": "" });
+  report("lint - pr", "success");
+  assert.equal(await look(), "passed");
+});
+
 const BOTH = workflow("{pull_request: null, push: {paths: ['src/**']}}");
 test(
   "a filtered push is awaited if it has the whole change",

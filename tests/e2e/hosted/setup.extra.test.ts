@@ -42,25 +42,31 @@ test("init names the services that each merged pull request had", github, async 
   assert.equal(afterFastForwards.hosted.expected, undefined);
 });
 
-test("an upgrade goes on waiting for the services on the tip", github, async (repo) => {
-  const entry = { host: "github", checks: [] };
-  seed(repo, { requires: "0.5", verify: [entry] });
-  await repo.report(mainOf(repo), "success", "jenkins");
-  const [agent, apply] = [agentOf(repo), ["init", "--upgrade", "--apply"]];
-  await runJson(agent, apply);
-  assert.deepEqual(verifyOf(agent), [{ ...entry, expected: ["jenkins"] }]);
+for (const requires of ["0.4", "0.5"]) {
+  test(
+    `an upgrade from ${requires} goes on waiting for the services on the tip`,
+    github,
+    async (repo) => {
+      const entry = { host: "github", checks: [] };
+      seed(repo, { requires, verify: [entry] });
+      await repo.report(mainOf(repo), "success", "jenkins");
+      const [agent, apply] = [agentOf(repo), ["init", "--upgrade", "--apply"]];
+      await runJson(agent, apply);
+      assert.deepEqual(verifyOf(agent), [{ ...entry, expected: ["jenkins"] }]);
 
-  git(agent.dir, "checkout", ".");
-  repo.state.denied = /status/;
-  assert.match((await runJson(agent, apply, 2)).error.hint, /"expected": \[\]/);
-  assert.equal(git(agent.dir, "status", "-s"), "");
-  write(
-    agent.dir,
-    "agentq.json",
-    JSON.stringify({ requires: "0.5", verify: { ...entry, expected: [] } }),
+      git(agent.dir, "checkout", ".");
+      repo.state.denied = /status/;
+      assert.match((await runJson(agent, apply, 2)).error.hint, /"expected": \[\]/);
+      assert.equal(git(agent.dir, "status", "-s"), "");
+      write(
+        agent.dir,
+        "agentq.json",
+        JSON.stringify({ requires, verify: { ...entry, expected: [] } }),
+      );
+      assert.match((await runJson(agent, apply)).upgrade.patch, /^\+.*"0\.6"/m);
+    },
   );
-  assert.match((await runJson(agent, apply)).upgrade.patch, /^\+.*"0\.6"/m);
-});
+}
 
 for (const dialect of [github, gitlab]) {
   test(

@@ -42,9 +42,9 @@ export function expectationOf(sources: Sources): Expectation {
       .filter(({ path }) => isExpected(path));
   const base = sources.base.filter(isCi);
   const named = hosted?.expected?.filter(isExpected) ?? [];
-  const onTip = isEnabled(governing(sources), "namedServices")
-    ? []
-    : servicesIn(base).filter(isExpected);
+  // A branch that expects no services yet, as before its first ticket, goes by the commit's settings.
+  const current = isEnabled(config, "expectedCi") ? governing(sources) : files.config ?? config;
+  const onTip = isEnabled(current, "namedServices") ? [] : servicesIn(base).filter(isExpected);
   const settings = [config, files.config ?? config];
   const isStrict = settings.some((one) => isEnabled(one, "expectedCi"));
   const isOnlyCheck = isStrict && settings.every(({ checks }) => checks.length === 0);

@@ -27,7 +27,7 @@ const GUARD_NOTE =
   'which your old settings kept out. List the paths that may hold test credentials in "secrets": { "allow": [] }.';
 
 const SERVICES_NOTE =
-  'Landings waited for each outside service that had reported on the tip, so "expected" now names those. ' +
+  'Landings waited for the outside services that had reported on the tip, so "expected" now names those. ' +
   "Remove any that does not report on every pull request.";
 
 const treeOf = (text: string): Node => parseTree(text, [], { allowTrailingComma: true })!;
@@ -41,7 +41,7 @@ function hostedEntries(root: Node): Node[] {
 /** The host, if these settings wait for the services on its tip and the owner has not named any. @throws `pins-invalid` */
 export function hostOfUnnamedServices(text: string): HostKind | null {
   const config = parseBranchConfig(Buffer.from(text));
-  if (!isEnabled(config, "expectedCi") || isEnabled(config, "namedServices")) return null;
+  if (isEnabled(config, "namedServices")) return null;
   const isNamed = hostedEntries(treeOf(text)).some((entry) =>
     findNodeAtLocation(entry, ["expected"])
   );
@@ -67,14 +67,14 @@ export function upgradeSettings(text: string, services: readonly string[] = []):
   const edits: Edit[] = [];
   const replace = ({ offset, length }: Node, value: unknown) =>
     edits.push({ offset, length, content: oneLine(value) });
+  if (services.length > 0) {
+    const names = services.map((name) => JSON.stringify(name)).join(", ");
+    edits.push(insertion(text, hostedEntries(root)[0]!, [`"expected": [${names}]`]));
+    notes.push(SERVICES_NOTE);
+  }
   if (requiresAtLeast(config, "0.5")) {
     // Whatever else differs from a new file is the owner's choice.
     replace(own.get("requires")!, recommended.requires);
-    if (services.length > 0) {
-      const names = services.map((name) => JSON.stringify(name)).join(", ");
-      edits.push(insertion(text, hostedEntries(root)[0]!, [`"expected": [${names}]`]));
-      notes.push(SERVICES_NOTE);
-    }
     return { text: applyEdits(text, edits), notes };
   }
   const added: string[] = [];
