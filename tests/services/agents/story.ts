@@ -66,31 +66,37 @@ async function* call(tool, input = {}) {
   return JSON.parse(/\{"schema".*\}/.exec(text)?.[0] ?? assert.fail(text));
 }
 
-async function* land(input) {
-  let result = yield* call("submit", input);
-  while (result.nextStep && result.position !== undefined) {
-    result = yield* call("wait", { ticket: result.ticket });
+async function* waitForAll() {
+  for (;;) {
+    const document = yield* call("wait");
+    if (document.outcome !== "queued") return document;
   }
-  return result;
 }
 
+/** The loop that AGENTS.md teaches. */
 async function* script(prompt) {
   assert.ok(
     prompt.includes("Do not push to the shared branch"),
     "the program has not read the instructions",
   );
   if (program.hasPlaceholders) {
-    yield run("sleep 600", { run_in_background: true });
+    yield run("until test -e finished; do sleep 1; done", { run_in_background: true });
     await until("the sandbox's placeholders", () => fs.existsSync(join(repo, ".bashrc")));
   }
-  yield run("echo 'int one(void) { return 1; }' | tee one.c");
-  assert.equal((yield* land({ message: "Add one" })).outcome, "landed");
-  yield run("echo 'int two(void) { return typo; }' | tee two.c");
-  const refusal = yield* land({ message: "Add two" });
+  for (const [task, value] of [["one", "1"], ["two", "typo"]]) {
+    yield run(`echo 'int ${task}(void) { return ${value}; }' | tee ${task}.c`);
+    assert.ifError((yield* call("submit", { message: `Add ${task}`, background: true })).error);
+  }
+  yield run("echo 'The next task is unfinished.' | tee draft.txt");
+  const refusal = (yield* waitForAll()).results.find(({ outcome }) => outcome === "refused");
   assert.match(refusal.report, /typo.* undeclared/);
+  assert.ifError((yield* call("reopen", { task: refusal.task })).error);
   yield run("sed -i s/typo/2/ two.c");
-  assert.equal((yield* land({ message: "Add two" })).outcome, "landed");
+  assert.ifError((yield* call("submit", { background: true })).error);
+  assert.equal((yield* waitForAll()).outcome, "landed");
+  assert.match(yield run("cat draft.txt"), /unfinished/);
   assert.equal(fs.existsSync(join(repo, ".bashrc")), program.hasPlaceholders === true);
+  write(repo, "finished", "");
 }
 
 await setUpProject();
