@@ -108,7 +108,7 @@ export const breakageSchema = z.object({
   count,
   commits: z.array(z.object({ commit: oid, author: text, subject: text, isMerge: z.boolean() })),
   /** The ticket whose agent was asked to repair the branch, and the wall time of that. */
-  asked: z.object({ ticket: count, who: text, at: number }),
+  asked: z.object({ ticket: count, task: z.optional(text), who: text, at: number }),
   /** The wall time at which this ticket's agent is asked, if no repair has come. */
   dueAt: number,
 });

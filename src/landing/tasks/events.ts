@@ -82,8 +82,12 @@ export async function noteOutcome(
   }
 }
 
-export function outcomeOf({ message: { landed, reason, files } }: ResultEntry): Partial<Attempt> {
-  return landed ? { reason: REASONS.landed, landed } : { reason, files };
+export function outcomeOf(
+  { message: { landed, reason, files, agentq } }: ResultEntry,
+): Partial<Attempt> {
+  return landed
+    ? { reason: REASONS.landed, landed }
+    : { reason, files, ...(agentq?.broken && { branchWasBroken: true }) };
 }
 
 /** Where the branch does not keep tasks apart, a ticket also lands the refused tasks below it. */

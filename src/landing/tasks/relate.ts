@@ -41,6 +41,8 @@ export interface TaskFacts {
   readonly isInterrupted?: boolean;
   /** It was refused for a conflict, or by the gate. */
   readonly hasConflict?: boolean;
+  /** It was refused for a broken branch, so it needs no repair. */
+  readonly branchWasBroken?: boolean;
   /** The new work has this task's title as its only message. */
   readonly hasSameMessage?: boolean;
   /** Later commits change a refused file, or merge after a conflict. Only `requires` 0.5 goes by that. */
@@ -131,6 +133,7 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => c.state === "blocked" && c.isStranded, "after"],
   [(c) => !isWhole(c), "ask"],
   [(c) => c.state === "blocked" || isOnRequeued(c) || c.form === "amended", "requeue"],
+  [(c) => c.state === "refused" && c.branchWasBroken, "requeue"],
   [(c) => c.hasConflict && c.form !== "same", "requeue"],
   [(c) => c.hasConflict && c.newWork === "merge", "repair"],
   // A routine `git pull --rebase` under the next task does not say that this one is still wanted.

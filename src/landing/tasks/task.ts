@@ -30,6 +30,8 @@ const attemptSchema = z.object({
   landed: z.optional(oid),
   /** The files that its refusal names. */
   files: z.optional(z.array(z.string())),
+  /** It was refused because the branch failed the check without it. */
+  branchWasBroken: z.optional(z.boolean()),
   /** Says who declined it or gave it up after its refusal, and why. That is news, so it resets `seen`. */
   closed: z.optional(z.string()),
   /** The agent has been shown its result. */

@@ -254,7 +254,9 @@ async function checkInvariants(plan, { fake, objects, finished, chain }, seen) {
     );
   }
   for (const { ticket } of results) {
-    const overtakes = results.filter(({ agentq }) => agentq.urgent && agentq.overtook === ticket);
+    const overtakes = results.filter(({ landed, agentq }) =>
+      (landed || agentq.run) && agentq.overtook === ticket
+    );
     assert.ok(
       overtakes.length <= (plan.settings.stopsOldLanders ? 3 : 0),
       `ticket ${ticket} was starved`,

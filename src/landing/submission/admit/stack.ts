@@ -126,6 +126,7 @@ export async function examineStack(
       isAwaited: isRefused && index <= lastAwaited,
       isInterrupted: state === "unqueued" &&
         !saved.some((record) => record.candidate === last.candidate && stateOf(record) === "saved"),
+      branchWasBroken: last.branchWasBroken,
       hasConflict: isRefused && isMergeRefusal(last.reason!),
       hasSameMessage: isRefused && (isHeld(one) || isHere(task)) &&
         hasSameMessage(clone, one, fresh),

@@ -51,17 +51,22 @@ export async function breakagesIn(
   return records;
 }
 
-/** A ticket is asked at once if it is the first, if it is urgent, or if all before it have had their time. */
+/** A ticket is asked at once if it is the first, is urgent or repeats the asked task, or if all turns are over. */
 function turnOf(
   { message: { ticket, submitter, agentq } }: TicketEntry,
   before: Breakage | undefined,
   patience: number,
   now: number,
 ): Pick<Breakage, "asked" | "dueAt"> {
-  if (before && !agentq?.urgent && before.dueAt + patience >= now) {
+  const task = agentq?.task;
+  const isRepairing = agentq?.urgent || task !== undefined && task === before?.asked.task;
+  if (before && !isRepairing && before.dueAt + patience >= now) {
     return { asked: before.asked, dueAt: before.dueAt + patience };
   }
   const name = agentq?.author ?? submitter;
   const who = agentq?.worktree ? `${name}, in the worktree ${agentq.worktree}` : name;
-  return { asked: { ticket, who: who.slice(0, MAX_NAME).toWellFormed(), at: now }, dueAt: now };
+  return {
+    asked: { ticket, task, who: who.slice(0, MAX_NAME).toWellFormed(), at: now },
+    dueAt: now,
+  };
 }
