@@ -25,6 +25,8 @@ h2 { margin: 0 0 8px; font-size: 13px; }
 p { margin: 2px 0; }
 .dim, dt, .head, .machine { color: var(--dim); }
 .cards { display: grid; gap: 12px; margin: 12px 0; grid-template-columns: repeat(auto-fit, minmax(150px, 1fr)); }
+dl.cards { display: flex; flex-wrap: wrap; white-space: nowrap; }
+dl.cards > * { flex: auto; }
 .cards.wide { grid-template-columns: repeat(auto-fit, minmax(280px, 1fr)); }
 .cards > *, .section { padding: 10px 14px; background: var(--card); border: 1px solid var(--line); border-radius: 8px; }
 dd { margin: 0; font-size: 22px; font-weight: 600; }

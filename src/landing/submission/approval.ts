@@ -1,16 +1,20 @@
-/** Takes a `wait` past a ticket that needs approval: to the ticket of its approval, or to its decline. */
+/** Takes a `wait` or a repeated `submit` past a ticket that needs approval: to the ticket of its approval, or to its decline. */
 import { isAgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
 import type { LandingSession } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { decisionOn } from "../chain/decisions.ts";
-import { findResult } from "../chain/early.ts";
+import { decisionOn, readDecisions } from "../chain/decisions.ts";
+import { findResult, hasResult } from "../chain/early.ts";
 import type { Result } from "../chain/messages.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
+import { readControl } from "../lease/control.ts";
+import type { SubmitRequest } from "../outbox/request.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
+import { ignoredOptions } from "../submit/resubmit.ts";
 import { refreshTasks } from "../tasks/events.ts";
 import { hasUnseenRefusal, lastTicket, type Task } from "../tasks/task.ts";
+import type { Admission } from "./admit/types.ts";
 import { forgetReported } from "./conclude/cleanup.ts";
 import type { Pipeline, Queued } from "./types.ts";
 
@@ -49,6 +53,31 @@ export async function followApproval(pipeline: Pipeline, queued: Queued): Promis
     context.progress.update(`ticket ${ticket} waits for a person's approval`);
     session = await charge(budget, () => readLater(pipeline, session));
   }
+}
+
+/** The waiting ticket that an approval gave this commit. No outbox has it, so a submit would ask for another approval. */
+export async function waitingApproval(
+  { context, session, outbox, again, replace, warn }: Admission,
+  request: SubmitRequest,
+): Promise<Queued | null> {
+  if (session === null || session.snapshot.unacked === 0 || again || replace !== undefined) {
+    return null;
+  }
+  const { signal } = context;
+  const { queue, snapshot } = session;
+  const { decisions } = await readDecisions(queue, snapshot, signal);
+  const newest = decisions.findLast(({ candidate }) => candidate === request.candidate);
+  const decision = newest && await decisionOn(queue, snapshot, newest, signal);
+  if (decision?.kind !== "approved" || hasResult(snapshot, decision.as)) return null;
+  const ticket = decision.as;
+  if ((await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket)) return null;
+  await refreshTasks(tasksOf(context), session, signal);
+  context.progress.line(
+    `ticket ${decision.ticket} was approved, and continues as ticket ${ticket}`,
+  );
+  ignoredOptions(await queue.chains.find("queue", snapshot.queue!, ticket, signal), request)
+    .forEach(warn);
+  return { session, ticket, outbox, records: [] };
 }
 
 async function refreshedTask(

@@ -9,6 +9,7 @@
  * `submit` and `revert` start at prepare, `flush` and labels at admit, and `wait` at await. `try` takes the first two
  * steps. Delivery takes only the value that admission returns, so no route can skip a check.
  */
+import { landerOptionsOf } from "../call/lander-setup.ts";
 import { tasksOf } from "../call/tasks.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { tasksAbove } from "../tasks/task.ts";
@@ -27,6 +28,12 @@ export { createPipeline } from "./pipeline.ts";
 /** Takes a prepared request through the other steps, and reports what became of it. */
 export async function runSubmit(pipeline: Pipeline, prepared: Prepared): Promise<ResultDocument> {
   const { admission, unreachable } = await openTarget(pipeline, prepared);
+  const approved = admission.session?.snapshot.decisionsHead &&
+    await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
+  if (approved) {
+    const waiter = landerOptionsOf(pipeline.context, pipeline.options, approved.session);
+    return await followTicket(pipeline, approved, waiter);
+  }
   const repeat = await reportRepeat(pipeline, admission, prepared);
   if (repeat) return repeat;
 

@@ -1,5 +1,6 @@
 /** `status --worktrees`: what each worktree of the clone holds. It fetches objects, and changes no ref, file or task. */
 import * as z from "zod/mini";
+import { spell } from "../../../advice/spell.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -33,6 +34,8 @@ import {
 } from "../../reports/worktrees/tasks.ts";
 import { createWorkingObjects, type WorkingObjects } from "../../storage/working-objects.ts";
 import { isOpen, type Task, taskState } from "../../tasks/task.ts";
+import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
+import { currentLine } from "../../working-copy/switch/lines.ts";
 import { findUnlanded, type Unlanded } from "./commits.ts";
 
 export const OPTIONS = z.object({});
@@ -46,6 +49,7 @@ interface Clone {
   readonly objects: WorkingObjects;
   readonly queues: Queues;
   readonly tasks: readonly Task[];
+  readonly drafts: readonly Draft[];
 }
 
 interface Examined {
@@ -63,6 +67,7 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
   const tasks = await currentTasks(tasksOf(context), queues, signal);
   const objects = createWorkingObjects(session.origin, repository.objects);
   const worktrees = listWorktrees(repository);
+  const drafts = listDrafts(repository);
   const warnings: string[] = [];
   const examined: Examined[] = [];
   expectMuchWork();
@@ -70,7 +75,7 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
     let opened: Repository | undefined;
     try {
       opened = openWorktree(worktree);
-      examined.push(await examine({ context, objects, queues, tasks }, worktree, opened));
+      examined.push(await examine({ context, objects, queues, tasks, drafts }, worktree, opened));
     } catch (error) {
       signal.throwIfAborted();
       warnInto(context, warnings)(`cannot read ${worktree.path}: ${toAgentqError(error).message}`);
@@ -80,6 +85,11 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
     }
   }
   const names = new Set(worktrees.map(({ name }) => name));
+  for (const { name } of drafts.filter(({ worktree }) => !names.has(worktree))) {
+    warnInto(context, warnings)(
+      `a removed worktree left the draft ${name}. To continue it, run ${spell("reopen", name)}`,
+    );
+  }
   const document: WorktreesDocument = {
     schema: "agentq.worktrees/1",
     branch: session.queue.names.branchName,
@@ -121,7 +131,13 @@ async function examine(
   const edits = findEdits(repository, worktree.path);
   const head = repository.head().oid;
   const tasks = clone.tasks.filter((task) => task.worktree === worktree.name);
-  const checkedOut = await unlandedInHead(clone, head, tasks);
+  const line = currentLine(repository, clone.context.remote);
+  const checkedOut = await unlandedInHead(
+    clone,
+    head,
+    line?.branch ?? queues.first.queue.names.branchName,
+    tasks,
+  );
   const submitted: Unlanded[] = [];
   for (const task of tasks.filter((one) => isWanted(one) && queues.has(one))) {
     submitted.push(await findUnlanded(objects, await queues.of(task.branch), task.head, signal));
@@ -132,6 +148,9 @@ async function examine(
     head,
     changedAt: lastChange(worktree, edits),
     uncommitted: edits.paths.length,
+    drafts: clone.drafts.filter((draft) => draft.worktree === worktree.name).map(({ name }) =>
+      name
+    ),
     unsubmitted: checkedOut.commits.filter((commit) => !inTasks.has(commit)).slice(0, MAX_SUBJECTS)
       .map((commit) => summaryOf(objects, commit).subject),
   };
@@ -155,9 +174,9 @@ async function examine(
 async function unlandedInHead(
   { context: { signal }, objects, queues }: Clone,
   head: Oid | null,
+  usual: string,
   tasks: readonly Task[],
 ): Promise<Unlanded> {
-  const usual = queues.first.queue.names.branchName;
   if (head === null) return { branch: usual, commits: [], paths: [] };
   const found: Unlanded[] = [];
   for (const branch of new Set([usual, ...tasks.filter(queues.has).map((task) => task.branch)])) {
