@@ -61,6 +61,7 @@ scenario(
       agentq resume; agentq land`);
       await ada("agentq wait --wait-timeout 1", 1);
       assert.match(await ada("agentq wait --wait-timeout 1", 3), /approval/);
+      assert.equal((await ada.json("wait 1")).command, "agentq start");
       assert.deepEqual(titles(), ["Review"]);
       await ben("agentq approve 0 --yes --no-wait");
       await ada("agentq wait");

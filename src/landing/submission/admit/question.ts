@@ -10,7 +10,7 @@ import { describeWork, shortIds } from "../../integrate/earlier-work.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { markSeen } from "../../tasks/events.ts";
 import { endOf, isMerge } from "../../tasks/holdings.ts";
-import { describeTask, lastTicket, type Task } from "../../tasks/task.ts";
+import { awaitsApproval, describeTask, lastTicket, type Task } from "../../tasks/task.ts";
 import type { Stack } from "./stack.ts";
 import type { Admission } from "./types.ts";
 
@@ -69,14 +69,15 @@ export async function askAbout(
   const repair = submit({ replace: name });
   const newTask = submit({ after: asked.at(-1)!.task.name });
   const reopen = spell("reopen", name);
+  const needed = awaitsApproval(task) ? "approved" : "repaired";
   const ways = newWork === "none"
     ? [`To repair ${name}, run: ${reopen}`, `To check it again as it is, run: ${repair}`]
     : [
       `If this change repairs ${name}, run: ${repair}`,
-      `If it is a new task, which can land once ${name} is repaired, run: ${newTask}`,
+      `If it is a new task, which can land once ${name} is ${needed}, run: ${newTask}`,
     ];
   // Work that was done without knowing of the refusal is hardly its repair.
-  if (newWork !== "none" && !seen) ways.reverse();
+  if (newWork !== "none" && (!seen || awaitsApproval(task))) ways.reverse();
   await markSeen(tasksOf(context), task);
   const message = [
     "nothing was queued, because this change is built on a task that has not landed:",
@@ -90,7 +91,8 @@ export async function askAbout(
 }
 
 export function describeRefusal(task: Task): string {
-  const { ticket, reason, files = [] } = lastTicket(task);
+  const { ticket, reason, closed, files = [] } = lastTicket(task);
+  if (closed && !task.mark) return `${describeTask(task)} will not land: ${JSON.stringify(closed)}`;
   if (task.mark === "reopened") return `${describeTask(task)} is reopened`;
   const paths = files.length > 0 ? ` (${listPaths(files.map((file) => byteString(file)))})` : "";
   return `${describeTask(task)} was refused${

@@ -16,6 +16,7 @@ import {
 } from "../../tasks/events.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import {
+  awaitsApproval,
   describeTask,
   isInQueue,
   isOpen,
@@ -112,6 +113,14 @@ function nextStep(
   if (isBlocked(reason)) {
     const below = tasksBelow(tasksOf(context).list(), task);
     const cause = below.findLast((one) => ["refused", "reopened"].includes(taskState(one)));
+    if (cause && awaitsApproval(cause)) {
+      return {
+        sentence: `${name} can land once a person has approved ${
+          describeTask(cause)
+        }. To begin other work meanwhile`,
+        command: spell("start"),
+      };
+    }
     if (cause) {
       return {
         sentence: `${
