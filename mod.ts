@@ -36,6 +36,7 @@ export type {
   ShowDocument,
   StatsDocument,
   StatusDocument,
+  WorktreesDocument,
 } from "./src/landing/schemas.ts";
 export type {
   CloneDocument,
