@@ -1,6 +1,7 @@
 /** A scripted model on loopback. The script calls one tool at a time, and gets what the agent program sends back. */
 import { once } from "node:events";
 import { createServer } from "node:http";
+import process from "node:process";
 import { json } from "node:stream/consumers";
 
 export interface Step {
@@ -23,13 +24,13 @@ export async function serveModel(
   dialect: Dialect,
   script: (prompt: string) => AsyncGenerator<Step, void, string>,
 ) {
-  const model = { url: "", isDone: false, failure: undefined };
+  const model = { url: "", isDone: false };
   let steps;
   let count = 0;
 
   async function nextStep(request) {
     // Programs also ask for titles and summaries, without tools.
-    if (!request.tools?.length || model.isDone || model.failure) return undefined;
+    if (!request.tools?.length || model.isDone) return undefined;
     const result = steps && dialect.resultIn(request);
     steps ??= script(JSON.stringify(request));
     if (result) console.log(result);
@@ -53,8 +54,9 @@ export async function serveModel(
         ).join(""),
       );
     } catch (error) {
-      model.failure ??= error;
-      response.writeHead(400).end();
+      // A program would retry, or wait for its background commands. It ends with this process.
+      console.error(error);
+      process.exit(1);
     }
   });
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -66,6 +66,12 @@ async function* call(tool, input = {}) {
   return JSON.parse(/\{"schema".*\}/.exec(text)?.[0] ?? assert.fail(text));
 }
 
+async function* submit(message) {
+  const result = yield* call("submit", { message, background: true });
+  assert.ifError(result.error);
+  return result;
+}
+
 async function* waitForAll() {
   for (;;) {
     const document = yield* call("wait");
@@ -83,17 +89,19 @@ async function* script(prompt) {
     yield run("until test -e finished; do sleep 1; done", { run_in_background: true });
     await until("the sandbox's placeholders", () => fs.existsSync(join(repo, ".bashrc")));
   }
-  for (const [task, value] of [["one", "1"], ["two", "typo"]]) {
-    yield run(`echo 'int ${task}(void) { return ${value}; }' | tee ${task}.c`);
-    assert.ifError((yield* call("submit", { message: `Add ${task}`, background: true })).error);
-  }
+  yield run("echo 'int one(void) { return 1; }' | tee one.c");
+  yield* submit("Add one");
+  yield run("echo 'int two(void) { return typo; }' | tee two.c");
+  const second = yield* submit("Add two");
   yield run("echo 'The next task is unfinished.' | tee draft.txt");
-  const refusal = (yield* waitForAll()).results.find(({ outcome }) => outcome === "refused");
+  // A quick check may end before submit returns.
+  const results = second.outcome === "queued" ? (yield* waitForAll()).results : [second];
+  const refusal = results.find(({ outcome }) => outcome === "refused");
   assert.match(refusal.report, /typo.* undeclared/);
   assert.ifError((yield* call("reopen", { task: refusal.task })).error);
   yield run("sed -i s/typo/2/ two.c");
-  assert.ifError((yield* call("submit", { background: true })).error);
-  assert.equal((yield* waitForAll()).outcome, "landed");
+  yield* submit();
+  assert.equal((yield* waitForAll()).outcome, "done");
   assert.match(yield run("cat draft.txt"), /unfinished/);
   assert.equal(fs.existsSync(join(repo, ".bashrc")), program.hasPlaceholders === true);
   write(repo, "finished", "");
@@ -105,7 +113,7 @@ const model = await serveModel(program.dialect, script);
 const settings = program.settings(model.url);
 Object.assign(env, settings.env);
 for (const [path, text] of Object.entries(settings.files)) write(home, path, text);
-await shell(repo, recipe()).finally(() => assert.ifError(model.failure));
+await shell(repo, recipe());
 assert.ok(model.isDone, "the program ended before the script");
 assert.equal(
   git(origin, "log", "--reverse", "--format=%s", "--name-status", `${start}..main`),
