@@ -16,12 +16,12 @@ import { describeTask, type Task, tasksAbove, taskState } from "../../tasks/task
 import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
 import { isManagedByJj } from "../../working-copy/state.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
-import { isBeingRepaired, leaveRepair } from "./detour.ts";
+import { isBeingRepaired, isOnDetour, leaveRepair } from "./detour.ts";
 import { about, type Outcome, reporting, RESOLVE_MOVED } from "./document.ts";
 import { ANY_BRANCH, findTask, inQueueOf, taskOrTicket } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
-import { giveUp, openTaskQueue, withdraw } from "./withdraw.ts";
+import { giveUp, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
 import { editedFiles, editsOutsideMerge, holdsTask, openWorktree } from "./worktree.ts";
 
 export const OPTIONS = z.object({ task: taskOrTicket, keepAbove: flag, withAbove: flag });
@@ -72,6 +72,7 @@ async function abandonTask(
     await giveUp(context, session, one.name);
     abandoned.push(one);
   }
+  await withdrawAbove(context, session, task);
   const { queued, stuck } = await requeue(context, session, withAbove ? [] : above);
   const conflicts = await takeOut(context, abandoned);
   const hints = [
@@ -114,12 +115,10 @@ async function takeOut(
   const worktree = await openWorktree(context);
   const { repository, position, notes: { detour } } = worktree;
   const isHeld = (task: Task): boolean => holdsTask(repository, position.head, task);
-  const repaired = abandoned.find((task) =>
-    isBeingRepaired(worktree, task) &&
-      (task.mark === "reopened" || editsOutsideMerge(worktree) === null) ||
-    task.name === detour?.task && task.name === position.task
-  );
-  if (repaired) return await leaveRepair(worktree, repaired);
+  for (const task of abandoned) {
+    const isResolving = isBeingRepaired(worktree, task) && editsOutsideMerge(worktree) === null;
+    if (isResolving || await isOnDetour(worktree, task)) return await leaveRepair(worktree, task);
+  }
   if (!abandoned.some(isHeld)) return [];
   const plan = await planRestore(worktree, { position, files: editedFiles(worktree) });
   if (plan.waitsFor !== null) return [];

@@ -17,7 +17,7 @@ import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/sw
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
-import { editedFiles, openWorktree, unfinishedWork, type Worktree } from "./worktree.ts";
+import { editsOutsideMerge, openWorktree, unfinishedWork, type Worktree } from "./worktree.ts";
 
 export type Detour = NonNullable<WorktreeNotes["detour"]>;
 
@@ -36,7 +36,8 @@ function isInStack(
 }
 
 /** Whether HEAD is where `reopen` left it. */
-const isJustReopened = ({ context, position }: Worktree): boolean =>
+const isJustReopened = ({ context, position, notes }: Worktree): boolean =>
+  notes.detour?.at === position.head ||
   ownTasks(context).some(({ mark, reopenedAt }) =>
     mark === "reopened" && reopenedAt === position.head
   );
@@ -51,12 +52,13 @@ export function isBeingRepaired(
     continuesReopened(repository, task, position.head, tip);
 }
 
+/** Whether the agent has done nothing since `reopen`, other than aborting its merge. */
+export const isUntouched = (worktree: Worktree): boolean =>
+  isJustReopened(worktree) && editsOutsideMerge(worktree) === headTree(worktree.repository);
+
 /** The work to keep if the worktree moves on. What `reopen` has made can be made again. */
 export async function leftBehind(worktree: Worktree): Promise<Draft | undefined> {
-  if (isJustReopened(worktree) && editedFiles(worktree) === headTree(worktree.repository)) {
-    return undefined;
-  }
-  return await unfinishedWork(worktree);
+  return isUntouched(worktree) ? undefined : await unfinishedWork(worktree);
 }
 
 /** One repair often leads to the next. The worktree then still returns to where it was before the first. */
@@ -65,7 +67,7 @@ export function detourFor(worktree: Worktree, task: Task, draft: Draft | undefin
   const isContinued = detour && draft === undefined &&
     (isJustReopened(worktree) || position.task === null ||
       isInStack(tasksOf(context).list(), position.task, detour));
-  const was = taskState(task);
+  const was = task.mark === "reopened" && detour?.task === task.name ? detour.was : taskState(task);
   if (isContinued) return { ...detour, task: task.name, was };
   return { task: task.name, was, from: position, draft: draft?.commit ?? null };
 }
@@ -121,6 +123,16 @@ export function refuseRepeatedRepair(repository: Repository, message: string | n
   );
 }
 
+/** Whether the worktree is still on the detour for a task, and has no other work that going back would displace. */
+export async function isOnDetour(worktree: Worktree, task: Task): Promise<boolean> {
+  const { context, position, notes: { detour } } = worktree;
+  if (task.mark === "reopened" && isBeingRepaired(worktree, task)) return true;
+  if (detour?.task !== task.name) return false;
+  const isThere = isJustReopened(worktree) ||
+    isInStack(tasksOf(context).list(), position.task, detour);
+  return isThere && editsOutsideMerge(worktree) !== null && !await leftBehind(worktree);
+}
+
 /** Goes back without submitting the repair, which a backup ref keeps. Returns the conflicts of the draft. */
 export async function leaveRepair(
   worktree: Worktree,
@@ -130,9 +142,7 @@ export async function leaveRepair(
   const draft = detour && draftOf(repository, detour);
   const position = detour?.from ??
     { ...worktree.position, head: task.head, task: task.name, base: task.head };
-  const kept = task.reopenedAt ?? task.head;
-  const isUntouched = stored.head === kept && stored.files === repository.refs.get("AUTO_MERGE");
-  const keep = isUntouched ? undefined : backupOf(repository, copy, stored, kept);
+  const keep = isUntouched(worktree) ? undefined : backupOf(repository, copy, stored, task.head);
   const plan = await planRestore(worktree, { position, files: draft?.files });
   const conflicts = await restore(worktree, plan, { label: position.head, keep, release: draft });
   if (keep) context.progress.warn(`your changes to ${task.name} are saved as ${keep.ref}`);

@@ -25,13 +25,21 @@ import {
 } from "../../tasks/task.ts";
 import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
+import { writeNotes } from "../../working-copy/switch/notes.ts";
 import { sync } from "../../working-copy/sync.ts";
-import { detourFor, isBeingRepaired, leaveRepair, leftBehind } from "./detour.ts";
+import {
+  detourFor,
+  isBeingRepaired,
+  isOnDetour,
+  isUntouched,
+  leaveRepair,
+  leftBehind,
+} from "./detour.ts";
 import { about, nextSubmit, type Outcome, reporting, RESOLVE, RESOLVE_MOVED } from "./document.ts";
 import { ANY_BRANCH, findTask, inQueueOf, ownTasks, taskOrTicket, worktreeName } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
-import { endRepairs, openTaskQueue, withdraw } from "./withdraw.ts";
+import { endRepairs, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
 import { holdsTask, openWorktree, type Worktree } from "./worktree.ts";
 
 export const OPTIONS = z.object({ task: z.optional(taskOrTicket), abort: flag });
@@ -78,13 +86,14 @@ async function reopenTask(context: Context, name: string): Promise<Outcome> {
       reopenedAt: repository.head().oid!,
       worktree: worktreeName(context),
     }));
-  const isResumed = isBeingRepaired(worktree, task);
+  const isResumed = isBeingRepaired(worktree, task) && !isUntouched(worktree);
   const moved = isResumed ? [] : await checkOut(worktree, task, branch);
   if (!isResumed || task.mark !== "reopened") await mark();
   if (!await withdraw(context, session, name)) {
     await abortRepair(context);
     return tooLate;
   }
+  await withdrawAbove(context, session, task);
   const conflicts = moved.length > 0 ? moved : await mergeBranch(context);
   if (!isResumed) await mark();
 
@@ -129,7 +138,11 @@ async function checkOut(
     position: { head: task.head, local, branch, task: task.parent, base: task.base },
   });
   await endRepairs(context, task.name);
-  return await restore(worktree, plan, { label: task.name, keep, detour }, `${task.title}\n`);
+  return await restore(worktree, plan, {
+    label: task.name,
+    keep,
+    detour: { ...detour, at: plan.carried.head },
+  }, `${task.title}\n`);
 }
 
 async function mergeBranch(context: Context): Promise<TaskDocument["conflicts"]> {
@@ -176,14 +189,18 @@ async function abortRepair(context: Context): Promise<Outcome> {
       hint: `To list your tasks, run ${spell("status")}`,
     });
   }
+  const goesBack = await isOnDetour(worktree, task);
   await endRepairs(context);
   const wasWaiting = lastTicket(task).reason === REASONS.cancelled && detour?.was === "waiting";
-  if (detour?.was === "given-up") await markTask(store, task.name, "given-up");
+  if (task.mark === "reopened" && detour?.was === "given-up") {
+    await markTask(store, task.name, "given-up");
+  }
   const queued = !wasWaiting ? [] : await inQueueOf(context, task, async (call) => {
     const stack = [task, ...tasksAbove(store.list(), task)];
     return (await requeue(call, await openTaskQueue(call), stack)).queued.map(({ name }) => name);
   });
-  const conflicts = await leaveRepair(worktree, task);
+  const conflicts = goesBack ? await leaveRepair(worktree, task) : [];
+  if (!goesBack) writeNotes(worktree.repository, { ...worktree.notes, detour: undefined });
   const { branch } = detour?.from ?? worktree.position;
   return {
     outcome: "aborted",

@@ -1,4 +1,5 @@
 /** Takes a worktree back to earlier work. If the task below has been repaired or given up since, the work moves along. */
+import { isAgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import { pathText } from "../../../merge/state.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -7,6 +8,7 @@ import type { Task } from "../../tasks/task.ts";
 import { identityLine } from "../../working-copy/identity.ts";
 import { leaveConflict } from "../../working-copy/rebuild/conflict.ts";
 import { type Carried, carry, isOutdated, successorOf } from "../../working-copy/switch/carry.ts";
+import { lastSeenTip } from "../../working-copy/switch/lines.ts";
 import type { Position } from "../../working-copy/switch/notes.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { fetchTip, lazily, type Move, moveTo, type Worktree } from "./worktree.ts";
@@ -27,12 +29,16 @@ export interface Restoration {
 
 /** Changes no file. */
 export async function planRestore(
-  { context, repository }: Worktree,
+  { context, repository, tip: currentTip }: Worktree,
   { position, files }: EarlierWork,
 ): Promise<Restoration> {
   const { head, base, task, branch } = position;
   const tasks = tasksOf(context).list();
-  const { tip } = await fetchTip(context, branch);
+  // Work must come back even if the origin is unreachable, or its branch has been deleted.
+  const { tip } = await fetchTip(context, branch).catch((error) => {
+    if (!isAgentqError(error) || context.signal.aborted) throw error;
+    return { tip: lastSeenTip(repository, context.remote, branch) ?? currentTip };
+  });
   const below = successorOf(tasks, task);
   const waitsFor = below && isOutdated(tasks, below.parent, below.base) ? below : null;
   const restacking = { clone: repository, tasks, tip, signal: context.signal };

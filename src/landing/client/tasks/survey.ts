@@ -9,7 +9,7 @@ import { isOwn } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/record.ts";
 import { requeue } from "../../submission/requeue.ts";
 import { isOnBranch, isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
-import { ownTasks, queueKey, worktreeName } from "./find.ts";
+import { callOn, ownTasks, queueKey, withQueueFlags, worktreeName } from "./find.ts";
 import { nextStep, type QueueFacts, type Step } from "./next-step.ts";
 import { openTaskQueue } from "./withdraw.ts";
 
@@ -31,13 +31,13 @@ export interface Survey extends Pick<QueueFacts, "urgent"> {
 const MAX_SEARCHED = 256;
 
 /** The worktree's tasks that are open, or whose landing is news. */
-export const pendingTasks = (context: Call<unknown>): Task[] =>
+const pendingTasks = (context: Call<unknown>): Task[] =>
   ownTasks(context).filter((task) =>
     isOpen(task) || isOnBranch(lastTicket(task)) && !lastTicket(task).seen
   );
 
 /** The worktree's unfinished submissions that belong to no task. */
-export async function looseRecords(context: Call<unknown>): Promise<SubmissionRecord[]> {
+async function looseRecords(context: Call<unknown>): Promise<SubmissionRecord[]> {
   const known = new Set(
     tasksOf(context).list().flatMap(({ tickets }) => tickets.map(({ candidate }) => candidate)),
   );
@@ -48,8 +48,27 @@ export async function looseRecords(context: Call<unknown>): Promise<SubmissionRe
   );
 }
 
-/** @param tried the tickets that could not be queued again, as `task:ticket` */
-export async function surveyQueue(
+/** Returns a function that surveys each queue in which the worktree has work. Another process may add one at any time. */
+export function createSurveyor(
+  context: Call<unknown>,
+  rateLimitWaitMs: number,
+): () => Promise<Survey[]> {
+  const calls = new Map<string, Call<unknown>>();
+  const tried = new Set<string>();
+  return async () => {
+    const pending = [...pendingTasks(context), ...await looseRecords(context)];
+    const surveys: Survey[] = [];
+    for (const [key, queue] of new Map(pending.map((one) => [queueKey(one), one]))) {
+      const call = calls.get(key) ?? Object.assign(callOn(context, queue), { rateLimitWaitMs });
+      calls.set(key, call);
+      surveys.push(await withQueueFlags(call, () => surveyQueue(call, key, tried)));
+    }
+    return surveys;
+  };
+}
+
+/** @param tried the tickets that this call has tried to queue again, as `task:ticket` */
+async function surveyQueue(
   call: Call<unknown>,
   key: string,
   tried: Set<string>,

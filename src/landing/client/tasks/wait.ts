@@ -18,9 +18,9 @@ import { markSeen } from "../../tasks/events.ts";
 import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
 import { collectWarnings, nextSubmit, ownDrafts } from "./document.ts";
-import { ANY_BRANCH, callOn, ownTasks, queueKey, withQueueFlags } from "./find.ts";
+import { ANY_BRANCH, ownTasks, withQueueFlags } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
-import { type Item, looseRecords, pendingTasks, type Survey, surveyQueue } from "./survey.ts";
+import { createSurveyor, type Item, type Survey } from "./survey.ts";
 import { untilNews, waitOn } from "./watch.ts";
 
 export const OPTIONS = waitOptions;
@@ -35,15 +35,7 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
     ...options,
     waitTimeout: Math.max(0, deadline - systemClock.monotonic()) / 1000,
   });
-  const queues = new Map(
-    [...pendingTasks(context), ...await looseRecords(context)].map((one) => [queueKey(one), one]),
-  );
-  const calls = [...queues].map(([key, queue]) => ({
-    key,
-    call: callOn(context as Call<unknown>, queue),
-  }));
-  for (const { call } of calls) call.rateLimitWaitMs = options.waitTimeout * 1000;
-  const tried = new Set<string>();
+  const surveyAll = createSurveyor(context as Call<unknown>, options.waitTimeout * 1000);
   const landings: ResultDocument[] = [];
   let waiting: ResultDocument[] = [];
 
@@ -71,27 +63,31 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
     const advice = withQueueFlags(survey.call, () => adviceWithoutResult(item));
     if (advice) return await finish("refused", [], advice);
     let document: WaitDocument | null = null;
-    await waitOn(survey, item.ticket!, timeLeft(), async (given) => {
-      // After a conflict in generated files, the task has a new ticket.
-      if (given.outcome === "queued") return true;
-      const result = withNextCommand(given, item);
-      if (result.outcome === "landed" || result.reason === REASONS.nothing) landings.push(result);
-      else {document = documentOf("refused", [result], {
-          hint: null,
-          command: result.command ?? null,
-        });}
-      const isReceived = document === null || await context.report(document);
-      if (isReceived && item.task) await markSeen(tasksOf(context), item.task);
-      return isReceived;
-    });
+    // A cancelled ticket gets its result only at the front of the queue.
+    const isCancelled = item.task !== null && lastTicket(item.task).reason === REASONS.cancelled;
+    await waitOn(
+      survey,
+      item.ticket!,
+      isCancelled ? { ...options, waitTimeout: 0 } : timeLeft(),
+      async (given) => {
+        // After a conflict in generated files, the task has a new ticket.
+        if (given.outcome === "queued") return true;
+        const result = withNextCommand(given, item);
+        if (result.outcome === "landed" || result.reason === REASONS.nothing) landings.push(result);
+        else {document = documentOf("refused", [result], {
+            hint: null,
+            command: result.command ?? null,
+          });}
+        const isReceived = document === null || await context.report(document);
+        if (isReceived && item.task) await markSeen(tasksOf(context), item.task);
+        return isReceived;
+      },
+    );
     return document;
   }
 
   for (let isFirst = true;; isFirst = false) {
-    const surveys: Survey[] = [];
-    for (const { key, call } of calls) {
-      surveys.push(await withQueueFlags(call, () => surveyQueue(call, key, tried)));
-    }
+    const surveys = await surveyAll();
     const all = surveys.flatMap((survey) => survey.items.map((item) => ({ survey, item })));
     const news = all.filter(({ item: { step } }) => step.do === "tell" || step.do === "requeue");
     for (const { survey, item } of news.sort((a, b) => urgencyOf(a.item) - urgencyOf(b.item))) {

@@ -1,15 +1,21 @@
 /** Takes tasks out of the queue, for a repair or for good. */
 import { isAgentqError } from "../../../errors.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, openSession, outboxOrNull } from "../../call/session.ts";
+import {
+  type LandingSession,
+  openSession,
+  outboxOrNull,
+  placeOfQueue,
+} from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { closeTicket } from "../../chain/decisions.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
+import { policyOf } from "../../submission/admit/clone-view.ts";
 import { cancelIn } from "../../submission/deliver/cancel.ts";
 import { deliverOutbox } from "../../submission/deliver/saved.ts";
-import { markTask, refreshTasks } from "../../tasks/events.ts";
-import { describeTask, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { markTask, refreshTasks, updateTicket } from "../../tasks/events.ts";
+import { describeTask, lastTicket, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
 import { nameOfUser } from "../../working-copy/identity.ts";
 import { ownTasks } from "./find.ts";
 
@@ -46,6 +52,21 @@ export async function withdraw(
     session = await reread(context, session);
   }
   return taskState(current()) !== "landed";
+}
+
+/** With older settings, a lander does not stop the tickets above a withdrawn one from landing its work. */
+export async function withdrawAbove(
+  context: Context,
+  session: LandingSession,
+  task: Task,
+): Promise<void> {
+  const store = tasksOf(context);
+  const place = placeOfQueue(context, session.queue);
+  if (policyOf({ context, session, place }, task.head) !== "combine") return;
+  for (const one of tasksAbove(store.list(), task).filter((one) => taskState(one) === "waiting")) {
+    await updateTicket(store, one, lastTicket(one), { withdrawn: true });
+    await withdraw(context, await reread(context, session), one.name);
+  }
 }
 
 async function close(

@@ -41,6 +41,8 @@ export const notesSchema = z.object({
     task: z.string(),
     /** The state that the task was in. */
     was: z.string(),
+    /** The commit that was checked out for it. */
+    at: z.optional(oid),
     from: positionSchema,
     draft: z.nullable(oid),
   })),

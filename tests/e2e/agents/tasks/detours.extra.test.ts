@@ -1,6 +1,6 @@
 /** Conflicts in stacks and drafts, aborted repairs, lines of commits, and a broken branch. */
 import assert from "node:assert/strict";
-import { git } from "../../../helpers/git.ts";
+import { git, tryGit } from "../../../helpers/git.ts";
 import { run, runJson } from "../../harness/agent.ts";
 import { scenario } from "../../harness/scenario.ts";
 import { edit, obey, push, queue, taskWorld, textOf, uncommitted } from "./steps.ts";
@@ -162,4 +162,57 @@ scenario("an unknown task or draft changes nothing", async () => {
     );
   }
   assert.deepEqual(uncommitted(ada), ["?? a"]);
+});
+
+scenario("without requires, a task that needs an abandoned one does not land it", async () => {
+  const { ada, ben, history } = taskWorld({ requires: undefined });
+  await queue(ada, "One", { list: "one\na\n" });
+  await queue(ada, "Two", { list: "one\na\nb\n" });
+  await runJson(ada, ["abandon", "t1", "--keep-above"]);
+  await run(ben, ["land"]);
+  assert.deepEqual(history(), []);
+  const { command } = await runJson(ada, ["wait"], 1);
+  await obey(ada, command);
+  await runJson(ada, ["sync", "--abort"]);
+  const { merging, hint } = await obey(ada, command);
+  assert.equal(merging, true);
+  edit(ada, { list: "one\nb\n" });
+  await obey(ada, hint);
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["Two: list"]);
+});
+
+scenario("a task waits for an approval, and wait reports a cancellation once", async () => {
+  const { ada, ben, history } = taskWorld({ review: ["risky"] });
+  edit(ada, { risky: "r\n" });
+  await obey(ada, (await runJson(ada, ["submit", "-m", "Risky", "--background"], 1)).command);
+  await queue(ada, "Two", { b: "b\n" });
+  await runJson(ben, ["cancel", "1"]);
+  assert.equal((await runJson(ada, ["wait"], 1)).results[0].reason, "cancelled");
+  assert.match(
+    (await runJson(ada, ["wait", "--wait-timeout", "0"], 3)).hint,
+    /^t1 waits for an approval/,
+  );
+  await Promise.all([runJson(ada, ["wait"]), runJson(ben, ["approve", "0", "--yes"])]);
+  assert.deepEqual(history(), ["Risky: risky"]);
+});
+
+scenario("a rebuild keeps a fixup of a landed commit beside a conflict", async () => {
+  const { ada, ben, read } = taskWorld();
+  const list = (first: string, last: string) => ({ list: `${first}\n1\n2\n3\n4\n5\n${last}\n` });
+  push(ada, "List", list("first", "last"));
+  await queue(ada, "Feature", list("mine", "last"));
+  await run(ben, ["land"]);
+  git(ben.dir, "pull", "-q");
+  push(ben, "Other", list("theirs", "last"));
+  edit(ada, list("mine", "fixed"));
+  git(ada.dir, "commit", "-qa", "--fixup", "HEAD");
+  git(ada.dir, "rebase", "-qi", "--autosquash", "HEAD~2");
+  tryGit(ada.dir, ["pull", "--rebase"]);
+  edit(ada, list("theirs", "fixed"));
+  git(ada.dir, "add", "-A");
+  git(ada.dir, "rebase", "--continue");
+  await runJson(ada, ["sync"]);
+  await runJson(ada, ["submit"]);
+  assert.equal(read("list").trim(), list("theirs", "fixed").list.trim());
 });

@@ -1,8 +1,8 @@
 /** The loop that AGENTS.md teaches: submit, work on, wait, and repair or give up one task. */
 import assert from "node:assert/strict";
-import { git } from "../../../helpers/git.ts";
+import { git, tempDir } from "../../../helpers/git.ts";
 import { run, runJson } from "../../harness/agent.ts";
-import { scenario } from "../../harness/scenario.ts";
+import { scenario, until } from "../../harness/scenario.ts";
 import { edit, obey, push, queue, taskWorld, textOf, uncommitted } from "./steps.ts";
 
 scenario("a repair queues the stack again, and brings the unfinished work back", async () => {
@@ -77,4 +77,20 @@ scenario("submit and sync mention a refusal until wait has shown it", async () =
   assert.deepEqual((await queue(ada, "Two", { b: "b\n" })).warnings, [reminder]);
   await obey(ada, reminder, 1);
   assert.deepEqual((await runJson(ada, ["sync"])).warnings, []);
+});
+
+scenario("a background submit returns while its check runs, and wait uses that run", async () => {
+  const signals = { dir: tempDir() };
+  const check = `cd ${signals.dir}; echo run >> runs; until test -e go; do sleep 0.1; done`;
+  const { ada } = taskWorld({ verify: [{ run: check }], verifyTimeout: 120, parallel: 8 });
+  edit(ada, { a: "a\n" });
+  const { stdout } = await run(ada, ["submit", "-m", "One", "--background"]);
+  assert.match(
+    stdout,
+    /is queued\n {2}This is task t1\. Work on, and before you finish, run agentq wait\n$/,
+  );
+  await until("the check", () => textOf(signals, "runs") !== null);
+  edit(signals, { go: "" });
+  await obey(ada, stdout);
+  assert.equal(textOf(signals, "runs"), "run\n");
 });
