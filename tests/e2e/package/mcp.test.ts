@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { resultDocument } from "../../../src/landing/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { addWorktree } from "../agents/laptop.ts";
+import { push, queue, taskWorld } from "../agents/tasks/steps.ts";
 import { agentCommit, binary, makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
@@ -196,4 +197,26 @@ scenario("each call works in the worktree that it names, and in no other reposit
     assert.equal(git(repo, "show", `${saved}:long`), "mistake");
   });
   assert.equal(git(main.dir, "status", "--porcelain"), "?? unfinished");
+});
+
+scenario("a stack is repaired, and a hotfix is given up, without git", async () => {
+  const { ada, ben, history } = taskWorld();
+  push(ben, "Pin", { pin: "1\n" }, "release");
+  await queue(ada, "One", { a: "bad\n" });
+  await queue(ada, "Two", { b: "b\n" });
+  await withServer(ada, [], async (call) => {
+    async function wait() {
+      const document = await call("wait");
+      return document.outcome === "queued" ? await wait() : document;
+    }
+    await call("reopen", { task: (await wait()).results.at(-1).task });
+    write(ada.dir, "a", "good\n");
+    assert.equal((await call("submit", { background: true })).task, "t1");
+    assert.equal((await call("start", { branch: "release" })).branch, "release");
+    const { task } = await queue(ada, "Hotfix", { fix: "fix\n" });
+    assert.deepEqual((await call("abandon", { task })).abandoned, ["t3"]);
+    assert.equal((await wait()).outcome, "done");
+    assert.equal((await call("wait", { ticket: "t2" })).title, "Two");
+  });
+  assert.deepEqual([history(), history("release")], [["One: a", "Two: b"], ["Pin: pin"]]);
 });

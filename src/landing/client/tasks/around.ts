@@ -2,6 +2,7 @@
 import { isAgentqError } from "../../../errors.ts";
 import { isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { followLine, noteLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
@@ -15,7 +16,7 @@ import {
   type Task,
 } from "../../tasks/task.ts";
 import type { SyncDocument } from "../../working-copy/schemas.ts";
-import { readNotes } from "../../working-copy/switch/notes.ts";
+import { readNotes, writeNotes } from "../../working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
 import { refreshWaiting, unseenRefusals } from "./reminders.ts";
 
@@ -45,7 +46,10 @@ export async function aroundSubmit(
   let reminders: string[] = [];
   let isReceived = false;
   context.report = async (document, details) => {
-    if (isOfHead) await noteLine(context);
+    if (isOfHead && !isReadOnly(repository.gitDir)) {
+      writeNotes(repository, { ...readNotes(repository), restored: undefined });
+      await noteLine(context);
+    }
     if (document.ticket !== null) await refreshWaiting(context, document.task, options.noWait);
     reminders = unseenRefusals(context, document.task);
     for (const reminder of reminders) progress.warn(reminder);

@@ -17,6 +17,7 @@ import type { ResultDocument } from "../../schemas.ts";
 import { markSeen } from "../../tasks/events.ts";
 import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
+import { readNotes } from "../../working-copy/switch/notes.ts";
 import { collectWarnings, nextSubmit, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, ownTasks, withQueueFlags } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
@@ -95,6 +96,7 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
       if (document) return document;
     }
     if (all.length === news.length && openTasksOf(context).length === 0) {
+      warnOfRestored(context);
       return await finish("done", [], { hint: null, command: null });
     }
     if (!isFirst && timeLeft().waitTimeout === 0) {
@@ -113,6 +115,17 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
     }
     waiting = await untilNews(context, surveys, timeLeft());
   }
+}
+
+/** The draft may be work whose `submit` stopped at the refusal, and the agent may take it for landed. */
+function warnOfRestored(context: Call<WaitDocument>): void {
+  const repository = context.repository();
+  const { restored } = readNotes(repository);
+  if (restored?.head !== repository.head().oid) return;
+  context.progress.warn(
+    `the work that came back after the repair of ${restored.task} has not been submitted. ` +
+      `When it is ready, run ${nextSubmit("MSG")}`,
+  );
 }
 
 /** Landings come first, then the repair that is under way, and then the oldest task, on which others may depend. */

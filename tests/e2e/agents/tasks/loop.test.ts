@@ -27,7 +27,8 @@ Your unfinished work is kept as draft d1, and comes back after the repair.
   assert.deepEqual(uncommitted(ada), ["M b", "?? .env", "?? c"]);
   assert.match((await obey(ada, stdout, 64)).error.message, /unfinished work is back/);
 
-  const { outcome, open, drafts } = await runJson(ada, ["wait"]);
+  const { outcome, open, drafts, warnings } = await runJson(ada, ["wait"]);
+  assert.match(warnings.join(), /after the repair of t1 has not been submitted/);
   assert.deepEqual([outcome, open, drafts], ["done", [], []]);
   assert.deepEqual(history(), ["One: a", "Two: b"]);
 });
