@@ -37,7 +37,7 @@ scenario("the README's tour prints what it shows", async () => {
     git(dir, "clone", "-q", ...identity, origin, name);
   }
   await replay(stepsOf(read("README.md")), dir);
-  assert.equal(git(origin, "show", "main:greeting.txt"), "Hello, Ada and Ben");
+  assert.equal(git(origin, "show", "main:greeting.txt"), "Hello and goodbye");
 });
 
 scenario("the getting-started page works in an empty directory", async () => {
