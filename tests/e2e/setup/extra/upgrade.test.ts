@@ -58,7 +58,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
       fs.readFileSync(join(agent.dir, "AGENTS.md"), "utf16le"),
       edited(AGENTS_SECTION).toString("utf16le"),
     );
-    assert.match(read(agent, SKILL_FILE), /^- Exit 0[^]*Ask Ben/m);
+    assert.match(read(agent, SKILL_FILE), /--background[^]*Ask Ben/);
     // In 0.2, the edited table and the section after it are one passage.
     assert.match(
       version === "0.2.0" ? notes.join() : read(agent, SKILL_FILE),
@@ -66,7 +66,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
     );
     assert.match(
       notes.join(),
-      /keeps your version of a passage that now reads:\n- \*\*`merge refused`/,
+      /keeps your version of a passage that now reads:\n.*agentq reopen/,
     );
     assert.equal((await runJson(agent, APPLY)).upgrade.patch, "");
   });
