@@ -2,7 +2,15 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { command } from "../../src/advice/command.ts";
+import { GLOBAL_FLAGS } from "../../cli/args/spec.ts";
+import { COMMANDS } from "../../cli/specs/table.ts";
+import {
+  command,
+  type CommandName,
+  DEFAULTS,
+  KEPT_FLAGS,
+  keptBy,
+} from "../../src/advice/command.ts";
 import { spell, withCallerFlags } from "../../src/advice/spell.ts";
 import { type Advice, advice } from "../../src/advice/text.ts";
 import { AgentqError } from "../../src/errors.ts";
@@ -76,4 +84,17 @@ test("commands that are unknown, malformed or misplaced stay as they were writte
     assert.equal(read(commands), report);
   }
   assert.equal(read([{ ...sync, name: "frob", at: 0 }, sync, sync]), `${report} --branch release`);
+});
+
+test("each command takes the flags that it keeps, with the same defaults", () => {
+  for (const name of Object.keys(KEPT_FLAGS) as CommandName[]) {
+    const { flags = [] } = COMMANDS.find(({ path }) => path.join(" ") === name);
+    for (const kept of keptBy(name)) {
+      const spec = [...flags, ...GLOBAL_FLAGS].find((one) =>
+        one.name.replaceAll("-", "") === kept.toLowerCase()
+      );
+      assert.ok(spec, `${name} does not take ${kept}`);
+      if (spec.default !== undefined) assert.equal(String(DEFAULTS[kept]), spec.default);
+    }
+  }
 });
