@@ -93,7 +93,7 @@ scenario("submit warns about untracked files and unknown settings", async () => 
   await runJson(agent, ["submit"]);
   const repeated = await runJson(agent, ["submit", "--idempotent"]);
   assert.equal(repeated.ticket, 0);
-  assert.ok(repeated.warnings.includes(warnings[0]));
+  assert.ok(repeated.warnings.includes(warnings[0].replace(" --no-wait", "")));
   assert.match((await run(agent, ["schema"])).stdout, /^agentq\.json$/m);
   assert.ok((await run(agent, ["schema", "agentq.json"])).json.properties.verify);
 });

@@ -12,10 +12,8 @@ import type { Worker } from "./worker.ts";
 /** Every task adds a file. It may also append to the shared list, delete a landed file, or fail the check. */
 export const EDITS = ["add", "append", "append", "delete", "bug"] as const;
 
-const WAYS_OF_WAITING = [["--background"], ["--no-wait"], ["--background"], [
-  "--wait-timeout",
-  "40",
-]];
+/** The check is so quick that `--background` often lands. Stacks grow by `--no-wait`. */
+const WAYS_OF_WAITING = [["--no-wait"], ["--background"], ["--no-wait"], ["--wait-timeout=40"]];
 
 export interface Turn {
   readonly ledger: Ledger;

@@ -17,7 +17,7 @@ export interface TaskAction {
 
 /** Recorded seeds depend on these weights. */
 const WEIGHTS: Record<TaskAction["name"], number> = {
-  submit: 10,
+  submit: 6,
   edit: 3,
   commit: 1,
   wait: 2,
@@ -30,7 +30,14 @@ const WEIGHTS: Record<TaskAction["name"], number> = {
   pull: 2,
 };
 
-export const TASK_STORIES: fc.Arbitrary<TaskAction[]> = fc.array(
+/** Every story begins with a stack of two, and a colleague's task. */
+const OPENINGS: fc.Arbitrary<TaskAction[]> = fc.tuple(
+  ...[1, 0, 0].map((agent) =>
+    fc.constantFrom(...EDITS).map((edit) => ({ name: "submit" as const, agent, edit }))
+  ),
+);
+
+const MIDDLES: fc.Arbitrary<TaskAction[]> = fc.array(
   fc.record({
     name: fc.constantFrom(
       ...Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name)),
@@ -44,8 +51,10 @@ export const TASK_STORIES: fc.Arbitrary<TaskAction[]> = fc.array(
       { arbitrary: fc.array(fc.nat(14), { minLength: 3, maxLength: 3 }), weight: 1 },
     ),
   }, { noNullPrototype: true }),
-  { minLength: 10, maxLength: 16, size: "max" },
+  { minLength: 8, maxLength: 12, size: "max" },
 );
+
+export const TASK_STORIES = fc.tuple(OPENINGS, MIDDLES).map((parts) => parts.flat());
 
 /** In the end, each agent waits with its draft unsent. It then submits one more task, which must land alone too. */
 const ENDING: readonly TaskAction[] = [0, 1].flatMap((agent) =>

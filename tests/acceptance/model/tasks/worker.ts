@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { write } from "../../../helpers/git.ts";
 import { AGAIN, commandAfter, hintsIn } from "../hints.ts";
-import type { Change } from "../model.ts";
+import { type Change, pathOf } from "../model.ts";
 import { keepBothSides } from "../team.ts";
 import { BUG, type Clone, KILLED, type Output } from "../world.ts";
 import type { Branch, Ledger, Task } from "./ledger.ts";
 
 /** Hints that need more commands than this go round in circles. */
-const MAX_COMMANDS = 60;
+const MAX_COMMANDS = 30;
 /** What a repeated command may answer if the killed one had done its work. */
 const ALREADY_DONE = /unfinished work is back|has no draft|No task is reopened/;
 
@@ -60,6 +60,7 @@ export class Worker {
       if (ALREADY_DONE.test(output.text)) output = { status: 0, text: "" };
     }
     for (const task of this.tasks) {
+      if (command.includes(task.title)) task.name ??= /This is task (t\d+)/.exec(output.text)?.[1];
       const name = new RegExp(`\\b(t\\d+) "${task.title}"`).exec(output.text)?.[1] ?? task.name;
       assert.ok(
         name === (task.name ??= name),
@@ -118,8 +119,21 @@ export class Worker {
       /abandon|--set-aside|--discard|--include/,
       "The first hint removes or combines tasks.",
     );
-    const steps = hints[0][1] === "reopen" ? [hints[0]] : hints;
+    const steps = hints[0][1] === "reopen" ? [hints[0]] : this.answerToGate(text) ?? hints;
     return name === "wait" ? [...steps, command] : steps;
+  }
+
+  /** The gate asks about a task that deletes all of a recent landing. The agent knows whether it meant that. */
+  private answerToGate(text: string): string[][] | undefined {
+    const accept = commandAfter("If this is intended", text);
+    if (!accept) return undefined;
+    const deleted = this.wanted().flatMap(({ change }) => change.removed.map(pathOf));
+    const paths = [...text.matchAll(/^ +(src\/\w+)$/gm)].map(([, path]) => path);
+    assert.ok(
+      paths.every((path) => deleted.includes(path)),
+      "The gate blames the agent for a change that it did not make.",
+    );
+    return [accept];
   }
 
   /** Takes the draft up again if agentq has set it aside, and checks that it is whole. */
