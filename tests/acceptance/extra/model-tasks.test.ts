@@ -9,7 +9,9 @@ const APPEND: TaskAction = { name: "submit", edit: "append" };
 const STORIES: Record<string, TaskAction[]> = {
   "a task conflicts while the next one is being edited": [COLLEAGUE_APPENDS, APPEND, {
     name: "edit",
+    edit: "append",
   }],
+  "the lower of two tasks conflicts": [COLLEAGUE_APPENDS, APPEND, { name: "submit" }],
   "a draft builds on a task that is given up": [APPEND, { name: "edit", edit: "append" }, {
     name: "abandon",
   }],

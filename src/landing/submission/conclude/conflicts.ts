@@ -159,7 +159,7 @@ export async function offerResolution(
 export function suggestMerge(
   context: Context,
   session: LandingSession,
-  { reason, files, candidate, tip }: ResultDocument,
+  { reason, files, candidate, tip, command }: ResultDocument,
   { afterWarning = false, needsGit = false } = {},
 ): void {
   // A refusal without paths is no conflict: the histories are unrelated.
@@ -168,6 +168,8 @@ export function suggestMerge(
   const [ours, theirs] = [candidate, session.lastTip() ?? tip].map((oid) => oid?.slice(0, 12));
   const merge = needsGit ? `git merge ${theirs}` : spell("sync");
   const isJj = clone !== null && isManagedByJj(clone);
+  // The result says to reopen the task. A merge at HEAD would be for other work.
+  if (command !== undefined && !isJj && !needsGit) return;
   const isInReport = !isJj && !needsGit && clone?.head().oid === candidate;
   if (isInReport && !afterWarning) return;
   context.progress[afterWarning ? "remedy" : "line"](
