@@ -56,8 +56,8 @@ for (const requires of ["0.4", "0.5"]) {
 
       git(agent.dir, "checkout", ".");
       repo.state.denied = /status/;
-      assert.match((await runJson(agent, apply, 2)).error.hint, /"expected": \[\]/);
-      assert.equal(git(agent.dir, "status", "-s"), "");
+      assert.match((await runJson(agent, apply)).warnings.join(), /"expected": \[\]/);
+      assert.match(git(agent.dir, "grep", "requires", "agentq.json"), /"requires": ?"0\.5"/);
       write(
         agent.dir,
         "agentq.json",

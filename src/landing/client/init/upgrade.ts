@@ -27,7 +27,7 @@ const WORKFLOWS = [".github", ".gitea", ".forgejo"].map((folder) =>
   `${folder}/workflows/agentq-land.yml`
 );
 
-/** @throws `usage`, `pins-invalid`, `io-error`, and the errors of the host's API */
+/** @throws `usage`, `pins-invalid`, `io-error` */
 export async function upgrade(
   context: Context,
   top: string,
@@ -59,9 +59,10 @@ export async function upgrade(
       );
       continue;
     }
-    const { text, notes: kept } = await upgradeFile(context, path, old.text);
+    const { text, notes: kept, warning } = await upgradeFile(context, path, old.text);
     if (path === CONFIG_FILE) checks = [...parseBranchConfig(Buffer.from(text)).verify];
     notes.push(...kept);
+    if (warning) warnings.push(warning);
     files.push({ path, action: apply && text !== old.text ? "updated" : "kept" });
     if (text === old.text) continue;
     patch += patchOfTexts(path, old.text, text);
@@ -94,7 +95,7 @@ async function upgradeFile(context: Context, path: string, text: string): Promis
     return upgradeInstructions(path, text, SKILLS.includes(path) ? "skill" : "section");
   }
   try {
-    return upgradeSettings(text, await servicesToName(context, text));
+    return await upgradeWithServices(context, text);
   } catch (error) {
     if (!isAgentqError(error, "pins-invalid")) throw error;
     throw new AgentqError("pins-invalid", configProblem(error), {
@@ -104,22 +105,19 @@ async function upgradeFile(context: Context, path: string, text: string): Promis
 }
 
 /** Older settings wait for the services on the tip. The new ones must name them, or they would wait for less. */
-async function servicesToName(context: Context, text: string): Promise<string[]> {
+async function upgradeWithServices(context: Context, text: string): Promise<Upgraded> {
   const host = hostOfUnnamedServices(text);
+  let services: string[];
   try {
-    return host === null ? [] : await servicesOnTip(context, host);
+    services = host === null ? [] : await servicesOnTip(context, host);
   } catch (error) {
     if (!isAgentqError(error) || context.signal.aborted) throw error;
-    throw new AgentqError(
-      error.code,
-      `the upgrade must ask the host which outside services report: ${error.message}`,
-      {
-        cause: error,
-        hint:
-          `Nothing was changed. ${error.hint}\nOr name them yourself in "expected": [], beside "host" in ${CONFIG_FILE}, and upgrade again.`,
-      },
-    );
+    const warning =
+      `"requires" rises no further than "0.5", because the host did not say which outside services report: ${error.message} ` +
+      `Upgrade again when it answers, or first name them in "expected": [], beside "host" in ${CONFIG_FILE}.`;
+    return { ...upgradeSettings(text, null), warning };
   }
+  return upgradeSettings(text, services);
 }
 
 function patchOfTexts(path: string, oldText: string, newText: string): string {

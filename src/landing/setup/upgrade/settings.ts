@@ -10,6 +10,8 @@ export interface Upgraded {
   readonly text: string;
   /** What was left as the user has it. */
   readonly notes: readonly string[];
+  /** Why the upgrade is incomplete. */
+  readonly warning?: string;
 }
 
 /** These change the branch's history, or need checks that can run side by side. Only the user can add them. */
@@ -49,10 +51,10 @@ export function hostOfUnnamedServices(text: string): HostKind | null {
 }
 
 /**
- * @param services the names for `expected`
+ * @param services the names for `expected`. If they are unknown, `requires` becomes 0.5, which needs none.
  * @throws `pins-invalid` if the file is not valid, before or afterwards
  */
-export function upgradeSettings(text: string, services: readonly string[] = []): Upgraded {
+export function upgradeSettings(text: string, services: readonly string[] | null = []): Upgraded {
   const config = parseBranchConfig(Buffer.from(text));
   if (requiresAtLeast(config, "0.6")) return { text, notes: [] };
   const root = treeOf(text);
@@ -63,11 +65,12 @@ export function upgradeSettings(text: string, services: readonly string[] = []):
     own.get(key)?.value === value
   );
   const { verify: _, ...recommended } = initialSettings({ verify: [] }, null, false);
+  if (services === null) recommended.requires = "0.5";
   const notes: string[] = [];
   const edits: Edit[] = [];
   const replace = ({ offset, length }: Node, value: unknown) =>
     edits.push({ offset, length, content: oneLine(value) });
-  if (services.length > 0) {
+  if (services?.length) {
     const names = services.map((name) => JSON.stringify(name)).join(", ");
     edits.push(insertion(text, hostedEntries(root)[0]!, [`"expected": [${names}]`]));
     notes.push(SERVICES_NOTE);

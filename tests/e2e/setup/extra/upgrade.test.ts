@@ -40,6 +40,28 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0"]) {
   });
 }
 
+scenario("tickets that 0.5.0 queued before and behind the upgrade land one by one", async () => {
+  const { agent } = await served(C_PROJECT);
+  const old = { binary: releasedBinary("0.5.0") };
+  await runJson(agent, ["init"], 0, old);
+  await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
+  const queueWithOld = (title) => {
+    write(agent.dir, title, `${title}\n`);
+    return runJson(agent, ["submit", "-m", title, "--no-wait"], 0, old);
+  };
+  await queueWithOld("Before");
+  await runJson(agent, APPLY);
+  await runJson(agent, ["submit", "-m", "Upgrade", "--no-wait"]);
+  await queueWithOld("Behind");
+
+  await runJson(agent, ["wait"]);
+  git(agent.dir, "fetch", "-q");
+  assert.equal(
+    git(agent.dir, "log", "-3", "--format=%s", "origin/main"),
+    "Behind\nUpgrade\nBefore",
+  );
+});
+
 for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
   scenario(`edits of the instructions of ${version} stay, and so does their encoding`, async () => {
     const { agent } = await served(C_PROJECT);
