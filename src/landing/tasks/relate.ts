@@ -108,6 +108,7 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => c.isAwaited && isHeld(c), "after"],
 
   // Tasks whose commits are not here.
+  [(c) => !isHeld(c) && c.state === "given-up", "unrelated"],
   [(c) => c.form === "dissolved" && !(isLive(c) && c.keepsTickets), "repair"],
   [(c) => !isHeld(c) && c.hasSameMessage && isSeparate(c) && c.state === "refused", "repair"],
   [(c) => !isHeld(c), "unrelated"],

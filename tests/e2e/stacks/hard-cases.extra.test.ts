@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isPush, withWorld } from "../submit/world.ts";
 import { commandsIn, KEEP_BOTH, queue } from "./scripts.ts";
+import { sample } from "../../helpers/size.ts";
 
 /** t1 has failed its check, and blocks t2 and t3. */
 const BLOCKED = `${queue("One", "one.c")}; ${queue("Two", "two")}; ${queue("Three", "three")}
@@ -15,7 +16,7 @@ for (
     "by a rebase": `${FIX}; git commit -a --fixup HEAD~2; git rebase -i --autosquash HEAD~4`,
   })
 ) {
-  for (const count of [1, 2, 3]) {
+  for (const count of sample([1, 2, 3], 3)) {
     test(`a repair ${way} that is killed in push ${count} is finished by the next submit`, () =>
       withWorld(async ({ ada, server, titles }) => {
         await ada(`${BLOCKED}; ${repair}`);
@@ -186,4 +187,18 @@ test("an urgent task and a task with its own check keep their flags when they ar
     const { task, reason } = await ada.json("submit -m One");
     assert.deepEqual([task, reason, titles()], ["t2", "verify command failed", ["One"]]);
     assert.equal((await ada.json("wait 2")).urgent, true);
+  }));
+
+test("a stack whose generated file conflicts lands without the agent, task by task", () =>
+  withWorld(async ({ ada, ben, titles }) => {
+    const generate = "echo *.txt > index";
+    await ada(`sed -i '1a "regenerate": [{ "paths": ["index"], "run": "${generate}" }],' agentq.json
+      save Settings index; git push`);
+    for (const title of ["One", "Two"]) {
+      await ada(`touch ${title}.txt; ${generate}; ${queue(title, `${title}.txt`)}`);
+    }
+    await ben(`git pull; touch Other.txt; ${generate}; save Colleague; git push`);
+    await ada("agentq wait");
+    assert.deepEqual(titles().slice(2), ["One", "Two"]);
+    assert.equal(await ada("git show origin/main:index"), "One.txt Other.txt Two.txt\n");
   }));

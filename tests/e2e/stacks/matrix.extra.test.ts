@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { git } from "../../helpers/git.ts";
-import { size } from "../../helpers/size.ts";
+import { sample } from "../../helpers/size.ts";
 import { withWorld } from "../submit/world.ts";
 import { KEEP_BOTH } from "./scripts.ts";
 
@@ -103,18 +103,17 @@ async function play(world, { method, trouble, height, at, repair }) {
   assert.deepEqual(landingsOn(origin).at(-1), ["Next", "next.c"]);
 }
 
-let row = 0;
-for (const trouble of TROUBLES) {
-  for (const [way, repair] of Object.entries(REPAIRS)) {
-    for (const method of METHODS) {
-      // The quick size takes one place for each row, in turn.
-      const first = row++ * 3 % PLACES.length;
-      for (
-        const [height, at] of [...PLACES, ...PLACES].slice(first, first + size(1, PLACES.length))
-      ) {
-        test(`${method}: task ${at} of ${height} ${trouble}, repaired by ${way}`, () =>
-          withWorld((world) => play(world, { method, trouble, height, at, repair })));
-      }
-    }
-  }
+const CASES = TROUBLES.flatMap((trouble) =>
+  Object.entries(REPAIRS).flatMap(([way, repair]) =>
+    PLACES.flatMap(([height, at]) =>
+      METHODS.map((method) => ({ trouble, way, repair, height, at, method }))
+    )
+  )
+);
+
+// This step changes the way, the place and the method from one case to the next.
+for (const one of sample(CASES, 29)) {
+  const { method, at, height, trouble, way } = one;
+  test(`${method}: task ${at} of ${height} ${trouble}, repaired by ${way}`, () =>
+    withWorld((world) => play(world, one)));
 }

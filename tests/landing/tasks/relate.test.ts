@@ -28,6 +28,7 @@ const ROWS = [
   ["refused rebased", "commits", "ask"],
   ["refused resembled, blocked rebased", "none", "ask repair"],
   ["given-up rebased, blocked rebased", "none", "ask repair"],
+  ["waiting rebased, given-up dissolved", "commits", "requeue unrelated"],
   ["given-up same hasSameMessage", "commits", "ask"],
   ["waiting same, reopened absent isNamed", "commits", "after repair"],
   ["refused same looksRepaired", "commits", "include", "ask"],

@@ -8,6 +8,7 @@ import type { ResultEntry } from "../../chain/chain.ts";
 import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import {
+  markSeen,
   noteOutcome,
   outcomeOf,
   refreshTasks,
@@ -18,6 +19,7 @@ import { readSnapshot } from "../../chain/snapshot.ts";
 import {
   awaitsApproval,
   describeTask,
+  isCalledOff,
   isInQueue,
   isOpen,
   lastTicket,
@@ -71,7 +73,15 @@ export async function noteSeen(
 ): Promise<void> {
   const task = document.outcome !== "queued" ? taskOf(context, session, document) : undefined;
   if (task?.worktree !== (worktreeOf(context).worktree ?? null)) return;
-  await updateTicket(tasksOf(context), task, document, { seen: true }).catch(ignoreFailure);
+  const store = tasksOf(context);
+  await updateTicket(store, task, document, { seen: true }).catch(ignoreFailure);
+  // Such a report lists the cancelled tasks.
+  if (document.reason !== REASONS.holdsCancelled) return;
+  for (const below of tasksBelow(store.list(), task)) {
+    const isListed = lastTicket(below).reason === REASONS.cancelled &&
+      below.worktree === task.worktree;
+    if (isListed) await markSeen(store, below).catch(ignoreFailure);
+  }
 }
 
 const isBlocked = (reason: string): boolean =>
@@ -112,7 +122,9 @@ function nextStep(
   }
   if (isBlocked(reason)) {
     const below = tasksBelow(tasksOf(context).list(), task);
-    const cause = below.findLast((one) => ["refused", "reopened"].includes(taskState(one)));
+    const cause = below.findLast((one) =>
+      ["refused", "reopened"].includes(taskState(one)) && !isCalledOff(one)
+    );
     if (cause && awaitsApproval(cause)) {
       return {
         sentence: `${name} can land once a person has approved ${
@@ -130,7 +142,9 @@ function nextStep(
       };
     }
     const parent = below.find(isOpen);
-    if (!parent || below.some((one) => taskState(one) === "given-up")) return null;
+    if (!parent || below.some((one) => taskState(one) === "given-up" || isCalledOff(one))) {
+      return null;
+    }
     return {
       sentence: `To queue ${name} again behind ${describeTask(parent)}`,
       command: spell("wait"),
