@@ -10,6 +10,8 @@ export interface Landing {
   readonly candidate: Oid;
   readonly tip: Oid | null;
   readonly landed: Oid;
+  /** Its clone knew that the commits which look like copies are new. */
+  readonly repeats?: boolean | undefined;
 }
 
 /**
@@ -25,7 +27,8 @@ export async function* landingsBefore(
 ): AsyncGenerator<Landing> {
   for await (const { message } of resultsInTime(chains, done, early, signal, earlyHead)) {
     const { ticket, candidate, tip, landed, agentq } = message;
-    if (landed) yield { ticket, candidate, tip: tip === NO_TIP ? null : tip, landed };
+    const facts = agentq?.repeats && { repeats: true };
+    if (landed) yield { ticket, candidate, tip: tip === NO_TIP ? null : tip, landed, ...facts };
     // An old client that wrote this did not know of the landings in `early`.
     else if (agentq?.lastLanded === null && earlyHead === undefined) return;
   }

@@ -174,6 +174,7 @@ export const resultSchema = z.looseObject({
     /** Required checks whose `paths` did not apply to the ticket. */
     skipped: optionalTexts,
     /** Copied from the ticket. */
+    repeats: z.optional(z.boolean()),
     urgent: z.optional(z.boolean()),
     allowProtected: z.optional(z.boolean()),
     approvedBy: z.optional(text),

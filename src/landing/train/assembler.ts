@@ -76,9 +76,10 @@ export function createAssembler(
       const key = `${ticket.oid} ${base} ${snapshot.removedHead} ${cancelled}`;
       async function* allLandings(): AsyncGenerator<Landing> {
         for (
-          const { number, ticket: { message: { candidate } }, base, merge } of ahead.toReversed()
+          const { number, ticket: { message }, base, merge } of ahead.toReversed()
         ) {
-          yield { ticket: number, candidate, tip: base, landed: merge.commit };
+          const [candidate, repeats] = [message.candidate, message.agentq?.repeats];
+          yield { ticket: number, candidate, tip: base, landed: merge.commit, repeats };
         }
         yield* landingsOf(queue.chains, snapshot, signal);
       }

@@ -128,11 +128,11 @@ test("a stack that was saved offline keeps its tasks apart", () =>
 for (const slow of [0, 1]) {
   test(`the same author, second and message give an ordinary conflict (commit ${slow} is slow)`, () =>
     withWorld(async ({ ada, ben }) => {
-      const now = Math.floor(Date.now() / 1000);
+      const now = Math.floor(Date.now() / 1000) - 10;
       for (const [index, agent] of [ada, ben].entries()) {
         await agent(`git config user.name agent; git config user.email agent@example.com
           export GIT_AUTHOR_DATE='${now} +0000' GIT_COMMITTER_DATE='${
-          now + Number(index === slow)
+          now + (index === slow ? 5 : 0)
         } +0000'
           echo ${index} > shared; save Checkpoint; agentq submit --no-wait`);
       }

@@ -125,7 +125,11 @@ export async function survey(
   const presentVersionsOf = (oid: Oid): Oid[] =>
     versionsOf(oid).filter((version) => hasCommit(objects, version));
 
-  function isRevised(original: Oid): boolean {
+  const twins = await lazily(() => ahead.flatMap(known.twinsOf).filter(seemsRevised));
+  const firstHand = await vouchedFor(objects, twins, landings, signal);
+  const isRevised = (original: Oid): boolean => seemsRevised(original) && !firstHand.has(original);
+
+  function seemsRevised(original: Oid): boolean {
     const commit = summaryOf(objects, original);
     // A lander gives every commit that it squashes or rebases a new date.
     const isByAuthor = known.landingOf(original) !== original ||
@@ -241,6 +245,34 @@ export async function survey(
   });
   const isOnPurged = landed.some(({ oid }) => removed.purged?.has(oid));
   return { tip, head, rewrites, commits, landed, isOnPurged };
+}
+
+/** How many landings are searched for the ticket of a commit. */
+const MAX_LANDINGS = 256;
+
+/** Those of the landed commits whose own tickets say that they were not made from others. */
+async function vouchedFor(
+  objects: FetchingObjects,
+  commits: readonly Oid[],
+  landings: Landings,
+  signal?: AbortSignal,
+): Promise<Set<Oid>> {
+  const open = new Set(commits);
+  const found = new Set<Oid>();
+  if (open.size === 0) return found;
+  let searched = 0;
+  for await (const { tip, candidate, repeats } of landings()) {
+    const added = tip === null || !objects.has(tip) || !objects.has(candidate)
+      ? []
+      : await objects.withLazyFetch(() => commitsBetween(objects, tip, candidate), signal);
+    for (const oid of added) {
+      if (repeats && open.has(oid)) found.add(oid);
+      // A later ticket of a squashed stack has the commit too.
+      if (repeats || oid === candidate) open.delete(oid);
+    }
+    if (open.size === 0 || ++searched >= MAX_LANDINGS) break;
+  }
+  return found;
 }
 
 /** Whether the branch has turned on the stops of 0.5. Invalid settings must not stop the `sync` that repairs them. */
