@@ -47,8 +47,9 @@ scenario("an outdated submodule is refused, the hint repairs it, and a revert pa
   git(agent.dir, "-c", "protocol.file.allow=always", "submodule", "-q", "add", library, "my lib");
   await submitWith(old, "first");
   const { ticket } = await submitWith(upgraded, "caller");
-  const { report } = await submitWith(old, "note", 1);
+  const { report, command } = await submitWith(old, "note", 1);
 
+  await runJson(agent, command.split(" ").slice(1));
   execSync(/back, run `(.*?)`/.exec(report)[1], { cwd: agent.dir, env: gitEnv() });
   await runJson(agent, ["submit", "-m", "Keep the upgrade"]);
   assert.deepEqual([pinned(), git(origin.dir, "show", "main:note")], [upgraded, "new"]);

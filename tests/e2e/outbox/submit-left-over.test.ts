@@ -22,7 +22,8 @@ async function killedBeforePush(...flags: string[]) {
   const origin = makeOrigin();
   const agent = makeAgent(origin);
   agentCommit(agent, { "a.txt": "a\n" });
-  const wrapper = ["/usr/bin/strace", "-f", "-o/dev/null", "-einject=/^symlink:signal=KILL"];
+  // The first two links lock the task's ref, and the next begins the push.
+  const wrapper = ["/usr/bin/strace", "-f", "-o/dev/null", "-einject=/^symlink:signal=KILL:when=3"];
   await run(agent, ["submit", "--no-wait", ...flags], { wrapper });
   const { pending, submissions } = await runJson(agent, ["status"]);
   assert.deepEqual([pending, submissions.length], [0, 1]);

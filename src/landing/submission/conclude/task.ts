@@ -154,6 +154,6 @@ function nextStep(
   const isCheckedOut = context.repository().head().oid === candidate;
   const isFailure = (reason === REASONS.verify || reason === REASONS.timeout) && blame !== "branch";
   const needsEdit = isMergeRefusal(reason) || reason === "protected path changed";
-  if (!isFailure && (isCheckedOut || !needsEdit)) return null;
+  if (!isFailure && (isCheckedOut && reason === REASONS.merge || !needsEdit)) return null;
   return { sentence: `Before you repair ${describeTask(task)}`, command: spell("reopen", name) };
 }
