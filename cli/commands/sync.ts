@@ -12,9 +12,13 @@ export const { run }: CommandModule = command(async ({ client, options, print })
 
 const LISTED = 10;
 
-function unlandedLines({ unlanded = [], setAside }: SyncDocument): string[] {
-  if (unlanded.length === 0) return [];
+function unlandedLines({ unlanded: all = [], setAside }: SyncDocument): string[] {
+  const tasks = [...new Set(all.flatMap(({ task }) => task ?? []))].reverse();
+  const stack = tasks.length === 0 ? [] : [`these tasks have not landed yet: ${tasks.join(", ")}`];
+  const unlanded = all.filter(({ task }) => task === undefined);
+  if (unlanded.length === 0) return stack;
   return [
+    ...stack,
     "these commits have not landed, and are part of your next submit:",
     ...unlanded.slice(0, LISTED).map(({ commit, subject }) =>
       `  ${commit.slice(0, 12)} ${subject}`

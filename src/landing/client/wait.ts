@@ -23,7 +23,7 @@ export const OPTIONS = waitOptions;
 
 export async function run(
   context: Call<ResultDocument>,
-  options: z.output<typeof OPTIONS> & Pick<PipelineOptions, "stopsAt">,
+  options: z.output<typeof OPTIONS> & Pick<PipelineOptions, "stopsAt" | "offersReopen">,
   ticket: number,
 ): Promise<ResultDocument> {
   // A wait starts no merge that the agent would have to finish, so it makes no further attempt.

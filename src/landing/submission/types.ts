@@ -14,6 +14,8 @@ export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly noWait?: boolean;
   /** With `noWait`: first publish what is ready, and start the checks that can start. */
   readonly background?: boolean | undefined;
+  /** The caller says how to resolve a conflict. */
+  readonly offersReopen?: boolean;
   /** Ends the wait early. */
   readonly stopsAt?: (snapshot: Snapshot) => boolean;
   readonly offline?: boolean;

@@ -83,7 +83,12 @@ const syncDocument = z.object({
   /** After `--discard` or a rebuild: the ref that keeps the work. Null if there was none. */
   saved: z.optional(z.nullable(z.string())),
   /** The commits of HEAD that have not landed, newest first, without merges. Absent during a merge or after `--abort`. */
-  unlanded: z.optional(z.array(z.object({ commit: oid, subject: z.string() }))),
+  unlanded: z.optional(z.array(z.object({
+    commit: oid,
+    subject: z.string(),
+    /** The open task that it belongs to. */
+    task: z.optional(z.string()),
+  }))),
   /** The command that gives one of them up, with the word COMMIT in place of its id. */
   setAside: z.optional(z.string()),
   /** What to do next after a conflict. */

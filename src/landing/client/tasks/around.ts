@@ -102,5 +102,14 @@ export async function afterSync(
     }
     if (isDiscarded) await endRepairs(context);
   }
-  return { ...document, warnings: [...document.warnings, ...unseenRefusals(context)] };
+  const open = ownTasks(context).filter(isOpen);
+  const unlanded = document.unlanded?.map((one) => {
+    const task = open.find(({ commits }) => commits.includes(one.commit));
+    return task ? { ...one, task: task.name } : one;
+  });
+  return {
+    ...document,
+    ...unlanded && { unlanded },
+    warnings: [...document.warnings, ...unseenRefusals(context)],
+  };
 }

@@ -14,6 +14,7 @@ import { type Call, waitOptions } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
+import { withStep } from "../../submission/conclude/task.ts";
 import { markSeen } from "../../tasks/events.ts";
 import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
@@ -150,17 +151,18 @@ const describeParked = ({ task, step }: Item): string[] =>
 
 /** Every refusal of an open task gets a command, whatever the worktree has moved on to. */
 function withNextCommand(result: ResultDocument, { task, step }: Item): ResultDocument {
-  const { outcome, reason, broken, report } = result;
+  const { outcome, reason, broken } = result;
   if (broken && step.do === "tell" && step.inTurn) return { ...result, ...askInTurn(broken) };
   const isOver = task === null || !isOpen(task) || lastTicket(task).closed ||
     reason === REASONS.cancelled;
   if (outcome !== "refused" || result.command !== undefined || isOver) return result;
+  // Only the report says which ticket of a colleague it waits for.
+  if (reason === REASONS.blocked && task.parent === null) return result;
   const command = spell("reopen", task.name, ANY_BRANCH);
-  return {
-    ...result,
-    command,
-    report: `Before you repair ${describeTask(task)}, run: ${command}\n${report}`,
-  };
+  const sentence = reason === REASONS.blocked
+    ? `${describeTask(task)} is built on work that has not landed. To repair it`
+    : `Before you repair ${describeTask(task)}`;
+  return withStep(result, { sentence, command });
 }
 
 /** Null if the ticket's result says what to do. */

@@ -22,7 +22,7 @@ export function waitOn(
   report: Call<ResultDocument>["report"],
 ): Promise<ResultDocument> {
   const inner: Call<ResultDocument> = Object.assign(Object.create(call), { report });
-  return withQueueFlags(call, () => waitForOne(inner, options, ticket));
+  return withQueueFlags(call, () => waitForOne(inner, { ...options, offersReopen: true }, ticket));
 }
 
 /** Lands tickets until a new survey may differ. Returns the documents of those that still wait. */

@@ -31,7 +31,7 @@ export async function repairOrReport(
     const repair = mayRepair && await repairOf(pipeline, queued, document);
     if (repair) return { repair };
     if (submitted?.conflictAdvice) warn(submitted.conflictAdvice);
-    if (!submitted) suggestMerge(context, session, document);
+    if (!submitted && !pipeline.options.offersReopen) suggestMerge(context, session, document);
   }
   return { document: await report(context, queued, withWarnings(document, warnings)) };
 }

@@ -101,11 +101,22 @@ export function withTask(
   const view = { context, session, place: placeOfQueue(context, session.queue) };
   const step = given.command === undefined && policyOf(view, given.candidate) === "separate" &&
     nextStep(context, task, given);
-  if (!step) return { ...document, giveUp };
-  const { sentence, command } = step;
+  return { ...step ? withStep(document, step) : document, giveUp };
+}
+
+/** A conflict's report ends with steps for a clone that has the commit checked out. `reopen` prints its own. */
+const MERGE_STEPS =
+  /^Run `.*`, unless the merge is already in progress in your clone\.\n(.*?), then run `.*?` and `.*?`\./m;
+
+/** Makes a command the one way forward from a refusal. */
+export function withStep(
+  document: ResultDocument,
+  { sentence, command }: { readonly sentence: string; readonly command: string },
+): ResultDocument {
+  const { reason, report } = document;
   const line = `${sentence}, run: ${command}`;
-  const report = given.reason === REASONS.blocked ? line : `${line}\n${given.report}`;
-  return { ...document, giveUp, command, report };
+  const rest = reason === REASONS.merge ? report.replace(MERGE_STEPS, "$1.") : report;
+  return { ...document, command, report: reason === REASONS.blocked ? line : `${line}\n${rest}` };
 }
 
 function nextStep(

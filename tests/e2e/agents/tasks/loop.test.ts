@@ -95,3 +95,15 @@ scenario("a background submit returns while its check runs, and wait uses that r
   await obey(ada, stdout);
   assert.equal(textOf(signals, "runs"), "run\n");
 });
+
+scenario("sync names a queued task, and wait offers one way to resolve its conflict", async () => {
+  const { ada, ben } = taskWorld();
+  await queue(ada, "One", { list: "ada\n" });
+  assert.match((await run(ada, ["sync"])).stdout, /\nthese tasks have not landed yet: t1\n$/);
+  push(ben, "Other", { list: "ben\n" });
+  const { stdout, stderr } = await run(ada, ["wait"]);
+  assert.deepEqual((stderr + stdout).match(/agentq .*/g), [
+    "agentq reopen t1",
+    "agentq abandon t1 --keep-above",
+  ]);
+});
