@@ -51,7 +51,7 @@ export const LANDER_FLAGS: readonly FlagSpec[] = [
 export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
   "What to land": ["message", "no-verify", "candidate", "pr", "title", "urgent", "create-branch"],
   "Checks": ["verify-cmd", "verify-timeout"],
-  "Waiting": ["background", "wait-timeout", "no-wait", "no-detach", "offline"],
+  "Waiting": ["wait-timeout", "background", "no-wait", "no-detach", "offline"],
   "Overriding a refusal": [
     "accept",
     "drop",

@@ -59,7 +59,7 @@ scenario("a refusal takes 60 lines and names the command that has the rest", asy
       "It ran on MACHINE, on commit ID. To reproduce it: agentq try --candidate ID",
       "… shortened; agentq show 0 prints more",
       "For the whole output, run agentq show 0 --log",
-      "To give this task up instead, run agentq sync --discard",
+      "To give this task up instead, run agentq abandon t1 --keep-above",
     ].map((line) => `  ${line}`),
   ]);
   assert.ok((await output(ada, "show", "0", "--log")).includes("failure 1500"));
@@ -75,7 +75,7 @@ scenario("a ticket that is still queued says what it waits for", async () => {
   assert.deepEqual(lines.map((line) => line.replace(/\(.*paused.*\)/, "(PAUSED)")), [
     "queued ID as ticket 0",
     "ticket 0: ID is still queued (PAUSED)",
-    "  To keep waiting, run agentq wait 0",
+    "  To keep waiting, run agentq wait 0 --wait-timeout 3",
   ]);
 });
 

@@ -14,6 +14,7 @@ scenario("-h has the everyday flags, and git's words lead to agentq's", async ()
     "candidate",
     "wait-timeout",
     "urgent",
+    "background",
     "no-wait",
     "json",
   ]);
