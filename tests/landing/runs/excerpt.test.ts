@@ -37,13 +37,20 @@ function reportOf(log) {
 }
 
 function printed(report) {
-  const lines = refusalDetails({ reason: REASONS.verify, files: [], regions: [], report }, [], 50, "");
+  const lines = refusalDetails(
+    { reason: REASONS.verify, files: [], regions: [], report },
+    [],
+    50,
+    "",
+  );
   assert.ok(lines.length <= 50);
   return lines.join("\n");
 }
 
 function assertShows(text, parts) {
-  for (const part of [...parts, CLOSING]) assert.ok(text.includes(part), `${part} is not in:\n${text}`);
+  for (const part of [...parts, CLOSING]) {
+    assert.ok(text.includes(part), `${part} is not in:\n${text}`);
+  }
 }
 
 for (const [tool, parts] of Object.entries(FAILURES)) {
@@ -52,7 +59,10 @@ for (const [tool, parts] of Object.entries(FAILURES)) {
   });
 
   test(`the failure of ${tool} is found between logged errors and a coverage table`, () => {
-    const before = repeat(300, (i) => `Error: connection ${i} was refused\n  at connect\n✓ retries`);
+    const before = repeat(
+      300,
+      (i) => `Error: connection ${i} was refused\n  at connect\n✓ retries`,
+    );
     const after = repeat(400, (i) => `src/errors/${i}.js | 100 | ${"1-2, ".repeat(40)}`);
     const report = reportOf(before + logOf(tool) + after);
     assertShows(printed(report), parts);
@@ -61,7 +71,8 @@ for (const [tool, parts] of Object.entries(FAILURES)) {
 }
 
 test("a long list of failed tests leaves room for the first message", () => {
-  const log = logOf("cargo").replaceAll("... ok", "... FAILED") + repeat(300, (i) => `    test_${i}`);
+  const log = logOf("cargo").replaceAll("... ok", "... FAILED") +
+    repeat(300, (i) => `    test_${i}`);
   assertShows(printed(reportOf(log)), ["reports_error_000 ... FAILED", MESSAGE]);
 });
 
