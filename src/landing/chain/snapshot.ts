@@ -123,7 +123,7 @@ export async function openQueue(
         ...(options.branch !== null && branch !== head ? ["--branch", shellWord(branch)] : []),
         ...(namespace === NAMESPACE ? [] : ["--namespace", shellWord(namespace)]),
       ].map((word) => ` ${word}`).join(""),
-      flags: { namespace, ...(options.branch !== null && { branch }) },
+      flags: { namespace, ...(options.branch !== null && branch !== head && { branch }) },
       ...(remote !== undefined && { remote }),
       isDefault: branch === head,
     };
