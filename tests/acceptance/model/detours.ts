@@ -1,6 +1,7 @@
 /** Actions in which an agent changes its mind, or takes another route than one task after another. */
 import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
+import { commandAfter } from "./hints.ts";
 import { assertLines } from "./model.ts";
 import { commit, submit, type Turn, wait, work } from "./turn.ts";
 import { linesIn } from "./world.ts";
@@ -120,7 +121,17 @@ export const DETOURS = {
     await commit(fixer, "-m", work({ ...turn, agent: fixer, edit: "add" }));
     const expected = [...linesIn(world.origin, "release"), ...fixer.drafts[0].added];
     await team.pursue(fixer, ["agentq", "submit", "--branch", "main"]);
-    await clone.must("agentq", "submit", "--branch", "release");
+    const { status, text } = await clone.run("agentq", "submit", "--branch", "release");
+    if (status !== 0) {
+      // A rebase may have kept the fix's id, which makes it a commit of main.
+      const asMerge = commandAfter("land them as a merge", text);
+      assert.ok(
+        asMerge && world.isOnBranch(git(clone.dir, "rev-parse", "HEAD")),
+        "The hotfix was stopped.",
+      );
+      team.questions++;
+      await clone.must("agentq", ...asMerge.slice(1));
+    }
     assertLines("The release branch", expected, linesIn(world.origin, "release"));
     await clone.must("git", "switch", "-q", "main");
   },
