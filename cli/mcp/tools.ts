@@ -167,9 +167,12 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       inputSchema: z.strictObject({
         task: task.optional(),
         abort: optionalFlag("Go back without a repair instead."),
+        with: z.int().nonnegative().optional().describe(
+          "The ticket ahead to merge, if a warning offers it.",
+        ),
       }),
       annotations: { idempotentHint: true },
-      run: ({ task, abort }, _, options) => client.reopen(task, { abort, ...options }),
+      run: ({ task, ...input }, _, options) => client.reopen(task, { ...input, ...options }),
     }),
     tool({
       name: "start",

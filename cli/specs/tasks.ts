@@ -33,6 +33,13 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
       kind: "boolean",
       argvOnly: true,
       description: "go back without a repair",
+    }, {
+      name: "with",
+      kind: "integer",
+      value: "TICKET",
+      min: 0,
+      argvOnly: true,
+      description: "keep the task queued, and resolve its conflict with this ticket ahead",
     }],
     examples: ["agentq reopen t3", "agentq reopen --abort"],
     load: load("reopen"),

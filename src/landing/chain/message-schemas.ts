@@ -32,6 +32,8 @@ export const afterSchema = z.looseObject({
   commit: oid,
   /** The ticket's own candidate, if that is another commit. */
   candidate: z.optional(oid),
+  /** In a resolution: the earlier ticket of the same task, which conflicts with this one. */
+  original: z.optional(count),
 });
 
 export const genesisSchema = z.looseObject({ kind: z.literal("genesis"), chain: text });

@@ -9,6 +9,7 @@ import type { CancelDocument, ResultDocument } from "../schemas.ts";
 import { cancelIn } from "../submission/deliver/cancel.ts";
 import { dependentsOfCancelled } from "../submission/deliver/dependents.ts";
 import { closeRefused } from "./review/decline.ts";
+import { cancelWithAlternatives } from "../submission/resolution/cancel.ts";
 
 export { cancelIn };
 
@@ -24,7 +25,7 @@ export async function run(
   const { reason = null } = OPTIONS.parse(options ?? {});
   assertValidReason(reason ?? "");
   const session = await openSessionOfTicket(context, ticket);
-  const outcome = await cancelIn(context, session, ticket);
+  const outcome = await cancelWithAlternatives(context, session, ticket);
   const decision = typeof outcome !== "string" &&
     await closeRefused(context, session, outcome, reason);
   if (decision) {

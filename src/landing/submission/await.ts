@@ -11,6 +11,7 @@ import { charge } from "../outbox/wait-for-holder.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
 import type { UnconfirmedFailure } from "../runs/labels.ts";
 import type { Pipeline, Queued } from "./types.ts";
+import { leaveResolution, resolvedBy } from "./resolution/follow.ts";
 
 export type Waiter = DutyOptions & { readonly reservation?: LockReservation | undefined };
 
@@ -48,11 +49,15 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
   const { queue, snapshot } = session;
   const candidate = submitted?.request.candidate;
   const isAboutToMerge = willLand(pipeline) && ticket === snapshot.next;
-  const answer = isAboutToMerge ? null : await answerPromptly(context, queued, waiter);
-  if (answer !== null && answer !== "mergeable") {
+  // A resolution needs its answer while it is still checked out.
+  const answer = isAboutToMerge && !resolvedBy(submitted)
+    ? null
+    : await answerPromptly(pipeline, queued, waiter);
+  if (answer !== null && answer !== "examined") {
     await waiter.reservation?.cancel();
     return { result: answer, waitsFor: "", isPrompt: true };
   }
+  await leaveResolution(pipeline, queued);
   if (answer === null && !submitted?.isRepair && !submitted?.conflictAdvice) {
     const { warnOfConflict } = await import("./conclude/conflicts.ts");
     const regenerates = submitted ? !options.noWait : records.length > 0 && budget.left > 0;

@@ -22,6 +22,7 @@ import { openTarget } from "./prepare/target.ts";
 import type { Pipeline, Prepared, Queued } from "./types.ts";
 import type { Admitted } from "./admit/types.ts";
 import { hasResult } from "../chain/early.ts";
+import { nextAlternative, repeatedAlternative } from "./resolution/follow.ts";
 
 export { createPipeline } from "./pipeline.ts";
 
@@ -30,9 +31,10 @@ export async function runSubmit(pipeline: Pipeline, prepared: Prepared): Promise
   const { admission, unreachable } = await openTarget(pipeline, prepared);
   const approved = admission.session?.snapshot.decisionsHead &&
     await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
-  if (approved) {
-    const waiter = landerOptionsOf(pipeline.context, pipeline.options, approved.session);
-    return await followTicket(pipeline, approved, waiter);
+  const current = approved || await repeatedAlternative(admission, prepared);
+  if (current) {
+    const waiter = landerOptionsOf(pipeline.context, pipeline.options, current.session);
+    return await followTicket(pipeline, current, waiter);
   }
   const repeat = await reportRepeat(pipeline, admission, prepared);
   if (repeat) return repeat;
@@ -89,6 +91,8 @@ export async function followTicket(
     ? { result: null, waitsFor: "waiting for a person's approval" }
     : await awaitResult(pipeline, next, waiter);
   const { result } = awaited;
+  const alternative = result && await nextAlternative(pipeline, next!, result);
+  if (alternative) return await followTicket(pipeline, alternative, waiter, top);
   if (top && !pipeline.options.noWait && (result === null || result.message.landed)) {
     if (result) pipeline.context.progress.line(`ticket ${queued.ticket} has landed`);
     queued.outbox!.setReported(queued.records[0]!, true);

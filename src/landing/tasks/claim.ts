@@ -41,20 +41,30 @@ export interface TaskClaim {
   readonly supersedes: boolean;
   /** The tasks above it are replayed and queued after it. */
   readonly requeuesAbove: boolean;
+  /** It waits beside the task's original ticket, and changes nothing else about the task. */
+  readonly isResolution?: boolean;
 }
 
 /** Records that the request is about to be saved or pushed. `since` is the least number that a push can give it. */
 export async function recordClaim(
   store: TaskStore,
-  { name, title, flags, head, commits, below, supersedes }: TaskClaim,
-  { candidate, worktree, replaces }: SubmitRequest,
+  { name, title, flags, head, commits, below, supersedes, isResolution }: TaskClaim,
+  { candidate, worktree, replaces, after }: SubmitRequest,
   place: SubmitPlace,
   { since, again }: { readonly since: number | undefined; readonly again: boolean },
 ): Promise<Task> {
   const { remote, url, namespace, branch, isDefault = false } = place;
   const parent = below.at(-1);
   const base = candidate === head ? parent?.commit : undefined;
-  const pending: Attempt = { ticket: null, candidate, base, replaces, since, reason: null };
+  const pending: Attempt = {
+    ticket: null,
+    candidate,
+    base,
+    replaces,
+    since,
+    reason: null,
+    ...(isResolution && { after: [...after!] }),
+  };
   const fields = {
     ...{ title, flags, head, remote, url, namespace, branch, isDefault },
     worktree: worktree ?? null,
@@ -66,7 +76,7 @@ export async function recordClaim(
   };
   const continued = name && await store.update(name, (old) => ({
     ...old,
-    ...fields,
+    ...(!isResolution && fields),
     branch: branch ?? old.branch,
     commits: [...old.commits.filter((oid) => !commits.includes(oid)), ...commits].slice(-MAX_KEYS),
     marks: union(old.marks, fields.marks).slice(-MAX_KEYS),

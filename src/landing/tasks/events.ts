@@ -19,6 +19,7 @@ import {
   type TaskQueue,
   tasksBelow,
   taskState,
+  withCheckedResolution,
 } from "./task.ts";
 
 /** How many tickets are searched for one whose submit was killed during the push. */
@@ -62,10 +63,11 @@ export async function updateTicket(
   key: Key,
   news: Partial<Attempt>,
 ): Promise<void> {
-  await store.update(name, (task) => ({
-    ...task,
-    tickets: task.tickets.map((one) => isSame(one, key) ? { ...one, ...news } : one),
-  }));
+  await store.update(name, (task) =>
+    withCheckedResolution({
+      ...task,
+      tickets: task.tickets.map((one) => isSame(one, key) ? { ...one, ...news } : one),
+    }));
 }
 
 /** Notes how a submission ended, if it belongs to a task of this clone. */
@@ -178,7 +180,11 @@ async function noteDecisions(
       if (!isSame(lastTicket(now), last) || lastTicket(now).closed) return now;
       const tickets = decision.kind === "approved"
         ? [...now.tickets, { ticket: decision.as, candidate, base, reason: null }]
-        : now.tickets.with(-1, { ...last, closed: describeClosing(decision), seen: false });
+        : now.tickets.with(now.tickets.indexOf(lastTicket(now)), {
+          ...last,
+          closed: describeClosing(decision),
+          seen: false,
+        });
       return { ...now, tickets };
     });
   }

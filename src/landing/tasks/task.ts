@@ -8,9 +8,10 @@
  *      └──────── reopened ◀───┘
  */
 import * as z from "zod/mini";
-import { count, oid } from "../chain/message-schemas.ts";
+import { afterSchema, count, oid } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { isSameOrigin } from "../storage/same-origin.ts";
+import { alternativesIn, decidingAmong } from "./alternatives.ts";
 
 export const TASK_NAME = /^t[1-9]\d{0,14}$/;
 
@@ -22,6 +23,8 @@ const attemptSchema = z.object({
   base: z.optional(oid),
   /** The `replaces` of its ticket. */
   replaces: z.optional(z.object({ ticket: count, candidate: oid, base: z.optional(oid) })),
+  /** The `after` of its ticket, only if that is a resolution. See alternatives.ts. */
+  after: z.optional(z.array(afterSchema)),
   /** Its push has begun, and can have given it this number or a later one. */
   since: z.optional(count),
   /** The reason in its result. Null until this clone has read one. */
@@ -107,7 +110,15 @@ export type TaskState =
   | "reopened"
   | "given-up";
 
-export const lastTicket = (task: Task): Attempt => task.tickets.at(-1)!;
+export const lastTicket = (task: Task): Attempt => decidingAmong(alternativesIn(task.tickets));
+
+/** A resolution is blamed for a check only after the other ticket has landed. Its repair then starts from it. */
+export function withCheckedResolution(task: Task): Task {
+  const { after, reason, candidate } = lastTicket(task);
+  const hasFailed = reason === REASONS.verify || reason === REASONS.timeout;
+  if (!after || !hasFailed || task.head === candidate) return task;
+  return { ...task, head: candidate, commits: [...task.commits, candidate] };
+}
 
 export const isOnBranch = ({ reason }: Attempt): boolean =>
   reason === REASONS.landed || reason === REASONS.nothing;

@@ -68,7 +68,7 @@ export function detourFor(worktree: Worktree, task: Task, draft: Draft | undefin
     (isJustReopened(worktree) || position.task === null ||
       isInStack(tasksOf(context).list(), position.task, detour));
   const was = task.mark === "reopened" && detour?.task === task.name ? detour.was : taskState(task);
-  if (isContinued) return { ...detour, task: task.name, was };
+  if (isContinued) return { ...detour, task: task.name, was, resolving: undefined };
   return { task: task.name, was, from: position, draft: draft?.commit ?? null };
 }
 
@@ -92,7 +92,10 @@ export async function endDetour(
       spell("reopen", draft.name, ANY_BRANCH)
     }`;
   }
-  const isBack = draft === undefined && isInStack(tasks, detour.from.task, detour);
+  // A resolution queues no task above it again, so HEAD has not moved up the stack.
+  const isBelow = detour.resolving && detour.from.task !== detour.task &&
+    tasks.some(({ name, head }) => name === detour.task && head === repository.head().oid);
+  const isBack = draft === undefined && !isBelow && isInStack(tasks, detour.from.task, detour);
   if (isBack || !isInStack(tasks, submitted, detour)) return stay("is still set aside");
   const worktree = await openWorktree(context);
   if (await unfinishedWork(worktree)) return stay("is still set aside");

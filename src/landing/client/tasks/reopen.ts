@@ -9,7 +9,7 @@
 import * as z from "zod/mini";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { type Call, flag } from "../../call/options.ts";
+import { type Call, flag, integer } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { requeue } from "../../submission/requeue.ts";
@@ -41,14 +41,19 @@ import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { endRepairs, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
 import { holdsTask, openWorktree, type Worktree } from "./worktree.ts";
+import { resolveWith } from "./resolve.ts";
 
-export const OPTIONS = z.object({ task: z.optional(taskOrTicket), abort: flag });
+export const OPTIONS = z.object({
+  task: z.optional(taskOrTicket),
+  abort: flag,
+  with: z.optional(integer(0)),
+});
 
 type Context = Call<TaskDocument>;
 
 export function run(
   context: Context,
-  { task: wanted, abort }: z.output<typeof OPTIONS>,
+  { task: wanted, abort, with: other }: z.output<typeof OPTIONS>,
 ): Promise<TaskDocument> {
   if (abort === (wanted !== undefined)) {
     throw new AgentqError("usage", "reopen needs either a task or --abort", {
@@ -59,7 +64,10 @@ export function run(
     if (wanted === undefined) return abortRepair(context);
     if (typeof wanted === "string" && DRAFT_NAME.test(wanted)) return reopenDraft(context, wanted);
     const task = findTask(context, wanted);
-    return inQueueOf(context, task, (call) => reopenTask(call, task.name));
+    return inQueueOf(context, task, async (call) => {
+      const resolving = other === undefined ? null : await resolveWith(call, task.name, other);
+      return resolving ?? await reopenTask(call, task.name);
+    });
   });
 }
 
@@ -191,7 +199,8 @@ async function abortRepair(context: Context): Promise<Outcome> {
   }
   const goesBack = await isOnDetour(worktree, task);
   await endRepairs(context);
-  const wasWaiting = lastTicket(task).reason === REASONS.cancelled && detour?.was === "waiting";
+  const wasWaiting = lastTicket(task).reason === REASONS.cancelled && detour?.was === "waiting" &&
+    !detour.resolving;
   if (task.mark === "reopened" && detour?.was === "given-up") {
     await markTask(store, task.name, "given-up");
   }

@@ -12,6 +12,7 @@ import type { Snapshot } from "../../chain/snapshot.ts";
 import type { BranchConfig } from "../../checks/branch-config.ts";
 import type { Control } from "../../lease/control.ts";
 import { type Assembler, createAssembler } from "../../train/assembler.ts";
+import type { Place } from "../../train/train.ts";
 import type { Refusal } from "../../workspace/workspace.ts";
 import { waitingTickets } from "../observe-tickets.ts";
 import { openTools, type Session } from "../session.ts";
@@ -29,6 +30,7 @@ export interface QueueState {
 }
 
 const isUrgent = ({ message }: TicketEntry): boolean => message.agentq?.urgent === true;
+const isBlocked = ({ reason }: Refusal): boolean => reason === REASONS.blocked;
 
 /** The doomed tickets among those that fit into the longest train, oldest first. It changes nothing. */
 export async function findDoomed(session: Session, state: QueueState): Promise<Doomed[]> {
@@ -50,13 +52,13 @@ export async function findDoomed(session: Session, state: QueueState): Promise<D
   // An assembler forgets the merges that its last train did not use, and the lander still needs its own.
   const spare = createAssembler(queue, workspace);
   const doomed: Doomed[] = [];
-  for (const { ticket } of await refusalsIn(assembler, state, order, signal)) {
+  for (const { ticket, refusal } of await refusalsIn(assembler, state, order, signal)) {
     // The host's rules come first for a pull request, and only the lock holder talks to the host.
     if (ticket.message.agentq?.pr !== undefined) continue;
     const refused = await refusalsIn(spare, state, await stackOf(ticket), signal);
-    // A ticket below it that may still land is no cause.
-    const [first] = refused.filter((one) => !doomed.some((other) => other.ticket === one.ticket));
-    if (first?.ticket === ticket) doomed.push(first);
+    const alone = refused.find((one) => one.ticket === ticket);
+    // The work below it may still land, after a revert or by another ticket of its task.
+    if (alone && (!isBlocked(alone.refusal) || isBlocked(refusal))) doomed.push(alone);
   }
   return doomed.sort((a, b) => numberOf(a.ticket) - numberOf(b.ticket));
 }
@@ -68,9 +70,20 @@ async function refusalsIn(
   tickets: readonly TicketEntry[],
   signal: AbortSignal,
 ): Promise<Doomed[]> {
-  const withoutRuns = { facts: [], staged: [], rejected: new Map(), host: null, isHosted: false };
-  const { places } = await assembler.assemble({ ...state, ...withoutRuns, tickets }, signal);
+  const places = await forecast(assembler, state, tickets, signal);
   return places.flatMap((place) =>
     place.state === "refused" && place.refusal.reason !== REASONS.nothing ? [place] : []
   );
+}
+
+/** The places that the tickets would have in one train if every check passed. */
+export async function forecast(
+  assembler: Assembler,
+  state: QueueState,
+  tickets: readonly TicketEntry[],
+  signal: AbortSignal,
+): Promise<readonly Place[]> {
+  const withoutRuns = { facts: [], staged: [], rejected: new Map(), host: null, isHosted: false };
+  const { places } = await assembler.assemble({ ...state, ...withoutRuns, tickets }, signal);
+  return places;
 }

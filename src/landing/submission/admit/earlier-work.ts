@@ -24,6 +24,7 @@ import { repeatedRefusal } from "./dissolved.ts";
 import { othersTickets } from "./others-tickets.ts";
 import { examineStack, type Related, type Stack } from "./stack.ts";
 import type { Admission, Claimed, Superseded } from "./types.ts";
+import { claimResolution } from "../resolution/admit.ts";
 
 /** A ticket names at most this many of the candidates that it includes. */
 const MAX_INCLUDES = 256;
@@ -54,6 +55,8 @@ export async function examineEarlierWork(
   if (asked.pr !== undefined) return nothing;
   const store = command === "try" ? inMemory(tasksOf(context)) : tasksOf(context);
   const { clone } = store;
+  const resolution = claimResolution(admission, store, asked);
+  if (resolution) return { ...nothing, ...resolution };
   let stack = await examineStack(admission, store, asked);
   const having = (relation: string): Related[] =>
     stack.related.filter((one) => one.relation === relation);

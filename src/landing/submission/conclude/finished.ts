@@ -14,6 +14,7 @@ import { withDecision } from "./decision.ts";
 import { noteResult, noteSeen, withTask } from "./task.ts";
 import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
+import { taskWithAlternative } from "../resolution/follow.ts";
 
 export type Conclusion = { readonly document: ResultDocument } | { readonly repair: Prepared };
 
@@ -60,7 +61,10 @@ export async function report(
   await noteSeen(context, session, document);
   if (isOwn) {
     await forgetAll(context, queued);
-    await updateClone(context, session, document);
+    // HEAD has gone back from a resolution to its original.
+    const { head = document.candidate } =
+      taskWithAlternative(context, session, document.candidate) ?? {};
+    await updateClone(context, session, { ...document, candidate: head });
   }
   return document;
 }

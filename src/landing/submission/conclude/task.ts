@@ -22,13 +22,13 @@ import {
   isCalledOff,
   isInQueue,
   isOpen,
-  lastTicket,
   type Task,
   tasksBelow,
   taskState,
 } from "../../tasks/task.ts";
 import { policyOf } from "../admit/clone-view.ts";
 import { describeRefusal } from "../admit/question.ts";
+import { alternativesIn } from "../../tasks/alternatives.ts";
 
 function taskOf(
   context: Context,
@@ -125,7 +125,8 @@ function nextStep(
   { ticket, reason, candidate, blame }: ResultDocument,
 ): { sentence: string; command: string } | null {
   const { name } = task;
-  if (lastTicket(task).ticket !== ticket) {
+  const isAlternative = alternativesIn(task.tickets).some((one) => one.ticket === ticket);
+  if (!isAlternative) {
     return {
       sentence: `${name} has been queued again. To follow it`,
       command: spell("wait", name),

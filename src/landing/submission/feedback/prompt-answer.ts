@@ -7,43 +7,67 @@ import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import type { DutyOptions } from "../../lander/lander-options.ts";
+import { readControl } from "../../lease/control.ts";
 import { configAt } from "../prepare/advice.ts";
-import type { Queued } from "../types.ts";
+import type { Pipeline, Queued } from "../types.ts";
 
 /**
- * Refuses this clone's ticket if it is doomed. The ticket is first merged in the clone, without the queue's history,
- * so that a good ticket costs no request other than for the tip.
- * @returns the result, `mergeable` if the tip accepts the ticket, or null if the answer is left to a lander
+ * Refuses this clone's ticket if it is doomed, and warns if a new one conflicts with a ticket ahead.
+ * @returns the refusal, `examined` if the ticket can still land, or null if that is left to a lander
  */
 export async function answerPromptly(
-  context: Context,
+  pipeline: Pipeline,
   queued: Queued,
   lander: DutyOptions,
-): Promise<ResultEntry | "mergeable" | null> {
+): Promise<ResultEntry | "examined" | null> {
+  const { context } = pipeline;
   const { signal } = context;
-  const { origin, queue, snapshot: { tip } } = queued.session;
+  const { session, submitted } = queued;
+  const { queue } = session;
   try {
     const ticket = await ticketToJudge(context, queued);
     if (ticket === null) return null;
-    const { createCloneWorkspace } = await import("../../workspace/clone-workspace.ts");
-    const clone = createCloneWorkspace(origin, context.repository(), { noTicketCommands: false });
-    if ((await clone.admit(ticket, tip, signal))?.verdict !== "refused") {
-      const merge = await clone.merge(ticket, tip, signal);
-      if (merge.verdict === "ready" || merge.reason === REASONS.nothing) return "mergeable";
+    if (await isRefusedOnTip(context, session, ticket)) {
+      const { createSession } = await import("../../lander/session.ts");
+      const { refuseEarly } = await import("../../lander/early/refuse.ts");
+      const now = await refuseEarly(
+        createSession(queue, lander),
+        await readSnapshot(queue, signal),
+      );
+      const result = await findResult(queue, now, queued.ticket, signal);
+      // Only the lander's loop knows whether a recorded landing has reached the branch.
+      if (result?.message.candidate === ticket.message.candidate && !result.message.landed) {
+        return result;
+      }
+      if ((await readControl(queue, now.lock, signal)).paused) return null;
     }
-    const { createSession } = await import("../../lander/session.ts");
-    const { refuseEarly } = await import("../../lander/early/refuse.ts");
-    const now = await refuseEarly(createSession(queue, lander), await readSnapshot(queue, signal));
-    const result = await findResult(queue, now, queued.ticket, signal);
-    // Only the lander's loop knows whether a recorded landing has reached the branch.
-    const isRefusal = result?.message.candidate === ticket.message.candidate &&
-      !result.message.landed;
-    return isRefusal ? result : null;
+    if (submitted && !submitted.conflictAdvice && queued.ticket > session.snapshot.next) {
+      await (await import("./ticket-ahead.ts")).warnOfTicketAhead(
+        pipeline,
+        session,
+        ticket,
+        lander,
+      );
+    }
+    return "examined";
   } catch (error) {
     signal.throwIfAborted();
     if (!isAgentqError(error)) throw error;
     return null;
   }
+}
+
+/** Merges in the clone and without the queue's history, so that a good ticket costs no request other than for the tip. */
+async function isRefusedOnTip(
+  context: Context,
+  { origin, snapshot: { tip } }: Queued["session"],
+  ticket: TicketEntry,
+): Promise<boolean> {
+  const { createCloneWorkspace } = await import("../../workspace/clone-workspace.ts");
+  const clone = createCloneWorkspace(origin, context.repository(), { noTicketCommands: false });
+  if ((await clone.admit(ticket, tip, context.signal))?.verdict === "refused") return true;
+  const merge = await clone.merge(ticket, tip, context.signal);
+  return merge.verdict === "refused" && merge.reason !== REASONS.nothing;
 }
 
 /** Null unless the ticket waits, the clone has its commit, and the settings that the clone knows ask for an answer. */

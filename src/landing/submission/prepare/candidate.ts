@@ -27,6 +27,7 @@ import { spell } from "../../../advice/spell.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { withFlags } from "../../tasks/inherit.ts";
 import { reopenedTask } from "./task.ts";
+import { resolvingTask } from "../resolution/admit.ts";
 
 /** The default of `--verify-timeout`, in seconds. */
 export const VERIFY_TIMEOUT = 1800;
@@ -83,7 +84,8 @@ export async function prepareRequest(
   await finishRebuild(repository, context.signal);
   if (message === undefined) {
     if (command === "try" && candidate !== undefined) await fetchSubmitted(context, candidate);
-    const reopened = command === "submit" && candidate === undefined && reopenedTask(context);
+    const reopened = command === "submit" && candidate === undefined &&
+      (reopenedTask(context) ?? resolvingTask(context));
     if (reopened) {
       const { drops, accepts } = withFlags({ ...terms, candidate: reopened.head }, reopened.flags);
       await commitChanges(context, {

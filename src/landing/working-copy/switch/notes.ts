@@ -5,7 +5,7 @@ import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { errnoOf, ioError, replaceFileDurable } from "../../../platform/fs/durable.ts";
-import { oid } from "../../chain/message-schemas.ts";
+import { afterSchema, oid } from "../../chain/message-schemas.ts";
 
 /** A line of commits and the branch that it is meant for. */
 const lineSchema = z.object({
@@ -32,6 +32,14 @@ export const positionSchema = z.object({
   base: z.nullable(oid),
 });
 
+/** The merge with a ticket ahead that `reopen --with` has started, and the fields of its ticket. */
+const resolvingSchema = z.object({
+  ours: oid,
+  theirs: oid,
+  after: z.array(afterSchema),
+  accepts: z.array(z.string()),
+});
+
 export const notesSchema = z.object({
   lines: z.array(lineSchema),
   /** The local branch that was left for a detached HEAD, and its commit at that time. */
@@ -45,12 +53,14 @@ export const notesSchema = z.object({
     at: z.optional(oid),
     from: positionSchema,
     draft: z.nullable(oid),
+    resolving: z.optional(resolvingSchema),
   })),
   /** A submit with this message has brought a draft back on `head`. Repeating that submit must not queue it. */
   restored: z.optional(z.object({ head: oid, task: z.string(), message: z.nullable(z.string()) })),
 });
 
 export type Line = z.infer<typeof lineSchema>;
+export type Resolving = z.infer<typeof resolvingSchema>;
 export type Position = z.infer<typeof positionSchema>;
 export type WorktreeNotes = z.infer<typeof notesSchema>;
 

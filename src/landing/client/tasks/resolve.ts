@@ -1,0 +1,110 @@
+/** `reopen --with`: starts the merge of a waiting task with a ticket ahead of it. The task keeps its place in the queue. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { pathText } from "../../../merge/state.ts";
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { findResult } from "../../chain/early.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
+import { isEnabled } from "../../checks/requires.ts";
+import { readControl } from "../../lease/control.ts";
+import { resolvingTask } from "../../submission/resolution/admit.ts";
+import { originalOf } from "../../tasks/alternatives.ts";
+import { union } from "../../tasks/inherit.ts";
+import { describeTask, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { applyMerge } from "../../working-copy/apply-merge.ts";
+import type { Resolving } from "../../working-copy/switch/notes.ts";
+import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
+import { detourFor, leftBehind } from "./detour.ts";
+import { about, nextSubmit, type Outcome, RESOLVE } from "./document.ts";
+import { ANY_BRANCH } from "./find.ts";
+import { endRepairs, openTaskQueue } from "./withdraw.ts";
+import { holdsTask, lazily, moveTo, openWorktree } from "./worktree.ts";
+
+/**
+ * Returns null if the task no longer waits, so that it is to be reopened as usual.
+ * @throws `usage` if there is nothing to resolve
+ */
+export async function resolveWith(
+  context: Context,
+  name: string,
+  ticket: number,
+): Promise<Outcome | null> {
+  const { signal, progress } = context;
+  const session = await openTaskQueue(context);
+  const { queue, snapshot } = session;
+  const task = tasksOf(context).get(name)!;
+  if (taskState(task) !== "waiting" || snapshot.tip === null) return null;
+  const last = lastTicket(task);
+  if (ticket >= last.ticket!) throw nothingToResolve(task, `ticket ${ticket} is not ahead of it`);
+  if (!await canLand(context, session, ticket)) {
+    throw nothingToResolve(task, `ticket ${ticket} will not land`);
+  }
+
+  const worktree = await openWorktree(context);
+  const { repository, position, notes } = worktree;
+  const find = (number: number) => queue.chains.find("queue", snapshot.queue!, number, signal);
+  const [{ message: own }, other] = [await find(last.ticket!), await find(ticket)];
+  const [ours, theirs, tip] = [last.candidate, other.message.candidate, snapshot.tip];
+  const missing = [tip, theirs].filter((oid) => !repository.objects.has(oid));
+  if (missing.length > 0) await session.origin.fetch(missing, repository.objects, { signal });
+  if (
+    !isEnabled(
+      await lazily(context, () => branchConfigAt(repository.objects, tip)),
+      "separateTasks",
+    )
+  ) {
+    throw nothingToResolve(task, '--with needs "requires": "0.6" in agentq.json');
+  }
+  const { merge, objects } = await mergeWithTicket(
+    repository,
+    session,
+    { own: ours, other },
+    signal,
+  );
+  if (merge.clean) throw nothingToResolve(task, `it has no conflict with ticket ${ticket}`);
+
+  const branch = queue.names.branchName;
+  const isResumed = resolvingTask(context)?.name === name &&
+    notes.detour!.resolving!.theirs === theirs;
+  if (!isResumed) {
+    const resolving: Resolving = {
+      ours,
+      theirs,
+      after: [...own.agentq?.after ?? [], { ticket, commit: theirs, original: originalOf(last)! }],
+      // The guard sees the other ticket's commits too.
+      accepts: union(own.agentq?.accepts, other.message.agentq?.accepts),
+    };
+    const keep = await leftBehind(worktree);
+    const detour = { ...detourFor(worktree, task, keep), resolving };
+    const continues = holdsTask(repository, position.head, task) ? position : undefined;
+    await endRepairs(context);
+    await moveTo(worktree, { head: ours, label: name, branch, tip, keep, detour, continues });
+    const options = { objects, message: `Merge ticket ${ticket}` };
+    for (const text of await lazily(context, () => applyMerge(repository, merge, options))) {
+      progress.warn(text);
+    }
+  }
+  const conflicts = merge.conflicts.map(({ path, message }) => ({ path: pathText(path), message }));
+  const hint =
+    `${RESOLVE} Add no other work, because this lands only if ticket ${ticket} does. Then run ${nextSubmit()}\n` +
+    `To go back without a resolution, run ${spell("reopen", { abort: true }, ANY_BRANCH)}`;
+  return { outcome: "reopened", ...about(task), branch, conflicts, hint };
+}
+
+async function canLand(
+  { signal }: Context,
+  { queue, snapshot }: LandingSession,
+  ticket: number,
+): Promise<boolean> {
+  const result = await findResult(queue, snapshot, ticket, signal);
+  if (result) return Boolean(result.message.landed);
+  return !(await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket);
+}
+
+function nothingToResolve(task: Task, why: string): AgentqError {
+  return new AgentqError("usage", `${describeTask(task)} stays queued as it is: ${why}`, {
+    hint: `Go on with your work, or run ${spell("wait", ANY_BRANCH)}`,
+  });
+}

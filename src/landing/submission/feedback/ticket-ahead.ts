@@ -1,0 +1,113 @@
+/** Tells a submitter that its ticket is going to conflict with one that waits ahead of it. */
+import { spell } from "../../../advice/spell.ts";
+import { mergeBases } from "../../../git/history/history.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { numberOf, type TicketEntry } from "../../chain/chain.ts";
+import { hasResult } from "../../chain/early.ts";
+import { ticketsFrom } from "../../chain/read-ahead.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { generatorLookup } from "../../integrate/generators.ts";
+import { summaryOf } from "../../integrate/provenance/commits.ts";
+import { forecast } from "../../lander/early/doomed.ts";
+import type { DutyOptions } from "../../lander/lander-options.ts";
+import { readControl } from "../../lease/control.ts";
+import { createWorkingObjects } from "../../storage/working-objects.ts";
+import { holds } from "../../tasks/holdings.ts";
+import { createAssembler } from "../../train/assembler.ts";
+import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
+import type { Pipeline } from "../types.ts";
+
+/** A ticket with more than this many ahead is not examined. */
+const MAX_AHEAD = 128;
+
+interface Conflict {
+  readonly other: TicketEntry;
+  readonly paths: readonly string[];
+}
+
+/** Only a submit that returns at once offers the merge, because the other ticket is finished by the end of a wait. */
+export async function warnOfTicketAhead(
+  { context, options, warn }: Pipeline,
+  session: LandingSession,
+  own: TicketEntry,
+  lander: DutyOptions,
+): Promise<void> {
+  const task = tasksOf(context).list().find(({ id }) => id === own.message.agentq?.task);
+  if (task === undefined || own.message.agentq?.urgent) return;
+  // Other tickets may have arrived between the snapshot and the push.
+  const unacked = numberOf(own) + 1 - session.snapshot.next;
+  if (unacked > MAX_AHEAD + 1) return;
+  const snapshot = { ...session.snapshot, queue: own, queueHead: own.oid, unacked };
+  const conflict = await findConflict(context, { ...session, snapshot }, own, lander);
+  if (conflict === null) return;
+  const { ticket, agentq } = conflict.other.message;
+  const title = JSON.stringify((agentq?.title || agentq?.subject || "").slice(0, 80));
+  const fact =
+    `${task.name} conflicts in ${listPaths(conflict.paths)} with ticket ${ticket} ${title}, ` +
+    "and will be refused if that one lands.";
+  if (!options.noWait) return context.progress.line(fact);
+  warn(
+    `${fact} To resolve the conflict while both are checked, run ${
+      spell("reopen", task.name, { with: ticket })
+    }`,
+  );
+}
+
+/** Chooses the last ticket that conflicts, which may have resolved its own conflicts with earlier ones. */
+async function findConflict(
+  context: Context,
+  session: LandingSession,
+  own: TicketEntry,
+  lander: DutyOptions,
+): Promise<Conflict | null> {
+  const { signal } = context;
+  const { queue, snapshot } = session;
+  const { candidate } = own.message;
+  const clone = context.repository();
+  const waiting = (await ticketsFrom(queue, snapshot, snapshot.next, snapshot.unacked, signal))
+    .filter((one) => !hasResult(snapshot, numberOf(one)));
+  const others = waiting.filter(({ message }) => !holds(clone, candidate, message.candidate));
+  const near = others.length === 0 ? [] : await sharingPaths(context, session, own, others);
+  if (near.length === 0) return null;
+
+  const workspace = await lander.workshop();
+  const config = await workspace.config!(snapshot.tip, signal);
+  const state = { snapshot, config, control: await readControl(queue, snapshot.lock, signal) };
+  const places = await forecast(createAssembler(queue, workspace), state, waiting, signal);
+  const last = places.find(({ ticket }) => ticket.oid === own.oid);
+  if (last?.state !== "refused" || last.refusal.reason !== REASONS.merge) return null;
+  const cars = places.filter((place) => "car" in place && near.includes(place.ticket));
+  for (const { ticket: other } of cars.reverse()) {
+    const { merge } = await mergeWithTicket(clone, session, { own: candidate, other }, signal);
+    const paths = merge.conflicts.map(({ path }) => path);
+    // Generated files are repaired without the agent.
+    if (!paths.every(generatorLookup(config))) return { other, paths };
+  }
+  return null;
+}
+
+/** Compares trees only, which spares most submits the merges of a whole train. */
+async function sharingPaths(
+  context: Context,
+  { origin, snapshot: { tip } }: LandingSession,
+  own: TicketEntry,
+  others: readonly TicketEntry[],
+): Promise<TicketEntry[]> {
+  const objects = createWorkingObjects(origin, context.repository().objects);
+  await objects.ensure([tip!, ...others.map(({ message }) => message.candidate)], context.signal);
+  const trees = treePaths(objects);
+  const pathsOf = ({ message: { candidate } }: TicketEntry): string[] =>
+    mergeBases(objects, tip!, candidate)
+      .flatMap((base) =>
+        trees.differences(summaryOf(objects, base).tree, summaryOf(objects, candidate).tree)
+      )
+      .map(({ path }) => path);
+  return await objects.withLazyFetch(() => {
+    const paths = new Set(pathsOf(own));
+    return others.filter((other) => pathsOf(other).some((path) => paths.has(path)));
+  }, context.signal);
+}

@@ -1,0 +1,100 @@
+/** Makes `submit` and `wait` treat an original ticket and its resolutions as one. See tasks/alternatives.ts. */
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import type { ResultEntry } from "../../chain/chain.ts";
+import type { After } from "../../chain/message-schemas.ts";
+import { readSnapshot } from "../../chain/snapshot.ts";
+import { alternativesIn, isBlockedBy } from "../../tasks/alternatives.ts";
+import { refreshTasks, taskQueueOf } from "../../tasks/events.ts";
+import { isInQueue, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import type { Admission } from "../admit/types.ts";
+import type { Pipeline, Prepared, Queued } from "../types.ts";
+
+/** The task that has this candidate as one of several alternatives. */
+export function taskWithAlternative(
+  context: Context,
+  { queue }: LandingSession,
+  candidate: Oid,
+): Task | undefined {
+  if (context.repositoryOrNull() === null) return undefined;
+  return tasksOf(context).list().find((task) => {
+    const all = alternativesIn(task.tickets);
+    return all.length > 1 && all.some((one) => one.candidate === candidate) &&
+      isInQueue(task, taskQueueOf(queue));
+  });
+}
+
+/** If the request is a resolution, the ticket ahead that it has merged. */
+export const resolvedBy = (submitted: Prepared | undefined): After | undefined =>
+  submitted?.request.after?.findLast(({ original }) => original !== undefined);
+
+/** Takes HEAD back from a queued resolution. The other ticket may still be refused, so no work may build on its lines. */
+export async function leaveResolution(
+  { context, warn }: Pipeline,
+  { session, submitted }: Queued,
+): Promise<void> {
+  const other = resolvedBy(submitted);
+  const task = other && taskWithAlternative(context, session, submitted!.request.candidate);
+  if (!task || context.repository().head().oid !== submitted!.request.candidate) return;
+  try {
+    const { moveWorktree } = await import("../requeue.ts");
+    await moveWorktree(context, session, submitted!.request.candidate, task.head);
+    context.progress.line(
+      `the resolution lands if ticket ${other.ticket} does, and otherwise ${task.name} lands as it was. ` +
+        "Until then, your files do not have that ticket's changes.",
+    );
+  } catch (error) {
+    if (!isAgentqError(error, "work-tree-dirty")) throw error;
+    warn(`this worktree still has the changes of ticket ${other.ticket}: ${error.message}`);
+  }
+}
+
+/** The ticket to follow after a refusal that does not decide its task. Null if the result is to be reported. */
+export async function nextAlternative(
+  pipeline: Pipeline,
+  queued: Queued,
+  { message: { candidate, landed, reason } }: ResultEntry,
+): Promise<Queued | null> {
+  const { context } = pipeline;
+  const task = landed ? undefined : taskWithAlternative(context, queued.session, candidate);
+  if (task === undefined) return null;
+  // The agent can correct a faulty resolution while that is checked out.
+  const isCheckedOut = candidate !== task.head && context.repository().head().oid === candidate;
+  if (queued.submitted && isCheckedOut && !isBlockedBy(reason)) return null;
+  await leaveResolution(pipeline, queued);
+  const next = await decidingTicket(context, queued, task);
+  if (next === null || next.ticket === queued.ticket) return null;
+  for (const record of queued.records) queued.outbox!.setReported(record, true);
+  return next;
+}
+
+/** Submitting the original again only asks about the task, unless all its tickets were refused. */
+export async function repeatedAlternative(
+  { context, session, outbox, again, replace }: Admission,
+  { request: { candidate, urgent } }: Prepared,
+): Promise<Queued | null> {
+  if (session === null || again || urgent || replace !== undefined) return null;
+  const task = taskWithAlternative(context, session, candidate);
+  if (task?.head !== candidate) return null;
+  const isKnownToFail = !["waiting", "landed"].includes(taskState(task));
+  return isKnownToFail ? null : await decidingTicket(context, { session, outbox }, task);
+}
+
+async function decidingTicket(
+  context: Context,
+  { session, outbox }: Pick<Queued, "session" | "outbox">,
+  task: Task,
+): Promise<Queued | null> {
+  const store = tasksOf(context);
+  session = { ...session, snapshot: await readSnapshot(session.queue, context.signal) };
+  await refreshTasks(store, session, context.signal);
+  const { ticket, candidate } = lastTicket(store.get(task.name) ?? task);
+  if (ticket === null) return null;
+  const records = (await outbox?.list({ candidate }) ?? []).filter((one) =>
+    one.ticket === ticket && one.task === task.id
+  );
+  return { session, outbox, ticket, records };
+}

@@ -1,0 +1,41 @@
+/**
+ * A task that conflicts with a ticket ahead can have several tickets at once: the original, and resolutions that merge
+ * it with the other ticket. The lander's usual rules let the right one land.
+ *
+ *     the ticket ahead     original      resolution
+ *     lands                conflicts     lands
+ *     does not land        lands         is refused by the rule for `after`
+ */
+import type { After } from "../chain/message-schemas.ts";
+import { isMergeRefusal, REASONS } from "../chain/reasons.ts";
+
+interface Alternative {
+  readonly ticket: number | null;
+  readonly after?: readonly After[] | undefined;
+}
+
+/** The number of a resolution's original, or else the ticket's own. */
+export const originalOf = ({ ticket, after }: Alternative): number | null =>
+  after?.find(({ original }) => original !== undefined)?.original ?? ticket;
+
+/** The last of a task's tickets, with its original and that one's other resolutions. */
+export function alternativesIn<T extends Alternative>(tickets: readonly T[]): T[] {
+  const original = originalOf(tickets.at(-1)!);
+  if (original === null || !tickets.some(({ after }) => after)) return tickets.slice(-1);
+  return tickets.filter((one) => originalOf(one) === original);
+}
+
+export const isBlockedBy = (reason: string | null): boolean =>
+  reason === REASONS.blocked || reason === REASONS.holdsCancelled;
+
+/** The one that says what has become of the task. */
+export function decidingAmong<T extends Alternative & { readonly reason: string | null }>(
+  all: readonly T[],
+): T {
+  return all.find(({ reason }) => reason === REASONS.landed) ??
+    all.findLast(({ reason, ticket }) => reason === null && ticket !== null) ??
+    all.findLast(({ reason }) =>
+      reason === null || !isMergeRefusal(reason) && !isBlockedBy(reason)
+    ) ??
+    all.find(({ after }) => !after) ?? all[0]!;
+}
