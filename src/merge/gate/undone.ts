@@ -11,7 +11,7 @@ import type { Oid } from "../../git/types.ts";
 import { isDirectory, sameVersion, type Version } from "../entry.ts";
 import type { Steps } from "../steps.ts";
 import type { Difference } from "../tree-paths.ts";
-import { addedLines, type File, type Files, needObjects } from "./files.ts";
+import { addedLines, type File, needObjects } from "./files.ts";
 import { type Finding, findingId, type GateContext } from "./finding.ts";
 import { type Loss, lossesIn } from "./losses.ts";
 import { isMoved, type Review } from "./merges.ts";

@@ -77,6 +77,6 @@ function render(blocks: readonly Block[], examples: readonly Block[]): string {
   const pairs = groupBy(examples, ({ follows, kind }) => `${follows} ${kind}`);
   return blocks.map(({ kind, gap, text, follows }, i) => {
     const before = blocks[i - 1]?.kind;
-    return (before === follows ? gap : pairs.get(`${before} ${kind}`)?.[0]!.gap ?? "") + text;
+    return (before === follows ? gap : pairs.get(`${before} ${kind}`)?.[0]?.gap ?? "") + text;
   }).join("");
 }
