@@ -25,7 +25,7 @@ import { type Gap, gapAtTip } from "./reports/gaps.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./chain/snapshot.ts";
 import type { SubmissionRecord } from "./outbox/submissions.ts";
-import { earlyResult, findResult, newestResult } from "./chain/early.ts";
+import { earlyResult, findResult, hasResult, newestResult } from "./chain/early.ts";
 import type { Fact } from "./train/facts.ts";
 import { stageOf } from "./train/states.ts";
 
@@ -159,9 +159,24 @@ export async function statusOf(
     slotHolders: jobSlots?.holders,
   };
   const lacksSlot = jobSlots?.awaited || busySlots >= (config?.jobs ?? 1);
+  const isWaiting = (ticket: number) =>
+    !hasResult(snapshot, ticket) && !control.cancelled.includes(ticket);
+  /** For each ticket that has a resolution, the waiting ticket that it conflicts with. */
+  const rivals = new Map(
+    tickets.flatMap(({ message }) => message.agentq?.after ?? []).flatMap(({ original, ticket }) =>
+      original !== undefined && isWaiting(original) && isWaiting(ticket)
+        ? [[original, ticket] as const]
+        : []
+    ),
+  );
   const stageOfTicket = ({ ticket, agentq }: TicketEntry["message"]) => {
     const early = earlyResult(snapshot, ticket)?.message;
     if (early) return { stage: endOf(early), waitsFor: null };
+    // A run's range spans the tickets that its train leaves out.
+    const rival = rivals.get(ticket);
+    if (rival !== undefined) {
+      return { stage: "waiting" as const, waitsFor: `ticket ${rival}, a conflict` };
+    }
     // A waiter on this machine would have started the run of its ticket if it had a free slot.
     const isHere = options.submissions.some((record) => record.ticket === ticket);
     const jobLimit = isHere && lacksSlot ? busySlots : null;
@@ -182,7 +197,12 @@ export async function statusOf(
   const bypassed = gap && !rewound && await options.bypassed?.(gap);
   const staged = tickets.map(({ message }) => ({ message, ...stageOfTicket(message) }));
   const pushedTip = bypassed ? snapshot.tip : null;
-  const waits = estimateWaits(staged, { duration, batch: config?.batch ?? 1, runs, pushedTip });
+  const waits = estimateWaits(staged.filter(({ message }) => !rivals.has(message.ticket)), {
+    duration,
+    batch: config?.batch ?? 1,
+    runs,
+    pushedTip,
+  });
   return {
     schema: "agentq.status/1",
     remote: options.remote,

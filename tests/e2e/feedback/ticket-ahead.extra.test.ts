@@ -37,6 +37,7 @@ test("the resolution lands after the other ticket, under the task's title", () =
     await ada(`${KEEP_BOTH}; ${/Then run (.*)/.exec(reopened)[1]}`);
     assert.equal(withoutIds(told + reopened), OFFER_AND_MERGE);
     assert.equal(await ada("cat list; git status --short"), "Visits\n");
+    assert.match(await ada("agentq status"), /^1 .* waiting .* ticket 0, a conflict/m);
     await ada("agentq wait");
     assert.deepEqual([titles(), list()], [["Login", "Visits"], ["Login", "Visits"]]);
     assert.equal(await ada("cat list"), "Login\nVisits\n");
@@ -87,9 +88,11 @@ test("the gate refuses a resolution that drops the other's line, and it can be c
     assert.deepEqual(list(), ["Visits", "Login"]);
   }));
 
-test("a resolution that fails its check is repaired without resolving again", () =>
+test("other edits wait for the ticket ahead, and a failed check needs no second resolution", () =>
   withConflict(async ({ ada, offer, list, titles }) => {
-    const refused = await ada(`${offer}; ${KEEP_BOTH}; ${BREAK}; ${SUBMIT}; agentq wait`, 1);
+    const stopped = await ada(`${offer}; ${KEEP_BOTH}; ${BREAK}; ${SUBMIT}`, 1);
+    assert.match(stopped, /outside the conflicts, in broken\.c, cannot land without ticket 0/);
+    const refused = await ada(`${/run: (.*)/.exec(stopped)[1]}; agentq wait`, 1);
     assert.match(refused, /verify command failed/);
     await ada("agentq reopen t1; rm broken.c; agentq submit");
     assert.deepEqual([titles(), list()], [["Login", "Visits"], ["Login", "Visits"]]);
@@ -146,7 +149,9 @@ test("cancelling one of the two tickets from another clone cancels both", () =>
 test("an aborted resolution leaves the ticket queued, and the next change is a task of its own", () =>
   withConflict(async ({ ada, ben, offer, titles }) => {
     assert.match(await ada("agentq reopen t1 --with 7", 64), /ticket 7 is not ahead of it/);
-    await ada(`${offer}; agentq reopen --abort; ${offer}; agentq sync --abort`);
+    await ada(
+      `${offer}; ${KEEP_BOTH}; agentq reopen --abort; test ! -e .git/MERGE_HEAD; ${offer}; agentq sync --abort`,
+    );
     await ben("agentq cancel 0");
     assert.match(await ada(offer, 64), /ticket 0 will not land/);
     await ada("echo x > next; agentq submit -m Next");

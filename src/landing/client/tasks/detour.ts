@@ -9,6 +9,7 @@ import type { Repository } from "../../../git/repository/repository.ts";
 import { headTree } from "../../../git/worktree/status.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
 import { type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { backupOf } from "../../working-copy/discard.ts";
@@ -131,6 +132,7 @@ export async function isOnDetour(worktree: Worktree, task: Task): Promise<boolea
   const { context, position, notes: { detour } } = worktree;
   if (task.mark === "reopened" && isBeingRepaired(worktree, task)) return true;
   if (detour?.task !== task.name) return false;
+  if (resolvingTask(context)) return true;
   const isThere = isJustReopened(worktree) ||
     isInStack(tasksOf(context).list(), position.task, detour);
   return isThere && editsOutsideMerge(worktree) !== null && !await leftBehind(worktree);

@@ -72,6 +72,8 @@ export async function resolveWith(
     const resolving: Resolving = {
       ours,
       theirs,
+      tree: merge.tree,
+      conflicts: merge.conflicts.map(({ path, regions }) => ({ path, regions: [...regions] })),
       after: [...own.agentq?.after ?? [], { ticket, commit: theirs, original: originalOf(last)! }],
       // The guard sees the other ticket's commits too.
       accepts: union(own.agentq?.accepts, other.message.agentq?.accepts),

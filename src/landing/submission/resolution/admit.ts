@@ -1,4 +1,5 @@
 /** Recognises the resolution of a conflict with a ticket ahead, which is queued beside its task's original ticket. */
+import type { AgentqError } from "../../../errors.ts";
 import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -15,6 +16,7 @@ import type { TaskStore } from "../../tasks/store.ts";
 import { isInQueue, type Task } from "../../tasks/task.ts";
 import { readNotes, type Resolving } from "../../working-copy/switch/notes.ts";
 import type { Admission } from "../admit/types.ts";
+import { objectionToOtherEdits } from "./other-edits.ts";
 
 /** Whether `head` is the merge that `reopen --with` has started, or continues it. */
 function concludes(clone: Repository, { ours, theirs }: Resolving, head: Oid): boolean {
@@ -39,10 +41,11 @@ export function resolvingTask(context: Context): Task | undefined {
 
 /** Null if the request is no resolution. In a reopened task, the merge is an ordinary repair. */
 export function claimResolution(
-  { place, replace }: Admission,
+  admission: Admission,
   store: TaskStore,
   asked: SubmitRequest,
-): { request: SubmitRequest; task: TaskClaim } | null {
+): { request: SubmitRequest; task: TaskClaim; question: () => Promise<AgentqError | null> } | null {
+  const { place, replace } = admission;
   const { candidate } = asked;
   const found = replace === undefined && findResolution(store, candidate);
   if (!found) return null;
@@ -51,18 +54,20 @@ export function claimResolution(
   if (!holds(store.clone, candidate, task.head)) return null;
 
   const { name, title, flags, head, tickets } = task;
-  const { after, accepts } = found;
+  const { after, resolving } = found;
   const current = alternativesIn(tickets);
   const withdrawn = tickets.filter((one) =>
     !current.includes(one) && one.reason === REASONS.cancelled
   );
   const request = withFlags(asked, flags);
   return {
+    question: async () =>
+      resolving ? await objectionToOtherEdits(admission, resolving, candidate) : null,
     request: {
       ...request,
       title: request.title ?? title,
       after,
-      accepts: union(request.accepts, accepts),
+      accepts: union(request.accepts, resolving?.accepts),
       includes: union(asked.includes, flags.includes, withdrawn.map((one) => one.candidate)),
     },
     task: {
@@ -76,14 +81,14 @@ export function claimResolution(
 function findResolution(
   store: TaskStore,
   candidate: Oid,
-): { name: string } & Pick<Resolving, "after" | "accepts"> | null {
+): { name: string; after: Resolving["after"]; resolving?: Resolving } | null {
   const { detour } = readNotes(store.clone);
   if (detour?.resolving && concludes(store.clone, detour.resolving, candidate)) {
-    return { name: detour.task, ...detour.resolving };
+    return { name: detour.task, after: detour.resolving.after, resolving: detour.resolving };
   }
   for (const { name, tickets } of store.list()) {
     const after = alternativesIn(tickets).find((one) => one.candidate === candidate)?.after;
-    if (after) return { name, after, accepts: [] };
+    if (after) return { name, after };
   }
   return null;
 }

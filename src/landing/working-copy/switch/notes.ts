@@ -36,6 +36,9 @@ export const positionSchema = z.object({
 const resolvingSchema = z.object({
   ours: oid,
   theirs: oid,
+  /** The merged tree, with its markers. */
+  tree: oid,
+  conflicts: z.array(z.object({ path: z.string(), regions: z.array(z.string()) })),
   after: z.array(afterSchema),
   accepts: z.array(z.string()),
 });
