@@ -127,7 +127,7 @@ test("bad options are usage errors that name the option", async () => {
       [() => client.submit({ drop: "a" }), "options.drop must be of type array"],
       [() => client.submit({ title: "a\0" }), "options.title contains a NUL"],
       [() => client.land({ jobs: -1 }), "options.jobs is less than 0"],
-      [() => client.wait(), "ticket must be of type number"],
+      [() => client.wait("seven"), "ticket must be of type number"],
       [() => openClient({ state: "" }), "options.state is empty"],
     ]
   ) await assert.rejects(call, { code: "usage", message });

@@ -82,7 +82,7 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
         ...lander,
         timeout: budget.left,
         background,
-        stopsAt,
+        stopsAt: stopsAt && ((now) => stopsAt(now, failure.doubt())),
         ...(candidate && { candidate }),
         onWaiting: (text) => waitsFor = background ? "" : text,
         onTrain: failure.see,

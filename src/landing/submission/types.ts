@@ -8,6 +8,7 @@ import type { SubmitRequest } from "../outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { WaitBudget } from "../outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../schemas.ts";
+import type { Doubt } from "../train/watch-failure.ts";
 
 export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly attempts: number;
@@ -17,7 +18,7 @@ export interface PipelineOptions extends z.output<typeof waitOptions> {
   /** The caller says how to resolve a conflict. */
   readonly offersReopen?: boolean;
   /** Ends the wait early. */
-  readonly stopsAt?: (snapshot: Snapshot) => boolean;
+  readonly stopsAt?: (snapshot: Snapshot, doubt?: Doubt) => boolean;
   readonly offline?: boolean;
   readonly again?: boolean;
   readonly idempotent?: boolean;

@@ -43,6 +43,8 @@ const attemptSchema = z.object({
   replaced: z.optional(z.boolean()),
   /** `reopen` cancelled it for a repair that was not finished. The task is still wanted. */
   withdrawn: z.optional(z.boolean()),
+  /** `wait` has ended early to show its unconfirmed failure. */
+  forewarned: z.optional(z.boolean()),
 });
 
 /** The options of `submit` that later tickets inherit, under their names in a request. */

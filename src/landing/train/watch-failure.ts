@@ -9,7 +9,14 @@ import { type Suspicion, suspicionOf, unconfirmedFailure } from "./unconfirmed.t
 /** A failure that is settled sooner than this needs no notice before its result. */
 const NOTICE_AFTER_MS = 10_000;
 
+/** The tickets of a run whose failure is unconfirmed, and how long ago it failed. */
+export interface Doubt extends Pick<UnconfirmedFailure, "first" | "last"> {
+  readonly ageMs: number;
+}
+
 export interface FailureWatch {
+  /** Like `current`, without reading the report. */
+  doubt(): Doubt | undefined;
   see(train: Train, board: Board): Promise<void>;
   /** The failure in the last train that was seen. */
   current(): Promise<UnconfirmedFailure | undefined>;
@@ -42,6 +49,11 @@ export function watchFailure(
       onNotice(
         [describeUnconfirmed(failure), firstMark(failure.report)].filter(Boolean).join(": "),
       );
+    },
+    doubt() {
+      if (seen === null) return undefined;
+      const { first, last } = unconfirmedFailure(seen.suspicion, "");
+      return { first, last, ageMs: seen.board.age(seen.suspicion.run.at) };
     },
     current: async () => seen ? await read(seen.suspicion, seen.board) : undefined,
   };

@@ -31,7 +31,7 @@ const taskDocument = z.object({
 
 const waitDocument = z.object({
   schema: z.literal("agentq.wait/1"),
-  /** `done`: no task is left. `refused`: one needs the agent. `queued`: the time is up. */
+  /** `done`: no task is left. `refused`: one needs the agent. `queued`: some still wait. */
   outcome: z.enum(["done", "refused", "queued"]),
   /** The landings that had not been reported, and then the refusal or the tickets that are being waited for. */
   results: z.array(resultDocument),

@@ -8,6 +8,7 @@
  * It keeps no state of its own, and it reports a refusal each time until the task is repaired or given up.
  */
 import type * as z from "zod/mini";
+import { DEFAULTS } from "../../../advice/command.ts";
 import { spell } from "../../../advice/spell.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { type Call, waitOptions } from "../../call/options.ts";
@@ -15,7 +16,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { withStep } from "../../submission/conclude/task.ts";
-import { markSeen } from "../../tasks/events.ts";
+import { markSeen, updateTicket } from "../../tasks/events.ts";
 import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
 import { readNotes } from "../../working-copy/switch/notes.ts";
@@ -23,7 +24,7 @@ import { collectWarnings, nextSubmit, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, ownTasks, withQueueFlags } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
 import { createSurveyor, type Item, type Survey } from "./survey.ts";
-import { untilNews, waitOn } from "./watch.ts";
+import { untilNews, type Waiting, waitOn } from "./watch.ts";
 
 export const OPTIONS = waitOptions;
 
@@ -39,7 +40,7 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
   });
   const surveyAll = createSurveyor(context as Call<unknown>, options.waitTimeout * 1000);
   const landings: ResultDocument[] = [];
-  let waiting: ResultDocument[] = [];
+  let waiting: Waiting[] = [];
 
   const documentOf = (
     outcome: WaitDocument["outcome"],
@@ -75,11 +76,14 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
         // After a conflict in generated files, the task has a new ticket.
         if (given.outcome === "queued") return true;
         const result = withNextCommand(given, item);
-        if (result.outcome === "landed" || result.reason === REASONS.nothing) landings.push(result);
-        else {document = documentOf("refused", [result], {
+        if (result.outcome === "landed" || result.reason === REASONS.nothing) {
+          landings.push(result);
+        } else {
+          document = documentOf("refused", [result], {
             hint: null,
             command: result.command ?? null,
-          });}
+          });
+        }
         const isReceived = document === null || await context.report(document);
         if (isReceived && item.task) await markSeen(tasksOf(context), item.task);
         return isReceived;
@@ -100,21 +104,33 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
       warnOfRestored(context);
       return await finish("done", [], { hint: null, command: null });
     }
-    if (!isFirst && timeLeft().waitTimeout === 0) {
+    const followed = waiting.filter(({ result }) =>
+      all.some(({ item }) => item.step.do === "follow" && item.ticket === result.ticket)
+    );
+    const failing = followed.flatMap(({ failing }) => failing ?? []);
+    if (failing.length > 0 || !isFirst && timeLeft().waitTimeout === 0) {
       const command = spell("wait", ANY_BRANCH);
       const hint = [
         ...all.flatMap(({ item }) => describeParked(item)),
         `To keep waiting, run ${command}`,
+        ...failing.map(({ name }) =>
+          `If ${name} caused that failure, you can repair it now: ${
+            spell("reopen", name, ANY_BRANCH)
+          }`
+        ),
       ].join("\n");
-      const followed = new Set(
-        all.map(({ item }) => item.step.do === "follow" ? item.ticket : null),
-      );
-      return await finish("queued", waiting.filter(({ ticket }) => followed.has(ticket)), {
-        hint,
-        command,
-      });
+      for (const task of failing) {
+        await updateTicket(tasksOf(context), task, lastTicket(task), { forewarned: true });
+      }
+      return await finish("queued", followed.map(({ result }) => result), { hint, command });
     }
-    waiting = await untilNews(context, surveys, timeLeft());
+    // A caller that sets no timeout may not be ready for a call that ends early.
+    waiting = await untilNews(
+      context,
+      surveys,
+      timeLeft(),
+      options.waitTimeout !== DEFAULTS.waitTimeout,
+    );
   }
 }
 

@@ -4,6 +4,8 @@ import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { hasResult } from "../../chain/early.ts";
 import { readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
+import { lastTicket, type Task } from "../../tasks/task.ts";
+import type { Doubt } from "../../train/watch-failure.ts";
 import { run as waitForOne } from "../wait.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { withQueueFlags } from "./find.ts";
@@ -13,6 +15,15 @@ type Options = Parameters<typeof waitForOne>[1];
 
 /** How often a queue is read while it has nothing to land, in seconds. */
 const IDLE_POLL = 5;
+
+/** An agent's tool shows output only at the end, so a failure that stays unconfirmed for this long ends the call. */
+const FOREWARN_AFTER_MS = 30_000;
+
+export interface Waiting {
+  readonly result: ResultDocument;
+  /** The task, if the call should end to show the result's unconfirmed failure. */
+  readonly failing: Task | null;
+}
 
 /** `wait` with a ticket. Its records stay unless `report` returns true. */
 export function waitOn(
@@ -25,15 +36,16 @@ export function waitOn(
   return withQueueFlags(call, () => waitForOne(inner, { ...options, offersReopen: true }, ticket));
 }
 
-/** Lands tickets until a new survey may differ. Returns the documents of those that still wait. */
+/** Lands tickets until a new survey may differ. Returns those that still wait. */
 export async function untilNews(
   context: Context,
   surveys: readonly Survey[],
   options: Options,
-): Promise<ResultDocument[]> {
+  forewarns: boolean,
+): Promise<Waiting[]> {
   const ended = new AbortController();
   const signal = AbortSignal.any([context.signal, ended.signal]);
-  async function watch(survey: Survey): Promise<ResultDocument[]> {
+  async function watch(survey: Survey): Promise<Waiting[]> {
     const { items, session: { snapshot: before } } = survey;
     const tickets = items.flatMap(({ step, ticket }) => step.do === "follow" ? ticket! : []);
     const parked = items.flatMap(({ step }) => step.do === "park" ? step : []);
@@ -48,13 +60,22 @@ export async function untilNews(
       await untilChange(survey, options, signal, stopsAt);
       return [];
     }
+    const task = items.find((item) => item.ticket === ticket)?.task;
+    let failing: Task | null = null;
+    function isFailing(doubt?: Doubt): boolean {
+      if (!forewarns || !task || lastTicket(task).forewarned || !doubt) return false;
+      const { first, last, ageMs } = doubt;
+      const own = tickets.filter((one) => first <= one && one <= last);
+      if (ageMs >= FOREWARN_AFTER_MS && own.length > last - first) failing = task;
+      return failing !== null;
+    }
     const result = await waitOn(
       survey,
       ticket,
-      { ...options, stopsAt },
+      { ...options, stopsAt: (now, doubt) => isFailing(doubt) || stopsAt(now) },
       () => Promise.resolve(false),
     );
-    return result.outcome === "queued" && tickets.length > 0 ? [result] : [];
+    return result.outcome === "queued" && tickets.length > 0 ? [{ result, failing }] : [];
   }
   const active = surveys.filter(({ items }) =>
     items.some(({ step }) => step.do === "follow" || step.do === "park")

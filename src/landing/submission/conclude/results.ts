@@ -142,7 +142,8 @@ async function broughtAlong(
         : `refused (${message.reason})`;
       const commit = message.candidate.slice(0, 12);
       brought = brought.filter((oid) => oid !== message.candidate);
-      if (isFix) continue;
+      const isSameTask = agentq?.task !== undefined && agentq.task === message.agentq?.task;
+      if (isFix || isSameTask) continue;
       warnings.push(`this also landed ${commit} of ticket ${message.ticket}, which was ${fate}`);
     }
     if (brought.length === 0) break;

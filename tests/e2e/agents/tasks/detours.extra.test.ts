@@ -1,6 +1,6 @@
 /** Conflicts in stacks and drafts, aborted repairs, lines of commits, and a broken branch. */
 import assert from "node:assert/strict";
-import { git, tryGit } from "../../../helpers/git.ts";
+import { git, tempDir, tryGit } from "../../../helpers/git.ts";
 import { run, runJson } from "../../harness/agent.ts";
 import { scenario } from "../../harness/scenario.ts";
 import { edit, obey, push, queue, taskWorld, textOf, uncommitted } from "./steps.ts";
@@ -215,4 +215,29 @@ scenario("a rebuild keeps a fixup of a landed commit beside a conflict", async (
   await runJson(ada, ["sync"]);
   await runJson(ada, ["submit"]);
   assert.equal(read("list").trim(), list("theirs", "fixed").list.trim());
+});
+
+scenario("wait ends once to show an unconfirmed failure, and the early repair lands", async () => {
+  const signals = { dir: tempDir() };
+  const check = `cd ${signals.dir}; test -e failed || { touch failed; echo 'not ok 1'; exit 1; }
+    until test -e go; do sleep 1; done`;
+  const { ada } = taskWorld({
+    verify: [{ run: check }],
+    verifyTimeout: 200,
+    retries: 1,
+    parallel: 8,
+  });
+  await queue(ada, "One", { a: "a\n" });
+  const wait = (seconds: string) =>
+    runJson(ada, ["wait", "--wait-timeout", seconds, "--poll", "1", "--lease-ttl", "60"], 3);
+  try {
+    const { hint, results } = await wait("150");
+    assert.match(results[0].unconfirmedFailure.report, /not ok 1/);
+    assert.doesNotMatch((await wait("4")).hint, /reopen/);
+    await obey(ada, hint.split("\n").at(-1));
+  } finally {
+    edit(signals, { go: "" });
+  }
+  edit(ada, { fix: "fix\n" });
+  assert.equal((await runJson(ada, ["submit"])).warnings, undefined);
 });
