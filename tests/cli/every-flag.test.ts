@@ -68,6 +68,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "queue requeue --lease",
     "queue work --fail-status",
     "reopen --abort",
+    "reopen --with",
     "resume --accept-tip",
     "revert --accept",
     "revert --allow-protected",
