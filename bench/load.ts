@@ -6,6 +6,7 @@
  *   table    five fleets in virtual time, where 80% of the bad tickets also fail alone
  *   half     the same, where half of them do
  *   broken   the time from a push that breaks the branch to its landed repair
+ *   conflict how long conflicting tasks take, and how many tries they need
  *   plot     landings an hour against agents, also on one machine and with hosted CI; rewrites docs/fleet.svg
  *   fleet    one fleet in virtual time: --agents N --minutes V --bad PERCENT [--parallel N] [--batch N]
  *            [--layout "one machine" | "hosted CI"]
@@ -20,6 +21,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { median } from "./lib/beside.ts";
+import { type Conflicts, simulateConflicts } from "./lib/conflicts.ts";
 import { simulateOutage } from "./lib/outage.ts";
 import { plotLandings, type Point } from "./lib/plot.ts";
 import { simulate } from "./lib/simulated-fleet.ts";
@@ -127,6 +129,21 @@ async function measureOutage(layout: Layout, urgent: boolean): Promise<void> {
   });
 }
 
+async function measureConflicts(name: string, conflicts: Conflicts): Promise<void> {
+  const workload = workloadOf(10, 20, flags.bad ?? 5);
+  const samples = await forEachSeed(workload, (one) => simulateConflicts(one, conflicts, SETTINGS));
+  const tasks = samples.flat();
+  const tries = tasks.map((task) => task.tries);
+  printRow({
+    "20 agents": name,
+    "Resolved": conflicts.resolvesAhead ? "with the ticket ahead" : "after the refusal",
+    "Tasks with a conflict": String(tasks.length),
+    "Median time to land (V)": median(tasks.map(({ time }) => time)).toFixed(1),
+    "Median tries": median(tries).toFixed(0),
+    "Most tries": String(Math.max(...tries)),
+  });
+}
+
 async function measure(workload: Workload, note = ""): Promise<Figures> {
   const samples = await forEachSeed(workload, (one) => simulate(one, SETTINGS));
   const medians = COLUMN_KEYS.map((key) => [key, median(samples.map((one) => one[key]))]);
@@ -176,10 +193,24 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
       for (const urgent of [true, false]) await measureOutage(layout, urgent);
     }
   },
+  async conflict() {
+    for (const resolvesAhead of requires && requires !== "0.6" ? [false] : [true, false]) {
+      await measureConflicts("10% conflicts", {
+        share: 0.1,
+        rival: "previous task",
+        resolvesAhead,
+      });
+      await measureConflicts("20% edit one line", {
+        share: 0.2,
+        rival: "each other",
+        resolvesAhead,
+      });
+    }
+  },
   async plot() {
     const curves = new Map(LAYOUTS.map((layout): [Layout, Point[]] => [layout, []]));
     for (const [layout, points] of curves) {
-      for (const agents of [10, 30, 60, 100]) {
+      for (const agents of layout === "one machine" ? [10, 30] : [10, 30, 60, 100]) {
         const { landings } = await measure({ ...workloadOf(10, agents, 5), layout }, `, ${layout}`);
         points.push([agents, landings]);
       }

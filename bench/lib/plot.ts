@@ -39,7 +39,7 @@ export function plotLandings(curves: ReadonlyMap<string, readonly Point[]>): str
       ...curve.slice(1).map(([agents, landings]) =>
         text(x(agents), y(landings) - 8, Math.round(landings))
       ),
-      text(x(most) + 12, y(curve.at(-1)![1]) + 4, label, "start"),
+      text(x(curve.at(-1)![0]) + 12, y(curve.at(-1)![1]) + 4, label, "start"),
     ]),
     line([[fewest, SERIAL], [most, SERIAL]], "#bc4c00", 3),
     text(x(most) + 12, y(SERIAL) + 4, `one by one: ${SERIAL}`, "start"),

@@ -4,8 +4,10 @@
  * of the chains' entries, so they make fewer reads than real ones.
  */
 import assert from "node:assert/strict";
+import type { TicketEntry } from "../../src/landing/chain/chain.ts";
 import type { Result } from "../../src/landing/chain/messages.ts";
-import { readSnapshot } from "../../src/landing/chain/snapshot.ts";
+import { type Queue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
+import type { DutyOptions } from "../../src/landing/lander/lander-options.ts";
 import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
 import { createLockReservation } from "../../src/landing/lease/reservation.ts";
 import { initialSettings } from "../../src/landing/setup/initial-settings.ts";
@@ -31,22 +33,41 @@ function memoize<A extends unknown[], R>(
   };
 }
 
+interface Draft {
+  readonly urgent?: boolean;
+  readonly parent?: string;
+  /** The agent does not wait at once, so it takes no lock. */
+  readonly noWait?: boolean;
+}
+
+export interface Queued {
+  readonly ticket: number;
+  readonly lander: DutyOptions;
+  wait(): Promise<Result>;
+}
+
+/** The reason for which a ticket cannot be merged onto `base`, or null. */
+export type Objection = (ticket: TicketEntry, base: string) => string | null;
+
 export interface Simulation {
+  readonly queue: Queue;
   readonly fleet: ReturnType<typeof createFleet>;
   readonly clock: Clock;
   readonly counts: Counts;
   /** Submits a commit that adds `file`, and waits for its result. The file's name says what it does. */
-  submit(
-    agent: number,
-    file: string,
-    options?: { urgent?: boolean; parent?: string },
-  ): Promise<Result>;
+  submit(agent: number, file: string, draft?: Draft): Promise<Result>;
+  /** The first half of `submit`. */
+  enqueue(agent: number, file: string, draft?: Draft): Promise<Queued>;
   /** Runs virtual time until `story` ends, and asserts that every published tip has passed. */
   run<T>(story: Promise<T>): Promise<T>;
 }
 
 /** @param settings replace those that `init` writes */
-export async function createSimulation(workload: Workload, settings: object): Promise<Simulation> {
+export async function createSimulation(
+  workload: Workload,
+  settings: object,
+  objectionTo: Objection = () => null,
+): Promise<Simulation> {
   const { layout = "own machines" } = workload;
   const { requires, method, parallel, batch, retries } = initialSettings(
     { verify: [] },
@@ -78,7 +99,11 @@ export async function createSimulation(workload: Workload, settings: object): Pr
     config: async () => config,
     admit: memoize(plain.admit, ({ oid }) => oid),
     contains: memoize(plain.contains, (commit, ancestor) => commit + ancestor),
-    merge: memoize(plain.merge, ({ oid }, tip) => oid + tip),
+    merge: memoize(async (ticket: TicketEntry, base: string) => {
+      const reason = objectionTo(ticket, base);
+      if (reason === null) return await plain.merge(ticket, base);
+      return { verdict: "refused", reason, files: [], regions: [], report: "" };
+    }, ({ oid }, tip) => oid + tip),
     mergedCommit: memoize(plain.mergedCommit, ({ oid }, tip) => oid + tip),
   };
   const machines = Array.from(
@@ -106,7 +131,7 @@ export async function createSimulation(workload: Workload, settings: object): Pr
     };
   }
 
-  const submit: Simulation["submit"] = async (agent, file, draft) => {
+  const enqueue: Simulation["enqueue"] = async (agent, file, draft) => {
     const [who, machine] = [`agent${agent}`, machines[agent % machines.length]];
     const workspace = { ...machine.workspace(who, {}), ...shared };
     const options = {
@@ -116,16 +141,15 @@ export async function createSimulation(workload: Workload, settings: object): Pr
       workshop: async () => workspace,
       onProgress: undefined,
     };
-    const reservation = createLockReservation(queue, options);
+    const reservation = draft?.noWait ? undefined : createLockReservation(queue, options);
     const opened = { queue, snapshot: await readSnapshot(queue) };
     const ticket = await fleet.submit(machine.name, file, { ...draft, reservation, opened });
-    const result = await waitForTicket(queue, null, ticket, {
-      ...options,
-      reservation,
-      timeout: 1e12,
-    });
-    return result!.message;
+    const waiter = { ...options, reservation, timeout: 1e12 };
+    const wait = async (): Promise<Result> =>
+      (await waitForTicket(queue, null, ticket, waiter))!.message;
+    return { ticket, lander: options, wait };
   };
+  const submit: Simulation["submit"] = async (...args) => await (await enqueue(...args)).wait();
 
   async function run<T>(story: Promise<T>): Promise<T> {
     const figures = await world.run(story, { orderly: true });
@@ -139,7 +163,7 @@ export async function createSimulation(workload: Workload, settings: object): Pr
     return figures;
   }
 
-  return { fleet, clock, counts, submit, run };
+  return { queue, fleet, clock, counts, submit, enqueue, run };
 }
 
 export async function simulate(workload: Workload, settings: object = {}): Promise<Figures> {
