@@ -114,9 +114,11 @@ function runInfo(place: Place, fact: Fact, facts: readonly Fact[]): Evaluated["r
   const ticket = numberOf(place.ticket);
   const finished = facts.filter((one) => one.subject.last === ticket && !isRunning(one));
   const isBranchBroken = place.state === "failed" && place.finding.on === "branch";
-  const unfit = isBranchBroken ? [] : unfitMachines(finished);
+  // Then the earlier failures may have been real ones, which a later ticket repairs.
+  const isCoveredFromBehind = subject.first > ticket;
+  const unfit = isBranchBroken || isCoveredFromBehind ? [] : unfitMachines(finished);
   const flaky = subject.last === ticket ? [...verdict!.flaky] : [];
-  if (place.state === "passed") {
+  if (place.state === "passed" && !isCoveredFromBehind) {
     const failures = failuresOf(place.car, finished)
       .filter(({ failure }) => !unfit.includes(failure.machine));
     flaky.push(

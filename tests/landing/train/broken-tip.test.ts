@@ -103,6 +103,18 @@ test("two repairs that pass only together land together", async () => {
   assert.equal(await fleet.verdicts(), "branch,branch,landed,landed");
 });
 
+test("a repair that is already running lands the failed ticket ahead, which was not flaky", async () => {
+  const fleet = await afterPush("broken", ["p"]);
+  await fleet.run(fleet.wait("a", fleet.a, 1, { timeout: RUN_MS / 2 }));
+  await fleet.run(fleet.submit("b", "repair"));
+  await fleet.run(
+    Promise.all([fleet.wait("a", fleet.a, 1), fleet.wait("b", fleet.machine("b"), 2)]),
+  );
+  assert.deepEqual(fleet.runs(), ["a 1-1", "b 2-2", "a tip"]);
+  const [{ outcome, flaky }] = await fleet.results();
+  assert.deepEqual([outcome, flaky], ["landed", undefined]);
+});
+
 test("a sound tip is checked once, and only the bad tickets are refused", async () => {
   const fleet = await afterPush("harmless", ["bad1", "bad2", "p", "q"]);
   await fleet.drain();
