@@ -1,4 +1,5 @@
 /** Reads the commands in agentq's output, as an agent that does what it is told. */
+import assert from "node:assert/strict";
 
 /** Advice for somebody who wants something other than to land the work. */
 const ALTERNATIVES = [
@@ -28,6 +29,15 @@ export function hintsIn(text: string): string[] {
 export function commandAfter(phrase: string, text: string): string[] | undefined {
   const at = text.indexOf(phrase);
   return at < 0 ? undefined : text.slice(at).match(COMMAND)[0].split(" ");
+}
+
+/** The command that accepts the gate's findings, if `text` has any. The agent has changed the paths in `own` on purpose. */
+export function answerToGate(text: string, own: readonly string[]): string[] | undefined {
+  const accept = commandAfter("If this is intended", text);
+  const paths = [...text.matchAll(/^ +(src\/\w+)$/gm)].map(([, path]) => path);
+  const isIntended = paths.every((path) => own.includes(path));
+  assert.ok(!accept || isIntended, "The gate blames the agent for a change that it did not make.");
+  return accept;
 }
 
 /** The steps of the two answers, if `text` asks whether some work should land. */

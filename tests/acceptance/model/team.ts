@@ -5,7 +5,7 @@
  * 2. No line that an agent wrote leaves its branch and working copy, unless it has landed or the agent dropped it.
  */
 import assert from "node:assert/strict";
-import { AGAIN, answersIn, BY_HAND, commandAfter, hintsIn } from "./hints.ts";
+import { AGAIN, answersIn, answerToGate, BY_HAND, commandAfter, hintsIn } from "./hints.ts";
 import {
   apply,
   assertLines,
@@ -38,6 +38,8 @@ export interface Agent extends Work {
   givingUp?: Change;
   /** It has reopened a task, so its other work is out of sight until all repairs are done. */
   isRepairing?: boolean;
+  /** Its answer to the gate, which it gives once it has reopened the task. */
+  accept?: string[];
 }
 
 export interface Goal {
@@ -204,7 +206,9 @@ export class Team {
     if (command[1] === "reopen" && status === 0) {
       keepBothSides(clone);
       clone.save(BUG, []);
-      return [commandAfter("Then run", text)];
+      const submit = agent.accept ?? commandAfter("Then run", text);
+      agent.accept = undefined;
+      return [submit];
     }
     if (agent.isRepairing && status === 0 && isLanding(command)) return [];
     const asNewTask = commandAfter("If it is a new task", text);
@@ -215,7 +219,11 @@ export class Team {
     const [firstHint] = hintsIn(text.replace(/^.*warning: .*/gm, ""));
     const isFailure = /: verify command failed$/m.test(text);
     assert.ok(!isFailure || clone.has(BUG), "A sound change was refused.");
-    if (status !== 0 && firstHint?.startsWith("agentq reopen")) return [firstHint.split(" ")];
+    const accept = answerToGate(text, unlanded(agent).flatMap(pathsOf));
+    if (status !== 0 && firstHint?.startsWith("agentq reopen")) {
+      agent.accept = accept;
+      return [firstHint.split(" ")];
+    }
     if (/: nothing to land$/m.test(text)) return [];
     if (isFailure) {
       clone.save(BUG, []);
@@ -241,14 +249,7 @@ export class Team {
       const isWanted = /--include/.test(answers.include[0]) && !goal.hasGivenUp;
       hints = isWanted ? answers.include : answers.setAside;
     }
-    if (/If this is intended, run: agentq submit/.test(text)) {
-      // The gate offers a choice. The agent knows whether it meant to remove those lines.
-      const paths = [...text.matchAll(/^ +(src\/\w+)$/gm)].map(([, path]) => path);
-      const own = unlanded(agent).flatMap(pathsOf);
-      const isIntended = paths.every((path) => own.includes(path));
-      assert.ok(isIntended, "The gate blames the agent for a change that it did not make.");
-      hints = hints.slice(-1);
-    }
+    if (accept) return [accept];
     if (hints.includes(BY_HAND)) hints = hints.slice(hints.indexOf(BY_HAND) - 1).slice(0, 2);
     assert.ok(status === 0 || hints.length > 0, "The output names no command.");
     const steps = hints.map((hint) =>

@@ -1,7 +1,7 @@
 /** An agent with several tasks under way. It runs hints as they are printed, and repeats a command that was killed. */
 import assert from "node:assert/strict";
 import { write } from "../../../helpers/git.ts";
-import { AGAIN, commandAfter, hintsIn } from "../hints.ts";
+import { AGAIN, answerToGate, commandAfter, hintsIn } from "../hints.ts";
 import { type Change, pathOf } from "../model.ts";
 import { keepBothSides } from "../team.ts";
 import { BUG, type Clone, KILLED, type Output } from "../world.ts";
@@ -21,6 +21,8 @@ export class Worker {
   kills: number[] = [];
   /** The name under which agentq last said that it keeps the draft. */
   private draftName?: string;
+  /** Its answer to the gate, which it gives once it has reopened the task. */
+  private accept?: string[];
   private fixes = 0;
 
   constructor(readonly clone: Clone, private readonly ledger: Ledger) {}
@@ -100,7 +102,9 @@ export class Worker {
       keepBothSides(this.clone);
       const task = this.tasks.find((one) => one.name === argument);
       if (task.isBroken) this.improve(task);
-      return [commandAfter("Then run", text)];
+      const submit = this.accept ?? commandAfter("Then run", text);
+      this.accept = undefined;
+      return [submit];
     }
     if (status === 0) return [];
     if (status === 3) return [commandAfter("To keep waiting", text)];
@@ -119,21 +123,11 @@ export class Worker {
       /abandon|--set-aside|--discard|--include/,
       "The first hint removes or combines tasks.",
     );
-    const steps = hints[0][1] === "reopen" ? [hints[0]] : this.answerToGate(text) ?? hints;
-    return name === "wait" ? [...steps, command] : steps;
-  }
-
-  /** The gate asks about a task that deletes all of a recent landing. The agent knows whether it meant that. */
-  private answerToGate(text: string): string[][] | undefined {
-    const accept = commandAfter("If this is intended", text);
-    if (!accept) return undefined;
     const deleted = this.wanted().flatMap(({ change }) => change.removed.map(pathOf));
-    const paths = [...text.matchAll(/^ +(src\/\w+)$/gm)].map(([, path]) => path);
-    assert.ok(
-      paths.every((path) => deleted.includes(path)),
-      "The gate blames the agent for a change that it did not make.",
-    );
-    return [accept];
+    const accept = answerToGate(text, deleted);
+    let steps = accept ? [accept] : hints;
+    if (hints[0][1] === "reopen") [steps, this.accept] = [[hints[0]], accept];
+    return name === "wait" ? [...steps, command] : steps;
   }
 
   /** Takes the draft up again if agentq has set it aside, and checks that it is whole. */
