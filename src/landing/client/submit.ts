@@ -23,7 +23,7 @@ export const OPTIONS = z.object({
   ...requestOptions.shape,
   attempts: z._default(integer(1), 3),
   noWait: flag,
-  background: z.optional(z.boolean()),
+  background: flag,
   offline: flag,
   again: flag,
   replace: taskOrTicket,
@@ -32,12 +32,18 @@ export const OPTIONS = z.object({
   urgent: flag,
   allowProtected: flag,
   restore: flag,
+  merge: flag,
+  flatten: flag,
   include: z._default(requestOptions.shape.include, []),
 });
 /** The options that are newer than 0.2 are optional for callers of {@link run}. */
 type Options =
-  & Omit<z.output<typeof OPTIONS>, "urgent" | "allowProtected" | "restore" | "include">
-  & Pick<z.output<typeof requestOptions>, "include">
+  & Omit<
+    z.output<typeof OPTIONS>,
+    "urgent" | "allowProtected" | "restore" | "include" | "merge" | "flatten" | "background"
+  >
+  & Pick<z.output<typeof requestOptions>, "include" | "merge" | "flatten">
+  & { readonly background?: boolean }
   & TicketFlags;
 
 export function run(context: Call<ResultDocument>, options: Options): Promise<ResultDocument> {
