@@ -22,6 +22,7 @@ import {
   isCalledOff,
   isInQueue,
   isOpen,
+  lastTicket,
   type Task,
   tasksBelow,
   taskState,
