@@ -6,7 +6,7 @@ import { pathText } from "../../merge/state.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import { isMergeRefusal } from "../chain/reasons.ts";
 import {
-  changedPaths,
+  listedPathsOf,
   mergeOptionsAt,
   parentsOf,
   summaryOf,
@@ -27,7 +27,7 @@ const shorten = (text: string): string => [...text].slice(0, MAX_TITLE).join("")
 
 const pathsOf = (clone: Repository, commits: readonly Oid[]): string[] =>
   commits.filter((oid) => !isMerge(clone, oid))
-    .flatMap((oid) => orElse([], () => changedPaths(clone.objects, oid)))
+    .flatMap((oid) => orElse([], () => listedPathsOf(clone.objects, oid)))
     .map((path) => pathText(path));
 
 export function kindOfWork(

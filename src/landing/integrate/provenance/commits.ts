@@ -11,6 +11,7 @@ import { treePaths } from "../../../merge/tree-paths.ts";
 import type { MergeOptions } from "../../../merge/types.ts";
 import { byNameAt } from "../by-name.ts";
 import { hash } from "../../../platform/hash.ts";
+import { listedPaths } from "../listed-paths.ts";
 import { claimedCandidate } from "../merge-commit.ts";
 import { authored } from "../messages.ts";
 
@@ -74,6 +75,10 @@ export const changedPaths = (objects: CommitReader, oid: Oid): string[] =>
   treePaths(objects).differences(treeBefore(objects, oid), summaryOf(objects, oid).tree)
     .map(({ path }) => path);
 
+/** Like {@link changedPaths}, within the limit of {@link listedPaths}. */
+export const listedPathsOf = (objects: CommitReader, oid: Oid): string[] =>
+  listedPaths(objects, treeBefore(objects, oid), summaryOf(objects, oid).tree);
+
 /** A commit that changes more paths is marked by its fingerprint alone. */
 const MAX_MARKED_PATHS = 32;
 
@@ -83,7 +88,7 @@ const mark = (commit: Summary, path: string): string =>
 /** Hashes by which {@link isMarked} recognizes a copy, even a partial one. They do not depend on any file's content. */
 export function marksOf(objects: CommitReader, oid: Oid): string[] {
   if (parentsOf(objects, oid).length !== 1) return [];
-  const paths = changedPaths(objects, oid);
+  const paths = listedPathsOf(objects, oid);
   const commit = summaryOf(objects, oid);
   return (paths.length > MAX_MARKED_PATHS ? [""] : paths).map((path) => mark(commit, path));
 }
@@ -92,7 +97,7 @@ export function marksOf(objects: CommitReader, oid: Oid): string[] {
 export function isMarked(objects: CommitReader, oid: Oid, marks: ReadonlySet<string>): boolean {
   if (marks.size === 0 || parentsOf(objects, oid).length !== 1) return false;
   const commit = summaryOf(objects, oid);
-  return ["", ...changedPaths(objects, oid)].some((path) => marks.has(mark(commit, path)));
+  return ["", ...listedPathsOf(objects, oid)].some((path) => marks.has(mark(commit, path)));
 }
 
 /**

@@ -2,7 +2,6 @@
 import { spell } from "../../../advice/spell.ts";
 import { mergeBases } from "../../../git/history/history.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -11,6 +10,7 @@ import { hasResult } from "../../chain/early.ts";
 import { ticketsFrom } from "../../chain/read-ahead.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { generatorLookup } from "../../integrate/generators.ts";
+import { listedPaths } from "../../integrate/listed-paths.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import { forecast } from "../../lander/early/doomed.ts";
 import type { DutyOptions } from "../../lander/lander-options.ts";
@@ -99,13 +99,11 @@ async function sharingPaths(
 ): Promise<TicketEntry[]> {
   const objects = createWorkingObjects(origin, context.repository().objects);
   await objects.ensure([tip!, ...others.map(({ message }) => message.candidate)], context.signal);
-  const trees = treePaths(objects);
   const pathsOf = ({ message: { candidate } }: TicketEntry): string[] =>
     mergeBases(objects, tip!, candidate)
       .flatMap((base) =>
-        trees.differences(summaryOf(objects, base).tree, summaryOf(objects, candidate).tree)
-      )
-      .map(({ path }) => path);
+        listedPaths(objects, summaryOf(objects, base).tree, summaryOf(objects, candidate).tree)
+      );
   return await objects.withLazyFetch(() => {
     const paths = new Set(pathsOf(own));
     return others.filter((other) => pathsOf(other).some((path) => paths.has(path)));

@@ -1,0 +1,13 @@
+/** Lists the paths of a change that no lander has examined yet. */
+import { isTreeBomb } from "../../git/objects/tree-bomb.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
+
+/**
+ * The paths in which two trees differ, or none if either repeats directories beyond the limit, since that list would
+ * not fit in memory. So use it to describe a change, and never to build one.
+ */
+export function listedPaths(objects: ObjectReader, before: Oid, after: Oid): string[] {
+  if (isTreeBomb(objects, [[before, after]]) || isTreeBomb(objects, [[after, before]])) return [];
+  return treePaths(objects).differences(before, after).map(({ path }) => path);
+}
