@@ -7,7 +7,7 @@
  * is treated like SIGPIPE. Exit codes 130, 143, 129 and 141 follow the shell convention. A command that had already
  * finished its work reports its usual result and exit code.
  */
-import { queueFlagsOf } from "../src/landing/call/caller.ts";
+import { queueFlagsOf } from "../src/landing/client/presentation.ts";
 import { spell, withCallerFlags } from "../src/advice/spell.ts";
 import { AgentqError } from "../src/errors.ts";
 import { type GitConfig, openConfig } from "../src/git/config/config.ts";

@@ -5,13 +5,16 @@
 import type { Flags } from "../../src/advice/command.ts";
 import { callerFlags, spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
-import { REASONS } from "../../src/landing/chain/reasons.ts";
+import {
+  describeUnconfirmed,
+  REASONS,
+  type UnconfirmedFailure,
+} from "../../src/landing/client/presentation.ts";
 import type {
   DoctorDocument,
   FlushDocument,
   ResultDocument,
 } from "../../src/landing/client/schemas.ts";
-import { describeUnconfirmed, type UnconfirmedFailure } from "../../src/landing/runs/labels.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";

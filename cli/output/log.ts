@@ -6,8 +6,7 @@ import type {
   ShowCommitDocument,
   ShowDocument,
 } from "../../src/landing/client/schemas.ts";
-import { describeDecision } from "../../src/landing/chain/decisions.ts";
-import { REASONS } from "../../src/landing/chain/reasons.ts";
+import { describeDecision, REASONS } from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { HOST } from "../../src/landing/train/facts.ts";
 import { escapeLine } from "./escape.ts";

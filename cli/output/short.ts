@@ -5,7 +5,7 @@
  * are held until the result shows how many lines are left.
  */
 import type { ProgressEvent } from "../../src/landing/client/mod.ts";
-import { shortenLog } from "../../src/landing/runs/excerpt.ts";
+import { shortenLog } from "../../src/landing/client/presentation.ts";
 import type { Progress } from "./progress.ts";
 
 export const MAX_LINES = { success: 10, failure: 60 } as const;

@@ -151,14 +151,3 @@ export async function closeTicket(
   const closing = { ticket, candidate, kind, by, reason: reason ? withoutSecrets(reason) : null };
   return await recordDecision(queue, snapshot, { ...closing, at: systemClock.wall() }, signal);
 }
-
-/** A sentence such as `Ann declined ticket 4: not before the release`. */
-export function describeClosing({ ticket, kind, by, reason }: Closing): string {
-  const verb = kind === "declined" ? "declined" : "gave up";
-  return `${by} ${verb} ticket ${ticket}${reason === null ? "." : `: ${reason}`}`;
-}
-
-export function describeDecision(decision: Decision): string {
-  if (decision.kind !== "approved") return describeClosing(decision);
-  return `${decision.by} approved ticket ${decision.ticket}, which continues as ticket ${decision.as}.`;
-}

@@ -30,6 +30,7 @@ import {
 import type { ResultDocument, ShowCommitDocument, ShowDocument } from "../schemas.ts";
 
 export type { CallOptions, ClientOptions, ProgressEvent, ResultDetails } from "../call/options.ts";
+export type { Review } from "./review/approve.ts";
 
 interface Method<Schema extends z.ZodMiniObject, Document, Result> {
   readonly OPTIONS: Schema;

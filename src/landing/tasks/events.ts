@@ -2,7 +2,8 @@
 import { isAncestor } from "../../git/history/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
-import { decisionOn, describeClosing } from "../chain/decisions.ts";
+import { describeClosing } from "../chain/decision-text.ts";
+import { decisionOn } from "../chain/decisions.ts";
 import { findResult } from "../chain/early.ts";
 import { isBehindGap } from "../chain/messages.ts";
 import { ticketsFrom } from "../chain/read-ahead.ts";

@@ -12,11 +12,11 @@ import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import {
   type Decision,
   decisionOn,
-  describeClosing,
   prepareDecision,
   readDecisions,
   recordDecision,
 } from "../../chain/decisions.ts";
+import { describeClosing } from "../../chain/decision-text.ts";
 import { findResult } from "../../chain/early.ts";
 import type { Approval } from "../../chain/message-schemas.ts";
 import type { Result } from "../../chain/messages.ts";

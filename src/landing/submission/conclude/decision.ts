@@ -1,7 +1,8 @@
 /** Tells an agent what a person has decided about its refused ticket, or has yet to decide. */
 import { spell } from "../../../advice/spell.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { decisionOn, describeClosing } from "../../chain/decisions.ts";
+import { describeClosing } from "../../chain/decision-text.ts";
+import { decisionOn } from "../../chain/decisions.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
 
