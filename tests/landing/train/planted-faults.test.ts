@@ -18,7 +18,7 @@ const FAULTS = {
   "ends the train": ["train/train.ts", "car.endsTrain", "false"],
   "runs no ticket commands": ["train/cars.ts", "admitted?.why ?? null", "null"],
   "refuses ticket commands": ["train/cars.ts", 'admitted?.verdict === "refused"', "false"],
-  "cancelled just before": ["lander/publish.ts", "digest(paused, cancelled)", "digest(paused)"],
+  "cancelled just before": ["lander/publish.ts", "digest(paused, cancelled,", "digest(paused,"],
   "an obstacle in a batch": ["lander/decide.ts", "if (obstacle)", "if (false)"],
   "a fourth urgent ticket": ["train/order.ts", "urgentOnly || ", ""],
   "interruptions are limited": [
@@ -44,6 +44,6 @@ for (const [name, fault] of Object.entries(FAULTS)) {
     const env = { ...process.env, MUTATION: JSON.stringify(fault) };
     const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
     assert.equal(status, 1);
-    assert.match(stderr, /AssertionError/);
+    assert.match(stderr, /AssertionError|AgentqError: .* has not passed its checks/);
   });
 }

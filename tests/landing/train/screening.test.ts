@@ -1,8 +1,9 @@
 /** The waiters of a crowded queue check their tickets alone, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-// `statusOf` loads this on demand, which simulated time would not wait for.
+// `statusOf` loads these on demand, which simulated time would not wait for.
 import "../../../src/landing/reports/train-report.ts";
+import "../../../src/landing/reports/unconfirmed.ts";
 import { statusOf } from "../../../src/landing/status.ts";
 import { size } from "../../helpers/size.ts";
 import { BRANCH, createFleet } from "./fleet.ts";

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { problemsOf } from "../../../cli/output/status.ts";
-// `statusOf` loads this on demand, which simulated time would not wait for.
+// `statusOf` loads these on demand, which simulated time would not wait for.
 import "../../../src/landing/reports/train-report.ts";
+import "../../../src/landing/reports/unconfirmed.ts";
 import { statusOf } from "../../../src/landing/status.ts";
 import { createFleet } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
