@@ -3,6 +3,7 @@
  * many to list or check out. Paths are therefore counted first, visiting each pair of trees once.
  */
 import { isAgentqError } from "../../errors.ts";
+import { isEmptyTree } from "./object-format.ts";
 import { isTreeMode, parseTree, type TreeEntry } from "./tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
 
@@ -53,7 +54,7 @@ function compare(
 
 /** Treats a malformed tree as empty. The code that needs its entries reports the error. */
 function entriesOf(objects: ObjectReader, tree: Oid | null): TreeEntry[] {
-  if (tree === null) return [];
+  if (tree === null || isEmptyTree(tree)) return [];
   const { data } = objects.read(tree);
   try {
     return parseTree(data, tree);

@@ -5,7 +5,7 @@
 import type { CommitReader } from "../../git/history/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { pathText } from "../../merge/state.ts";
-import { listedPaths } from "./listed-paths.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { parentsOf, summaryOf } from "./provenance/commits.ts";
 import { fateOf } from "./surviving-work.ts";
@@ -45,7 +45,8 @@ export function chooseTitle(objects: CommitReader, sources: TitleSources): strin
   const subjectOf = (oid: Oid): string => summaryOf(objects, oid).subject;
   const isMerge = (oid: Oid): boolean => parentsOf(objects, oid).length > 1;
   const ordinary = commits.filter((oid) => !isMerge(oid));
-  const paths = (): string[] => listedPaths(objects, ...sources.trees).sort();
+  const paths = (): string[] =>
+    treePaths(objects).differences(...sources.trees).map(({ path }) => path).sort();
   function firstKept(matches: (subject: string) => boolean): string | undefined {
     let task: string | undefined;
     for (const oid of ordinary.filter((one) => matches(subjectOf(one))).slice(0, MAX_COMMITS)) {

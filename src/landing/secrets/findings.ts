@@ -9,6 +9,7 @@ import { isFileMode, type TreeEntry } from "../../git/objects/tree.ts";
 import { quotePath } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import type { Version } from "../../merge/entry.ts";
+import { listedDifferences } from "../../merge/listed-paths.ts";
 import { pathText } from "../../merge/state.ts";
 import { type Difference, treePaths } from "../../merge/tree-paths.ts";
 import { deletionFlood } from "./deletions.ts";
@@ -174,7 +175,8 @@ function pastOf({ objects, published, candidate }: Search, tree: Oid, parents: r
   const versionsAt = (path: string, commits: readonly Oid[] = [...parents, ...published]) =>
     from(commits, (old) => oidOf(trees.at(old, path)));
   let differences: Difference[] | undefined;
-  const changed = () => differences ??= from(parents, (old) => [...trees.walk(old, tree)]);
+  const changed = () =>
+    differences ??= from(parents, (old) => listedDifferences(objects, old, tree));
   const replaced = () => new Set(changed().flatMap(({ left }) => oidOf(left)));
   return {
     hadPath: (path: string) => versionsAt(path).length > 0,

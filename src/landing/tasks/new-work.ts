@@ -1,4 +1,5 @@
 /** Describes the commits of a candidate that belong to no task yet. */
+import { isTreeBomb } from "../../git/objects/tree-bomb.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { mergeCommits } from "../../merge/merge-commits.ts";
@@ -87,6 +88,10 @@ export function titleOf(clone: Repository, commits: readonly Oid[], subject: str
   if (commits.length < 2 || subjectsOf(clone, commits).every(isPlaceholder)) return subject;
   const candidate = commits.at(-1)!;
   return orElse(subject, () => {
+    const changes = commits.map((oid) =>
+      [treeBefore(objects, oid), summaryOf(objects, oid).tree] as const
+    );
+    if (isTreeBomb(objects, changes)) return subject;
     const trees = [treeBefore(objects, commits[0]!), summaryOf(objects, candidate).tree] as const;
     return shorten(chooseTitle(objects, { candidate, commits, subject, trees }));
   });

@@ -11,7 +11,7 @@ import { treePaths } from "../../../merge/tree-paths.ts";
 import type { MergeOptions } from "../../../merge/types.ts";
 import { byNameAt } from "../by-name.ts";
 import { hash } from "../../../platform/hash.ts";
-import { listedPaths } from "../listed-paths.ts";
+import { listedPaths } from "../../../merge/listed-paths.ts";
 import { claimedCandidate } from "../merge-commit.ts";
 import { authored } from "../messages.ts";
 

@@ -4,6 +4,7 @@ import { parseCommit } from "../../../git/objects/commit.ts";
 import { isFileMode } from "../../../git/objects/tree.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
+import { listedPaths } from "../../../merge/listed-paths.ts";
 
 const MAX_FILES = 200;
 const MAX_FILE_BYTES = 2 ** 20;
@@ -33,7 +34,7 @@ export async function repeatsChanges(
   const changeOf = (commit: Oid) => {
     const [base = commit] = mergeBases(objects, upstream, commit);
     const [before, after] = [treeOf(base), treeOf(commit)];
-    return { before, after, paths: trees.differences(before, after).map(({ path }) => path) };
+    return { before, after, paths: listedPaths(objects, before, after) };
   };
   const [old, now] = [changeOf(earlier), changeOf(candidate)];
   const changed = new Set(now.paths);

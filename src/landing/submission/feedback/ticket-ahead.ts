@@ -10,7 +10,7 @@ import { hasResult } from "../../chain/early.ts";
 import { ticketsFrom } from "../../chain/read-ahead.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { generatorLookup } from "../../integrate/generators.ts";
-import { listedPaths } from "../../integrate/listed-paths.ts";
+import { listedPaths } from "../../../merge/listed-paths.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import { forecast } from "../../lander/early/doomed.ts";
 import type { DutyOptions } from "../../lander/lander-options.ts";
