@@ -1,7 +1,7 @@
 /** Answers "what does this candidate add?": gathers the facts about its commits, and classifies them. */
 import { isAgentqError } from "../../../errors.ts";
 import { type CommitReader, commitsBetween, isAncestor } from "../../../git/history/history.ts";
-import { identitySeconds, parseIdentity } from "../../../git/objects/identity.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
 import type { Oid } from "../../../git/types.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { NOTHING_REMOVED } from "../../chain/removed.ts";
@@ -134,9 +134,7 @@ export async function survey(
     // A lander gives every commit that it squashes or rebases a new date.
     const isByAuthor = known.landingOf(original) !== original ||
       parseIdentity(commit.committer).email.toLowerCase() === emailOf(commit);
-    // Making a commit can take until the next second.
-    const isLater = Math.abs(identitySeconds(commit.committer) - commit.authoredAt) > 1;
-    return isByAuthor && isLater && asksFirst(objects, tip);
+    return isByAuthor && isRewritten(commit) && asksFirst(objects, tip);
   }
 
   function originalsOf(oid: Oid): Original[] {
