@@ -27,9 +27,10 @@ scenario(
         const status = () => runJson(ada, ["status"]);
         const queue = async (agent, message) =>
           (await runJson(agent, ["submit", "-m", message, "--no-wait"])).ticket;
-        for (const expected of [5, 6, 7]) {
+        // After nine refusals, one of eight waiting tickets is expected to be bad.
+        for (let expected = 10; expected < 19; expected++) {
           ben.addTest("wrong", expected);
-          await ben.fail(`Expect ${expected}`);
+          await ben.fail("Add a test");
         }
 
         // The run that waits at the gate must not count as overdue.
@@ -47,7 +48,7 @@ scenario(
         );
         ben.addTest("wrong", 8);
         write(cy.dir, "test_part.c", '#include "part0.h"\n');
-        const [bad, dependent] = [await queue(ben, "Expect 8"), await queue(cy, "Use part 0")];
+        const [bad, dependent] = [await queue(ben, "Add a test"), await queue(cy, "Use part 0")];
         const [killed, waiting] = [
           start(ben, ["wait", `${bad}`]),
           start(cy, ["wait", `${dependent}`]),
@@ -64,7 +65,7 @@ scenario(
         assert.equal((await runJson(ben, ["wait", `${bad}`], 1)).blame, "ticket");
         assert.deepEqual([(await ahead.done).status, (await waiting.done).status], [0, 0]);
         const { landed, refused } = await runJson(ada, ["stats"]);
-        assert.deepEqual([landed, refused], [8, 4]);
+        assert.deepEqual([landed, refused], [8, 10]);
         await testFreshClone();
       },
     ),

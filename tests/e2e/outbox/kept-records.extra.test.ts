@@ -99,6 +99,12 @@ for (const pushed of [false, true]) {
       await run(agent, ["submit", "--no-wait"]);
     }
     git(agent.dir, "update-ref", "-d", keptRefs(agent)[0]!);
+    git(
+      agent.dir,
+      "update-ref",
+      "-d",
+      git(agent.dir, "for-each-ref", "--format=%(refname)", "refs/agentq-tasks"),
+    );
     git(agent.dir, "reset", "-q", "--hard", "HEAD^");
     git(agent.dir, "reflog", "expire", "--expire=now", "--all");
     git(agent.dir, "gc", "-q", "--prune=now");

@@ -18,7 +18,7 @@ scenario(
       ada.addTest("second");
       await ada.fail("Add a test");
       const { stdout } = await run(ada, ["status"]);
-      assert.match(stdout, /undo it with agentq revert COMMIT/);
+      assert.match(stdout, /The agent of ticket 1 .* was asked to repair it/);
       const [, id] = /^2 commits have bypassed the queue.*\n.*\n {2}(\w+) Push past the queue/m
         .exec(stdout);
       assert.match((await run(ada, ["show", id, "--patch"])).stdout, /^-.*2 \* n.*\n\+.*3 \* n/m);

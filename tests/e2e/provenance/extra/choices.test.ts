@@ -50,9 +50,7 @@ for (const answer of ["include", "setAside"]) {
     amendWith(ada, "setting");
     await question(ada, "sync");
     const command = (await question(ada, "submit"))[answer];
-    // Landing the feature undoes the revert, so the gate asks too.
-    const { report } = await follow(ada, command, answer === "include" ? 1 : 0);
-    if (answer === "include") await follow(ada, /If this is intended, run: (.*)/.exec(report)[1]);
+    await follow(ada, command);
     assert.deepEqual(files(), [...ifIncluded("feature"), "setting"]);
   });
 
@@ -119,6 +117,6 @@ scenario("no hint restores work whose removal the owner has accepted", async () 
   change(ada, "Next task", { next: "n\n" });
   const { hint } = (await runJson(ada, ["submit"], 1)).error;
   assert.doesNotMatch(hint, /--restore/);
-  await follow(ada, /run (agentq [^.]*)/.exec(hint)[1]);
+  for (const [, command] of hint.matchAll(/run (agentq [^.]*)/g)) await follow(ada, command);
   assert.deepEqual(files(), ["next"]);
 });

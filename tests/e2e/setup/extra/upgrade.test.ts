@@ -41,7 +41,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0"]) {
 }
 
 scenario("tickets that 0.5.0 queued before and behind the upgrade land one by one", async () => {
-  const { agent } = await served(C_PROJECT);
+  const { origin, agent } = await served(C_PROJECT);
   const old = { binary: releasedBinary("0.5.0") };
   await runJson(agent, ["init"], 0, old);
   await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
@@ -55,9 +55,8 @@ scenario("tickets that 0.5.0 queued before and behind the upgrade land one by on
   await queueWithOld("Behind");
 
   await runJson(agent, ["wait"]);
-  git(agent.dir, "fetch", "-q");
   assert.equal(
-    git(agent.dir, "log", "-3", "--format=%s", "origin/main"),
+    git(origin.dir, "log", "-3", "--format=%s", "main"),
     "Behind\nUpgrade\nBefore",
   );
 });
