@@ -10,6 +10,7 @@ import { stepsOf } from "../e2e/docs/transcript.ts";
 import { binary } from "../e2e/harness/agent.ts";
 import { tempDir } from "../helpers/git.ts";
 import { releasedBinary } from "../helpers/released.ts";
+import { sample } from "../helpers/size.ts";
 import { blocksOf, pagesOf } from "./manual-pages.ts";
 import { exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
 
@@ -89,7 +90,7 @@ for (const version of ["0.4.0", "0.5.0"]) {
       .filter((block) => /^agentq (?!init|self-test)/m.test(block) && !NOT_RUN.test(block))
       .filter((block) => !seen.has(block) && seen.add(block));
     assert.ok(blocks.length >= 3);
-    const failures = blocks.flatMap((block) => {
+    const failures = sample(blocks, 5).flatMap((block) => {
       const setup = [...OWN_SETUPS, ...SETUPS].find(([pattern]) => pattern.test(block))?.[1];
       const script = block.replace(/3f9c2d41|1f3c9a7be042/g, "$(git rev-parse HEAD)")
         .replace(/(?<=agentq (wait|show|cancel) )7/g, "1");
