@@ -5,7 +5,14 @@ import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { refreshTasks } from "../../tasks/events.ts";
-import { describeTask, hasUnseenRefusal, lastTicket, taskState } from "../../tasks/task.ts";
+import {
+  describeTask,
+  hasUnseenRefusal,
+  lastTicket,
+  type Task,
+  tasksBelow,
+  taskState,
+} from "../../tasks/task.ts";
 import { ANY_BRANCH, callOn, ownTasks, queueKey } from "./find.ts";
 
 const MAX_NAMED = 3;
@@ -39,8 +46,12 @@ export async function refreshWaiting(
 
 /** At most one warning. */
 export function unseenRefusals(context: Call<unknown>, reported?: string): string[] {
-  const unseen = ownTasks(context).filter((task) =>
-    task.name !== reported && hasUnseenRefusal(task)
+  const tasks = ownTasks(context);
+  const isKnown = (task: Task): boolean => taskState(task) === "refused" && !hasUnseenRefusal(task);
+  // A task that is blocked by a known refusal needs nothing of its own.
+  const unseen = tasks.filter((task) =>
+    task.name !== reported && hasUnseenRefusal(task) &&
+    !(taskState(task) === "blocked" && tasksBelow(tasks, task).some(isKnown))
   );
   const refused = unseen.map((task) => {
     const { ticket, reason } = lastTicket(task);
@@ -48,9 +59,11 @@ export function unseenRefusals(context: Call<unknown>, reported?: string): strin
   });
   if (refused.length === 0) return [];
   const more = refused.length > MAX_NAMED ? ` and ${refused.length - MAX_NAMED} more` : "";
+  // Without a name, `wait` would repeat the known refusal, whose advice may lead back here.
+  const command = tasks.some(isKnown)
+    ? spell("wait", unseen[0]!.name, ANY_BRANCH)
+    : spell("wait", ANY_BRANCH);
   return [
-    `${refused.slice(0, MAX_NAMED).join(", ")}${more} did not land. To see why, run ${
-      spell("wait", ANY_BRANCH)
-    }`,
+    `${refused.slice(0, MAX_NAMED).join(", ")}${more} did not land. To see why, run ${command}`,
   ];
 }
