@@ -42,7 +42,7 @@ async function deleteAndRestore(origin: TestOrigin, clone: Agent): Promise<void>
   const { of } = await doctor(clone, args);
   assert.match(of("rewound").message, /was deleted; it contained/);
   const status = await run(clone, ["status", ...args]);
-  assert.match(status.stdout, /the branch is gone, .*agentq doctor --branch .+ says how/);
+  assert.match(status.stdout, /the branch is gone, .*agentq doctor .*--branch .+ says how/);
   paste(clone, commandsOf(of("rewound").hint));
   assert.equal(tipOf(origin), tip);
   assert.equal((await doctor(clone, args)).of("rewound").status, "ok");
