@@ -6,6 +6,8 @@ import { type LandingSession, placeOfQueue, worktreeOf } from "../../call/sessio
 import { tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
 import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
+import { isRevertCommit } from "../../integrate/revert-merge.ts";
+import { orElse } from "../../tasks/holdings.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import {
   markSeen,
@@ -162,6 +164,11 @@ function nextStep(
       sentence: `To queue ${name} again behind ${describeTask(parent)}`,
       command: spell("wait"),
     };
+  }
+  // A revert's conflict has its own advice. That of `reopen`, to keep both sides, would undo nothing.
+  const { objects } = context.repository();
+  if (reason === REASONS.merge && orElse(false, () => isRevertCommit(objects, candidate))) {
+    return null;
   }
   // With the task checked out, the report's own steps resolve a conflict.
   const isCheckedOut = context.repository().head().oid === candidate;
