@@ -43,7 +43,8 @@ conformance("redis cluster", async () => {
 });
 
 conformance("redis behind sentinels", async () => {
-  const setup = await startSentinels();
+  // A master that is merely slow must not fail over, which can lose acknowledged writes.
+  const setup = await startSentinels(30_000);
   const url = `redis://${setup.sentinels}?sentinel=mymaster&timeout=15000`;
   return {
     backend: await redisBackend(parseRedisUrl(url, {})),

@@ -145,7 +145,7 @@ export interface SentinelSetup {
 }
 
 /** A master, its replica and three sentinels that call the master `mymaster`. */
-export async function startSentinels(): Promise<SentinelSetup> {
+export async function startSentinels(downAfterMs = 1000): Promise<SentinelSetup> {
   const master = await startRedis({ config: ["repl-diskless-sync-delay 0"] });
   const replica = await startRedis({ config: [`replicaof 127.0.0.1 ${master.port}`] });
   await untilSlowly(() => replica.cli("info", "replication").includes("master_link_status:up"));
@@ -156,7 +156,7 @@ export async function startSentinels(): Promise<SentinelSetup> {
         sentinel: true,
         config: [
           `sentinel monitor mymaster 127.0.0.1 ${master.port} 2`,
-          "sentinel down-after-milliseconds mymaster 1000",
+          `sentinel down-after-milliseconds mymaster ${downAfterMs}`,
           "sentinel failover-timeout mymaster 10000",
         ],
       }),
