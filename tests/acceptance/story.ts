@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { appendFileSync, existsSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { runJson } from "../e2e/harness/agent.ts";
 import { git, write } from "../helpers/git.ts";
 import type { Project } from "./projects.ts";
 import { type Member, type Setting, type Team, TTL, withTeam } from "./team.ts";
@@ -43,11 +44,14 @@ async function refuseFailingTest({ agents: [, ben, cy] }: Team): Promise<void> {
 }
 
 /** Cy works on while her first task waits, and repairs it below the second and an unfinished third. */
-async function repairInStack({ agents: [, , cy] }: Team): Promise<void> {
-  cy.addTest("five", 5, 1);
+async function repairInStack({ agents: [ada, , cy] }: Team): Promise<void> {
+  // If the first task were refused sooner, the second submit would already report that.
+  await runJson(ada, ["pause"]);
+  cy.addTest("five", 5);
   await cy.queue("Test five");
   write(cy.dir, "FIVE.md", "Twice two is not five.\n");
   await cy.queue("Explain five");
+  await runJson(ada, ["resume"]);
   const unfinished = cy.addTest("unfinished");
   await cy.reopen(await cy.waitForTasks());
   cy.addTest("five");
