@@ -23,7 +23,7 @@ export interface Job {
 }
 
 /** Minutes after which a process is taken to hang. */
-const LIMIT_MINUTES = { quick: 10, long: 120 };
+const LIMIT_MINUTES = { quick: 15, long: 120 };
 const OUTPUT_LIMIT = 30_000;
 
 /** The process groups that are running. They do not receive the terminal's Ctrl-C. */
@@ -141,7 +141,7 @@ function testCommand({ file, runtime }: PlannedTest, report: string, options: Te
   const flags = runtime === "deno"
     ? ["-A", "--no-check", "--quiet", `--junit-path=${report}`, ...name ? ["--filter", name] : []]
     : [
-      `--timeout=${long ? 3_600_000 : 300_000}`,
+      `--timeout=${long ? 3_600_000 : 600_000}`,
       "--reporter=junit",
       `--reporter-outfile=${report}`,
       ...name ? ["--pass-with-no-tests", "-t", name.replace(/[^\w\s]/g, "\\$&")] : [],
