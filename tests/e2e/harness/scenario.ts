@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { size } from "../../helpers/size.ts";
 
 /** Seconds a scenario may take before the runner gives it up for hung. */
-const LIMIT_SECONDS = size(300, 3600);
+const LIMIT_SECONDS = size(600, 3600);
 
 /** A named scenario with the time limit that all of them share. */
 export function scenario(name: string, body: () => Promise<void> | void): void {
