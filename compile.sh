@@ -39,7 +39,7 @@ notices=$("$bun" scripts/licenses.ts)
 
 # build OUTFILE [--target=…]
 # Bytecode and splitting: a command's modules are neither parsed nor run before it is asked for.
-# The second entry is a thread's, found by its name: see src/git/checkout/checkout-share.ts.
+# The other entries are those of threads: see src/platform/thread-entry.ts.
 # The JIT policy: see src/platform/jit.ts. cpu-features, native, is asked for by ssh2, which does without.
 # Built beside and renamed, so that a running agentq keeps its binary.
 build() {
@@ -49,7 +49,7 @@ build() {
   "$bun" build --compile --minify --bytecode --splitting --format=esm \
     --no-compile-autoload-dotenv --no-compile-autoload-bunfig --compile-jit-policy=128 --external cpu-features \
     --define "AGENTQ_NOTICES=$notices" "$@" \
-    cli/main.ts src/git/checkout/checkout-thread.ts --outfile "$part" >&2
+    cli/main.ts src/git/checkout/checkout-thread.ts src/git/worktree/edits-thread.ts --outfile "$part" >&2
   case $out in *.exe) part=${part%.exe}.exe ;; esac
   mv -f "$part" "$out"
   echo "$out"

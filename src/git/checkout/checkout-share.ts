@@ -11,6 +11,7 @@
  * continues, and never outlives the process.
  */
 import { nodeOs, nodeWorkerThreads } from "../../platform/builtins.ts";
+import { threadEntry } from "../../platform/thread-entry.ts";
 import type { StatData } from "../index/file-stat.ts";
 import { openObjectStore } from "../objects/odb.ts";
 import { writePlain } from "./checkout-write.ts";
@@ -70,7 +71,7 @@ export function startHelper(
     files: leaves.map(({ mode, oid, path }) => `${mode} ${oid} ${path}`).join("\0"),
     next,
   };
-  const worker = new (nodeWorkerThreads().Worker)(threadEntry());
+  const worker = new (nodeWorkerThreads().Worker)(threadEntry("git/checkout/checkout-thread"));
   const done = new Promise<ShareDone | null>((resolve) => {
     worker.once("message", resolve);
     worker.once("error", () => resolve(null));
@@ -86,15 +87,6 @@ export function startHelper(
       return answer === null ? new Map() : statsOf(answer);
     },
   };
-}
-
-/** The worker's entry point: next to this file, or embedded in the binary under its own name. */
-function threadEntry(): URL {
-  const isCompiled = /\/(?:\$bunfs|~BUN)\//.test(import.meta.url);
-  return new URL(
-    isCompiled ? "./src/git/checkout/checkout-thread.js" : "./checkout-thread.ts",
-    import.meta.url,
-  );
 }
 
 function takeStretch(next: SharedArrayBuffer, length: number): readonly [number, number] | null {

@@ -35,7 +35,11 @@ function build(replacements: Record<string, string>): string {
     fs.symlinkSync(join(ROOT, name), join(copy, name));
   }
   const flags = "--compile --minify --bytecode --splitting --format=esm --external cpu-features";
-  const entries = ["cli/main.ts", "src/git/checkout/checkout-thread.ts"];
+  const entries = [
+    "cli/main.ts",
+    "src/git/checkout/checkout-thread.ts",
+    "src/git/worktree/edits-thread.ts",
+  ];
   const args = ["build", ...flags.split(" "), ...entries, "--outfile", "agentq"];
   execFileSync(join(ROOT, "node_modules/.bin/bun"), args, { cwd: copy });
   return join(copy, "agentq");

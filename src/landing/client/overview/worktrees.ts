@@ -4,7 +4,8 @@ import { spell } from "../../../advice/spell.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { findEdits } from "../../../git/worktree/edits.ts";
+import { findEditsInParallel } from "../../../git/worktree/edits-parallel.ts";
+import { type Edits, findEdits } from "../../../git/worktree/edits.ts";
 import { pathText } from "../../../merge/state.ts";
 import { groupBy } from "../../../platform/group-by.ts";
 import { expectMuchWork } from "../../../platform/jit.ts";
@@ -71,11 +72,15 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
   const warnings: string[] = [];
   const examined: Examined[] = [];
   expectMuchWork();
+  // The files come first. An agent that commits in between is then seen in HEAD.
+  const found = await findEditsInParallel(worktrees.map(({ path }) => path));
+  const clone: Clone = { context, objects, queues, tasks, drafts };
   for (const worktree of worktrees) {
     let opened: Repository | undefined;
     try {
       opened = openWorktree(worktree);
-      examined.push(await examine({ context, objects, queues, tasks, drafts }, worktree, opened));
+      const edits = found.get(worktree.path) ?? findEdits(opened, worktree.path);
+      examined.push(await examine(clone, worktree, opened, edits));
     } catch (error) {
       signal.throwIfAborted();
       warnInto(context, warnings)(`cannot read ${worktree.path}: ${toAgentqError(error).message}`);
@@ -104,7 +109,7 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
   return document;
 }
 
-/** A cancelled task is open until its agent has been told, but that agent may never come back. */
+/** A cancelled task is open until its agent has seen the cancellation, but that agent may never come back. */
 const isWanted = (task: Task): boolean => isOpen(task) && summarizeTask(task).state !== "cancelled";
 
 function unexamined({ name, path }: Worktree, tasks: readonly Task[]): WorktreeSummary {
@@ -125,10 +130,9 @@ async function examine(
   clone: Clone,
   worktree: Worktree,
   repository: Repository,
+  edits: Edits,
 ): Promise<Examined> {
   const { context: { signal }, objects, queues } = clone;
-  // The files come first. An agent that commits in between is then seen in HEAD.
-  const edits = findEdits(repository, worktree.path);
   const head = repository.head().oid;
   const tasks = clone.tasks.filter((task) => task.worktree === worktree.name);
   const line = currentLine(repository, clone.context.remote);
