@@ -130,7 +130,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
     path: ["cancel"],
     brief: true,
     summary: "Cancel a ticket so that it does not land",
-    details: "Its commit can still land with another ticket that contains it.",
+    details: "Its commits stay in the clone that made them. To take them out too, use abandon.",
     arguments: [TICKET],
     flags: [{
       name: "reason",

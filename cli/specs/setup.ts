@@ -92,8 +92,9 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
     path: ["mcp"],
     summary: "Serve the queue to an agent over the Model Context Protocol",
     details:
-      "Speaks MCP on stdin and stdout. The tools are submit, wait, status, show, cancel, sync, diff, commit,\n" +
-      "scrub and revert. Each takes `repo`, any worktree of the server's repository, and returns its command's\n" +
+      "Speaks MCP on stdin and stdout. The tools are submit, wait, reopen, start, abandon, status, show,\n" +
+      "cancel, sync, diff, commit, scrub and revert.\n" +
+      "Each takes `repo`, any worktree of the server's repository, and returns its command's\n" +
       "--json document, shortened to 18,000 bytes. The result of a waiting ticket also has `position` and\n" +
       "`nextStep`. Checks keep running between calls, so call wait with its ticket.",
     flags: [
