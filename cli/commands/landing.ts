@@ -88,9 +88,7 @@ export const cancel: CommandModule = command(async ({ client, args, options, pri
     document,
     () =>
       cancelled
-        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them. To take them out there, run ${
-          spell("abandon", ticket, { keepAbove: true })
-        }`
+        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them.`
         : `too late: ticket ${ticket} is already on the branch, or is being published. A lander will record its result.`,
   );
   return cancelled ? 0 : 1;

@@ -44,6 +44,8 @@ export interface WaitingTicket {
   /** Null for a submission that is still in the outbox. */
   readonly ticket: number | null;
   readonly candidate: Oid;
+  /** It was submitted with `--restore`. */
+  readonly restore?: boolean;
 }
 
 /** Commits in their final form, ready to be pushed. */

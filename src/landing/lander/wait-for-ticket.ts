@@ -112,9 +112,7 @@ export async function waitForTicket(
 
 function refusal(queue: Queue, { message: { ticket, candidate, reason } }: ResultEntry): string {
   return `ticket ${ticket}: refused ${candidate.slice(0, 12)}: ${reason} ` +
-    `(${
-      spell("show", ticket, queue.flags)
-    }); a later ticket that contains the commit can still land it`;
+    `(${spell("show", ticket, queue.flags)})`;
 }
 
 /** The error for a ticket that left the queue. `gone` means that the origin shows no queue. */

@@ -39,6 +39,8 @@ export interface TaskFacts {
   readonly isAwaited?: boolean;
   /** It is unqueued, and no saved submission is going to queue it. */
   readonly isInterrupted?: boolean;
+  /** Its ticket stands on an unlanded task that the candidate has left out. */
+  readonly hasLostParent?: boolean;
   /** It was refused for a conflict, or by the gate. */
   readonly hasConflict?: boolean;
   /** It was refused for a broken branch, so it needs no repair. */
@@ -120,7 +122,10 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => isLive(c) && c.form === "amended" && !isSeparate(c), "replace"],
   [(c) => c.isInterrupted && !(isSeparate(c) && isWhole(c)), "include"],
   [(c) => isLive(c) && (isRewritten(c) || c.isInterrupted), "requeue"],
-  [(c) => isLive(c) && isWhole(c) && isOnRequeued(c), "requeue"],
+  [
+    (c) => isLive(c) && isWhole(c) && (isOnRequeued(c) || c.hasLostParent && isSeparate(c)),
+    "requeue",
+  ],
   [isLive, "after"],
 
   // Tasks that were refused or given up.

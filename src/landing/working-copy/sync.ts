@@ -21,6 +21,7 @@ import type { Oid, Origin } from "../../git/types.ts";
 import { overlay } from "../../merge/overlay.ts";
 import { pathText } from "../../merge/state.ts";
 import { inTurns } from "../../merge/steps.ts";
+import type { Classified } from "../integrate/provenance/survey.ts";
 import { applyMerge } from "./apply-merge.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
 import { finishRebuild, isRebuilding } from "./rebuild/conflict.ts";
@@ -124,8 +125,8 @@ export async function sync(
   }
   const rebuilt = found && await rebuildIfNeeded(
     repository,
-    { ...found, provenance: { ...found.provenance, commits } },
-    { named, upstream, signal, isMerging: merging !== undefined },
+    found,
+    { commits, named, upstream, signal, isMerging: merging !== undefined },
   );
   const merged = rebuilt ?? await withLazyFetch(
     () => integrate(repository, { history, head: before, tip, upstream, signal }),
@@ -138,6 +139,8 @@ export async function sync(
 }
 
 interface RebuildRequest extends Pick<Target, "upstream" | "signal"> {
+  /** The surveyed commits, with the named ones set aside. */
+  readonly commits: readonly Classified[];
   readonly named: readonly Oid[];
   /** A merge is in progress, which setting commits aside makes obsolete. */
   readonly isMerging: boolean;
@@ -146,9 +149,11 @@ interface RebuildRequest extends Pick<Target, "upstream" | "signal"> {
 /** Null if the clone's commits can be merged as they are. @throws `needs-choice` */
 async function rebuildIfNeeded(
   repository: Repository,
-  { objects, provenance, waiting }: SurveyedClone,
-  { named, upstream, signal, isMerging }: RebuildRequest,
+  found: SurveyedClone,
+  { commits, named, upstream, signal, isMerging }: RebuildRequest,
 ): Promise<Result | null> {
+  const { objects } = found;
+  const provenance = { ...found.provenance, commits };
   const { needsRebuild, rebuild } = await import("./rebuild/rebuild.ts");
   if (!needsRebuild(provenance) && !provenance.isOnPurged) return null;
   if (isManagedByJj(repository)) throw cannotRebuildJj(provenance.tip);
@@ -159,12 +164,8 @@ async function rebuildIfNeeded(
     const { message, hint, details } = choice;
     throw new AgentqError("needs-choice", `nothing was changed: ${message}`, { hint, details });
   }
-  const givenUp = provenance.commits.filter(({ kind }) => kind === "set-aside").flatMap((
-    { oid, parts },
-  ) => [oid, ...parts?.dropped ?? []]);
-  const warnings = (givenUp.length > 0 ? await waiting() : []).filter(({ candidate }) =>
-    objects.has(candidate) && givenUp.some((oid) => isAncestor(objects, oid, candidate))
-  ).map(({ ticket }) =>
+  const { ticketsWithSetAside } = await import("./rebuild/still-queued.ts");
+  const warnings = (await ticketsWithSetAside(found, commits)).map(({ ticket }) =>
     `ticket ${ticket} still holds work that you set aside. To withdraw it, run ${
       spell("cancel", ticket!)
     }`

@@ -15,15 +15,15 @@ import { type Call, waitOptions } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
-import { withStep } from "../../submission/conclude/task.ts";
+import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
 import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
-import { readNotes } from "../../working-copy/switch/notes.ts";
 import { collectWarnings, nextSubmit, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, ownTasks, withQueueFlags } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
 import { createSurveyor, type Item, type Survey } from "./survey.ts";
+import { warnOfUnsubmitted } from "./unsubmitted.ts";
 import { untilNews, type Waiting, waitOn } from "./watch.ts";
 
 export const OPTIONS = waitOptions;
@@ -75,7 +75,7 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
       async (given) => {
         // After a conflict in generated files, the task has a new ticket.
         if (given.outcome === "queued") return true;
-        const result = withNextCommand(given, item);
+        const result = withNextCommand(context, given, item);
         if (result.outcome === "landed" || result.reason === REASONS.nothing) {
           landings.push(result);
         } else {
@@ -101,7 +101,7 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
       if (document) return document;
     }
     if (all.length === news.length && openTasksOf(context).length === 0) {
-      warnOfRestored(context);
+      warnOfUnsubmitted(context);
       return await finish("done", [], { hint: null, command: null });
     }
     const followed = waiting.filter(({ result }) =>
@@ -134,17 +134,6 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
   }
 }
 
-/** The draft may be work whose `submit` stopped at the refusal, and the agent may take it for landed. */
-function warnOfRestored(context: Call<WaitDocument>): void {
-  const repository = context.repository();
-  const { restored } = readNotes(repository);
-  if (restored?.head !== repository.head().oid) return;
-  context.progress.warn(
-    `the work that came back after the repair of ${restored.task} has not been submitted. ` +
-      `When it is ready, run ${nextSubmit("MSG")}`,
-  );
-}
-
 /** Landings come first, then the repair that is under way, and then the oldest task, on which others may depend. */
 function urgencyOf({ task }: Item): number {
   if (task === null) return 0;
@@ -166,7 +155,11 @@ const describeParked = ({ task, step }: Item): string[] =>
   step.do === "park" ? [`${task!.name} waits for ${step.waitsFor}.`] : [];
 
 /** Every refusal of an open task gets a command, whatever the worktree has moved on to. */
-function withNextCommand(result: ResultDocument, { task, step }: Item): ResultDocument {
+function withNextCommand(
+  context: Call<WaitDocument>,
+  result: ResultDocument,
+  { task, step }: Item,
+): ResultDocument {
   const { outcome, reason, broken } = result;
   if (broken && step.do === "tell" && step.inTurn) return { ...result, ...askInTurn(broken) };
   const isOver = task === null || !isOpen(task) || lastTicket(task).closed ||
@@ -174,6 +167,13 @@ function withNextCommand(result: ResultDocument, { task, step }: Item): ResultDo
   if (outcome !== "refused" || result.command !== undefined || isOver) return result;
   // Only the report says which ticket of a colleague it waits for.
   if (reason === REASONS.blocked && task.parent === null) return result;
+  if (isConflictedRevert(context, result)) {
+    const close = spell("abandon", task.name, ANY_BRANCH);
+    return {
+      ...result,
+      report: `${result.report}\nOnce the change is undone, close ${task.name}: ${close}`,
+    };
+  }
   const command = spell("reopen", task.name, ANY_BRANCH);
   const sentence = reason === REASONS.blocked
     ? `${describeTask(task)} is built on work that has not landed. To repair it`

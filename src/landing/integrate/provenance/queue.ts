@@ -33,5 +33,9 @@ export async function overtakenBy(
   return tickets.filter((one) =>
     !one.message.agentq?.urgent && !cancelled.includes(numberOf(one)) &&
     !hasResult(snapshot, numberOf(one))
-  ).map(({ message: { ticket, candidate } }) => ({ ticket, candidate }));
+  ).map(({ message: { ticket, candidate, agentq } }) => ({
+    ticket,
+    candidate,
+    ...(agentq?.restore && { restore: true }),
+  }));
 }

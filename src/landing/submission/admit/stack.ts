@@ -126,6 +126,8 @@ export async function examineStack(
       isAwaited: isRefused && index <= lastAwaited,
       isInterrupted: state === "unqueued" &&
         !saved.some((record) => record.candidate === last.candidate && stateOf(record) === "saved"),
+      hasLostParent: one.form === "rebuilt" &&
+        others.some((other) => other.name === task.parent && taskState(other) !== "landed"),
       branchWasBroken: last.branchWasBroken,
       hasConflict: isRefused && isMergeRefusal(last.reason!),
       hasSameMessage: isRefused && (isHeld(one) || isHere(task)) &&

@@ -122,6 +122,14 @@ export function withStep(
   return { ...document, command, report: reason === REASONS.blocked ? line : `${line}\n${rest}` };
 }
 
+/** It has its own advice. That of `reopen`, to keep both sides, would undo nothing. */
+export const isConflictedRevert = (
+  context: Context,
+  { reason, candidate }: Pick<ResultDocument, "reason" | "candidate">,
+): boolean =>
+  reason === REASONS.merge &&
+  orElse(false, () => isRevertCommit(context.repository().objects, candidate));
+
 function nextStep(
   context: Context,
   task: Task,
@@ -165,11 +173,7 @@ function nextStep(
       command: spell("wait"),
     };
   }
-  // A revert's conflict has its own advice. That of `reopen`, to keep both sides, would undo nothing.
-  const { objects } = context.repository();
-  if (reason === REASONS.merge && orElse(false, () => isRevertCommit(objects, candidate))) {
-    return null;
-  }
+  if (isConflictedRevert(context, { reason, candidate })) return null;
   // With the task checked out, the report's own steps resolve a conflict.
   const isCheckedOut = context.repository().head().oid === candidate;
   const isFailure = (reason === REASONS.verify || reason === REASONS.timeout) && blame !== "branch";

@@ -13,35 +13,45 @@ import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import { oldestTickets } from "../../status.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../../call/session.ts";
+import { policyOf } from "../admit/clone-view.ts";
 import { cloneOf, dropCommand } from "./record-clone.ts";
 
 /** How many waiting tickets are examined. */
 const MAX_TICKETS = 256;
 
-/** Returns warnings about the waiting tickets and outbox records that contain the commit of a cancelled ticket. */
+/** Returns warnings about the waiting tickets and outbox records that can land the commit of a cancelled ticket. */
 export async function dependentsOfCancelled(
   context: Context,
-  { queue, snapshot }: LandingSession,
+  session: LandingSession,
   ticket: number,
 ): Promise<string[]> {
   const { signal } = context;
+  const { queue, snapshot } = session;
   const warnings: string[] = [];
   try {
     const { candidate } =
       (await queue.chains.find("queue", snapshot.queue!, ticket, signal)).message;
     const { cancelled } = await readControl(queue, snapshot.lock, signal);
+    const place = placeOfQueue(context, queue);
+    const isCarriedUnasked = context.repositoryOrNull() === null ||
+      policyOf({ context, session, place }, candidate) === "combine";
+    const mayCarry = (other: Oid, includes: readonly Oid[] = []): boolean =>
+      isCarriedUnasked || other === candidate || includes.includes(candidate);
     for (const { message: other } of await oldestTickets(queue, snapshot, MAX_TICKETS, signal)) {
       if (other.ticket === ticket || cancelled.includes(other.ticket)) continue;
       if (hasResult(snapshot, other.ticket)) continue;
+      if (!mayCarry(other.candidate, other.agentq?.includes)) continue;
       if (!contains(context.repositoryOrNull(), other.candidate, candidate)) continue;
       const cancel = spell("cancel", other.ticket, queue.flags);
       warnings.push(
         warningFor(candidate, `ticket ${other.ticket}`, `To cancel that too, run ${cancel}`),
       );
     }
-    const place = placeOfQueue(context, queue);
     const kept = await (await outboxOrNull(context))?.list({ undelivered: true }) ?? [];
-    warnings.push(...among(context, kept.filter((one) => isForQueue(one, place)), candidate));
+    const carriers = kept.filter((one) =>
+      isForQueue(one, place) && mayCarry(one.candidate, one.includes)
+    );
+    warnings.push(...among(context, carriers, candidate));
   } catch {
     // The ticket is cancelled all the same.
   }

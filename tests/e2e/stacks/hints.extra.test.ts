@@ -1,0 +1,43 @@
+/** An agent that runs every hint keeps its other tasks, and reaches the end of its work. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { withWorld } from "../submit/world.ts";
+import { queue } from "./scripts.ts";
+
+test("setting the lowest task aside withdraws only that one", () =>
+  withWorld(async ({ ada, titles, files }) => {
+    await ada(`${queue("One", "one")}; ${queue("Two", "two")}; ${queue("Three", "three")}`);
+    const hints = (await ada("agentq sync --set-aside HEAD~2")).match(/agentq cancel .*/g);
+    assert.deepEqual(hints, ["agentq cancel 0"]);
+    assert.equal(
+      await ada(hints[0]),
+      "ticket 0 is cancelled. Its commits stay in the clone that made them.\n",
+    );
+    await ada("agentq submit");
+    assert.deepEqual([titles(), files()], [["Two", "Three"], ["three", "two"]]);
+  }));
+
+test("cancel warns of a ticket that includes the cancelled one", () =>
+  withWorld(async ({ ada }) => {
+    await ada(`${queue("One", "one")}; ${queue("Two", "two", "--include t1")}`);
+    assert.match(await ada("agentq cancel 0"), /can still land with ticket 1/);
+  }));
+
+test("a conflicted revert that is made by hand can be closed", () =>
+  withWorld(async ({ ada, titles }) => {
+    await ada("save One list; agentq submit; echo Two >> list; agentq submit -m Two");
+    await ada("agentq revert 0", 1);
+    await ada("agentq sync; echo Two > list; agentq submit -m Undo");
+    const text = await ada("agentq wait", 1);
+    assert.doesNotMatch(text, /reopen/);
+    await ada(`${/close t3: (.*)/.exec(text)[1]}; agentq wait`);
+    assert.deepEqual(titles(), ["One", "Two", "Undo"]);
+  }));
+
+test("wait names a commit that was never submitted", () =>
+  withWorld(async ({ ada, titles }) => {
+    const text = await ada(`${queue("One", "one")}; save Two two; agentq wait`);
+    const [, submit] = /"Two" has not been submitted. When it is ready, run (.*)/.exec(text);
+    assert.doesNotMatch(await ada(`${submit}; agentq wait`), /warning/);
+    assert.deepEqual(titles(), ["One", "Two"]);
+  }));
