@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
 import { commandAfter } from "./hints.ts";
 import { assertLines } from "./model.ts";
-import { commit, submit, type Turn, wait, work } from "./turn.ts";
+import { commit, type Turn, wait, work } from "./turn.ts";
 import { linesIn } from "./world.ts";
 
 /** A further task in the same turn, with texts of its own. */
@@ -63,7 +63,11 @@ export const DETOURS = {
       return;
     }
     await settle(turn);
-    await submit(turn, "--no-wait");
+    await team.pursue(agent, ["agentq", "submit", "-m", work(turn), "--no-wait"], {
+      onlyQueues: true,
+    });
+    // It had to be repaired at once, and has landed.
+    if (agent.ticket === undefined) return;
     await agent.clone.must("agentq", "cancel", String(agent.ticket));
     [agent.queued, agent.ticket] = [[], undefined];
     if (pick === 3) await team.pursue(agent, ["agentq", "sync"]);
@@ -92,7 +96,7 @@ export const DETOURS = {
     const isQueued = pick >= 2;
     if (isQueued) await team.pursue(agent, ["agentq", "sync"]);
     await commit(agent, "-m", work(turn));
-    if (isQueued) await team.pursue(agent, ["agentq", "submit", "--no-wait"]);
+    if (isQueued) await team.pursue(agent, ["agentq", "submit", "--no-wait"], { onlyQueues: true });
     if (pick === 0) agent.drafts.pop();
     await agent.clone.must("git", "reset", "-q", pick === 0 ? "--hard" : "--soft", "HEAD~");
     if (pick === 0) return;

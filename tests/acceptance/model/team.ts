@@ -49,6 +49,8 @@ export interface Goal {
   readonly undo?: Change;
   /** The clone holds a cancelled task, which must not land. */
   readonly hasGivenUp?: boolean;
+  /** The agent is about to cancel or redo the ticket, so it stops once that is queued. */
+  readonly onlyQueues?: boolean;
 }
 
 /** Hints that need more commands than this go round in circles. */
@@ -110,6 +112,8 @@ export class Team {
       }
       if (command[1] === "reopen") {
         await this.resume();
+        // The repair of an urgent task is urgent too.
+        if (goal.isUrgent && !goal.undo) agent.queued.unshift(agent.drafts.splice(0));
         goal.isUrgent = false;
         agent.isRepairing = true;
       }
@@ -121,6 +125,9 @@ export class Team {
       landing = this.record(agent, command, output, goal) ?? landing;
       // A warning and a report may give the same advice. One more submit would ask for the waiting work too.
       if (goal.isUrgent && command[1] === "submit" && output.status === 0 && landing) break;
+      if (goal.onlyQueues && command[1] === "submit" && output.status === 0 && !agent.isRepairing) {
+        break;
+      }
       const next = await this.stepsAfter(agent, command, output, goal);
       steps = next.some((step) => isLanding(step) || step.length === 1)
         ? next
