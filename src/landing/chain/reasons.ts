@@ -23,3 +23,7 @@ export const REASONS = {
 /** A conflict, or a finding of the gate. */
 export const isMergeRefusal = (reason: string): boolean =>
   reason === REASONS.merge || reason === REASONS.branchMerge;
+
+/** The candidate holds commits that the rebuild of `sync` leaves out. */
+export const needsSync = (reason: string | null): boolean =>
+  reason === REASONS.removed || reason === REASONS.repeated;

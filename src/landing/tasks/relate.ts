@@ -43,6 +43,8 @@ export interface TaskFacts {
   readonly hasLostParent?: boolean;
   /** It was refused for a conflict, or by the gate. */
   readonly hasConflict?: boolean;
+  /** It was refused for commits that a rebuild leaves out. */
+  readonly needsSync?: boolean;
   /** It was refused for a broken branch, so it needs no repair. */
   readonly branchWasBroken?: boolean;
   /** The new work has this task's title as its only message. */
@@ -140,6 +142,7 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => !isWhole(c), "ask"],
   [(c) => c.state === "blocked" || isOnRequeued(c) || c.form === "amended", "requeue"],
   [(c) => c.state === "refused" && c.branchWasBroken, "requeue"],
+  [(c) => c.needsSync && c.form === "rebuilt", "requeue"],
   [(c) => c.hasConflict && c.form !== "same", "requeue"],
   [(c) => c.hasConflict && c.newWork === "merge", "repair"],
   // A routine `git pull --rebase` under the next task does not say that this one is still wanted.

@@ -202,3 +202,10 @@ test("a stack whose generated file conflicts lands without the agent, task by ta
     assert.deepEqual(titles().slice(2), ["One", "Two"]);
     assert.equal(await ada("git show origin/main:index"), "One.txt Other.txt Two.txt\n");
   }));
+
+test("redoing the last of a task's commits after a soft reset withdraws the old version", () =>
+  withWorld(async ({ ada, files, titles }) => {
+    await ada("save Feature one; save Tests two debug; agentq submit --no-wait");
+    await ada("git reset --soft HEAD~; git rm -f debug; git commit -m Tests; agentq submit");
+    assert.deepEqual([files(), titles().length], [["one", "two"], 1]);
+  }));

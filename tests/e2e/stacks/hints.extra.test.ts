@@ -1,8 +1,9 @@
 /** An agent that runs every hint keeps its other tasks, and reaches the end of its work. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { git } from "../../helpers/git.ts";
 import { withWorld } from "../submit/world.ts";
-import { queue } from "./scripts.ts";
+import { KEEP_BOTH, queue } from "./scripts.ts";
 
 test("setting the lowest task aside withdraws only that one", () =>
   withWorld(async ({ ada, titles, files }) => {
@@ -40,4 +41,25 @@ test("wait names a commit that was never submitted", () =>
     const [, submit] = /"Two" has not been submitted. When it is ready, run (.*)/.exec(text);
     assert.doesNotMatch(await ada(`${submit}; agentq wait`), /warning/);
     assert.deepEqual(titles(), ["One", "Two"]);
+  }));
+
+test("tasks that a conflicted rebuild has combined land apart", () =>
+  withWorld(async ({ ada, ben, titles, origin }) => {
+    const append = (title) => `echo ${title} >> list; save ${title} ${title}`;
+    await ben(`${append("Base")}; git push; ${append("Leak")}; agentq submit`);
+    await ada(`agentq sync; ${append("One")}; agentq submit --no-wait`);
+    await ada(`${append("Two")}; agentq submit --no-wait; save Three Three`);
+    await ben(
+      "git reset --hard HEAD~; git push -f; agentq resume --accept-tip $(git rev-parse HEAD)",
+    );
+    const resolve = `${KEEP_BOTH}; sed -i /Leak/d list`;
+    await ada(`agentq sync || true; ${resolve}; agentq commit; agentq submit`, 1);
+    for (let round = 0; round < 4; round++) {
+      const { outcome, command } = await ada.json("wait");
+      if (outcome === "done") break;
+      await ada(`${command}; ${resolve}; agentq submit --no-wait`);
+    }
+    assert.deepEqual(titles(), ["Base", "One", "Two", "Three"]);
+    assert.equal(git(origin, "show", "main:list"), "Base\nOne\nTwo");
+    assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "Three");
   }));

@@ -25,6 +25,8 @@ const ROWS = [
   ["refused same hasConflict, blocked same", "merge", "repair requeue"],
   ["refused same, blocked same", "merge", "ask repair"],
   ["refused rebased, blocked rebased", "none", "requeue repair"],
+  ["refused rebuilt needsSync", "commits", "requeue"],
+  ["waiting rebuilt hasLostParent, waiting rebuilt", "none", "requeue repair"],
   ["refused rebased", "commits", "ask"],
   ["refused resembled, blocked rebased", "none", "ask repair"],
   ["given-up rebased, blocked rebased", "none", "ask repair"],

@@ -6,6 +6,10 @@ import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { followLine, noteLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { needsSync } from "../../chain/reasons.ts";
+import { markSeen } from "../../tasks/events.ts";
+import { holds } from "../../tasks/holdings.ts";
 import { withWarnings } from "../../documents.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import {
@@ -103,6 +107,12 @@ export async function afterSync(
     if (isDiscarded) await endRepairs(context);
   }
   const open = ownTasks(context).filter(isOpen);
+  // A rebuild repairs these refusals, so a reminder would only lead away from the next submit.
+  if (document.saved && before !== null && !isDiscarded) {
+    for (const task of open.filter((one) => needsSync(lastTicket(one).reason))) {
+      if (holds(context.repository(), before, task.head)) await markSeen(tasksOf(context), task);
+    }
+  }
   const unlanded = document.unlanded?.map((one) => {
     const task = open.find(({ commits }) => commits.includes(one.commit));
     return task ? { ...one, task: task.name } : one;

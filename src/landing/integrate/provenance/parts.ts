@@ -23,3 +23,14 @@ export function partsOf(
     return parts.some(isWanted) ? parts : [source];
   });
 }
+
+/** Divides the {@link partsOf} a commit. Null if none of them is dropped. */
+export function splitParts(
+  objects: CommitReader,
+  versions: readonly Oid[],
+  isDropped: (part: Oid) => boolean,
+): { dropped: Oid[]; kept: Oid[] } | null {
+  const all = partsOf(objects, versions, isDropped);
+  const dropped = all.filter(isDropped);
+  return dropped.length > 0 ? { dropped, kept: all.filter((part) => !isDropped(part)) } : null;
+}

@@ -4,6 +4,7 @@ import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { splitParts } from "../../integrate/provenance/parts.ts";
 import { isPlaceholder } from "../../integrate/title.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import type { TaskClaim } from "../../tasks/claim.ts";
@@ -156,8 +157,9 @@ function claimOf(
   const given = isHeir ? withFlags(asked, old!.flags) : asked;
   const keepsTitle = continued !== undefined && !isPlaceholder(old!.title) &&
     !isReworded(clone, continued, commits);
+  const partTitle = stack.policy === "separate" ? titleOfOwnParts(clone, commits, below) : null;
   const title = given.title ??
-    (keepsTitle ? old!.title : titleOf(clone, commits, asked.subject ?? ""));
+    (keepsTitle ? old!.title : partTitle ?? titleOf(clone, commits, asked.subject ?? ""));
   const hasChanged = old?.head !== candidate || old.tickets.some(({ reason }) => reason !== null);
   const isTitleGiven = old?.flags.title !== undefined || given.title !== old?.title;
   const replaces = asked.replaces ?? sources.map(replacedTicket).find(Boolean);
@@ -165,7 +167,7 @@ function claimOf(
     request: {
       ...given,
       ...((isHeir && keepsTitle && hasChanged ||
-        isOnEmptyTask(clone, stack) && !isPlaceholder(title)) && { title }),
+        (partTitle !== null || isOnEmptyTask(clone, stack)) && !isPlaceholder(title)) && { title }),
       ...(replaces && replaces.candidate !== candidate && { replaces }),
       includes: union(includes, withdrawn).filter((oid) => oid !== candidate).slice(
         0,
@@ -184,6 +186,20 @@ function claimOf(
       supersedes: continued !== undefined && isReplaced(continued),
     },
   };
+}
+
+/** A commit that a rebuild made of several tasks has the subject of the lowest. Null if there is no such commit. */
+function titleOfOwnParts(
+  clone: Repository,
+  commits: readonly Oid[],
+  below: readonly Related[],
+): string | null {
+  const others = below.flatMap(({ form, commits }) => form === "combined" ? commits : []);
+  if (others.length === 0) return null;
+  const own = commits.flatMap((oid) =>
+    splitParts(clone.objects, [oid], (part) => others.includes(part))?.kept ?? oid
+  );
+  return subjectsOf(clone, own).find((subject) => !isPlaceholder(subject)) ?? null;
 }
 
 /** The commits of a task that had nothing to land stay off the branch, so a lander would take its title. */

@@ -4,7 +4,7 @@ import { spell } from "../../../advice/spell.ts";
 import type { Oid } from "../../../git/types.ts";
 import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { stateOrNull } from "../../call/session.ts";
-import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
+import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
 import { cloneHistory, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { stateOf } from "../../outbox/state.ts";
@@ -76,7 +76,8 @@ export async function examineStack(
   if (session && tasks.length > 0) tasks = await refreshTasks(store, session, context.signal);
 
   const commits = unlandedCommits(clone, tasks, candidate, upstream);
-  const { holdings, fresh } = findHoldings(clone, tasks, { commits, history, rewritten });
+  const search = { commits, history, rewritten };
+  const found = findHoldings(clone, tasks, search);
   const isHere = (task: Task): boolean => task.worktree === (request.worktree ?? null);
   const own = tasks.find(({ id }) => id === request.task) ??
     tasks.findLast(({ head, tickets }) =>
@@ -87,11 +88,18 @@ export async function examineStack(
   const named = admission.isRequeue
     ? own
     : taskNamed(tasks, admission.replace, place.branch) ?? tasks.findLast(isReopened);
-  const others = tasks.filter((task) => !holdings.some((one) => one.task === task)).reverse();
-  const dissolved = await findDissolved(admission, request, others, {
-    ...{ holdings, rewritten, upstream },
+  // A reset may have taken only the last commits of a task.
+  const incomplete = tasks.filter((task) =>
+    !found.holdings.some((one) => one.task === task && one.form !== "part")
+  );
+  const dissolved = await findDissolved(admission, request, incomplete.reverse(), {
+    ...{ holdings: found.holdings, rewritten, upstream },
     resets: named?.mark === "reopened" ? [] : resets,
   });
+  const { holdings, fresh } = found.holdings.some(({ task }) => dissolved.includes(task))
+    ? findHoldings(clone, tasks.filter((task) => !dissolved.includes(task)), search)
+    : found;
+  const others = tasks.filter((task) => !holdings.some((one) => one.task === task)).reverse();
 
   const awaited = [admission.after, ...request.after?.map(({ ticket }) => ticket) ?? []]
     .map((one) => taskNamed(tasks, one, place.branch));
@@ -130,6 +138,7 @@ export async function examineStack(
         others.some((other) => other.name === task.parent && taskState(other) !== "landed"),
       branchWasBroken: last.branchWasBroken,
       hasConflict: isRefused && isMergeRefusal(last.reason!),
+      needsSync: isRefused && needsSync(last.reason!),
       hasSameMessage: isRefused && (isHeld(one) || isHere(task)) &&
         hasSameMessage(clone, one, fresh),
       looksRepaired: policy === "ask" && isHeld(one) && looksRepaired(clone, one, commits),

@@ -5,9 +5,9 @@ import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
-import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
+import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
 import { isRevertCommit } from "../../integrate/revert-merge.ts";
-import { orElse } from "../../tasks/holdings.ts";
+import { holds, orElse } from "../../tasks/holdings.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import {
   markSeen,
@@ -102,7 +102,8 @@ export function withTask(
   if (given.outcome !== "refused" || taskState(task) === "landed") return document;
   const giveUp = spell("abandon", task.name, { keepAbove: true });
   const view = { context, session, place: placeOfQueue(context, session.queue) };
-  const step = given.command === undefined && policyOf(view, given.candidate) === "separate" &&
+  const step = (given.command === undefined || needsSync(given.reason)) &&
+    policyOf(view, given.candidate) === "separate" &&
     nextStep(context, task, given);
   return { ...step ? withStep(document, step) : document, giveUp };
 }
@@ -111,6 +112,8 @@ export function withTask(
 const MERGE_STEPS =
   /^Run `.*`, unless the merge is already in progress in your clone\.\n(.*?), then run `.*?` and `.*?`\./m;
 
+const SYNC_STEP = /\nRun .*, which rebuilds your own commits on the branch\. Then submit again\./;
+
 /** Makes a command the one way forward from a refusal. */
 export function withStep(
   document: ResultDocument,
@@ -118,7 +121,9 @@ export function withStep(
 ): ResultDocument {
   const { reason, report } = document;
   const line = `${sentence}, run: ${command}`;
-  const rest = reason === REASONS.merge ? report.replace(MERGE_STEPS, "$1.") : report;
+  const rest = reason === REASONS.merge
+    ? report.replace(MERGE_STEPS, "$1.")
+    : report.replace(SYNC_STEP, "");
   return { ...document, command, report: reason === REASONS.blocked ? line : `${line}\n${rest}` };
 }
 
@@ -175,9 +180,11 @@ function nextStep(
   }
   if (isConflictedRevert(context, { reason, candidate })) return null;
   // With the task checked out, the report's own steps resolve a conflict.
-  const isCheckedOut = context.repository().head().oid === candidate;
+  const head = context.repository().head().oid;
+  const isCheckedOut = head === candidate;
   const isFailure = (reason === REASONS.verify || reason === REASONS.timeout) && blame !== "branch";
-  const needsEdit = isMergeRefusal(reason) || reason === "protected path changed";
+  const needsEdit = isMergeRefusal(reason) || reason === "protected path changed" ||
+    needsSync(reason) && !(head && holds(context.repository(), head, task.head));
   if (!isFailure && (isCheckedOut && reason === REASONS.merge || !needsEdit)) return null;
   return { sentence: `Before you repair ${describeTask(task)}`, command: spell("reopen", name) };
 }

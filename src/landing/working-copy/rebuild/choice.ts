@@ -15,7 +15,7 @@ import {
   summaryOf,
 } from "../../integrate/provenance/commits.ts";
 import { describeCommits, FOREIGN } from "../../integrate/provenance/objection.ts";
-import { partsOf } from "../../integrate/provenance/parts.ts";
+import { splitParts } from "../../integrate/provenance/parts.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { survivorOf } from "../../integrate/provenance/reverts.ts";
 import { asksFirst, type Classified, type Provenance } from "../../integrate/provenance/survey.ts";
@@ -121,9 +121,8 @@ export function withSetAside(
   const marked = commits.map((commit): Classified => {
     const { oid, subject, kind, versions = [] } = commit;
     if (isNamed(oid)) return { oid, subject, kind: "set-aside" };
-    const all = FOREIGN.includes(kind) ? [] : partsOf(history, [oid, ...versions], isNamed);
-    const parts = { dropped: all.filter(isNamed), kept: all.filter((part) => !isNamed(part)) };
-    return parts.dropped.length > 0 ? { oid, subject, kind: "set-aside", parts } : commit;
+    const parts = !FOREIGN.includes(kind) && splitParts(history, [oid, ...versions], isNamed);
+    return parts ? { oid, subject, kind: "set-aside", parts } : commit;
   });
   const found = marked.flatMap((
     { oid, original, parts },

@@ -9,6 +9,7 @@ import { mergeTrees } from "../../../merge/merge-trees.ts";
 import type { Overlay } from "../../../merge/overlay.ts";
 import { mergeOptionsAt, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
 import { newCommits } from "../../integrate/provenance/landed.ts";
+import { splitParts } from "../../integrate/provenance/parts.ts";
 import { type Replay, replay, type ReplayOptions } from "../../integrate/provenance/replay.ts";
 import type { Classified } from "../../integrate/provenance/survey.ts";
 import { rewritesOf, taskHistory } from "../../tasks/change.ts";
@@ -64,11 +65,15 @@ export function replayOwnCommits(
   options: ReplayOptions,
 ): Replay {
   const history = taskHistory(clone.objects, tasks);
-  const commits = newCommits(history, tip, head).map((oid): Classified => ({
-    oid,
-    subject: summaryOf(history, oid).subject,
-    kind: base !== null && isAncestor(history, oid, base) ? "set-aside" : "new",
-  }));
+  const isBelow = (oid: Oid): boolean => base !== null && isAncestor(history, oid, base);
+  // A rebuild with a conflict may have made one commit of this task and those below it.
+  const isCombined = base !== null && !isAncestor(history, base, head);
+  const commits = newCommits(history, tip, head).map((oid): Classified => {
+    const { subject } = summaryOf(history, oid);
+    if (isBelow(oid)) return { oid, subject, kind: "set-aside" };
+    const parts = isCombined && splitParts(history, [oid], isBelow);
+    return parts ? { oid, subject, kind: "set-aside", parts } : { oid, subject, kind: "new" };
+  });
   const rewrites = rewritesOf(clone.objects, tasks);
   return replay(clone.objects, { tip, head, rewrites, commits, landed: [] }, options);
 }
