@@ -32,6 +32,7 @@ export function explainFailure(trial: FailedTrial): string[] {
   if (timedOut) {
     return [
       `The command did not end in time. If it watches files or waits for input, change it in ${CONFIG_FILE}. Otherwise raise its time limit there.`,
+      ...explainHiddenFolder(trial),
     ];
   }
   const reported = [...output.matchAll(NOT_FOUND)].map(([, shell, other]) => shell ?? other!);
@@ -39,7 +40,6 @@ export function explainFailure(trial: FailedTrial): string[] {
   const words = new Set(output.match(/[\w.@/-]*\w/g));
   const ignored = ignoredFiles(trial, [...words]);
   const own = written.filter((path) => words.has(path) || words.has(`./${path}`));
-  const hidden = !HIDDEN_FOLDER.test(trial.top) && HIDDEN_FOLDER.exec(trial.checkouts)?.[0];
   const list = (names: string[]) => names.slice(0, MAX_NAMED).join(", ");
   return [
     programs.length > 0 &&
@@ -54,12 +54,21 @@ export function explainFailure(trial: FailedTrial): string[] {
     `The output names ${
       list(own)
     }, which init wrote. If the project's formatter objects, run it on these files.`,
-    !!hidden && programs.length === 0 &&
-    `Unlike your clone, the checkout is below the hidden folder ${hidden}. Some programs pass over such paths: Express serves no files from them. To rule that out, set AGENTQ_STATE to a path without a hidden folder.`,
+    ...programs.length === 0 ? explainHiddenFolder(trial) : [],
     command === config.setup?.run
       ? `The install failed, so no check ran. Fix the error above, or correct "setup" in ${CONFIG_FILE}.`
       : `If the command also fails in your clone, fix that or correct "verify" in ${CONFIG_FILE}. If it passes there, add the step that it relies on, such as a build.`,
   ].filter((sentence) => sentence !== false);
+}
+
+export function explainHiddenFolder(
+  { top, checkouts }: Pick<FailedTrial, "top" | "checkouts">,
+): string[] {
+  const hidden = !HIDDEN_FOLDER.test(top) && HIDDEN_FOLDER.exec(checkouts)?.[0];
+  if (!hidden) return [];
+  return [
+    `Unlike your clone, the checkout is below the hidden folder ${hidden}. Some programs pass over such paths: Express serves no files from them. To rule that out, set AGENTQ_STATE to a path without a hidden folder. If that helps, set it for every agent.`,
+  ];
 }
 
 /** The clone's ignored files that the output names, and its environment files, which programs read silently. */

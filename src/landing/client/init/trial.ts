@@ -26,11 +26,17 @@ import {
 import { listChecks } from "../../checks/check-list.ts";
 import { checkoutsPlace, realPath } from "../../checks/checkouts.ts";
 import type { LocalRunner } from "../../runs/runner.ts";
-import { explainFailure, type FailedTrial } from "../../setup/explain-failure.ts";
+import {
+  explainFailure,
+  explainHiddenFolder,
+  type FailedTrial,
+} from "../../setup/explain-failure.ts";
 import type { InitDocument } from "../../setup/schemas.ts";
 import { copyUnpushed } from "../../setup/unpushed.ts";
 import { collectChanges } from "../../working-copy/changes.ts";
 import { openWorkingCopy } from "../../working-copy/state.ts";
+
+const SLOW_RUN_MS = 90_000;
 
 /** @throws `pins-invalid`, and the errors of the origin */
 export async function trySetup(
@@ -61,12 +67,23 @@ export async function trySetup(
   const checks = listChecks(ticket, config);
   const { stopTimeout } = config;
   progress.line("running the checks in a clean checkout");
+  const checkouts = realPath(
+    checkoutsPlace({ repository, clone, state: stateOrNull(context) }).directory,
+  );
+  // Failed tests can leave a server open, and the run then lasts until its time limit.
+  const reminder = setTimeout(() => {
+    for (const cause of explainHiddenFolder({ ...files, checkouts })) {
+      progress.warn(
+        `the checks are still running. If they should have ended, this may be why. ${cause}`,
+      );
+    }
+  }, SLOW_RUN_MS);
   preparePipes();
   const end = await (workspace.runner as LocalRunner).tryOut(
     { commit, tree, base: tip, tickets: [ticket], checks, retries: 0, stopTimeout, fresh: true },
     signal,
     () => progress.line("waiting for another run on this machine to end"),
-  ).finally(pipesPrepared);
+  ).finally(() => clearTimeout(reminder)).finally(pipesPrepared);
   if (end.kind !== "verdict") return { outcome: "unchecked", report: end.why, advice: [] };
   const { failed, report, verify } = end;
   if (failed === null) return { outcome: "passed", report, advice: [] };
@@ -78,9 +95,7 @@ export async function trySetup(
   const advice = explainFailure({
     ...files,
     config,
-    checkouts: realPath(
-      checkoutsPlace({ repository, clone, state: stateOrNull(context) }).directory,
-    ),
+    checkouts,
     command: verify!.cmd,
     timedOut: failed.timedOut,
     output,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { tempDir } from "../../../helpers/git.ts";
+import { tempDir, write } from "../../../helpers/git.ts";
 import { runJson } from "../../harness/agent.ts";
 import { scenario } from "../../harness/scenario.ts";
 import { C_PROJECT, served } from "../project.ts";
@@ -28,4 +28,7 @@ scenario("init --try names a hidden parent folder, and its remedy works", async 
   const { advice } = (await runJson(agent, ["init", "--try"], 1, { env })).trial;
   assert.match(advice.join(), /the hidden folder \S+\/\.local\. .*AGENTQ_STATE/);
   await runJson(agent, ["init", "--try"], 0, { env: { AGENTQ_STATE: join(tempDir(), "state") } });
+  write(agent.dir, "agentq.json", JSON.stringify({ verify: [{ run: "sleep 600", timeout: 1 }] }));
+  const hung = (await runJson(agent, ["init", "--try"], 1, { env })).trial;
+  assert.match(hung.advice.join(), /did not end in time.*the hidden folder/);
 });
