@@ -1,11 +1,15 @@
 /** Tells the repair of a reopened task from other work that git has checked out since. */
 import { commitsBetween } from "../../git/history/history.ts";
+import { readReflog } from "../../git/refs/reflog.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { recordedIn } from "../integrate/provenance/headers.ts";
 import { rewrittenCommits } from "../integrate/provenance/reflog.ts";
 import { holds, orElse } from "./holdings.ts";
 import type { Task } from "./task.ts";
+
+const REBUILD = /^sync: (?:rebuilding on |finishing the rebuild)/;
+const MAX_ENTRIES = 500;
 
 /** Whether a commit holds the one that `reopen` left HEAD on, or is recorded as made from it. */
 export function continuesReopened(
@@ -18,7 +22,18 @@ export function continuesReopened(
   const at = task.reopenedAt ?? task.head;
   return holds(clone, commit, at) || orElse(false, () => {
     const rewritten = rewrittenCommits(clone, commit, upstream);
-    return [...rewritten, ...commitsBetween(clone.objects, upstream ?? at, commit)]
-      .some((oid) => oid === at || recordedIn(clone.objects, oid).sources.includes(at));
+    const versions = new Set([
+      ...rewritten,
+      ...commitsBetween(clone.objects, upstream ?? at, commit),
+    ]);
+    // A rebuild does not name a commit as its source if it keeps only a part of it.
+    for (const { old, new: rebuilt, message } of readReflog(clone).slice(0, MAX_ENTRIES)) {
+      if (!old || !REBUILD.test(message) || !versions.has(rebuilt)) continue;
+      if (holds(clone, old, at)) return true;
+      for (const oid of commitsBetween(clone.objects, upstream ?? at, old)) versions.add(oid);
+    }
+    return [...versions].some((oid) =>
+      oid === at || recordedIn(clone.objects, oid).sources.includes(at)
+    );
   });
 }

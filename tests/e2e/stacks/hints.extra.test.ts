@@ -63,3 +63,11 @@ test("tasks that a conflicted rebuild has combined land apart", () =>
     assert.equal(git(origin, "show", "main:list"), "Base\nOne\nTwo");
     assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "Three");
   }));
+
+test("wait leads back to a reopened task that git has left", () =>
+  withWorld(async ({ ada, titles }) => {
+    await ada(`${queue("One", "one")}; agentq reopen t1; git reset --hard origin/main`);
+    await ada((await ada.json("wait")).command);
+    await ada(`${(await ada.json("wait")).command}; agentq wait`);
+    assert.deepEqual(titles(), ["One"]);
+  }));

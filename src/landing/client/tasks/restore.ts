@@ -7,6 +7,7 @@ import { summaryOf } from "../../integrate/provenance/commits.ts";
 import type { Task } from "../../tasks/task.ts";
 import { identityLine } from "../../working-copy/identity.ts";
 import { leaveConflict } from "../../working-copy/rebuild/conflict.ts";
+import { wholeSources } from "../../working-copy/rebuild/rebuild.ts";
 import { type Carried, carry, isOutdated, successorOf } from "../../working-copy/switch/carry.ts";
 import { lastSeenTip } from "../../working-copy/switch/lines.ts";
 import type { Position } from "../../working-copy/switch/notes.ts";
@@ -68,7 +69,7 @@ export async function restore(
     return [];
   }
   const { conflict, onto, head } = carried;
-  const sources = conflict.steps.at(-1)!.sources.map(({ oid }) => oid);
+  const sources = wholeSources(conflict.steps.at(-1)!);
   const author = identityLine(repository.config, "author");
   await moveTo(worktree, { ...move, head });
   const unfinished = { head, onto, author, message, sources };

@@ -11,14 +11,17 @@ import type * as z from "zod/mini";
 import { DEFAULTS } from "../../../advice/command.ts";
 import { spell } from "../../../advice/spell.ts";
 import { systemClock } from "../../../platform/clock.ts";
+import { formatDuration } from "../../../platform/format.ts";
 import { type Call, waitOptions } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
+import { continuesReopened } from "../../tasks/reopened.ts";
 import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
+import { lastSeenTip } from "../../working-copy/switch/lines.ts";
 import { collectWarnings, nextSubmit, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, ownTasks, withQueueFlags } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
@@ -63,7 +66,7 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
 
   /** Collects a landing, or reports what needs the agent. A refusal counts as seen once the caller has it. */
   async function tell(survey: Survey, item: Item): Promise<WaitDocument | null> {
-    const advice = withQueueFlags(survey.call, () => adviceWithoutResult(item));
+    const advice = withQueueFlags(survey.call, () => adviceWithoutResult(context, item));
     if (advice) return await finish("refused", [], advice);
     let document: WaitDocument | null = null;
     // A cancelled ticket gets its result only at the front of the queue.
@@ -151,8 +154,16 @@ function openTasksOf(context: Call<WaitDocument>): WaitDocument["open"] {
   }));
 }
 
-const describeParked = ({ task, step }: Item): string[] =>
-  step.do === "park" ? [`${task!.name} waits for ${step.waitsFor}.`] : [];
+function describeParked({ task, step }: Item): string[] {
+  if (step.do !== "park") return [];
+  const waits = `${task!.name} waits for ${step.waitsFor}.`;
+  if (step.until === undefined) return [waits];
+  const turn = formatDuration(Math.max(0, step.until - systemClock.wall()));
+  return [
+    `${waits} Another agent was asked for it, and your turn comes in ${turn}.`,
+    `To see what broke and who was asked, run ${spell("show", task!.name, ANY_BRANCH)}`,
+  ];
+}
 
 /** Every refusal of an open task gets a command, whatever the worktree has moved on to. */
 function withNextCommand(
@@ -182,7 +193,10 @@ function withNextCommand(
 }
 
 /** Null if the ticket's result says what to do. */
-function adviceWithoutResult({ task, ticket, step }: Item): Advice | null {
+function adviceWithoutResult(
+  context: Call<WaitDocument>,
+  { task, ticket, step }: Item,
+): Advice | null {
   const advise = (text: string, command: string): Advice => ({
     hint: `${text}, run ${command}`,
     command,
@@ -196,7 +210,11 @@ function adviceWithoutResult({ task, ticket, step }: Item): Advice | null {
   const name = describeTask(task);
   const reopen = spell("reopen", task.name, ANY_BRANCH);
   if (task.mark === "reopened") {
-    return advise(`${name} is reopened. When its repair is ready`, nextSubmit());
+    const clone = context.repository();
+    const [head, tip] = [clone.head().oid, lastSeenTip(clone, task.remote, task.branch ?? "HEAD")];
+    return head && continuesReopened(clone, task, head, tip)
+      ? advise(`${name} is reopened. When its repair is ready`, nextSubmit())
+      : advise(`${name} is reopened, but this worktree has left it. To go back to it`, reopen);
   }
   if (step.do === "requeue") return advise(`${name} no longer applies. To repair it`, reopen);
   if (ticket === null) return advise(`${name} was never queued. To go on with it`, reopen);

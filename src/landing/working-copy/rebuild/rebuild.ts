@@ -110,7 +110,7 @@ export async function commitSteps(
 }
 
 /** The rest of an amended commit is new work, not another version of that commit. */
-const wholeSources = ({ sources }: Step): Oid[] =>
+export const wholeSources = ({ sources }: Step): Oid[] =>
   sources.filter(({ original }) => original === undefined).flatMap(({ oid, parts }) =>
     parts?.kept ?? oid
   );

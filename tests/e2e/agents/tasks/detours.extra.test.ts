@@ -132,7 +132,9 @@ scenario("one agent repairs a broken branch, and wait queues the tasks again", a
   const { command } = await runJson(ben, ["wait"], 1);
   await run(ada, ["land"]);
   const { hint } = await runJson(ada, ["wait", "--wait-timeout", "0"], 3);
-  assert.match(hint, /^t1 waits for a repair of the branch/);
+  assert.match(hint, /^t1 waits for a repair of the branch.*your turn comes in \d/);
+  const show = /run agentq (show .*)/.exec(hint)[1].split(" ");
+  assert.match((await run(ada, show)).stdout, /ticket 0 .* was asked to repair/);
   await obey(ben, command);
   edit(ben, { core: "good\n" });
   await runJson(ben, ["submit", "-m", "Repair", "--urgent", "--no-wait"]);
