@@ -71,3 +71,15 @@ test("wait leads back to a reopened task that git has left", () =>
     await ada(`${(await ada.json("wait")).command}; agentq wait`);
     assert.deepEqual(titles(), ["One"]);
   }));
+
+test("a task that conflicts with its repaired parent keeps its message, and stays checked out", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada(`${queue("One", "list")}; echo Two >> list; git commit -am Two -m Because`);
+    await ada(
+      "agentq submit --no-wait; agentq reopen t1; echo Fix >> list; agentq submit --no-wait",
+    );
+    await ada(`agentq reopen t2; ${KEEP_BOTH}; agentq submit --no-wait`);
+    assert.equal(git(ada.dir, "log", "-1", "--format=%B").trim(), "Two\n\nBecause");
+    await ada("agentq wait");
+    assert.match(git(origin, "log", "-1", "--format=%B"), /^Two\n\nBecause\n/);
+  }));

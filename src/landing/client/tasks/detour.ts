@@ -96,7 +96,12 @@ export async function endDetour(
   // A resolution queues no task above it again, so HEAD has not moved up the stack.
   const isBelow = detour.resolving && detour.from.task !== detour.task &&
     tasks.some(({ name, head }) => name === detour.task && head === repository.head().oid);
-  const isBack = draft === undefined && !isBelow && isInStack(tasks, detour.from.task, detour);
+  const cameFromBelow = tasks.some((task) =>
+    task.name === detour.task &&
+    tasksBelow(tasks, task).some(({ name }) => name === detour.from.task)
+  );
+  const isBack = draft === undefined &&
+    (cameFromBelow || !isBelow && isInStack(tasks, detour.from.task, detour));
   if (isBack || !isInStack(tasks, submitted, detour)) return stay("is still set aside");
   const worktree = await openWorktree(context);
   if (await unfinishedWork(worktree)) return stay("is still set aside");

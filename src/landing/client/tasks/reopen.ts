@@ -150,7 +150,7 @@ async function checkOut(
     label: task.name,
     keep,
     detour: { ...detour, at: plan.carried.head },
-  }, `${task.title}\n`);
+  });
 }
 
 async function mergeBranch(context: Context): Promise<TaskDocument["conflicts"]> {

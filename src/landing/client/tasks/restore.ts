@@ -7,7 +7,7 @@ import { summaryOf } from "../../integrate/provenance/commits.ts";
 import type { Task } from "../../tasks/task.ts";
 import { identityLine } from "../../working-copy/identity.ts";
 import { leaveConflict } from "../../working-copy/rebuild/conflict.ts";
-import { wholeSources } from "../../working-copy/rebuild/rebuild.ts";
+import { messageOf, wholeSources } from "../../working-copy/rebuild/rebuild.ts";
 import { type Carried, carry, isOutdated, successorOf } from "../../working-copy/switch/carry.ts";
 import { lastSeenTip } from "../../working-copy/switch/lines.ts";
 import type { Position } from "../../working-copy/switch/notes.ts";
@@ -52,15 +52,11 @@ export async function planRestore(
   return { position, tip, carried, waitsFor };
 }
 
-/**
- * A conflict is left as a merge in progress.
- * @param message that of the commit which will resolve it
- */
+/** A conflict is left as a merge in progress. */
 export async function restore(
   worktree: Worktree,
   { position, tip, carried }: Restoration,
   extra: Pick<Move, "label" | "keep" | "release" | "detour" | "restored">,
-  message = "wip\n",
 ): Promise<TaskDocument["conflicts"]> {
   const { context, repository } = worktree;
   const move = { ...extra, branch: position.branch, tip, continues: position };
@@ -69,7 +65,8 @@ export async function restore(
     return [];
   }
   const { conflict, onto, head } = carried;
-  const sources = wholeSources(conflict.steps.at(-1)!);
+  const step = conflict.steps.at(-1)!;
+  const [sources, message] = [wholeSources(step), messageOf(conflict.objects, step)];
   const author = identityLine(repository.config, "author");
   await moveTo(worktree, { ...move, head });
   const unfinished = { head, onto, author, message, sources };

@@ -5,6 +5,7 @@ import * as z from "zod/mini";
 import { flagsOf } from "../../outbox/request.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { recoverMerge, refuseCommittedHalf } from "../../../git/merge-state/in-progress-journal.ts";
+import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
 import { parseIdentity } from "../../../git/objects/identity.ts";
@@ -15,7 +16,7 @@ import { type Change, filterDoubt, uncommittedChanges } from "../../../git/workt
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { compiledEagerly } from "../../../platform/jit.ts";
 import { checkRequest, type SubmitRequest } from "../../submit/submit-request.ts";
-import { finishRebuild } from "../../working-copy/rebuild/conflict.ts";
+import { finishRebuild, isRebuilding } from "../../working-copy/rebuild/conflict.ts";
 import type { CommitDocument } from "../../working-copy/schemas.ts";
 import { addedAndDeleted } from "../../working-copy/summary.ts";
 import { untrackedWarnings } from "./advice.ts";
@@ -88,8 +89,12 @@ export async function prepareRequest(
       (reopenedTask(context) ?? resolvingTask(context));
     if (reopened) {
       const { drops, accepts } = withFlags({ ...terms, candidate: reopened.head }, reopened.flags);
+      // The resolution of a rebuild takes the place of the task's commits, so it keeps their messages.
+      const isRebuild = readMergeHeads(repository.gitDir).some((oid) =>
+        isRebuilding(repository, oid)
+      );
       await commitChanges(context, {
-        message: `Repair "${reopened.title}"`,
+        message: isRebuild ? undefined : `Repair "${reopened.title}"`,
         noVerify,
         drops,
         accepts: accepts!,
@@ -134,7 +139,7 @@ export async function prepareRequest(
 async function commitChanges(
   context: Context,
   options: {
-    message: string;
+    message: string | undefined;
     noVerify: boolean;
     drops: readonly string[];
     accepts: readonly string[];

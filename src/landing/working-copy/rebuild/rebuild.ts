@@ -132,7 +132,7 @@ function authorOf({ config }: Repository, objects: CommitReader, step: Step): st
   return original === undefined ? summaryOf(objects, oid).author : identityLine(config, "author");
 }
 
-function messageOf(objects: CommitReader, step: Step): string {
+export function messageOf(objects: CommitReader, step: Step): string {
   return describedBy(objects, step).map(({ oid, kind, original, isCombined }) => {
     const { message, subject } = summaryOf(objects, oid);
     const isUnchanged = original !== undefined && summaryOf(objects, original).subject === subject;
