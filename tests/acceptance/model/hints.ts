@@ -33,7 +33,8 @@ export function commandAfter(phrase: string, text: string): string[] | undefined
 
 /** The command that accepts the gate's findings, if `text` has any. The agent has changed the paths in `own` on purpose. */
 export function answerToGate(text: string, own: readonly string[]): string[] | undefined {
-  const accept = commandAfter("If this is intended", text);
+  const accept = commandAfter("If this is intended", text) ??
+    commandAfter("Only if your task is to land it again", text);
   const paths = [...text.matchAll(/^ +(src\/\w+)$/gm)].map(([, path]) => path);
   const isIntended = paths.every((path) => own.includes(path));
   assert.ok(!accept || isIntended, "The gate blames the agent for a change that it did not make.");
