@@ -31,7 +31,8 @@ const OPERATIONS: Record<
   "dequeue": (backend) => backend.dequeue("q", { ...take, count: 2 }),
   "ack": (backend, out) => backend.ack("q", [out]),
   "requeue": (backend, out) => backend.requeue("q", [out]),
-  "requeue with a delay": (backend, out) => backend.requeue("q", [out], { delayMs: 1 }),
+  // A retry has a key that expires after the delay, which would change the digest by itself.
+  "requeue with a delay": (backend, out) => backend.requeue("q", [out], { delayMs: 3_600_000 }),
   "cancel": (backend) => backend.cancel("q", "one"),
   "release": (backend, out) => backend.requeue("q", [out], { counted: false }),
   "fail": (backend, out) => backend.fail("q", [out], "x"),
