@@ -28,7 +28,7 @@ import {
   taskState,
 } from "../tasks/task.ts";
 import { moveHead } from "../working-copy/rebuild/rebuild.ts";
-import { replayTask } from "../working-copy/rebuild/restack.ts";
+import { replayTask, standsOnBranch } from "../working-copy/rebuild/restack.ts";
 import { isManagedByJj } from "../working-copy/state.ts";
 import { admit } from "./admit/mod.ts";
 import { trackBranch } from "./conclude/results.ts";
@@ -86,10 +86,13 @@ export async function requeue(
     }
     if (!parent) await trackBranch(context, session);
     const onto = parent?.head ?? tip;
-    const replayed = task.base === null
-      ? task.head
-      : await fetchingInto(context, session, () =>
-        replayTask({ clone, tasks, tip, signal }, task, onto));
+    const restacking = { clone, tasks, tip, signal };
+    // A needless copy would leave the worktree on a commit that never lands.
+    const replay = async (): Promise<Oid | null> =>
+      task.base === null || !parent && standsOnBranch(restacking, task)
+        ? task.head
+        : await replayTask(restacking, task, onto);
+    const replayed = await fetchingInto(context, session, replay);
     const commit = replayed ??
       (keepsConflicts && holds(clone, onto, task.base!) ? task.head : null);
     const ticket = commit && await queueAgain(context, session, task, commit).catch((error) => {

@@ -66,6 +66,7 @@ scenario(
       await ben("agentq approve 0 --yes --no-wait");
       await ada("agentq wait");
       assert.deepEqual(titles(), ["Review", "Migrate", "Use"]);
+      assert.equal((await ada.json("status --worktrees")).worktrees[0].state, "finished");
       assert.equal(await ben("agentq log --open"), "No task is open.\n");
     }),
 );

@@ -42,6 +42,18 @@ export async function replayTask(
   return await commitSteps(restacking.clone, replayed, parent, restacking.signal);
 }
 
+/**
+ * Whether the branch has all that the task is built on, so that it can be queued without a replay.
+ * @throws `object-missing`
+ */
+export function standsOnBranch(
+  { clone, tasks, tip }: Restacking,
+  { base, head }: Pick<Task, "base" | "head">,
+): boolean {
+  const history = taskHistory(clone.objects, tasks);
+  return base !== null && isAncestor(history, base, head) && isAncestor(history, base, tip);
+}
+
 /** `onto`, with the commits of the branch that `head` has merged and may depend on. Null if they conflict. */
 export async function withMergedBranch(
   restacking: Restacking,
