@@ -1,8 +1,10 @@
 /** `start`: begins a task that is independent of the worktree's earlier ones. */
 import * as z from "zod/mini";
 import type { Call } from "../../call/options.ts";
+import { taskState } from "../../tasks/task.ts";
 import { leftBehind } from "./detour.ts";
 import { nextSubmit, reporting } from "./document.ts";
+import { ownTasks } from "./find.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { endRepairs } from "./withdraw.ts";
 import { fetchTip, moveTo, openWorktree } from "./worktree.ts";
@@ -16,6 +18,19 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
     const keep = await leftBehind(worktree);
     await endRepairs(context);
     await moveTo(worktree, { head: tip, branch, tip, label: branch, keep });
-    return { outcome: "started", branch, hint: `When it is ready, run ${nextSubmit("MSG")}` };
+    const hint = [`When it is ready, run ${nextSubmit("MSG")}`, ...absentTasks(context, branch)];
+    return { outcome: "started", branch, hint: hint.join("\n") };
   });
+}
+
+/** An agent that comes back from another branch expects to find its waiting tasks. */
+function absentTasks(context: Call<TaskDocument>, branch: string): string[] {
+  const names = ownTasks(context)
+    .filter((task) => task.branch === branch && taskState(task) === "waiting")
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    `These files may lack the changes of ${names.join(", ")}, which you have queued. ` +
+    "If the new task needs them, wait until they have landed, and sync.",
+  ];
 }

@@ -70,7 +70,7 @@ scenario("a hotfix has its own branch, and one wait lands both", async () => {
 scenario("submit and sync mention a refusal until wait has shown it", async () => {
   const { ada, ben } = taskWorld();
   await queue(ada, "One", { a: "bad\n" });
-  await runJson(ada, ["start"]);
+  assert.match((await runJson(ada, ["start"])).hint, /may lack the changes of t1, which/);
   await run(ben, ["land"]);
   const reminder =
     't1 "One" (ticket 0: verify command failed) did not land. To see why, run agentq wait';
