@@ -133,7 +133,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
   for (const commit of mergesAmong(context, brought)) {
     yield* reviewMergeCommit(context, review, commit, tree);
   }
-  if (request.replaces) yield* reviewRewrite(context, review, request, request.replaces);
+  if (request.replaces) yield* reviewRewrite(context, review, request, request.replaces, merge);
   const markers = yield* findMarkers(context, review, merge.baseTree, tree, brought);
   const inCandidate = new Set([...markers, ...review.findings]);
   let undone: Finding[] = [];
@@ -222,12 +222,14 @@ function* reviewRewrite(
   review: Review,
   { tip, candidate, replacedBase }: GateRequest,
   earlier: Oid,
+  { baseTree }: MergeResult,
 ): Steps<void> {
   const { db, files, graph } = context;
   needObjects(db, [earlier]);
   if (isAncestor(graph, earlier, candidate) || isAncestor(graph, earlier, tip)) return;
-  // The branch may have moved on since the rewrite.
-  const [onto] = mergeBases(graph, tip, candidate);
+  // The branch may have moved on since the rewrite. A stacked candidate that has merged it has two forks.
+  const forks = mergeBases(graph, tip, candidate);
+  const onto = forks.length > 1 ? graph.addVirtual(baseTree, forks) : forks[0];
   if (onto === undefined) return;
   const brought = commitsBetween(db, tip, earlier);
   const base = brought.find((commit) => commit === replacedBase && commit !== earlier);
