@@ -85,6 +85,8 @@ interface Case extends TaskFacts, Situation {
   readonly below: readonly Relation[];
   /** A task below it is not going to land. */
   readonly isStranded: boolean;
+  /** The agent has amended a task above it. */
+  readonly isUnderAmended: boolean;
 }
 
 const isLive = ({ state }: TaskFacts): boolean => state === "waiting" || state === "unqueued";
@@ -138,7 +140,7 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => c.hasSameMessage && !c.isStranded, "repair"],
   [(c) => c.policy === "ask" && c.looksRepaired, "include"],
   [(c) => c.policy === "ask", "ask"],
-  [(c) => c.state === "blocked" && c.isStranded, "after"],
+  [(c) => c.state === "blocked" && c.isStranded && c.form !== "amended", "after"],
   [(c) => !isWhole(c), "ask"],
   [(c) => c.state === "blocked" || isOnRequeued(c) || c.form === "amended", "requeue"],
   [(c) => c.state === "refused" && c.branchWasBroken, "requeue"],
@@ -147,6 +149,8 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => c.hasConflict && c.newWork === "merge", "repair"],
   // A routine `git pull --rebase` under the next task does not say that this one is still wanted.
   [(c) => c.form === "rebased" && c.newWork === "none", "requeue"],
+  // The amendment has to be recorded, or this task's repair would queue the old version again.
+  [(c) => c.isUnderAmended && c.newWork === "none", "after"],
   [() => true, "ask"],
 ];
 
@@ -160,7 +164,9 @@ export function relate(tasks: readonly TaskFacts[], situation: Situation): Relat
   let isStranded = false;
   for (const [index, task] of tasks.entries()) {
     const isLast = index === top && situation.newWork !== "commits";
-    const facts: Case = { ...task, ...situation, isLast, isStranded, below: relations };
+    const isUnderAmended = tasks.slice(index + 1).some(({ form }) => form === "amended");
+    const position = { isLast, isStranded, isUnderAmended, below: relations };
+    const facts: Case = { ...task, ...situation, ...position };
     const [, relation] = TABLE.find(([applies]) => applies(facts))!;
     relations.push(relation);
     const staysOut = relation === "ask" || relation === "after";

@@ -83,3 +83,21 @@ test("a task that conflicts with its repaired parent keeps its message, and stay
     await ada("agentq wait");
     assert.match(git(origin, "log", "-1", "--format=%B"), /^Two\n\nBecause\n/);
   }));
+
+for (const [place, depth] of [["top", 1], ["middle", 2]]) {
+  test(`an amendment to the ${place} task survives the repair of the lowest`, () =>
+    withWorld(async ({ ada, titles, origin }) => {
+      await ada(`${queue("One", "one.c")}; ${queue("Two", "two")}; ${queue("Three", "three")}`);
+      await ada("agentq land");
+      const text = await ada(
+        `GIT_SEQUENCE_EDITOR="sed -i 1s/^pick/edit/" git rebase -i HEAD~${depth}
+        echo fix > fix; git add fix; git commit --amend; git rebase --continue; agentq submit`,
+        1,
+      );
+      await ada(`${/agentq reopen t1.*/.exec(text)[0]}; echo 'int one;' > one.c; agentq submit`);
+      await ada("agentq wait");
+      assert.deepEqual(titles(), ["One", "Two", "Three"]);
+      const fixed = git(origin, "log", "--format=%s", "main", "--", "fix");
+      assert.equal(fixed, depth === 1 ? "Three" : "Two");
+    }));
+}
