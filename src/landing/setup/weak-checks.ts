@@ -31,11 +31,13 @@ function hiddenFailure(command: string): "pipe" | "sequence" | null {
     .replace(/(&&|\|)\s+/g, "$1 ");
   const feeders = bare.split(/&&|\|\||[;\n]/).flatMap((pipe) => pipe.split("|").slice(0, -1));
   if (!bare.includes("pipefail") && feeders.some(mayTest)) return "pipe";
-  if (/\bset\s+(?:-\w*e|-o errexit)/.test(bare)) return null;
+  // Even with set -e, only the last command of an && list stops the shell.
+  const stopsAtErrors = /\bset\s+(?:-\w*e|-o errexit)/.test(bare);
   const statements = bare.split(/[;\n]/).map((one) => one.trim()).filter(Boolean);
   const isLost = (statement: string, i: number): boolean =>
     i + 1 < statements.length && !/^(?:[)}]|(?:then|do|else|elif|fi)\b)/.test(statements[i + 1]!) &&
-    !/\|\||&$/.test(statement) && statement.split("&&").some(mayTest);
+    !/\|\||&$/.test(statement) &&
+    statement.split("&&").slice(0, stopsAtErrors ? -1 : undefined).some(mayTest);
   return statements.some(isLost) ? "sequence" : null;
 }
 
@@ -65,7 +67,7 @@ function weakChecks(
     } else if (hidden === "sequence") {
       found.push({
         problem: `${check} has several commands, and only the exit code of the last one counts`,
-        remedy: "Join them with &&, or begin with set -e.",
+        remedy: "Join them all with &&.",
       });
     }
     const last = LAST_COMMIT.exec(command)?.[0];

@@ -22,6 +22,8 @@ test("a check gets a warning exactly if the shell loses its failure", () => {
       "false &&\n true",
       "false \\\n true",
       "set -eu\nfalse\ntrue",
+      "set -e\nfalse && echo passed\necho done",
+      "set -e\ncd . && false\necho done",
       "false || exit 1; true",
       "false; code=$?; true; exit $code",
       "cd .; export A=1; B=2\nfalse",
