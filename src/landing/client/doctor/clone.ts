@@ -1,6 +1,6 @@
 /** Doctor's checks of the clone: whether it is readable, can submit, and lacks anything that checks need. */
 import { existsSync, lstatSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { spell } from "../../../advice/spell.ts";
 import { ERROR_KINDS, isAgentqError } from "../../../errors.ts";
 import { enumerate } from "../../../git/history/enumerate.ts";
@@ -15,11 +15,11 @@ import { promisorOf } from "../../../git/objects/missing-blobs.ts";
 import { quotePath } from "../../../git/paths/path-quote.ts";
 import { sparseMatcher } from "../../../git/paths/sparse.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
-import { hooksDirectory } from "../../../git/transport/file/hook-files.ts";
 import type { Oid } from "../../../git/types.ts";
 import { filterDoubt } from "../../../git/worktree/status.ts";
 import { workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
 import { environmentWarnings } from "../../checks/environment-warnings.ts";
+import { hookPlace } from "../../setup/hook/place.ts";
 import { isPushHook } from "../../setup/hook/script.ts";
 import { isInstalled } from "../../checks/sandbox.ts";
 import { checkedOutChanges } from "../../submission/prepare/candidate.ts";
@@ -262,14 +262,15 @@ const OF_LFS = [
 ];
 
 /** Warns if the pre-push hook does something that a submit leaves out. */
-function prePushCheck({ config, workTree, gitDir, commonDir }: Repository): Check[] {
-  const hooks = hooksDirectory(workTree ?? gitDir, commonDir, config.getPath("core.hooksPath"));
-  const hook = join(hooks, "pre-push");
-  if (!isInstalled(hook) || checksNothing(hook)) return [];
+function prePushCheck(repository: Repository): Check[] {
+  const { path, source } = hookPlace(repository, repository.workTree ?? repository.gitDir);
+  if (!isInstalled(path) || !existsSync(source) || checksNothing(source)) return [];
   return [check(
     "pre-push",
     "warn",
-    `agentq does not run the pre-push hook in ${hooks}; it uploads Git LFS content without it`,
+    `agentq does not run the pre-push hook in ${
+      dirname(source)
+    }; it uploads Git LFS content without it`,
     "Put any checks of that hook into agentq.json or --verify-cmd.",
   )];
 }

@@ -44,6 +44,8 @@ scenario(
     await runJson(agent, HOOK);
     install(old);
     assert.deepEqual([await diagnosis(agent), git(old.dir, "status", "-s")], ["ok", ""]);
+    const { checks } = await runJson(agent, ["doctor"]);
+    assert.deepEqual(checks.filter(({ name }) => name === "pre-push"), []);
     for (const one of [agent, old, addWorktree(agent, "new")]) assertProtected(one);
   },
 );
