@@ -73,12 +73,13 @@ async function execute(
   [program, ...args]: readonly string[],
   scratch: string,
   minutes: number,
+  shard?: string,
 ): Promise<{ problem: string | null; output: string }> {
   // The output goes to a file, because an orphan would keep a pipe open.
   const log = join(scratch, "output.log");
   const fd = openSync(log, "a");
   const child = spawn(program!, args, {
-    env: { ...process.env, TMPDIR: scratch },
+    env: { ...process.env, TMPDIR: scratch, AGENTQ_TEST_SHARD: shard },
     stdio: ["ignore", fd, fd],
     detached: true,
   });
@@ -155,13 +156,14 @@ const missingGroup = (failure: string): string | undefined =>
 
 /** A test file under one runtime. A crash, or a file without tests, counts as one failure. */
 export function testJob(test: PlannedTest, options: TestOptions): Job {
+  const { file, runtime, shard } = test;
   return {
-    name: test.runtime === "deno" ? `${test.file} under Deno` : test.file,
+    name: file + (runtime === "deno" ? " under Deno" : "") + (shard ? `, shard ${shard}` : ""),
     run: () =>
       withScratch(options.scratch, async (scratch) => {
         const report = join(scratch, "junit.xml");
         const minutes = LIMIT_MINUTES[options.long ? "long" : "quick"];
-        const run = await execute(testCommand(test, report, options), scratch, minutes);
+        const run = await execute(testCommand(test, report, options), scratch, minutes, shard);
         const xml = existsSync(report) ? readFileSync(report, "utf8") : "";
         const { passed, failures } = countReport(xml, Boolean(options.name));
         const problem = run.problem ?? (passed === 0 && !options.name ? "no test ran" : null);

@@ -55,6 +55,10 @@ export const UNDER_DENO: readonly string[] = [
 /** These run on a real disk, where a sync takes time and inode numbers are used again. */
 export const ON_DISK: readonly string[] = ["platform/", "store/identity.", "store/store."];
 
+/** At full size, these would pass the time limit of a file. Each runs as several processes, which divide its cases. */
+export const SHARDED: readonly string[] = ["acceptance/extra/model."];
+const SHARDS = 8;
+
 /** These take longest, so they start first. The other files follow, the largest first. */
 const SLOWEST: readonly string[] = [
   "long/",
@@ -81,6 +85,8 @@ export interface PlannedTest {
   readonly file: string;
   readonly runtime: "bun" | "deno";
   readonly disk: boolean;
+  /** Such as `2/8`. See `shard` in tests/helpers/size.ts. */
+  readonly shard?: string;
 }
 
 export interface Selection {
@@ -120,10 +126,15 @@ export function plan(selection: Selection): PlannedTest[] {
   const rank = (file: string) => placeIn([...SLOWEST, ""], file);
   const files = [...new Set(selectFiles(selection))]
     .sort((a, b) => rank(a) - rank(b) || statSync(b).size - statSync(a).size);
-  return files.flatMap((file) => {
+  return files.flatMap((file): PlannedTest[] => {
+    const disk = placeIn(ON_DISK, file) >= 0;
+    if (selection.long && placeIn(SHARDED, file) >= 0) {
+      const shards = Array.from({ length: SHARDS }, (_, index) => `${index + 1}/${SHARDS}`);
+      return shards.map((shard) => ({ file, runtime: "bun", disk, shard }));
+    }
     // The simulated systems run the binary, so the runtime of their tests does not matter.
     const isUnderDeno = placeIn(UNDER_DENO, file) >= 0 && !file.startsWith("tests/platform/extra/");
     const runtimes = isUnderDeno ? ["bun", "deno"] as const : ["bun"] as const;
-    return runtimes.map((runtime) => ({ file, runtime, disk: placeIn(ON_DISK, file) >= 0 }));
+    return runtimes.map((runtime) => ({ file, runtime, disk }));
   });
 }

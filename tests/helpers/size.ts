@@ -19,6 +19,12 @@ export function sample<T>(items: readonly T[], step: number): T[] {
   return items.filter((_, index) => index % stride === first);
 }
 
+/** The items of this process, in a file that scripts/test/plan.ts lists as sharded. */
+export function shard<T>(items: readonly T[]): T[] {
+  const [own, count] = (process.env.AGENTQ_TEST_SHARD || "1/1").split("/").map(Number);
+  return items.filter((_, index) => index % count === own - 1);
+}
+
 /**
  * Yields a {@link sample} of `items`, then the others until `enough` returns true. A test that must
  * hit a narrow window therefore can't miss it because of the sampling.

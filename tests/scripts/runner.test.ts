@@ -3,11 +3,12 @@ import { relative, resolve } from "node:path";
 import { test } from "node:test";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
-import { ON_DISK, plan, UNDER_DENO } from "../../scripts/test/plan.ts";
+import { ON_DISK, plan, SHARDED, UNDER_DENO } from "../../scripts/test/plan.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const files = (selection) =>
-  plan({ paths: [], long: false, fast: false, ...selection }).map(({ file }) => file);
+  plan({ paths: [], long: false, fast: false, ...selection })
+    .filter(({ shard = "1/1" }) => shard.startsWith("1/")).map(({ file }) => file);
 
 function run(body, runtime = "bun", options = {}) {
   const scratch = tempDir();
@@ -48,9 +49,29 @@ test("a file that crashes or has no tests counts as one failure", async () => {
   }
 });
 
+test("the shards of a file run each of its cases once", async () => {
+  const scratch = tempDir();
+  write(
+    scratch,
+    "one.test.ts",
+    `import { test } from "node:test";
+    import { shard } from "${resolve("tests/helpers/size.ts")}";
+    for (const name of shard([..."abcdefghij"])) test(name, () => { throw new Error("ran"); });`,
+  );
+  const file = relative(".", `${scratch}/one.test.ts`);
+  const shards = plan({ paths: ["tests/acceptance/extra/model.test.ts"], long: true, fast: false });
+  assert.ok(shards.length > 1);
+  const ran = [];
+  for (const one of shards) {
+    const { failures } = await testJob({ ...one, file }, { scratch, long: true }).run();
+    ran.push(...failures.map((text) => text.split("\n")[0]));
+  }
+  assert.equal(ran.sort().join(""), "abcdefghij");
+});
+
 test("the lists of the plan name tests that exist", () => {
   const all = files({ long: true });
-  for (const start of [...UNDER_DENO, ...ON_DISK]) {
+  for (const start of [...UNDER_DENO, ...ON_DISK, ...SHARDED]) {
     assert.ok(all.some((file) => file.startsWith(`tests/${start}`)), start);
   }
 });

@@ -6,7 +6,7 @@
  * `AGENTQ_TEST_KEEP=DIR` saves its origin and clones.
  */
 import process from "node:process";
-import { size } from "../../helpers/size.ts";
+import { shard, size } from "../../helpers/size.ts";
 import { playSeeds } from "../model/seeds.ts";
 
 const first = Number(process.env.AGENTQ_TEST_SEED) || 1;
@@ -14,6 +14,6 @@ const first = Number(process.env.AGENTQ_TEST_SEED) || 1;
 const length = Number(process.env.AGENTQ_TEST_SEEDS) || size(4, 200);
 const seeds = Array.from({ length }, (_, index) => first + index);
 
-playSeeds("full", seeds);
-playSeeds("tasks", seeds);
-playSeeds("plain", seeds.slice(0, Math.ceil(length / 10)));
+playSeeds("full", shard(seeds));
+playSeeds("tasks", shard(seeds));
+playSeeds("plain", shard(seeds.slice(0, Math.ceil(length / 10))));
