@@ -21,6 +21,8 @@ export function plotLandings(curves: ReadonlyMap<string, readonly Point[]>): str
     const corners = through.map(([agents, landings]) => `${x(agents)},${y(landings)}`).join(" ");
     return `<polyline points="${corners}" fill="none" stroke="${colour}" stroke-width="${width}"/>`;
   };
+  const hasRoomAbove = ([agents, landings]: Point): boolean =>
+    !points.some(([at, more]) => at === agents && more > landings && y(landings) - y(more) < 22);
   return [
     '<svg xmlns="http://www.w3.org/2000/svg" width="640" height="340" font-family="sans-serif" font-size="13">',
     '<rect width="640" height="340" fill="white"/>',
@@ -36,7 +38,7 @@ export function plotLandings(curves: ReadonlyMap<string, readonly Point[]>): str
         `<circle cx="${x(agents)}" cy="${y(landings)}" r="4" fill="${COLOURS[i]}"/>`
       ),
       // The curves start so close together that their first numbers would overlap.
-      ...curve.slice(1).map(([agents, landings]) =>
+      ...curve.slice(1).filter(hasRoomAbove).map(([agents, landings]) =>
         text(x(agents), y(landings) - 8, Math.round(landings))
       ),
       text(x(curve.at(-1)![0]) + 12, y(curve.at(-1)![1]) + 4, label, "start"),
