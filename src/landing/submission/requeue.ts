@@ -30,6 +30,7 @@ import {
 import { moveHead } from "../working-copy/rebuild/rebuild.ts";
 import { replayTask, standsOnBranch } from "../working-copy/rebuild/restack.ts";
 import { isManagedByJj } from "../working-copy/state.ts";
+import { isOutdated } from "../working-copy/switch/carry.ts";
 import { admit } from "./admit/mod.ts";
 import { trackBranch } from "./conclude/results.ts";
 import { deliver } from "./deliver/mod.ts";
@@ -88,8 +89,9 @@ export async function requeue(
     const onto = parent?.head ?? tip;
     const restacking = { clone, tasks, tip, signal };
     // A needless copy would leave the worktree on a commit that never lands.
+    const isUnchanged = !parent && !isOutdated(tasks, task.parent, task.base);
     const replay = async (): Promise<Oid | null> =>
-      task.base === null || !parent && standsOnBranch(restacking, task)
+      task.base === null || isUnchanged && standsOnBranch(restacking, task)
         ? task.head
         : await replayTask(restacking, task, onto);
     const replayed = await fetchingInto(context, session, replay);
