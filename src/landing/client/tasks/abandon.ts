@@ -12,7 +12,15 @@ import { updateRef } from "../../../git/refs/ref-update.ts";
 import { type Call, flag } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { requeue } from "../../submission/requeue.ts";
-import { describeTask, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
+import {
+  describeTask,
+  isInQueue,
+  isOpen,
+  type Task,
+  tasksAbove,
+  tasksBelow,
+  taskState,
+} from "../../tasks/task.ts";
 import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
 import { isManagedByJj } from "../../working-copy/state.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
@@ -59,7 +67,7 @@ async function abandonTask(
 ): Promise<Outcome> {
   const session = await openTaskQueue(context);
   const subject = { ...about(task), branch: session.queue.names.branchName };
-  const above = tasksAbove(tasksOf(context).list(), task);
+  const above = stillAbove(context, task);
   const hasLanded = taskState(tasksOf(context).get(task.name)!) === "landed";
   if (!hasLanded && above.length > 0 && !keepAbove && !withAbove) throw whatAboutAbove(task, above);
 
@@ -85,6 +93,25 @@ async function abandonTask(
   ];
   const lists = { abandoned: namesOf(abandoned), queued: namesOf(queued) };
   return { outcome: "abandoned", ...subject, ...lists, conflicts, hint: hints.join("\n") || null };
+}
+
+/** The open tasks that have to move, parents first. A killed call may have moved the lower ones off the task already. */
+function stillAbove(context: Context, task: Task): Task[] {
+  const store = tasksOf(context);
+  const tasks = store.list();
+  const stacked = tasksAbove(tasks, task);
+  if (task.mark !== "given-up") return stacked;
+  function isLeft(one: Task): boolean {
+    // A task that was moved but not queued has only tickets that hold the abandoned one.
+    const versions = taskState(one) === "unqueued"
+      ? one.tickets.map(({ candidate }) => candidate)
+      : [one.head];
+    return isOpen(one) && isInQueue(one, task) &&
+      versions.some((oid) => store.clone.objects.has(oid) && holdsTask(store.clone, oid, task));
+  }
+  const heightOf = (one: Task): number => tasksBelow(tasks, one).length;
+  return tasks.filter((one) => stacked.includes(one) || isLeft(one))
+    .sort((a, b) => heightOf(a) - heightOf(b));
 }
 
 const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name);

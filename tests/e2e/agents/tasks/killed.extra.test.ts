@@ -10,10 +10,11 @@ import { countCalls, DURABLE_CALLS, killAtCall } from "../../harness/faults.ts";
 import { scenario } from "../../harness/scenario.ts";
 import { edit, obey, queue, taskWorld, textOf, uncommitted } from "./steps.ts";
 
-async function busyWorld() {
+async function busyWorld(more = {}) {
   const world = taskWorld();
   await queue(world.ada, "One", { a: "a\n" });
   await queue(world.ada, "Two", { b: "b\n" });
+  for (const [title, files] of Object.entries(more)) await queue(world.ada, title, files);
   edit(world.ada, { list: "draft\n", "d/c": "c\n" });
   return world;
 }
@@ -83,11 +84,11 @@ scenario("a killed submit of a repair can be rerun", async () => {
 });
 
 scenario("a killed abandon can be rerun", async () => {
-  const world = await busyWorld();
+  const world = await busyWorld({ Three: { e: "e\n" } });
   const args = ["abandon", "t1", "--keep-above"];
   await afterEachKill(world, args, async (where) => {
     await runJson(world.ada, args);
     assert.equal(textOf(world.ada, "a"), null, where);
-    await assertEnd(world, ["Two: b"], where);
+    await assertEnd(world, ["Two: b", "Three: e"], where);
   });
 });
