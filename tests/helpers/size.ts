@@ -21,7 +21,7 @@ export function sample<T>(items: readonly T[], step: number): T[] {
 
 /** The items of this process, in a file that scripts/test/plan.ts lists as sharded. */
 export function shard<T>(items: readonly T[]): T[] {
-  const [own, count] = (process.env.AGENTQ_TEST_SHARD || "1/1").split("/").map(Number);
+  const [own = 1, count = 1] = (process.env.AGENTQ_TEST_SHARD || "1/1").split("/").map(Number);
   return items.filter((_, index) => index % count === own - 1);
 }
 
