@@ -1,4 +1,4 @@
-/** Rules that a train must keep, in simulated time. planted-faults.test.ts breaks some of them in turn. */
+/** Rules that a train must keep, in simulated time. planted-faults.extra.test.ts breaks some of them in turn. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AgentqError } from "../../../src/errors.ts";
