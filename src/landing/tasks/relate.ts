@@ -91,6 +91,8 @@ interface Case extends TaskFacts, Situation {
 
 const isLive = ({ state }: TaskFacts): boolean => state === "waiting" || state === "unqueued";
 const isRewritten = ({ form }: TaskFacts): boolean => form === "amended" || form === "rebased";
+const isSynced = ({ needsSync, form }: TaskFacts): boolean | undefined =>
+  needsSync && form === "rebuilt";
 const isSeparate = ({ policy }: Case): boolean => policy === "separate";
 const isOnRequeued = ({ below }: Case): boolean =>
   below.includes("requeue") || below.includes("repair");
@@ -111,6 +113,8 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => c.state === "landed" && isHeld(c), "after"],
   [(c) => c.state === "landed", "unrelated"],
   [(c) => c.isNamed, "repair"],
+  // A `sync` since the question has repaired it, and `reopen` would return to the refused commits.
+  [(c) => c.isAwaited && isSeparate(c) && isSynced(c), "requeue"],
   [(c) => c.isAwaited && isHeld(c), "after"],
 
   // Tasks whose commits are not here.
@@ -144,7 +148,7 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => !isWhole(c), "ask"],
   [(c) => c.state === "blocked" || isOnRequeued(c) || c.form === "amended", "requeue"],
   [(c) => c.state === "refused" && c.branchWasBroken, "requeue"],
-  [(c) => c.needsSync && c.form === "rebuilt", "requeue"],
+  [isSynced, "requeue"],
   [(c) => c.hasConflict && c.form !== "same", "requeue"],
   [(c) => c.hasConflict && c.newWork === "merge", "repair"],
   // A routine `git pull --rebase` under the next task does not say that this one is still wanted.

@@ -29,6 +29,7 @@ const ROWS = [
   ["refused same, blocked same", "merge", "ask repair"],
   ["refused rebased, blocked rebased", "none", "requeue repair"],
   ["refused rebuilt needsSync", "commits", "requeue"],
+  ["refused rebuilt needsSync isAwaited, refused rebuilt needsSync", "none", "requeue repair"],
   ["waiting rebuilt hasLostParent, waiting rebuilt", "none", "requeue repair"],
   ["refused rebased", "commits", "ask"],
   ["refused resembled, blocked rebased", "none", "ask repair"],
