@@ -36,6 +36,8 @@ const FEATURES = {
 
   /** A ticket lands no other task's work, and `submit` asks whether new work repairs a refused task. */
   separateTasks: "0.6",
+  /** A commit that is made again after a reset counts as an amend, so it cannot bring landed work back. */
+  resetAsAmend: "0.6",
   /** `submit` asks before it squashes the commits of another published branch. */
   squashQuestion: "0.6",
   /** A ticket that needs no check to be refused is answered before it reaches the front. */

@@ -2,5 +2,5 @@
 import { playSeeds } from "../model/seeds.ts";
 
 playSeeds("basic", [20261171, 20261201, 20261213, 20261234, 20261307]);
-playSeeds("full", [3003, 777033, 20261272]);
+playSeeds("full", [3003, 777033, 20261140, 20261158, 20261272]);
 playSeeds("tasks", [610027, 610042, 610121, 610173]);

@@ -24,6 +24,8 @@ export interface Rewrite {
   readonly new: Oid;
   /** The subjects of the commits that a rebase made. Empty for an amend. */
   readonly subjects: readonly string[];
+  /** A reset and a commit took the place of an amend. The reflog does not say whether the reset kept the changes. */
+  readonly isReset?: boolean;
 }
 
 /**
@@ -39,7 +41,8 @@ export function rewrittenCommits(
   const log = readReflog(repository).slice(0, MAX_ENTRIES);
   const rewritten = new Set<Oid>();
   let current: Set<Oid> | undefined;
-  for (const { old, new: made, subjects } of rewritesIn(repository, log)) {
+  for (const { old, new: made, subjects, isReset } of rewritesIn(repository, log)) {
+    if (isReset) continue;
     const oldest = log.at(-1)!;
     current ??= new Set(commitsBetween(objects, upstream ?? oldest.old ?? oldest.new, candidate));
     if (!current.has(made) || !objects.has(old)) continue;
@@ -53,11 +56,17 @@ export function rewrittenCommits(
   return rewritten;
 }
 
-/** The amends and finished rebases in a reflog, newest first. */
+/** The amends, finished rebases, and resets that a commit follows, newest first. */
 function* rewritesIn(repository: Repository, log: readonly ReflogEntry[]): Generator<Rewrite> {
   let rebase: { new: Oid; branch: string | undefined; subjects: string[] } | undefined;
+  let commit: Oid | undefined;
   for (const { old, new: made, message } of log) {
     if (old === null) continue;
+    if (message.startsWith("reset: ")) {
+      if (commit && old !== made) yield { old, new: commit, subjects: [], isReset: true };
+      continue;
+    }
+    commit = message.startsWith("commit: ") ? made : undefined;
     const [, step, rest = ""] = REBASE_STEP.exec(message) ?? [];
     if (message === SCRUB) {
       if (!repository.objects.has(old) || !repository.objects.has(made)) continue;
@@ -87,6 +96,8 @@ const subjectOf = ({ objects }: Repository, oid: Oid): string =>
 export interface CloneHistory {
   /** The amends and rebases, newest first. */
   readonly rewrites: readonly Rewrite[];
+  /** The same, and each commit that was made in the place of one that a reset took away. */
+  readonly withResets: readonly Rewrite[];
   /** The commits that `git cherry-pick` made. */
   readonly picked: ReadonlySet<Oid>;
   /** The commits that the user made here. */
@@ -106,8 +117,13 @@ export function cloneHistory(repository: Repository, tracking: string | null): C
   const isForced = ({ old, new: tip, message }: ReflogEntry): boolean =>
     /forced-update$|^update by push$/.test(message) && exists(old) && exists(tip) &&
     !isAncestor(objects, old, tip);
+  const parentOf = (oid: Oid): Oid | undefined => commitInfo(objects, oid).parents[0];
+  const withResets = [...rewritesIn(repository, log)].filter(({ old, new: made, isReset }) =>
+    exists(old) && exists(made) && (!isReset || old !== made && parentOf(old) === parentOf(made))
+  );
   return {
-    rewrites: [...rewritesIn(repository, log)].filter((one) => exists(one.old) && exists(one.new)),
+    rewrites: withResets.filter(({ isReset }) => !isReset),
+    withResets,
     picked: new Set(log.filter(({ message }) => CHERRY_PICK.test(message)).map((one) => one.new)),
     committed: new Set(
       log.filter(({ message }) => /^(?:commit|cherry-pick|revert|am)\b/.test(message)).map((one) =>

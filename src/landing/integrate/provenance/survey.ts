@@ -6,7 +6,7 @@ import type { Oid } from "../../../git/types.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { NOTHING_REMOVED } from "../../chain/removed.ts";
 import { branchConfigAt } from "../../checks/branch-config.ts";
-import { isEnabled } from "../../checks/requires.ts";
+import { type Feature, isEnabled } from "../../checks/requires.ts";
 import type { Landings } from "../types.ts";
 import { type Classification, classify, type Facts, type Original } from "./classify.ts";
 import {
@@ -29,7 +29,7 @@ import {
 } from "./landed.ts";
 import { type Amend, amendsSince, landedCommits, lineagesOf } from "./originals.ts";
 import { type CloneHistory, isFirstHand } from "./reflog.ts";
-import { rebased, withOnlyAmends } from "./own-changes.ts";
+import { hasChangesOf, rebased, withOnlyAmends } from "./own-changes.ts";
 import { revertOf } from "./reverts.ts";
 import { correctedMerge } from "./wrong-merge.ts";
 
@@ -119,7 +119,7 @@ export async function survey(
 
   const removed = await landings.removed?.() ?? NOTHING_REMOVED;
   const waiting = await landings.waiting?.() ?? [];
-  const lineages = await lazily(() => lineagesOf(objects, ahead, clone));
+  const lineages = await lazily(() => lineagesOf(objects, ahead, clone && withRecommits(clone)));
   const versionsOf = (oid: Oid): Oid[] => [oid, ...lineages.get(oid)!.versions];
   const known = await landedCommits(objects, tip, ahead.flatMap(versionsOf), signal);
   const presentVersionsOf = (oid: Oid): Oid[] =>
@@ -128,6 +128,17 @@ export async function survey(
   const twins = await lazily(() => ahead.flatMap(known.twinsOf).filter(seemsRevised));
   const firstHand = await vouchedFor(objects, twins, landings, signal);
   const isRevised = (original: Oid): boolean => seemsRevised(original) && !firstHand.has(original);
+
+  /** A commit that follows a reset, and has every change of the commit before it, amends that one. */
+  function withRecommits(known: CloneHistory): CloneHistory {
+    if (known.withResets.length === known.rewrites.length) return known;
+    if (!isOn(objects, tip, "resetAsAmend")) return known;
+    const options = mergeOptionsAt(objects, tip);
+    const rewrites = known.withResets.filter(({ old, new: made, isReset }) =>
+      !isReset || hasChangesOf(overlay(objects), old, made, options)
+    );
+    return { ...known, rewrites };
+  }
 
   function seemsRevised(original: Oid): boolean {
     const commit = summaryOf(objects, original);
@@ -273,10 +284,15 @@ async function vouchedFor(
   return found;
 }
 
-/** Whether the branch has turned on the stops of 0.5. Invalid settings must not stop the `sync` that repairs them. */
+/** Whether the branch has turned on the stops of 0.5. */
 export function asksFirst(objects: CommitReader, tip: Oid): boolean {
+  return isOn(objects, tip, "syncQuestions");
+}
+
+/** Invalid settings must not stop the `sync` that repairs them. */
+function isOn(objects: CommitReader, tip: Oid, feature: Feature): boolean {
   try {
-    return isEnabled(branchConfigAt(objects, tip), "syncQuestions");
+    return isEnabled(branchConfigAt(objects, tip), feature);
   } catch (error) {
     if (!isAgentqError(error) || error.code === "object-missing") throw error;
     return true;

@@ -155,13 +155,14 @@ async function isInDoubt(
   const { objects } = context.repository();
   const { tip, removedHead } = session.snapshot;
   const clone = historyOf(context, session);
-  const hasTraces = clone.rewrites.length + clone.picked.size + clone.formerTips.length > 0;
+  const hasTraces = clone.withResets.length + clone.picked.size + clone.formerTips.length > 0;
   const known = objects.has(tip!) ? tip! : base;
   if (known === undefined) return hasTraces || removedHead !== undefined;
   const own = commitsBetween(objects, known, candidate);
   const isRebuilt = own.map((oid) => recordedIn(objects, oid))
     .some(({ sources, conflict }) => sources.length > 0 || conflict !== undefined);
   if (isRebuilt || madeAnyOf(objects, clone, own)) return true;
+  if (clone.withResets.some((rewrite) => own.includes(rewrite.new))) return true;
   const former = new Set(clone.formerTips.flatMap((old) => commitsBetween(objects, known, old)));
   if (own.some((oid) => former.has(oid))) return true;
   if (removedHead === undefined) return false;
