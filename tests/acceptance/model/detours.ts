@@ -84,6 +84,10 @@ export const DETOURS = {
     const { status, text } = await agent.clone.run("agentq", "flush");
     const ticket = [...text.matchAll(/ticket (\d+)/g)].at(-1)?.[1];
     if (status !== 0 || ticket === undefined) {
+      // The agent does not withdraw the saved task, so the repair of the task below it queues it.
+      if (/built on a task that has not landed/.test(text)) {
+        agent.queued.push(agent.drafts.splice(0));
+      }
       return await team.pursue(agent, ["agentq", "submit", "--no-wait"]);
     }
     agent.queued.push(agent.drafts.splice(0));
