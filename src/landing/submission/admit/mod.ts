@@ -29,7 +29,7 @@ export async function admit(
     includes: asked.includes,
     accepts: union(earlier.request.accepts, ...requeued.map((one) => one.request.accepts)),
   };
-  const { base, repeats } = session ? await assertOwnWork(context, session, checked) : checked;
+  const { base, repeats } = session ? await assertOwnWork(admission, session, checked) : checked;
   if (misplaced) return { admission, request: asked, superseded, requeued, misplaced };
   let request = { ...earlier.request, ...(base && { base }), ...(repeats && { repeats }) };
   const objection = await earlier.question?.() ?? await objectionOfGuard(admission, checked) ??

@@ -9,7 +9,7 @@ import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/his
 import type { Oid, Origin } from "../../../git/types.ts";
 import { hash } from "../../../platform/hash.ts";
 import { openEntryCache } from "../../chain/entry-cache.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import { needsSync, REASONS } from "../../chain/reasons.ts";
 import type { Removed } from "../../chain/removed.ts";
 import { recordedIn } from "../../integrate/provenance/headers.ts";
 import {
@@ -27,16 +27,21 @@ import { trackingRefOf } from "../../working-copy/tracking.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
 import { isMarked, isRewritten, summaryOf } from "../../integrate/provenance/commits.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { isInQueue, lastTicket, type Task } from "../../tasks/task.ts";
+import { contains, policyOf } from "./clone-view.ts";
+import type { Admission } from "./types.ts";
 
 /**
  * Returns the request, with what a lander needs to know of the clone.
  * @throws `needs-sync`, `branch-rewound`, `resolution-refused`
  */
 export async function assertOwnWork(
-  context: Context,
+  admission: Admission,
   session: LandingSession,
   asked: SubmitRequest,
 ): Promise<SubmitRequest> {
+  const { context } = admission;
   const { candidate } = asked;
   let request = asked;
   try {
@@ -49,9 +54,9 @@ export async function assertOwnWork(
     const isBaseRemoved = base !== undefined && await isRemoved(context, session, base);
     // An earlier urgent change may have landed as a copy, which leaves no trace in the clone.
     const mayHoldCopy = asked.urgent === true;
-    if (!isBaseRemoved && !mayHoldCopy && !await isInDoubt(context, session, candidate, base)) {
-      return request;
-    }
+    const needsSurvey = isBaseRemoved || mayHoldCopy || holdsRefusedHistory(admission, candidate) ||
+      await isInDoubt(context, session, candidate, base);
+    if (!needsSurvey) return request;
     const ticket = isBaseRemoved ? { base } : {};
     const { objects, provenance } = await surveyOf(context, session, candidate, { ticket });
     await assertNeedsNoSync(context, session, asked, { objects, provenance });
@@ -143,6 +148,15 @@ async function isRemoved(
   if (!objects.has(tip!) || isAncestor(objects, base, tip!)) return false;
   // Another worktree may have fetched a newer tip since the queue was read.
   return (await origin.refs([names.branch], context.signal)).refs.get(names.branch) === tip;
+}
+
+/** Whether a lander has refused a task in the candidate for its history. The clone may have no other trace of that. */
+function holdsRefusedHistory(admission: Admission, candidate: Oid): boolean {
+  const { context, place } = admission;
+  const isRefused = (task: Task): boolean =>
+    isInQueue(task, place) && needsSync(lastTicket(task).reason) &&
+    contains(context, candidate, task.head);
+  return tasksOf(context).list().some(isRefused) && policyOf(admission, candidate) === "separate";
 }
 
 /** Decides from the clone alone. Most candidates have no trace of a rewrite, and their submit asks the origin nothing more. */
