@@ -44,9 +44,14 @@ export async function findRewrites(
 ): Promise<Rewrites> {
   const rewrites = new Map<Oid, Oid>();
   const lazily = <T>(work: () => T): Promise<T> => objects.withLazyFetch(work, signal);
-  const survey = () => lazily(() => sinceFork(withRewrites(objects, rewrites), tip, head));
-  let since = await survey();
-  if (since.claims.size === 0) return rewrites;
+  let since = await lazily(() => sinceFork(objects, tip, head));
+  const { claims } = since;
+  if (claims.size === 0) return rewrites;
+  const survey = () =>
+    lazily(() => {
+      const history = withRewrites(objects, rewrites);
+      return withinMerges(history, sinceFork(history, tip, head), claims);
+    });
 
   const recorded = new Set<Oid>();
   for await (const { candidate, landed } of landings()) {
@@ -171,4 +176,34 @@ function sinceFork(history: CommitReader, tip: Oid, head: Oid): SinceFork {
     }
   }
   return { ahead, behind, claims };
+}
+
+/**
+ * Adds the older `claims` that one side of an unlanded merge has as a landing, and the other as a candidate. The gate
+ * makes that merge again, and needs the base that it had then.
+ */
+function withinMerges(
+  history: CommitReader,
+  since: SinceFork,
+  claims: ReadonlyMap<Oid, Oid>,
+): SinceFork {
+  const older = [...claims].filter(([landed]) =>
+    !since.claims.has(landed) && parentsOf(history, landed).length === 1
+  );
+  if (older.length === 0) return since;
+  const all = { ahead: new Set(since.ahead), behind: new Set(since.behind), claims: since.claims };
+  for (const commit of since.ahead) {
+    const [first, second] = parentsOf(history, commit);
+    if (first === undefined || second === undefined) continue;
+    const ours = new Set(commitsBetween(history, second, first));
+    const theirs = new Set(commitsBetween(history, first, second));
+    for (const [landed, candidate] of older) {
+      const [branch, own] = theirs.has(landed) ? [theirs, ours] : [ours, theirs];
+      if (!branch.has(landed) || !own.has(candidate)) continue;
+      all.claims.set(landed, candidate);
+      all.ahead.add(candidate);
+      for (const oid of branch) all.behind.add(oid);
+    }
+  }
+  return all;
 }

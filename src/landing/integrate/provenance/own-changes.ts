@@ -42,7 +42,7 @@ export function rebased(
 }
 
 /** Whether `original` changes something, and `commit`, which has the same parent, makes all of those changes too. */
-export function hasChangesOf(
+export function keepsChangesOf(
   objects: Overlay,
   original: Oid,
   commit: Oid,

@@ -29,7 +29,7 @@ import {
 } from "./landed.ts";
 import { type Amend, amendsSince, landedCommits, lineagesOf } from "./originals.ts";
 import { type CloneHistory, isFirstHand } from "./reflog.ts";
-import { hasChangesOf, rebased, withOnlyAmends } from "./own-changes.ts";
+import { keepsChangesOf, rebased, withOnlyAmends } from "./own-changes.ts";
 import { revertOf } from "./reverts.ts";
 import { correctedMerge } from "./wrong-merge.ts";
 
@@ -135,7 +135,7 @@ export async function survey(
     if (!isOn(objects, tip, "resetAsAmend")) return known;
     const options = mergeOptionsAt(objects, tip);
     const rewrites = known.withResets.filter(({ old, new: made, isReset }) =>
-      !isReset || hasChangesOf(overlay(objects), old, made, options)
+      !isReset || keepsChangesOf(overlay(objects), old, made, options)
     );
     return { ...known, rewrites };
   }
