@@ -1,9 +1,10 @@
 /** Gives a call the branch of the line of commits that HEAD is on. See working-copy/switch/lines.ts. */
 import { isAgentqError } from "../../errors.ts";
-import { isAncestor, mergeBases } from "../../git/history/history.ts";
+import { commitsBetween, isAncestor, mergeBases } from "../../git/history/history.ts";
 import { isRefName } from "../../git/refs/ref-name.ts";
 import { resolveCommit } from "../../git/refs/revision.ts";
 import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
 import { isReadOnly } from "../../platform/fs/read-only.ts";
 import {
   currentLine,
@@ -13,9 +14,15 @@ import {
   trackedBy,
   withLine,
 } from "../working-copy/switch/lines.ts";
-import { hasSwitchJournal, readNotes, writeNotes } from "../working-copy/switch/notes.ts";
+import {
+  hasSwitchJournal,
+  type Line,
+  readNotes,
+  writeNotes,
+} from "../working-copy/switch/notes.ts";
 import type { Context } from "./context.ts";
 import type { Call } from "./options.ts";
+import { tasksOf } from "./tasks.ts";
 
 /**
  * From here on, the call behaves as if that branch had been named.
@@ -32,15 +39,37 @@ export async function followLine(context: Call<unknown>, revision = "HEAD"): Pro
   const line = context.namesBranch ? null : currentLine(repository, context.remote);
   if (line === null || line.branch === context.branch) return;
   if (!isInHead(repository, revision)) return;
-  if (hasLeftLine(repository, line)) {
+  const other = hasLeftLine(repository, line) ? line.usual : otherBranchIn(context, line);
+  if (other !== null) {
     const { whichBranch } = await import("./branch.ts");
     throw whichBranch(
-      `this work began on ${line.branch}, but HEAD now has commits that only ${line.usual} has`,
-      [line.usual, line.branch],
+      `this work began on ${line.branch}, but HEAD now has commits that belong to ${other}`,
+      [other, line.branch],
     );
   }
   Object.assign(context, { branch: line.branch });
   context.progress.line(`this work is for the branch ${line.branch}`);
+}
+
+/**
+ * The branch that some of HEAD's unlanded commits were submitted to or made on, unless they were submitted to the line's
+ * branch too. A detached HEAD has no name, so it seems to be on the line after a checkout of such work.
+ */
+function otherBranchIn(context: Context, { remote, branch, usual, fork }: Line): string | null {
+  const repository = context.repository();
+  const { objects, refs } = repository;
+  const tip = lastSeenTip(repository, remote, branch) ?? fork;
+  const head = repository.head().oid!;
+  const tasks = tasksOf(context).list();
+  const unclaimed = new Set(commitsBetween(objects, tip, head));
+  for (const task of tasks.filter((one) => one.branch === branch)) {
+    for (const oid of task.commits) unclaimed.delete(oid);
+  }
+  const isUnclaimed = (oid: Oid): boolean => unclaimed.has(oid);
+  const task = tasks.findLast(({ commits }) => commits.some(isUnclaimed));
+  if (task) return task.branch ?? usual;
+  const local = refs.get(`refs/heads/${usual}`);
+  return local && mergeBases(objects, local, head).some(isUnclaimed) ? usual : null;
 }
 
 function isInHead(repository: Repository, revision: string): boolean {
