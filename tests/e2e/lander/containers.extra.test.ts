@@ -67,20 +67,25 @@ scenario("an outbox lock left by a killed container does not block the next one"
     existsSync(namespace)
       ? readdirSync(namespace).filter((name) => name.startsWith(".state-transfer.lock"))
       : [];
+  // In one clone, hundreds of tasks would pile up, and a submit would make other calls than those counted.
+  function newClone() {
+    const next = makeAgent(origin, { env: { AGENTQ_STATE: agent.state } });
+    freshCommit(next);
+    return next;
+  }
   // First while the store is being created, then with an existing store.
   for (const found of [false, true]) {
-    freshCommit(agent);
     const calls = `${DURABLE_CALLS},flock,pwrite64`;
-    const { made: places } = await countCalls(agent, ["submit", "--no-wait"], calls);
+    const { made: places } = await countCalls(newClone(), ["submit", "--no-wait"], calls);
     const held: string[] = [];
     for (const place of sampleUntil(spread(places, 28), 3, () => held.length > 1)) {
       if (!found) rmSync(agent.state, { recursive: true, force: true });
-      freshCommit(agent);
-      await killAtCall(agent, ["submit", "--no-wait"], place, { wrapper: container() });
+      const victim = newClone();
+      await killAtCall(victim, ["submit", "--no-wait"], place, { wrapper: container() });
       const where = `${place.call} ${place.nth}`;
       if (transfer().includes(".state-transfer.lock")) held.push(where);
-      freshCommit(agent);
-      const { outcome } = await runJson(agent, ["submit", "--no-wait"], 0, {
+      freshCommit(victim);
+      const { outcome } = await runJson(victim, ["submit", "--no-wait"], 0, {
         wrapper: container(),
       });
       assert.equal(outcome, "queued", `after a kill at ${where}`);
