@@ -126,7 +126,8 @@ scenario(
   async () => {
     const settings = { method: "squash", batch: 4 };
     const origin = ruledOrigin(["linear"], settings);
-    const agent = makeAgent(origin);
+    // After one ttl without a machine that can sign, the ticket would be given up.
+    const agent = makeAgent(origin, { env: { AGENTQ_LEASE_TTL: "600" } });
     for (
       const files of [{ "agentq.json": JSON.stringify({ ...settings, sign: true }) }, { a: "a" }]
     ) {
