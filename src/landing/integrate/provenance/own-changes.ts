@@ -41,19 +41,6 @@ export function rebased(
   return mergeTrees(objects, base, ours, summaryOf(objects, original).tree, options);
 }
 
-/** Whether `original` changes something, and `commit`, which has the same parent, makes all of those changes too. */
-export function keepsChangesOf(
-  objects: Overlay,
-  original: Oid,
-  commit: Oid,
-  options: MergeOptions,
-): boolean {
-  const base = treeBefore(objects, original);
-  const [old, made] = [original, commit].map((oid) => summaryOf(objects, oid).tree);
-  const { clean, tree } = mergeTrees(objects, base, made!, old!, options);
-  return old !== base && clean && tree === made;
-}
-
 /**
  * The tree that `commit` should have if it is an amended version of `original` that was rebased onto it. Git replays the
  * whole amended commit, which can undo later work. In the files of the original, only the amends are new. A file in which

@@ -24,8 +24,8 @@ export interface Rewrite {
   readonly new: Oid;
   /** The subjects of the commits that a rebase made. Empty for an amend. */
   readonly subjects: readonly string[];
-  /** A reset and a commit took the place of an amend. The reflog does not say whether the reset kept the changes. */
-  readonly isReset?: boolean;
+  /** A reset took HEAD from `old` to this commit, and `new` was committed next. See recommits.ts. */
+  readonly resetTo?: Oid;
 }
 
 /**
@@ -41,8 +41,8 @@ export function rewrittenCommits(
   const log = readReflog(repository).slice(0, MAX_ENTRIES);
   const rewritten = new Set<Oid>();
   let current: Set<Oid> | undefined;
-  for (const { old, new: made, subjects, isReset } of rewritesIn(repository, log)) {
-    if (isReset) continue;
+  for (const { old, new: made, subjects, resetTo } of rewritesIn(repository, log)) {
+    if (resetTo !== undefined) continue;
     const oldest = log.at(-1)!;
     current ??= new Set(commitsBetween(objects, upstream ?? oldest.old ?? oldest.new, candidate));
     if (!current.has(made) || !objects.has(old)) continue;
@@ -59,14 +59,14 @@ export function rewrittenCommits(
 /** The amends, finished rebases, and resets that a commit follows, newest first. */
 function* rewritesIn(repository: Repository, log: readonly ReflogEntry[]): Generator<Rewrite> {
   let rebase: { new: Oid; branch: string | undefined; subjects: string[] } | undefined;
-  let commit: Oid | undefined;
+  let commit: { new: Oid; resetTo: Oid } | undefined;
   for (const { old, new: made, message } of log) {
     if (old === null) continue;
     if (message.startsWith("reset: ")) {
-      if (commit && old !== made) yield { old, new: commit, subjects: [], isReset: true };
+      if (commit && old !== made) yield { ...commit, old, subjects: [] };
       continue;
     }
-    commit = message.startsWith("commit: ") ? made : undefined;
+    commit = message.startsWith("commit") ? { new: made, resetTo: old } : undefined;
     const [, step, rest = ""] = REBASE_STEP.exec(message) ?? [];
     if (message === SCRUB) {
       if (!repository.objects.has(old) || !repository.objects.has(made)) continue;
@@ -96,7 +96,7 @@ const subjectOf = ({ objects }: Repository, oid: Oid): string =>
 export interface CloneHistory {
   /** The amends and rebases, newest first. */
   readonly rewrites: readonly Rewrite[];
-  /** The same, and each commit that was made in the place of one that a reset took away. */
+  /** The same, and each reset that a commit followed. */
   readonly withResets: readonly Rewrite[];
   /** The commits that `git cherry-pick` made. */
   readonly picked: ReadonlySet<Oid>;
@@ -117,12 +117,10 @@ export function cloneHistory(repository: Repository, tracking: string | null): C
   const isForced = ({ old, new: tip, message }: ReflogEntry): boolean =>
     /forced-update$|^update by push$/.test(message) && exists(old) && exists(tip) &&
     !isAncestor(objects, old, tip);
-  const parentOf = (oid: Oid): Oid | undefined => commitInfo(objects, oid).parents[0];
-  const withResets = [...rewritesIn(repository, log)].filter(({ old, new: made, isReset }) =>
-    exists(old) && exists(made) && (!isReset || old !== made && parentOf(old) === parentOf(made))
-  );
+  const withResets = [...rewritesIn(repository, log)]
+    .filter(({ old, new: made }) => exists(old) && exists(made));
   return {
-    rewrites: withResets.filter(({ isReset }) => !isReset),
+    rewrites: withResets.filter(({ resetTo }) => resetTo === undefined),
     withResets,
     picked: new Set(log.filter(({ message }) => CHERRY_PICK.test(message)).map((one) => one.new)),
     committed: new Set(
@@ -134,6 +132,10 @@ export function cloneHistory(repository: Repository, tracking: string | null): C
     formerTips: moves.filter(isForced).map(({ old }) => old!),
   };
 }
+
+/** Whether the new commit is another one with the same first parent as the old one. */
+export const replacesOneCommit = (objects: CommitReader, { old, new: made }: Rewrite): boolean =>
+  old !== made && commitInfo(objects, old).parents[0] === commitInfo(objects, made).parents[0];
 
 /** Whether the reflog shows that the commit was made here, and not from another commit. */
 export const isFirstHand = ({ committed, picked, rewrites }: CloneHistory, commit: Oid): boolean =>

@@ -29,7 +29,8 @@ import {
 } from "./landed.ts";
 import { type Amend, amendsSince, landedCommits, lineagesOf } from "./originals.ts";
 import { type CloneHistory, isFirstHand } from "./reflog.ts";
-import { keepsChangesOf, rebased, withOnlyAmends } from "./own-changes.ts";
+import { rebased, withOnlyAmends } from "./own-changes.ts";
+import { type Recommit, withRecommits } from "./recommits.ts";
 import { revertOf } from "./reverts.ts";
 import { correctedMerge } from "./wrong-merge.ts";
 
@@ -65,7 +66,7 @@ export interface Classified extends Classification {
   readonly versions?: readonly Oid[] | undefined;
   /** A rebuild combined its original, or the waiting ticket's commit, with other work. */
   readonly isCombined?: boolean | undefined;
-  /** Only some of the commits that a rebuild made it from are set aside. */
+  /** Only some of the commits that it was made from are left out. */
   readonly parts?: { readonly kept: readonly Oid[]; readonly dropped: readonly Oid[] } | undefined;
   /** The queue records its removal, so somebody has confirmed that. */
   readonly isRemovalAccepted?: boolean | undefined;
@@ -119,7 +120,25 @@ export async function survey(
 
   const removed = await landings.removed?.() ?? NOTHING_REMOVED;
   const waiting = await landings.waiting?.() ?? [];
-  const lineages = await lazily(() => lineagesOf(objects, ahead, clone && withRecommits(clone)));
+  // A force-push that takes only directly pushed commits stops no lander, so nobody accepts or records it.
+  const seenOnBranch = ahead.filter((oid) => oid === ticket?.tip || oid === ticket?.base);
+  const formerTips = [...clone?.formerTips ?? [], ...seenOnBranch];
+  const former = await lazily(() =>
+    new Set(formerTips.flatMap((old) => commitsBetween(objects, tip, old)))
+  );
+  const isGone = (oid: Oid): boolean => removed.commits.has(oid) || former.has(oid);
+  const recommits = await lazily((): readonly Recommit[] => {
+    if (clone === undefined) return [];
+    const hasResets = clone.withResets.length > clone.rewrites.length;
+    if (!hasResets || !isOn(objects, tip, "resetAsAmend")) return clone.rewrites;
+    const isRemoved = removed.commits.size + former.size === 0
+      ? null
+      : (oid: Oid) => isGone(oid) || isMarked(objects, oid, removed.marks);
+    return withRecommits(objects, clone.withResets, isRemoved, mergeOptionsAt(objects, tip));
+  });
+  const lineages = await lazily(() =>
+    lineagesOf(objects, ahead, clone && { ...clone, rewrites: recommits })
+  );
   const versionsOf = (oid: Oid): Oid[] => [oid, ...lineages.get(oid)!.versions];
   const known = await landedCommits(objects, tip, ahead.flatMap(versionsOf), signal);
   const presentVersionsOf = (oid: Oid): Oid[] =>
@@ -128,17 +147,6 @@ export async function survey(
   const twins = await lazily(() => ahead.flatMap(known.twinsOf).filter(seemsRevised));
   const firstHand = await vouchedFor(objects, twins, landings, signal);
   const isRevised = (original: Oid): boolean => seemsRevised(original) && !firstHand.has(original);
-
-  /** A commit that follows a reset, and has every change of the commit before it, amends that one. */
-  function withRecommits(known: CloneHistory): CloneHistory {
-    if (known.withResets.length === known.rewrites.length) return known;
-    if (!isOn(objects, tip, "resetAsAmend")) return known;
-    const options = mergeOptionsAt(objects, tip);
-    const rewrites = known.withResets.filter(({ old, new: made, isReset }) =>
-      !isReset || keepsChangesOf(overlay(objects), old, made, options)
-    );
-    return { ...known, rewrites };
-  }
 
   function seemsRevised(original: Oid): boolean {
     const commit = summaryOf(objects, original);
@@ -200,11 +208,6 @@ export async function survey(
   }
 
   const commits = await lazily(() => {
-    // A force-push that takes only directly pushed commits stops no lander, so nobody accepts or records it.
-    const seenOnBranch = ahead.filter((oid) => oid === ticket?.tip || oid === ticket?.base);
-    const formerTips = [...clone?.formerTips ?? [], ...seenOnBranch];
-    const former = new Set(formerTips.flatMap((old) => commitsBetween(objects, tip, old)));
-    const isGone = (oid: Oid): boolean => removed.commits.has(oid) || former.has(oid);
     const stacks = waiting.flatMap(({ ticket, candidate }) => {
       const ends = endsOf(candidate);
       const isPartOf = (oid: Oid): boolean => ends.some((end) => lineages.get(oid)!.parts.has(end));
@@ -237,8 +240,11 @@ export async function survey(
       const { kind, original } = commit;
       const landing = original && known.landingOf(original);
       const withoutReflog = { isPicked: false, isRewritten: isRewritten(summaryOf(objects, oid)) };
+      const dropped = recommits.filter((one) => versionsOf(oid).includes(one.new))
+        .flatMap(({ squashed = [] }) => squashed);
       return {
         ...commit,
+        ...(dropped.length > 0 && { parts: { kept: [], dropped } }),
         landing,
         ticket: stack?.ticket,
         amends: original === undefined ? [] : amendsSince(lineage, original),

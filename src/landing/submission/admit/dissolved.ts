@@ -1,10 +1,9 @@
 /** Finds the tasks whose changes a candidate has, although none of its commits can be traced to them. */
 import { isAgentqError } from "../../../errors.ts";
 import { commitsBetween } from "../../../git/history/history.ts";
-import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
+import { type CloneHistory, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import { repeatsChanges } from "../../integrate/provenance/repeats.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { type Holding, holds, orElse } from "../../tasks/holdings.ts";
@@ -14,8 +13,6 @@ import { ownRecords } from "./clone-view.ts";
 import type { Stack } from "./stack.ts";
 import type { Admission } from "./types.ts";
 
-/** Only the newest entries of HEAD's reflog are searched for resets. */
-const MAX_ENTRIES = 500;
 /** How many refused tasks a candidate's lines are compared with. */
 const MAX_COMPARED = 32;
 
@@ -69,26 +66,22 @@ export interface Reset {
 /** The resets that were followed by one of the candidate's commits, or by an earlier version of one. */
 export function resetsBefore(
   clone: Repository,
+  { withResets }: CloneHistory,
   candidate: Oid,
   upstream: Oid | null,
   rewritten: ReadonlySet<Oid>,
 ): Reset[] {
-  const resets: Reset[] = [];
-  let own: Set<Oid> | undefined;
-  let next: ReflogEntry | null = null;
-  for (const entry of upstream === null ? [] : readReflog(clone).slice(0, MAX_ENTRIES)) {
-    if (!entry.message.startsWith("reset: ")) {
-      next = entry.message.startsWith("commit") ? entry : null;
-      continue;
-    }
-    own ??= new Set([...commitsBetween(clone.objects, upstream!, candidate), ...rewritten]);
-    if (!next?.old || !own.has(next.new) || !entry.old || !holds(clone, entry.old, next.old)) {
-      continue;
-    }
-    const undone = commitsBetween(clone.objects, next.old, entry.old);
-    resets.push({ undone, to: next.old, made: next.new });
-  }
-  return resets;
+  const resets = withResets.filter(({ resetTo }) => resetTo !== undefined);
+  if (upstream === null || resets.length === 0) return [];
+  const own = new Set([...commitsBetween(clone.objects, upstream, candidate), ...rewritten]);
+  return resets.filter(({ old, new: made, resetTo }) =>
+    own.has(made) && holds(clone, old, resetTo!)
+  )
+    .map(({ old, new: made, resetTo }) => ({
+      undone: commitsBetween(clone.objects, resetTo!, old),
+      to: resetTo!,
+      made,
+    }));
 }
 
 /**

@@ -17,6 +17,7 @@ import {
   cloneHistory,
   isFirstHand,
   madeAnyOf,
+  replacesOneCommit,
 } from "../../integrate/provenance/reflog.ts";
 import type { Provenance, TicketFacts } from "../../integrate/provenance/survey.ts";
 import type { WorkingObjects } from "../../storage/working-objects.ts";
@@ -176,7 +177,9 @@ async function isInDoubt(
   const isRebuilt = own.map((oid) => recordedIn(objects, oid))
     .some(({ sources, conflict }) => sources.length > 0 || conflict !== undefined);
   if (isRebuilt || madeAnyOf(objects, clone, own)) return true;
-  if (clone.withResets.some((rewrite) => own.includes(rewrite.new))) return true;
+  const recommits = clone.withResets.filter((rewrite) => own.includes(rewrite.new));
+  const hasLostCommits = clone.formerTips.length > 0 || removedHead !== undefined;
+  if (recommits.some((one) => hasLostCommits || replacesOneCommit(objects, one))) return true;
   const former = new Set(clone.formerTips.flatMap((old) => commitsBetween(objects, known, old)));
   if (own.some((oid) => former.has(oid))) return true;
   if (removedHead === undefined) return false;

@@ -66,7 +66,9 @@ export async function examineStack(
   const upstream = upstreamOf(admission);
   const history = cloneHistory(clone, null);
   const rewritten = orElse(new Set<Oid>(), () => rewrittenCommits(clone, candidate, upstream));
-  const resets = again ? [] : orElse([], () => resetsBefore(clone, candidate, upstream, rewritten));
+  const resets = again
+    ? []
+    : orElse([], () => resetsBefore(clone, history, candidate, upstream, rewritten));
   let tasks = await knownTasks(
     admission,
     store,

@@ -76,7 +76,7 @@ export function choiceIn(
 
   // Either answer applies to the other foreign commits too, so they are all listed.
   const foreign = commits.filter(({ kind }) => FOREIGN.includes(kind) && kind !== "set-aside");
-  const changes = foreign.map(idToDrop).filter((oid) =>
+  const changes = foreign.flatMap((one) => one.parts?.dropped ?? idToDrop(one)).filter((oid) =>
     open.includes(oid) || parentsOf(objects, oid).length < 2
   );
   const paths = [...new Set(changes.flatMap((oid) => changedPaths(objects, oid)))].sort();
