@@ -31,6 +31,7 @@ import { moveHead } from "../working-copy/rebuild/rebuild.ts";
 import { replayTask, standsOnBranch } from "../working-copy/rebuild/restack.ts";
 import { isManagedByJj } from "../working-copy/state.ts";
 import { isOutdated } from "../working-copy/switch/carry.ts";
+import { readNotes } from "../working-copy/switch/notes.ts";
 import { admit } from "./admit/mod.ts";
 import { trackBranch } from "./conclude/results.ts";
 import { deliver } from "./deliver/mod.ts";
@@ -55,12 +56,13 @@ export interface Requeued {
  * leaves the worktree alone. A task whose waiting ticket can land is passed over.
  * @param wanted parents first
  * @param keepsConflicts queue a task that has a conflict as it is, if its parent has only gained commits
+ * @param ignoresHead queue a task even if HEAD or its draft has a newer version of it
  */
 export async function requeue(
   context: Context,
   session: LandingSession,
   wanted: readonly Task[],
-  { keepsConflicts = false } = {},
+  { keepsConflicts = false, ignoresHead = false } = {},
 ): Promise<Requeued> {
   const { signal, progress } = context;
   const store = tasksOf(context);
@@ -78,10 +80,18 @@ export async function requeue(
     if (parent && !canLand(tasks, parent)) continue;
 
     if (!clone.objects.has(tip)) await session.origin.fetch([tip], clone.objects, { signal });
-    const head = clone.head().oid;
+    const head = ignoresHead ? null : clone.head().oid;
     if (head && orElse(false, () => rewrittenCommits(clone, head, tip).has(task.head))) {
       progress.warn(
         `HEAD has a newer version of ${describeTask(task)}. To queue it, run ${spell("submit")}`,
+      );
+      continue;
+    }
+    if (!ignoresHead && readNotes(clone).detour?.editedInDraft === name) {
+      progress.warn(
+        `your unfinished work has a newer version of ${
+          describeTask(task)
+        }, so it was not queued again`,
       );
       continue;
     }

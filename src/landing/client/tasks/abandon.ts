@@ -30,7 +30,13 @@ import { ANY_BRANCH, findTask, inQueueOf, taskOrTicket } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { giveUp, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
-import { editedFiles, editsOutsideMerge, holdsTask, openWorktree } from "./worktree.ts";
+import {
+  editedFiles,
+  editsOutsideMerge,
+  holdsTask,
+  isAtOrAbove,
+  openWorktree,
+} from "./worktree.ts";
 
 export const OPTIONS = z.object({ task: taskOrTicket, keepAbove: flag, withAbove: flag });
 
@@ -140,13 +146,12 @@ async function takeOut(
   const { workTree } = context.repository();
   if (workTree === null || isManagedByJj({ workTree })) return [];
   const worktree = await openWorktree(context);
-  const { repository, position, notes: { detour } } = worktree;
-  const isHeld = (task: Task): boolean => holdsTask(repository, position.head, task);
+  const { position, notes: { detour } } = worktree;
   for (const task of abandoned) {
     const isResolving = isBeingRepaired(worktree, task) && editsOutsideMerge(worktree) === null;
     if (isResolving || await isOnDetour(worktree, task)) return await leaveRepair(worktree, task);
   }
-  if (!abandoned.some(isHeld)) return [];
+  if (!abandoned.some((task) => isAtOrAbove(worktree, task))) return [];
   const plan = await planRestore(worktree, { position, files: editedFiles(worktree) });
   if (plan.waitsFor !== null) return [];
   return await restore(worktree, plan, { label: `the work without ${abandoned[0]!.name}`, detour });

@@ -10,11 +10,13 @@ import { headTree } from "../../../git/worktree/status.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
+import { holds } from "../../tasks/holdings.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
-import { type Task, tasksBelow, taskState } from "../../tasks/task.ts";
+import { isOpen, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { backupOf } from "../../working-copy/discard.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
 import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/switch/notes.ts";
+import { countedIn, holdingsAt } from "./copies.ts";
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
@@ -54,8 +56,12 @@ export function isBeingRepaired(
 }
 
 /** Whether the agent has done nothing since `reopen`, other than aborting its merge. */
-export const isUntouched = (worktree: Worktree): boolean =>
+const isAsReopened = (worktree: Worktree): boolean =>
   isJustReopened(worktree) && editsOutsideMerge(worktree) === headTree(worktree.repository);
+
+/** The same, and the repair started from the submitted task. */
+export const isUntouched = (worktree: Worktree): boolean =>
+  !worktree.notes.detour?.isEdited && isAsReopened(worktree);
 
 /** The work to keep if the worktree moves on. What `reopen` has made can be made again. */
 export async function leftBehind(worktree: Worktree): Promise<Draft | undefined> {
@@ -64,13 +70,17 @@ export async function leftBehind(worktree: Worktree): Promise<Draft | undefined>
 
 /** One repair often leads to the next. The worktree then still returns to where it was before the first. */
 export function detourFor(worktree: Worktree, task: Task, draft: Draft | undefined): Detour {
-  const { context, position, notes: { detour } } = worktree;
+  const { context, position, copies, notes: { detour } } = worktree;
   const isContinued = detour && draft === undefined &&
     (isJustReopened(worktree) || position.task === null ||
       isInStack(tasksOf(context).list(), position.task, detour));
   const was = task.mark === "reopened" && detour?.task === task.name ? detour.was : taskState(task);
-  if (isContinued) return { ...detour, task: task.name, was, resolving: undefined };
-  return { task: task.name, was, from: position, draft: draft?.commit ?? null };
+  if (isContinued) {
+    return { ...detour, task: task.name, was, resolving: undefined, isEdited: undefined };
+  }
+  const next = copies[countedIn(position, copies).length];
+  const editedInDraft = draft && next?.isCurrent ? next.task.name : undefined;
+  return { task: task.name, was, from: position, draft: draft?.commit ?? null, editedInDraft };
 }
 
 /** Ends the detour after a `submit` that was not refused, and returns a sentence about it. */
@@ -112,6 +122,10 @@ export async function endDetour(
   }
   const { carried } = plan;
   if (carried.conflict) return stay("conflicts with the repair, and is still set aside");
+  const hasUnrepaired = draft && !detour.resolving &&
+    holdingsAt(repository, tasks, carried.head, plan.tip)
+      .some(({ task, form }) => task.name === detour.task && form !== "same");
+  if (hasUnrepaired) return stay(`holds ${detour.task} without the repair, and is still set aside`);
   const restored = draft && { head: carried.head, task: detour.task, message };
   await restore(worktree, plan, { label: draft?.name ?? carried.head, release: draft, restored });
   if (draft) return "your unfinished work is back in this worktree, and was not queued";
@@ -150,9 +164,14 @@ export async function leaveRepair(
 ): Promise<TaskDocument["conflicts"]> {
   const { context, repository, copy, stored, notes: { detour } } = worktree;
   const draft = detour && draftOf(repository, detour);
-  const position = detour?.from ??
+  const from = detour?.from ??
     { ...worktree.position, head: task.head, task: task.name, base: task.head };
-  const keep = isUntouched(worktree) ? undefined : backupOf(repository, copy, stored, task.head);
+  // The edits that the repair started from come back too, unless the task has been given up.
+  const isRestored = detour?.isEdited && holds(repository, from.head, detour.at!) &&
+    isOpen(tasksOf(context).get(task.name)!);
+  const position = isRestored ? { ...from, task: null, base: null } : from;
+  const losesNothing = isRestored ? isAsReopened(worktree) : isUntouched(worktree);
+  const keep = losesNothing ? undefined : backupOf(repository, copy, stored, task.head);
   const plan = await planRestore(worktree, { position, files: draft?.files });
   const conflicts = await restore(worktree, plan, { label: position.head, keep, release: draft });
   if (keep) context.progress.warn(`your changes to ${task.name} are saved as ${keep.ref}`);

@@ -27,6 +27,7 @@ import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
 import { writeNotes } from "../../working-copy/switch/notes.ts";
 import { sync } from "../../working-copy/sync.ts";
+import { aboveCopies, editedCopyOf } from "./copies.ts";
 import {
   detourFor,
   isBeingRepaired,
@@ -40,7 +41,7 @@ import { ANY_BRANCH, findTask, inQueueOf, ownTasks, taskOrTicket, worktreeName }
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { endRepairs, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
-import { holdsTask, openWorktree, type Worktree } from "./worktree.ts";
+import { isAtOrAbove, openWorktree, type Worktree } from "./worktree.ts";
 import { resolveWith } from "./resolve.ts";
 
 export const OPTIONS = z.object({
@@ -134,22 +135,25 @@ function refuseBlocked(tasks: readonly Task[], task: Task): void {
 
 /** Returns the conflicts with a parent that has been repaired or given up. */
 async function checkOut(
-  worktree: Worktree,
+  opened: Worktree,
   task: Task,
   branch: string,
 ): Promise<TaskDocument["conflicts"]> {
-  const { context, repository, position } = worktree;
+  const { context, copies } = opened;
+  const edited = editedCopyOf(copies, task);
+  const worktree = { ...opened, position: aboveCopies(opened.position, copies, edited) };
   const keep = await leftBehind(worktree);
   const detour = detourFor(worktree, task, keep);
-  const local = holdsTask(repository, position.head, task) ? position.local : null;
-  const plan = await planRestore(worktree, {
-    position: { head: task.head, local, branch, task: task.parent, base: task.base },
-  });
+  const local = isAtOrAbove(worktree, task) ? worktree.position.local : null;
+  const start = edited
+    ? { head: edited.head, task: null, base: null }
+    : { head: task.head, task: task.parent, base: task.base };
+  const plan = await planRestore(worktree, { position: { ...start, local, branch } });
   await endRepairs(context, task.name);
   return await restore(worktree, plan, {
     label: task.name,
     keep,
-    detour: { ...detour, at: plan.carried.head },
+    detour: { ...detour, at: plan.carried.head, isEdited: edited && true },
   });
 }
 
@@ -206,7 +210,8 @@ async function abortRepair(context: Context): Promise<Outcome> {
   }
   const queued = !wasWaiting ? [] : await inQueueOf(context, task, async (call) => {
     const stack = [task, ...tasksAbove(store.list(), task)];
-    return (await requeue(call, await openTaskQueue(call), stack)).queued.map(({ name }) => name);
+    const done = await requeue(call, await openTaskQueue(call), stack, { ignoresHead: goesBack });
+    return done.queued.map(({ name }) => name);
   });
   const conflicts = goesBack ? await leaveRepair(worktree, task) : [];
   if (!goesBack) writeNotes(worktree.repository, { ...worktree.notes, detour: undefined });

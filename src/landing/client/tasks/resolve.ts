@@ -20,7 +20,7 @@ import { detourFor, leftBehind } from "./detour.ts";
 import { about, nextSubmit, type Outcome, RESOLVE } from "./document.ts";
 import { ANY_BRANCH } from "./find.ts";
 import { endRepairs, openTaskQueue } from "./withdraw.ts";
-import { holdsTask, lazily, moveTo, openWorktree } from "./worktree.ts";
+import { isAtOrAbove, lazily, moveTo, openWorktree } from "./worktree.ts";
 
 /**
  * Returns null if the task no longer waits, so that it is to be reopened as usual.
@@ -80,7 +80,7 @@ export async function resolveWith(
     };
     const keep = await leftBehind(worktree);
     const detour = { ...detourFor(worktree, task, keep), resolving };
-    const continues = holdsTask(repository, position.head, task) ? position : undefined;
+    const continues = isAtOrAbove(worktree, task) ? position : undefined;
     await endRepairs(context);
     await moveTo(worktree, { head: ours, label: name, branch, tip, keep, detour, continues });
     const options = { objects, message: `Merge ticket ${ticket}` };

@@ -39,6 +39,7 @@ import {
   switchWorktree,
 } from "../../working-copy/switch/switch.ts";
 import { fetchUpstream } from "../../working-copy/upstream.ts";
+import { aboveCopies, type Copy, countedIn, findCopies } from "./copies.ts";
 import { worktreeName } from "./find.ts";
 
 export interface Worktree {
@@ -48,6 +49,7 @@ export interface Worktree {
   readonly stored: StoredFiles;
   readonly notes: WorktreeNotes;
   readonly position: Position;
+  readonly copies: readonly Copy[];
   /** The newest commit of the position's branch that the clone has. */
   readonly tip: Oid;
   /** See {@link usualBranch}. */
@@ -110,11 +112,12 @@ export async function openWorktree(context: Context): Promise<Worktree> {
   const followed = [line?.branch, tracked].find((name) =>
     name && lastSeenTip(repository, remote, name)
   );
-  const top = topTask(repository, tasksOf(context).list(), await tipOf(usual), head);
+  const tasks = tasksOf(context).list();
+  const top = topTask(repository, tasks, await tipOf(usual), head);
   // The usual branch, or a line, may have merged the tasks of another branch.
   const isOwn = top !== null && (top.task.branch === (line?.branch ?? top.task.branch));
   const branch = line?.branch ?? (isOwn ? top.task.branch : followed) ?? usual;
-  const position = {
+  const submitted = {
     head,
     local,
     branch,
@@ -125,7 +128,10 @@ export async function openWorktree(context: Context): Promise<Worktree> {
     isAgentqError(error, "branch-unknown") ? tipOf(usual) : Promise.reject(error)
   );
   const stored = await lazily(context, () => storeFiles(repository, copy));
-  return { context, repository, copy, stored, notes: readNotes(repository), position, tip, usual };
+  const copies = await lazily(context, () => findCopies(repository, tasks, submitted, tip));
+  const position = aboveCopies(submitted, copies);
+  const notes = readNotes(repository);
+  return { context, repository, copy, stored, notes, position, copies, tip, usual };
 }
 
 function topTask(
@@ -148,6 +154,12 @@ const versionsOf = (
 /** Whether a commit contains any version of a task. */
 export const holdsTask = ({ objects }: Repository, commit: Oid, task: Task): boolean =>
   versionsOf(task).some((oid) => objects.has(oid) && isAncestor(objects, oid, commit));
+
+/** Whether HEAD contains a version of the task, or a copy that the position counts as the task. */
+export function isAtOrAbove({ repository, position, copies }: Worktree, task: Task): boolean {
+  return holdsTask(repository, position.head, task) ||
+    countedIn(position, copies).some((one) => one.task.name === task.name);
+}
 
 /**
  * The tree of HEAD with the agent's edits. A merge in progress is no part of it, because it can be started again.

@@ -54,8 +54,12 @@ export const notesSchema = z.object({
     was: z.string(),
     /** The commit that was checked out for it. */
     at: z.optional(oid),
+    /** That commit has edits that were never submitted. */
+    isEdited: z.optional(z.boolean()),
     from: positionSchema,
     draft: z.nullable(oid),
+    /** A task of which the draft has a newer version. It is queued from there. */
+    editedInDraft: z.optional(z.string()),
     resolving: z.optional(resolvingSchema),
   })),
   /** A submit with this message has brought a draft back on `head`. Repeating that submit must not queue it. */

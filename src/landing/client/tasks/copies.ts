@@ -1,0 +1,123 @@
+/**
+ * Finds the copies of queued tasks that an amend, a rebase or a rebuild has left in HEAD. They are not unfinished work:
+ * if they came back after a repair, the next `submit` would queue them in its place.
+ */
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { mergeTrees } from "../../../merge/merge-trees.ts";
+import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
+import { recordedIn } from "../../integrate/provenance/headers.ts";
+import { cloneHistory } from "../../integrate/provenance/reflog.ts";
+import { ownChange, taskHistory } from "../../tasks/change.ts";
+import {
+  endOf,
+  findHoldings,
+  type Holding,
+  holds,
+  orElse,
+  unlandedCommits,
+} from "../../tasks/holdings.ts";
+import { isWhole } from "../../tasks/relate.ts";
+import { isOpen, type Task } from "../../tasks/task.ts";
+import { isOutdated } from "../../working-copy/switch/carry.ts";
+import type { Position } from "../../working-copy/switch/notes.ts";
+
+export interface Copy {
+  readonly task: Task;
+  /** Its last commit. */
+  readonly head: Oid;
+  /** It has changes that no submitted version has, such as an amendment or a resolved conflict. */
+  readonly isEdited: boolean;
+  /** It was made from the task's newest version, and the tasks below it are still wanted as they are here. */
+  readonly isCurrent: boolean;
+}
+
+/** The tasks that a commit holds in any form, lowest first. */
+export function holdingsAt(
+  clone: Repository,
+  tasks: readonly Task[],
+  head: Oid,
+  tip: Oid,
+): Holding[] {
+  const commits = unlandedCommits(clone, tasks, head, tip);
+  const search = { commits, history: cloneHistory(clone, null), rewritten: new Set<Oid>() };
+  return findHoldings(clone, tasks, search).holdings;
+}
+
+/** The copies that are stacked on the position's task, lowest first. A resemblance is not enough. */
+export function findCopies(
+  clone: Repository,
+  tasks: readonly Task[],
+  position: Position,
+  tip: Oid,
+): Copy[] {
+  const copies: Copy[] = [];
+  if (position.head === position.base || position.head === tip) return copies;
+  let isBelowCurrent = !isOutdated(tasks, position.task, position.base);
+  for (const holding of holdingsAt(clone, tasks, position.head, tip)) {
+    const { task, form } = holding;
+    const head = endOf(holding);
+    const base = copies.at(-1)?.head ?? position.base;
+    if (base !== null && holds(clone, base, head)) continue;
+    if (base !== null && !holds(clone, head, base)) break;
+    if (task.branch !== position.branch || !isOnlyTask(clone, holding)) break;
+    const isEdited = form === "amended" ||
+      !orElse(false, () => wasSubmitted(clone, tasks, task, { base, head }, tip));
+    const isCurrent: boolean = isBelowCurrent && isWhole(holding);
+    copies.push({ task, head, isEdited, isCurrent });
+    isBelowCurrent = isCurrent && isOpen(task);
+  }
+  return copies;
+}
+
+/** A rebuild with a conflict may have made one commit of the task and other work. */
+function isOnlyTask({ objects }: Repository, { task, form, commits }: Holding): boolean {
+  if (form === "resembled" || form === "combined") return false;
+  return commits.every((oid) => {
+    const { sources } = recordedIn(objects, oid);
+    return sources.length < 2 || sources.every((source) => task.commits.includes(source));
+  });
+}
+
+/** Whether a submitted version of the task gives the copy's files when it is applied in the copy's place. */
+function wasSubmitted(
+  { objects }: Repository,
+  tasks: readonly Task[],
+  task: Task,
+  copy: Pick<Task, "base" | "head">,
+  tip: Oid,
+): boolean {
+  const history = taskHistory(objects, tasks);
+  const { from: place, to: files } = ownChange(history, copy, tip);
+  const queued = task.tickets.map(({ base = null, candidate }) => ({ base, head: candidate }));
+  return [task, ...queued].some((version) => {
+    const { from, to } = ownChange(history, version, tip);
+    const { clean, tree } = mergeTrees(history, from, place, to, mergeOptionsAt(history, tip));
+    return clean && tree === files;
+  });
+}
+
+/**
+ * The position with its copies counted as their tasks, up to the first that has edits which would then be lost.
+ * @param repaired the copy that is about to be checked out. Its edits, and those below it, are not lost.
+ */
+export function aboveCopies(
+  position: Position,
+  copies: readonly Copy[],
+  repaired?: Copy,
+): Position {
+  const kept = repaired ? copies.indexOf(repaired) : -1;
+  const edited = copies.findIndex(({ isEdited }, index) => isEdited && index > kept);
+  const top = (edited < 0 ? copies : copies.slice(0, edited)).at(-1);
+  return top ? { ...position, task: top.task.name, base: top.head } : position;
+}
+
+/** The copies that a position counts as their tasks. */
+export const countedIn = ({ base }: Position, copies: readonly Copy[]): Copy[] =>
+  copies.slice(0, copies.findIndex(({ head }) => head === base) + 1);
+
+/** The copy that a repair of the task starts from, because the submitted version lacks edits that it has. */
+export function editedCopyOf(copies: readonly Copy[], { name }: Task): Copy | undefined {
+  const index = copies.findIndex(({ task, isCurrent }) => task.name === name && isCurrent);
+  return copies.slice(0, index + 1).some(({ isEdited }) => isEdited) ? copies[index] : undefined;
+}
