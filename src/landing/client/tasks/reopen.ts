@@ -149,6 +149,9 @@ async function checkOut(
     ? { head: edited.head, task: null, base: null }
     : { head: task.head, task: task.parent, base: task.base };
   const plan = await planRestore(worktree, { position: { ...start, local, branch } });
+  if (edited) {
+    context.progress.line(`the repair starts from your rewritten ${task.name}, with its changes`);
+  }
   await endRepairs(context, task.name);
   return await restore(worktree, plan, {
     label: task.name,
