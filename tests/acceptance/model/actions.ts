@@ -25,9 +25,14 @@ export const ACTIONS = {
   sync: ({ team, agent }: Turn) => team.pursue(agent, ["agentq", "sync"]),
 
   async amend(turn: Turn) {
+    const { agent } = turn;
     work(turn);
-    turn.agent.hasAmended = true;
-    await commit(turn.agent, "--amend", "--no-edit", "--allow-empty");
+    agent.hasAmended = true;
+    // A later merge is no part of the submission.
+    if (!git(agent.clone.dir, "log", "-1", "--format=%s").startsWith("Merge ")) {
+      (agent.amendments ??= []).push(agent.drafts.at(-1));
+    }
+    await commit(agent, "--amend", "--no-edit", "--allow-empty");
   },
 
   /** The check refuses the first attempt. */

@@ -34,6 +34,8 @@ export interface Agent extends Work {
   last?: { readonly command: string[]; readonly landing: Landing };
   /** It has amended a commit since it last submitted. */
   hasAmended?: boolean;
+  /** The drafts that it has amended into its last submission. A repair of that task includes them. */
+  amendments?: Change[];
   /** The change that it is setting aside. Its removals stand until `sync` has finished. */
   givingUp?: Change;
   /** It has reopened a task, so its other work is out of sight until all repairs are done. */
@@ -112,6 +114,9 @@ export class Team {
       }
       if (command[1] === "reopen") {
         await this.resume();
+        while (agent.queued.length > 0 && agent.amendments?.includes(agent.drafts[0])) {
+          agent.queued.at(-1).push(agent.drafts.shift());
+        }
         // The repair of an urgent task is urgent too.
         if (goal.isUrgent && !goal.undo) agent.queued.unshift(agent.drafts.splice(0));
         goal.isUrgent = false;
