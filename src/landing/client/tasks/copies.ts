@@ -7,6 +7,7 @@ import type { Oid } from "../../../git/types.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
 import { recordedIn } from "../../integrate/provenance/headers.ts";
+import { lineagesOf } from "../../integrate/provenance/originals.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { ownChange, taskHistory } from "../../tasks/change.ts";
 import {
@@ -17,6 +18,7 @@ import {
   orElse,
   unlandedCommits,
 } from "../../tasks/holdings.ts";
+import { subjectsOf } from "../../tasks/new-work.ts";
 import { isWhole } from "../../tasks/relate.ts";
 import { isOpen, type Task } from "../../tasks/task.ts";
 import { isOutdated } from "../../working-copy/switch/carry.ts";
@@ -60,8 +62,9 @@ export function findCopies(
     const base = copies.at(-1)?.head ?? position.base;
     if (base !== null && holds(clone, base, head)) continue;
     if (base !== null && !holds(clone, head, base)) break;
-    if (task.branch !== position.branch || !isOnlyTask(clone, holding)) break;
-    const isEdited = form === "amended" ||
+    if (task.branch !== position.branch) break;
+    if (!orElse(false, () => isMadeFromTasks(clone, tasks, holding))) break;
+    const isEdited = form === "amended" || isReworded(clone, holding) ||
       !orElse(false, () => wasSubmitted(clone, tasks, task, { base, head }, tip));
     const isCurrent: boolean = isBelowCurrent && isWhole(holding);
     copies.push({ task, head, isEdited, isCurrent });
@@ -70,13 +73,25 @@ export function findCopies(
   return copies;
 }
 
-/** A rebuild with a conflict may have made one commit of the task and other work. */
-function isOnlyTask({ objects }: Repository, { task, form, commits }: Holding): boolean {
-  if (form === "resembled" || form === "combined") return false;
-  return commits.every((oid) => {
+/**
+ * Whether each commit is recorded as made from submitted ones. A task may have been rebased onto other work, and a
+ * rebuild with a conflict may have made one commit of both.
+ */
+function isMadeFromTasks(clone: Repository, tasks: readonly Task[], holding: Holding): boolean {
+  const { objects } = clone;
+  const submitted = new Set(tasks.flatMap(({ commits }) => commits));
+  const isSubmitted = (oid: Oid): boolean => submitted.has(oid);
+  const lineages = lineagesOf(objects, holding.commits, cloneHistory(clone, null));
+  return holding.form !== "combined" && [...lineages].every(([oid, { versions }]) => {
     const { sources } = recordedIn(objects, oid);
-    return sources.length < 2 || sources.every((source) => task.commits.includes(source));
+    return [oid, ...versions].some(isSubmitted) &&
+      (sources.length < 2 || sources.every(isSubmitted));
   });
+}
+
+function isReworded(clone: Repository, { task, commits }: Holding): boolean {
+  const known = subjectsOf(clone, task.commits);
+  return subjectsOf(clone, commits).some((subject) => !known.includes(subject));
 }
 
 /** Whether a submitted version of the task gives the copy's files when it is applied in the copy's place. */

@@ -12,7 +12,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { holds } from "../../tasks/holdings.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
-import { isOpen, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
+import { type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { backupOf } from "../../working-copy/discard.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
 import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/switch/notes.ts";
@@ -168,7 +168,7 @@ export async function leaveRepair(
     { ...worktree.position, head: task.head, task: task.name, base: task.head };
   // The edits that the repair started from come back too, unless the task has been given up.
   const isRestored = detour?.isEdited && holds(repository, from.head, detour.at!) &&
-    isOpen(tasksOf(context).get(task.name)!);
+    tasksOf(context).get(task.name)?.mark !== "given-up";
   const position = isRestored ? { ...from, task: null, base: null } : from;
   const losesNothing = isRestored ? isAsReopened(worktree) : isUntouched(worktree);
   const keep = losesNothing ? undefined : backupOf(repository, copy, stored, task.head);

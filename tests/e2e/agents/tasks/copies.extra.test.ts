@@ -145,6 +145,45 @@ scenario("a draft that holds the unrepaired task stays aside", async () => {
   assert.deepEqual([textOf(ada, "a"), read("a").trim()], ["second thoughts\n", "second thoughts"]);
 });
 
+scenario("a repair leaves out the unsubmitted work that its task was rebased onto", async () => {
+  const { ada, history } = taskWorld();
+  git(ada.dir, "switch", "-qc", "experiment");
+  edit(ada, { x: "x\n" });
+  await runJson(ada, ["commit", "-m", "Experiment"]);
+  git(ada.dir, "switch", "-q", "main");
+  await queue(ada, "One", { a: "bad\n" });
+  git(ada.dir, "rebase", "-q", "experiment");
+  assert.equal((await repair(ada, { a: "good\n" })).draft, "d1");
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["One: a"]);
+});
+
+scenario("a rebased task is repaired after the one below it has landed", async () => {
+  const { ada, ben, history } = taskWorld();
+  await queue(ada, "One", { a: "a\n" });
+  await queue(ada, "Two", { b: "bad\n" });
+  push(ben, "Other", { z: "z\n" });
+  git(ada.dir, "pull", "-q", "--rebase");
+  edit(ada, { c: "c\n" });
+  await repair(ada, { b: "good\n" });
+  assert.deepEqual([textOf(ada, "b"), uncommitted(ada)], ["good\n", ["?? c"]]);
+  await queue(ada, "Three", {});
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["Other: z", "One: a", "Two: b", "Three: c"]);
+});
+
+scenario("a repair keeps a message that a rebase has reworded", async () => {
+  const { ada, ben, history } = taskWorld({ method: "rebase" });
+  await queue(ada, "One", { a: "bad\n" });
+  push(ben, "Other", { z: "z\n" });
+  git(ada.dir, "fetch", "-q");
+  const editors = ["sequence.editor=sed -i s/^pick/reword/", "core.editor=sed -i s/^One/First/"];
+  git(ada.dir, ...editors.flatMap((one) => ["-c", one]), "rebase", "-qi", "origin/main");
+  await repair(ada, { a: "good\n" });
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["Other: z", "First: a", 'Repair "One": a']);
+});
+
 scenario("start keeps a draft only of a copy that differs from its task", async () => {
   const { ada, ben } = taskWorld();
   await queue(ada, "One", { a: "a\n" });
