@@ -80,7 +80,9 @@ export function findCopies(
 function isMadeFromTasks(clone: Repository, tasks: readonly Task[], holding: Holding): boolean {
   const { objects } = clone;
   const submitted = new Set(tasks.flatMap(({ commits }) => commits));
-  const isSubmitted = (oid: Oid): boolean => submitted.has(oid);
+  // The task may have been built on commits that a force-push has removed since.
+  const isSubmitted = (oid: Oid): boolean =>
+    submitted.has(oid) || holds(clone, holding.task.head, oid);
   const lineages = lineagesOf(objects, holding.commits, cloneHistory(clone, null));
   return holding.form !== "combined" && [...lineages].every(([oid, { versions }]) => {
     const { sources } = recordedIn(objects, oid);
