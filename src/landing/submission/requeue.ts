@@ -14,7 +14,7 @@ import { tasksOf } from "../call/tasks.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { refreshTasks } from "../tasks/events.ts";
-import { holds, orElse } from "../tasks/holdings.ts";
+import { holdingsAt, holds, orElse } from "../tasks/holdings.ts";
 import { plainRequest, withFlags } from "../tasks/inherit.ts";
 import {
   describeTask,
@@ -81,7 +81,13 @@ export async function requeue(
 
     if (!clone.objects.has(tip)) await session.origin.fetch([tip], clone.objects, { signal });
     const head = ignoresHead ? null : clone.head().oid;
-    if (head && orElse(false, () => rewrittenCommits(clone, head, tip).has(task.head))) {
+    // The reflog alone misses a version that has come back from a draft.
+    const hasNewer = (commit: Oid): boolean =>
+      rewrittenCommits(clone, commit, tip).has(task.head) ||
+      readNotes(clone).restored !== undefined &&
+        holdingsAt(clone, tasks, commit, tip)
+          .some((one) => one.task === task && ["amended", "rebased"].includes(one.form));
+    if (head && orElse(false, () => hasNewer(head))) {
       progress.warn(
         `HEAD has a newer version of ${describeTask(task)}. To queue it, run ${spell("submit")}`,
       );

@@ -8,7 +8,7 @@ import { marksOf, parentsOf, summaryOf } from "../integrate/provenance/commits.t
 import { newCommits } from "../integrate/provenance/landed.ts";
 import { type Lineage, lineagesOf } from "../integrate/provenance/originals.ts";
 import { partsOf } from "../integrate/provenance/parts.ts";
-import { type CloneHistory, isFirstHand } from "../integrate/provenance/reflog.ts";
+import { type CloneHistory, cloneHistory, isFirstHand } from "../integrate/provenance/reflog.ts";
 import type { Form } from "./relate.ts";
 import { isOnBranch, type Task, taskState } from "./task.ts";
 
@@ -110,6 +110,18 @@ export function findHoldings(
       }]
     );
   return { holdings, fresh: owned.flatMap(({ oid, task }) => task ? [] : oid) };
+}
+
+/** The tasks that a commit holds in any form, lowest first. */
+export function holdingsAt(
+  clone: Repository,
+  tasks: readonly Task[],
+  head: Oid,
+  tip: Oid,
+): Holding[] {
+  const commits = unlandedCommits(clone, tasks, head, tip);
+  const search = { commits, history: cloneHistory(clone, null), rewritten: new Set<Oid>() };
+  return findHoldings(clone, tasks, search).holdings;
 }
 
 function ownersOf(clone: Repository, tasks: readonly Task[], search: Search): Owned[] {

@@ -10,14 +10,7 @@ import { recordedIn } from "../../integrate/provenance/headers.ts";
 import { lineagesOf } from "../../integrate/provenance/originals.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { ownChange, taskHistory } from "../../tasks/change.ts";
-import {
-  endOf,
-  findHoldings,
-  type Holding,
-  holds,
-  orElse,
-  unlandedCommits,
-} from "../../tasks/holdings.ts";
+import { endOf, type Holding, holdingsAt, holds, orElse } from "../../tasks/holdings.ts";
 import { subjectsOf } from "../../tasks/new-work.ts";
 import { isWhole } from "../../tasks/relate.ts";
 import { isOpen, type Task } from "../../tasks/task.ts";
@@ -32,18 +25,6 @@ export interface Copy {
   readonly isEdited: boolean;
   /** It was made from the task's newest version, and the tasks below it are still wanted as they are here. */
   readonly isCurrent: boolean;
-}
-
-/** The tasks that a commit holds in any form, lowest first. */
-export function holdingsAt(
-  clone: Repository,
-  tasks: readonly Task[],
-  head: Oid,
-  tip: Oid,
-): Holding[] {
-  const commits = unlandedCommits(clone, tasks, head, tip);
-  const search = { commits, history: cloneHistory(clone, null), rewritten: new Set<Oid>() };
-  return findHoldings(clone, tasks, search).holdings;
 }
 
 /** The copies that are stacked on the position's task, lowest first. A resemblance is not enough. */
@@ -137,4 +118,19 @@ export const countedIn = ({ base }: Position, copies: readonly Copy[]): Copy[] =
 export function editedCopyOf(copies: readonly Copy[], { name }: Task): Copy | undefined {
   const index = copies.findIndex(({ task, isCurrent }) => task.name === name && isCurrent);
   return copies.slice(0, index + 1).some(({ isEdited }) => isEdited) ? copies[index] : undefined;
+}
+
+/** The commits of work that look like earlier versions of tasks which have been repaired since. */
+export function outdatedCommits(
+  clone: Repository,
+  tasks: readonly Task[],
+  head: Oid,
+  tip: Oid,
+): Oid[] {
+  return holdingsAt(clone, tasks, head, tip).flatMap((holding) => {
+    const { task, commits } = holding;
+    if (isWhole(holding) || commits.some((oid) => holds(clone, task.head, oid))) return [];
+    const known = subjectsOf(clone, task.commits);
+    return commits.filter((oid) => known.includes(subjectsOf(clone, [oid])[0]!));
+  });
 }

@@ -12,6 +12,7 @@ import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { type Call, flag, integer } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { shortIds } from "../../integrate/earlier-work.ts";
 import { requeue } from "../../submission/requeue.ts";
 import { markTask } from "../../tasks/events.ts";
 import {
@@ -27,7 +28,7 @@ import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
 import { writeNotes } from "../../working-copy/switch/notes.ts";
 import { sync } from "../../working-copy/sync.ts";
-import { aboveCopies, editedCopyOf } from "./copies.ts";
+import { aboveCopies, editedCopyOf, outdatedCommits } from "./copies.ts";
 import {
   detourFor,
   isBeingRepaired,
@@ -186,9 +187,18 @@ async function reopenDraft(context: Context, name: string): Promise<Outcome> {
   const plan = await planRestore(worktree, draft);
   await endRepairs(context);
   const conflicts = await restore(worktree, plan, { label: name, keep, release: draft });
-  const hint = `${conflicts.length > 0 ? `${RESOLVE_MOVED} ` : ""}When the work is ready, run ${
-    nextSubmit("MSG")
-  }`;
+  const tasks = tasksOf(context).list();
+  const outdated = conflicts.length > 0
+    ? []
+    : outdatedCommits(worktree.repository, tasks, plan.carried.head, plan.tip);
+  const leaveOut = outdated.length === 0
+    ? ""
+    : `It holds an earlier version of a task, which would undo the repair. To leave that out, run ${
+      spell("sync", { setAside: shortIds(outdated) })
+    }\n`;
+  const hint = `${
+    conflicts.length > 0 ? `${RESOLVE_MOVED} ` : leaveOut
+  }When the work is ready, run ${nextSubmit("MSG")}`;
   return { outcome: "restored", branch: draft.position.branch, conflicts, hint };
 }
 

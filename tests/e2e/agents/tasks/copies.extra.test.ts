@@ -100,6 +100,38 @@ scenario("the repair of a task keeps an amendment of the task above", async () =
   assert.equal(read("a").trim(), "second thoughts");
 });
 
+scenario("wait does not queue the old version of a task that came back amended", async () => {
+  const { ada, history } = taskWorld();
+  await queue(ada, "One", { a: "first thoughts\n" });
+  await queue(ada, "Two", { b: "b\n", unwanted: "unwanted\n" });
+  git(ada.dir, "rm", "-q", "unwanted");
+  amend(ada, { more: "more\n" });
+  await runJson(ada, ["reopen", "t1"]);
+  edit(ada, { a: "second thoughts\n" });
+  await runJson(ada, ["submit", "--no-wait"]);
+  await repair(ada, {});
+  await runJson(ada, ["wait"]);
+  assert.deepEqual(history(), ["One: a", "Two: b more"]);
+});
+
+scenario("the hint of a draft leaves out its unrepaired copy of a task", async () => {
+  const { ada, history, read } = taskWorld();
+  git(ada.dir, "switch", "-qc", "experiment");
+  edit(ada, { b: "b\n" });
+  await runJson(ada, ["commit", "-m", "Two"]);
+  git(ada.dir, "switch", "-q", "main");
+  await queue(ada, "One", { a: "first thoughts\n" });
+  git(ada.dir, "rebase", "-q", "experiment");
+  await runJson(ada, ["reopen", "t1"]);
+  edit(ada, { a: "second thoughts\n" });
+  const { stderr } = await run(ada, ["submit", "--no-wait"]);
+  const { hint } = await obey(ada, stderr.slice(stderr.indexOf("To go on with it")));
+  await obey(ada, hint);
+  await queue(ada, "Two", {});
+  await runJson(ada, ["wait"]);
+  assert.deepEqual([history(), read("a").trim()], [["One: a", "Two: b"], "second thoughts"]);
+});
+
 scenario("an amendment is kept when its repair is left", async () => {
   const { ada, history } = taskWorld();
   await queue(ada, "One", { a: "a\n" });
