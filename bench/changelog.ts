@@ -14,9 +14,10 @@ import { isAgentqError } from "../src/errors.ts";
 import { openRepository } from "../src/git/repository/repository.ts";
 import { commitGraph, mergeBases } from "../src/merge/graph.ts";
 import { isChangelog } from "../src/merge/names/changelog.ts";
-import { mergeByName } from "../src/merge/names/merge-by-name.ts";
+import { byNameResolver } from "../src/merge/names/merge-by-name.ts";
 import { mergeTexts } from "../src/merge/text/merge3.ts";
 import { treePaths } from "../src/merge/tree-paths.ts";
+import { groupBy } from "../src/platform/group-by.ts";
 
 const { values, positionals } = parseArgs({
   options: { show: { type: "boolean" } },
@@ -26,6 +27,7 @@ if (positionals.length === 0) {
   console.error("usage: bun bench/changelog.ts REPO… [--show]");
   process.exit(64);
 }
+const resolve = byNameResolver();
 const labels = { ours: "", base: "", theirs: "" };
 
 /** Each line that is not blank, behind the last heading that names a release and the last one of any kind. */
@@ -49,6 +51,17 @@ function differences(made: Uint8Array, recorded: Uint8Array): string[] {
   );
 }
 
+/** The entries that a result loses, doubles, restores or misplaces, as judged from the two sides alone. */
+function damage(versions: readonly Uint8Array[], made: Uint8Array): string[] {
+  const [base, left, right, merged] = [...versions, made].map((data) =>
+    groupBy(placedLines(data).filter((line) => / > [-*+] /.test(line)), (line) => line)
+  );
+  return [...new Set([...left!.keys(), ...right!.keys(), ...merged!.keys()])].filter((line) => {
+    const [b, l, r, m] = [base, left, right, merged].map((all) => all!.get(line)?.length ?? 0);
+    return m !== (l === r ? l : l! + r! - b!);
+  });
+}
+
 function replay(directory: string): Record<string, number> {
   const git = (...args: string[]): string[] =>
     execFileSync("git", ["-C", directory, ...args], { maxBuffer: 1 << 28, encoding: "utf8" }).split(
@@ -57,7 +70,16 @@ function replay(directory: string): Record<string, number> {
   const { objects } = openRepository(directory);
   const [graph, trees] = [commitGraph(objects), treePaths(objects)];
   const paths = git("ls-tree", "-r", "--name-only", "HEAD").filter(isChangelog);
-  const counts = { conflicts: 0, resolved: 0, differs: 0, unionDiffers: 0, skipped: 0 };
+  const counts = {
+    conflicts: 0,
+    resolved: 0,
+    differs: 0,
+    unionDiffers: 0,
+    clean: 0,
+    corrected: 0,
+    damaged: 0,
+    skipped: 0,
+  };
 
   function compare(path: string, commit: string, ours: string, theirs: string): void {
     const at = (oid: string) => trees.at(graph.tree(oid), path);
@@ -68,11 +90,21 @@ function replay(directory: string): Record<string, number> {
     if (versions.some(({ mode }) => mode === 0)) return;
     if (new Set(versions.slice(0, 3).map(({ oid }) => oid)).size < 3) return;
     const [base, left, right, recorded] = versions.map(({ oid }) => objects.read(oid).data);
-    if (mergeTexts(base!, left!, right!, { labels }).conflicts === 0) return;
+    const texts = [base!, left!, right!] as const;
+    const byLine = mergeTexts(...texts, { labels });
+    const isClean = byLine.conflicts === 0;
+    const made = isClean ? resolve.correct!(path, texts, byLine.data) : resolve(path, texts);
+    const damaged = made === null ? [] : damage(texts, made);
+    counts.damaged += damaged.length;
+    for (const line of damaged) console.log(`damaged in ${commit}: ${line}`);
+    if (isClean) {
+      counts.clean++;
+      counts.corrected += Number(made !== null);
+      return;
+    }
     counts.conflicts++;
     const union = mergeTexts(base!, left!, right!, { labels, favor: "both" }).data;
     counts.unionDiffers += Number(differences(union, recorded!).length > 0);
-    const made = mergeByName(path, [base!, left!, right!]);
     if (made === null) return;
     const lines = differences(made, recorded!);
     counts.resolved++;

@@ -6,7 +6,7 @@ import { shownPath, shownSentence } from "../../src/git/paths/path-quote.ts";
 import { serverOf } from "../../src/git/transport/origin.ts";
 import { openReportingOrigin, originUrlOrNull } from "../../src/landing/call/context.ts";
 import { pairMerger, toFailedMerge, toMergeDocument } from "../../src/merge/merge-pair.ts";
-import { mergeByName } from "../../src/merge/names/merge-by-name.ts";
+import { byNameResolver } from "../../src/merge/names/merge-by-name.ts";
 import type { ConflictResolver, MergeResult } from "../../src/merge/types.ts";
 import { inputLines } from "../args/input.ts";
 import type { Flags } from "../args/spec.ts";
@@ -20,7 +20,7 @@ export async function run(
   args: readonly string[],
   flags: Flags,
 ): Promise<number> {
-  const merge = supplyingMerger(context, flags["by-name"] === true ? mergeByName : undefined);
+  const merge = supplyingMerger(context, flags["by-name"] === true ? byNameResolver() : undefined);
   if (flags.stdin === true) {
     if (args.length > 0) {
       throw new AgentqError("usage", "--stdin takes its commits from stdin only");

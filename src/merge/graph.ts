@@ -78,6 +78,9 @@ export function commitGraph(db: CommitReader, shallow?: ReadonlySet<Oid>): Commi
   };
 }
 
+/** Whether the id is that of a commit from {@link CommitGraph.addVirtual}, which no database has. */
+export const isVirtual = (oid: Oid): boolean => oid.startsWith("virtual-");
+
 const readerOf = (graph: CommitGraph): ReadCommit => (oid) => {
   const { parentOids, time, generation = Infinity } = graph.get(oid);
   return { parents: parentOids, time, generation };

@@ -98,11 +98,16 @@ export interface MergeDriver {
   readonly recursive?: string;
 }
 
-/** @param path a byte string */
-export type ConflictResolver = (
-  path: string,
-  versions: readonly [base: Uint8Array, ours: Uint8Array, theirs: Uint8Array],
-) => Uint8Array | null;
+type Versions = readonly [base: Uint8Array, ours: Uint8Array, theirs: Uint8Array];
+
+/** Paths are byte strings. */
+export interface ConflictResolver {
+  (path: string, versions: Versions): Uint8Array | null;
+  /** Takes its place while several merge bases are merged into one. Without it, their conflicts stay in the base. */
+  readonly forBases?: ConflictResolver;
+  /** Reviews a text whose lines have merged cleanly. Returns a better result, or null if `merged` stands. */
+  readonly correct?: (path: string, versions: Versions, merged: Uint8Array) => Uint8Array | null;
+}
 
 export type PathRules = Pick<MergeOptions, "attributes" | "renormalize">;
 
@@ -121,7 +126,7 @@ export interface MergeOptions {
   readonly runDriver?: (call: DriverCall) => DriverResult | Promise<DriverResult>;
   /**
    * Gets a second try at a text whose lines conflict, and returns null if the conflict stands. It is not called for a
-   * file that both sides added, or while merge bases are merged.
+   * file that both sides added.
    */
   readonly resolveConflict?: ConflictResolver | undefined;
   /** `merge.renormalize`: converts a blob to the form in which it would be committed. */

@@ -3,14 +3,14 @@ import { isAgentqError } from "../../errors.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { isChangelog } from "../../merge/names/changelog.ts";
-import { mergeByName } from "../../merge/names/merge-by-name.ts";
+import { byNameResolver } from "../../merge/names/merge-by-name.ts";
 import type { ConflictResolver } from "../../merge/types.ts";
 import { type BranchConfig, branchConfigAt, DEFAULT_CONFIG } from "../checks/branch-config.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
 import { isEnabled } from "../checks/requires.ts";
 
 /**
- * The hook for merges with the branch at `tip`. It reads agentq.json at the first conflict, and may throw
+ * The hook for merges with the branch at `tip`. It reads agentq.json when it is first needed, and may throw
  * `object-missing` then.
  * @param resolved receives the paths that were merged by name
  */
@@ -20,16 +20,13 @@ export function byNameAt(
   resolved?: Set<string>,
 ): ConflictResolver {
   let config: BranchConfig | undefined;
-  return (path, versions) => {
+  return byNameResolver((path) => {
     config ??= configOrDefault(objects, tip);
     const applies = isChangelog(path)
       ? isEnabled(config, "changelogMerge")
       : isChecked(config, path);
-    if (!config.mergeByName || !applies) return null;
-    const merged = mergeByName(path, versions);
-    if (merged !== null) resolved?.add(path);
-    return merged;
-  };
+    return config.mergeByName === true && applies;
+  }, resolved);
 }
 
 /** A sentence that names the files, if there are any. */

@@ -5,6 +5,7 @@ import { command, commandLine } from "../../advice/command.ts";
 import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
 import { shownPath, shownSentence } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
+import { isVirtual } from "../graph.ts";
 import { pathText } from "../state.ts";
 import type { MergeResult } from "../types.ts";
 import { type GeneratorLookup, isLockFile } from "./exemptions.ts";
@@ -166,6 +167,7 @@ function headline(db: ObjectReader, { id, paths, summary, source }: Finding): st
 }
 
 function describeCommit(db: ObjectReader, oid: Oid): string {
+  if (isVirtual(oid)) return "the branch";
   const [subject] = commitMessage(parseCommit(db.read(oid).data, oid)).split("\n", 1);
   return `${short(oid)} ("${printable(Buffer.from(subject!).toString("latin1"), 60)}")`;
 }

@@ -1,8 +1,9 @@
 /**
- * Merges a changelog in which both sides only insert list items or headings in one unreleased section. Each entry must
+ * Merges a changelog in which both sides only insert, move or remove the entries of one unreleased section. Each must
  * keep its headings, and nothing may be doubled. A union of lines would also put new entries into a finished release.
  */
 import { groupBy } from "../../platform/group-by.ts";
+import { alignEntries, underHeadings } from "./changelog-align.ts";
 import { type Block, changelogBlocks } from "./changelog-blocks.ts";
 import { pickChanged, type Three } from "./merge-blocks.ts";
 
@@ -20,21 +21,41 @@ interface Step {
 const isSame = (a: Block, b: Block | undefined): boolean =>
   a.text === b?.text && a.place === b.place;
 
+/** Whether two texts have the same blocks under the same headings, in any order. */
+export function hasSameEntries(one: string, other: string): boolean {
+  const entriesOf = (all: string): string =>
+    changelogBlocks(all).map(({ place, text }) => place + text).sort().join("\0");
+  return one === other || entriesOf(one) === entriesOf(other);
+}
+
 /** Returns the merged text, or null if the conflict stays. The result is the same if the sides are swapped. */
 export function mergeChangelog([baseText, ...sideTexts]: Three<string>): string | null {
-  const base = changelogBlocks(baseText);
-  const sides = sideTexts.sort().map(changelogBlocks);
+  const [left, right] = sideTexts.sort().map(changelogBlocks);
+  const versions = [changelogBlocks(baseText), left!, right!] as const;
+  const examples = [...left!, ...right!];
+  const merged = mergeInsertions(versions);
+  if (merged !== null) return renderFaithfully(merged, examples);
+  const aligned = alignEntries(versions);
+  const realigned = aligned && mergeInsertions(aligned);
+  return realigned && renderFaithfully(underHeadings(realigned), examples);
+}
+
+function mergeInsertions([base, ...sides]: Three<readonly Block[]>): Block[] | null {
   const [left, right] = sides.map((side) => stepsOf(base, side));
   if (!left || !right) return null;
   const inserted = [...left, ...right].flatMap((step) => step.inserted);
   const section = inserted[0]?.unreleased;
   const isEntry = ({ kind, unreleased }: Block) => kind !== "other" && unreleased === section;
-  if (!section || !inserted.every(isEntry)) return null;
+  if (section === null || !inserted.every(isEntry)) return null;
 
   const merged = base.flatMap((block, i) => mergeSteps(block, left[i]!, right[i]!));
   const names = groupBy(merged.filter(isEntry), nameOf);
-  if (inserted.some((block) => names.get(nameOf(block))!.length > 1)) return null;
-  const text = render(merged, sides.flat());
+  return inserted.some((block) => names.get(nameOf(block))!.length > 1) ? null : merged;
+}
+
+/** Null if the text would be read as other blocks, or put one under another heading. */
+function renderFaithfully(merged: readonly Block[], examples: readonly Block[]): string | null {
+  const text = render(merged, examples);
   return changelogBlocks(text).every((block, i) => isSame(block, merged[i])) ? text : null;
 }
 

@@ -5,7 +5,8 @@
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/objects/oid.ts";
 import { mergeTexts } from "../text/merge3.ts";
-import { isChangelog, mergeChangelog } from "./changelog.ts";
+import type { ConflictResolver } from "../types.ts";
+import { hasSameEntries, isChangelog, mergeChangelog } from "./changelog.ts";
 import { outlineCode } from "./code.ts";
 import { outlineJson } from "./json.ts";
 import { GO, JAVASCRIPT, PYTHON, RUST } from "./languages.ts";
@@ -47,6 +48,32 @@ export function mergeByName(path: string, versions: Three<Uint8Array>): Uint8Arr
     pickChanged([texts[0]![part], texts[1]![part], texts[2]![part]]) ?? "";
   const body = pick("added") === "" ? merged : merged.replace(/\r?\n$/, "");
   return Buffer.from(pick("mark") + body, "latin1");
+}
+
+/**
+ * The hook that merges by name. It also merges the merge bases, because markers there would make a conflict of
+ * changes that both sides have.
+ * @param resolved receives the paths whose conflicts it has resolved, other than in the bases
+ */
+export function byNameResolver(
+  appliesTo: (path: string) => boolean = () => true,
+  resolved?: Set<string>,
+): ConflictResolver {
+  const merge: ConflictResolver = (path, versions) =>
+    appliesTo(path) ? mergeByName(path, versions) : null;
+  const mergeAndNote: ConflictResolver = (path, versions) => {
+    const merged = merge(path, versions);
+    if (merged !== null) resolved?.add(path);
+    return merged;
+  };
+  // To a merge of lines, a move is a deletion and an insertion. So it can double, restore or misplace an entry.
+  const correct: ConflictResolver["correct"] = (path, versions, byLine) => {
+    const merged = isChangelog(path) ? merge(path, versions) : null;
+    return merged !== null && !hasSameEntries(savedText(merged).body, savedText(byLine).body)
+      ? merged
+      : null;
+  };
+  return Object.assign(mergeAndNote, { correct, forBases: Object.assign(merge, { correct }) });
 }
 
 function mergerFor(path: string): ((texts: Three<string>) => string | null) | null {

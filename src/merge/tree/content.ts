@@ -58,10 +58,12 @@ export function* mergeFileContent(
     style: options.style,
     ...method === "union" && { favor: "both" },
   });
-  if (conflicts === 0) return { verdict: "clean", data };
-  const resolved = depth === 0 && contents.base.length > 0
-    ? options.resolveConflict?.(path, [contents.base, contents.ours, contents.theirs])
-    : null;
+  const resolver = depth === 0 ? options.resolveConflict : options.resolveConflict?.forBases;
+  const versions = [contents.base, contents.ours, contents.theirs] as const;
+  if (conflicts === 0) {
+    return { verdict: "clean", data: resolver?.correct?.(path, versions, data) ?? data };
+  }
+  const resolved = contents.base.length > 0 ? resolver?.(path, versions) : null;
   return resolved ? { verdict: "clean", data: resolved } : { verdict: "conflict", data, regions };
 }
 
