@@ -18,6 +18,7 @@ import type { TicketEntry } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
 import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
+import { refusingOnDefect } from "./defects.ts";
 import type { Integrator, Landings, ReadyMerge, Refusal } from "./types.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { refuseCancelledWork, refuseUnlandedWork, withoutAwaited } from "./earlier-work.ts";
@@ -45,7 +46,10 @@ export interface IntegratorOptions {
 export function createIntegrator(
   { objects, repository, clone, isPrivate }: IntegratorOptions,
 ): Integrator {
-  async function merge(
+  const merge: Integrator["merge"] = (ticket, tip, signal, landings) =>
+    refusingOnDefect(() => integrate(ticket, tip, signal, landings), signal);
+
+  async function integrate(
     ticket: TicketEntry,
     tip: Oid | null,
     signal: AbortSignal,

@@ -65,6 +65,8 @@ export function faultOf(error: unknown, commits: readonly (Oid | undefined)[] = 
   if (absent && commits.includes(absent as Oid)) {
     return "unclear";
   }
+  // Other tickets may not need the object that this one's merge lacks.
+  if (isAgentqError(error, "object-missing") && error.details?.inMerge) return "unclear";
   if (isAgentqError(error, "repository-corrupt") && error.details?.landerRepository) {
     return "machine";
   }

@@ -95,7 +95,9 @@ async function recover(
       onto === null ? buriedPublication(at, lock, workspace, signal) : { tip: onto, landed: tip! }
     )
     // A ticket that cannot be merged was never published.
-    .catch((error) => faultOf(error) === "ticket" ? null : Promise.reject(error));
+    .catch((error) =>
+      ["ticket", "unclear"].includes(faultOf(error)) ? null : Promise.reject(error)
+    );
   if (found === null) {
     const isCancelled = control.cancelled.includes(next) && !isAnnounced(control, next);
     return isCancelled ? [{ ticket, startedAt: now, verdict: { kind: "cancelled" } }] : [];

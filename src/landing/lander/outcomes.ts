@@ -5,6 +5,7 @@ import { numberOf } from "../chain/chain.ts";
 import type { PastRun } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { isEnabled } from "../checks/requires.ts";
+import { describeDefect, isDefect, refusingOnDefect } from "../integrate/defects.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
 import { breakagesIn } from "../train/broken/record.ts";
 import type { Car } from "../train/cars.ts";
@@ -30,11 +31,17 @@ export async function outcomesOf(
   const source = { chains: session.queue.chains, snapshot, workspace, facts, runMs, now };
   const breakages = isEnabled(config, "brokenTip") ? await breakagesIn(line, source, signal) : null;
 
+  /** A verdict stands even if its report cannot be made. */
+  const orDefect = (error: unknown): Promise<string> =>
+    isDefect(error) && !signal.aborted
+      ? Promise.resolve(describeDefect(error))
+      : Promise.reject(error);
+
   async function landing({ car, by }: Passed): Promise<Verdict> {
     const reports = await Promise.all(by.map((fact) => {
       const { first, coversFrom = first, last, commit } = fact.subject;
       return last === car.number || fact.machine === HOST
-        ? board.report(fact, signal)
+        ? board.report(fact, signal).catch(orDefect)
         : `Verified in one run with tickets ${coversFrom} to ${last}, on commit ${commit}.`;
     }));
     const [cmd, recorded] = [car.checks.at(-1)?.command, by[0]?.verdict?.verify ?? null];
@@ -96,12 +103,19 @@ export async function outcomesOf(
     }
   }
 
+  /** The cars behind a landing are built on it. Any other ticket ends without landing, whatever its report says. */
+  async function finalVerdictOf(place: Place): Promise<Verdict> {
+    if (place.state !== "failed" && place.state !== "refused") return await verdictOf(place);
+    const made = await refusingOnDefect(() => verdictOf(place), signal);
+    return "kind" in made ? made : { kind: "refused", refusal: made };
+  }
+
   return await Promise.all(line.map(async (place) => {
     const [fact] = decidingRuns(place);
     return {
       ticket: place.ticket,
       startedAt: Math.min(now, fact?.startedAt ?? now),
-      verdict: await verdictOf(place),
+      verdict: await finalVerdictOf(place),
       ...(fact && { run: runInfo(place, fact, work!.train.facts) }),
       otherRuns: otherRuns(place, work!.facts),
       ...(place.state === "passed" && { skipped: place.car.skipped }),

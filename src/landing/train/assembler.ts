@@ -10,6 +10,7 @@ import { readRemoved } from "../chain/removed.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
 import { isEnabled } from "../checks/requires.ts";
+import { refusingOnDefect } from "../integrate/defects.ts";
 import { overtakenBy } from "../integrate/provenance/queue.ts";
 import { cancelledBefore } from "../lease/cancelled.ts";
 import { type Control, isAnnounced } from "../lease/control.ts";
@@ -92,8 +93,10 @@ export function createAssembler(
       const onMerge = () =>
         ticket === tickets[0] && onProgress?.(`ticket ${numberOf(ticket)}: merging`);
       const parts = { ticket, tip, base, config, landings, onMerge };
-      const car = cache.get(key) ??
-        await buildCar(workspace, { ...parts, treeOf: (commit) => treeOf(commit, signal) }, signal);
+      const car = cache.get(key) ?? await refusingOnDefect(
+        () => buildCar(workspace, { ...parts, treeOf: (commit) => treeOf(commit, signal) }, signal),
+        signal,
+      );
       unused.delete(key);
       cache.set(key, car);
       return car;
