@@ -26,6 +26,7 @@ import {
   tasksAbove,
   tasksBelow,
   taskState,
+  withDueResolution,
 } from "../tasks/task.ts";
 import { moveHead } from "../working-copy/rebuild/rebuild.ts";
 import { replayTask, standsOnBranch } from "../working-copy/rebuild/restack.ts";
@@ -109,7 +110,7 @@ export async function requeue(
     const replay = async (): Promise<Oid | null> =>
       task.base === null || isUnchanged && standsOnBranch(restacking, task)
         ? task.head
-        : await replayTask(restacking, task, onto);
+        : await replayTask(restacking, withDueResolution(task), onto);
     const replayed = await fetchingInto(context, session, replay);
     const commit = replayed ??
       (keepsConflicts && holds(clone, onto, task.base!) ? task.head : null);

@@ -12,6 +12,7 @@ import { isMergeRefusal, REASONS } from "../chain/reasons.ts";
 interface Alternative {
   readonly ticket: number | null;
   readonly after?: readonly After[] | undefined;
+  readonly merged?: readonly unknown[] | undefined;
 }
 
 /** The number of a resolution's original, or else the ticket's own. */
@@ -37,5 +38,5 @@ export function decidingAmong<T extends Alternative & { readonly reason: string 
     all.findLast(({ reason }) =>
       reason === null || !isMergeRefusal(reason) && !isBlockedBy(reason)
     ) ??
-    all.find(({ after }) => !after) ?? all[0]!;
+    all.findLast(({ merged }) => merged) ?? all.find(({ after }) => !after) ?? all[0]!;
 }

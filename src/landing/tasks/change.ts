@@ -7,10 +7,12 @@ import { mergeOptionsAt, summaryOf } from "../integrate/provenance/commits.ts";
 import { newCommits, type Rewrites, withRewrites } from "../integrate/provenance/landed.ts";
 import type { Task } from "./task.ts";
 
-/** The squashes and rebases that the tasks have landed as. */
+/** The squashes and rebases that the tasks have landed as, and those of the tickets that their resolutions merge. */
 export function rewritesOf(objects: CommitReader, tasks: readonly Task[]): Rewrites {
   return new Map(
-    tasks.flatMap(({ tickets }) => tickets).flatMap(({ landed, candidate }) =>
+    tasks.flatMap(({ tickets }) => tickets).flatMap((one) => [one, ...one.merged ?? []]).flatMap((
+      { landed, candidate },
+    ) =>
       landed && landed !== candidate && objects.has(candidate) ? [[landed, candidate] as const] : []
     ),
   );

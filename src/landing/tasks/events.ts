@@ -10,17 +10,19 @@ import { ticketsFrom } from "../chain/read-ahead.ts";
 import { REASONS } from "../chain/reasons.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { readControl } from "../lease/control.ts";
+import { alternativesIn } from "./alternatives.ts";
 import type { TaskStore } from "./store.ts";
 import {
   type Attempt,
   isInQueue,
   isOnBranch,
+  isOpen,
   lastTicket,
   type Task,
   type TaskQueue,
   tasksBelow,
   taskState,
-  withCheckedResolution,
+  withDueResolution,
 } from "./task.ts";
 
 /** How many tickets are searched for one whose submit was killed during the push. */
@@ -64,11 +66,11 @@ export async function updateTicket(
   key: Key,
   news: Partial<Attempt>,
 ): Promise<void> {
-  await store.update(name, (task) =>
-    withCheckedResolution({
-      ...task,
-      tickets: task.tickets.map((one) => isSame(one, key) ? { ...one, ...news } : one),
-    }));
+  await store.update(name, (task) => {
+    const tickets = task.tickets.map((one) => isSame(one, key) ? { ...one, ...news } : one);
+    const changed = { ...task, tickets };
+    return taskState(changed) === "refused" ? withDueResolution(changed) : changed;
+  });
 }
 
 /** Notes how a submission ended, if it belongs to a task of this clone. */
@@ -139,9 +141,26 @@ export async function refreshTasks(
     return attempt.ticket === null ? { ticket } : null;
   }
 
+  async function newlyMerged({ after, merged }: Attempt): Promise<Attempt["merged"]> {
+    if (!after || merged) return undefined;
+    const landings = [];
+    for (const { ticket, commit } of after.filter(({ original }) => original !== undefined)) {
+      const result = await findResult(queue, snapshot, ticket, signal).catch(ifGap);
+      if (!result?.message.landed) return undefined;
+      landings.push({ candidate: commit, landed: result.message.landed });
+    }
+    return landings;
+  }
+
   const tasks = list();
   let hasNews = false;
   for (const task of tasks.filter(isWanted)) {
+    for (const attempt of isOpen(task) ? alternativesIn(task.tickets) : []) {
+      const merged = await newlyMerged(attempt);
+      if (merged === undefined) continue;
+      await updateTicket(store, task, attempt, { merged });
+      hasNews = true;
+    }
     for (const attempt of task.tickets.filter(({ reason }) => reason === null)) {
       const news = await newsOf(task, attempt);
       if (news === null) continue;

@@ -25,6 +25,8 @@ const attemptSchema = z.object({
   replaces: z.optional(z.object({ ticket: count, candidate: oid, base: z.optional(oid) })),
   /** The `after` of its ticket, only if that is a resolution. See alternatives.ts. */
   after: z.optional(z.array(afterSchema)),
+  /** For a resolution: the landings of the tickets that it merges, once all have landed. Its original then cannot. */
+  merged: z.optional(z.array(z.object({ candidate: oid, landed: oid }))),
   /** Its push has begun, and can have given it this number or a later one. */
   since: z.optional(count),
   /** The reason in its result. Null until this clone has read one. */
@@ -114,11 +116,12 @@ export type TaskState =
 
 export const lastTicket = (task: Task): Attempt => decidingAmong(alternativesIn(task.tickets));
 
-/** A resolution is blamed for a check only after the other ticket has landed. Its repair then starts from it. */
-export function withCheckedResolution(task: Task): Task {
-  const { after, reason, candidate } = lastTicket(task);
+/** A repair starts from a resolution whose other ticket has landed, so that the conflict is not resolved again. */
+export function withDueResolution(task: Task): Task {
+  const { after, reason, candidate, merged } = lastTicket(task);
+  // A resolution is blamed for a check only after the other ticket has landed.
   const hasFailed = reason === REASONS.verify || reason === REASONS.timeout;
-  if (!after || !hasFailed || task.head === candidate) return task;
+  if (!after || !merged && !hasFailed || task.head === candidate) return task;
   return { ...task, head: candidate, commits: [...task.commits, candidate] };
 }
 

@@ -1,11 +1,11 @@
 /** Merges a task with the candidate of another ticket that has not landed. */
-import type { CommitReader } from "../../git/history/history.ts";
+import { type CommitReader, mergeBases } from "../../git/history/history.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { mergeSteps } from "../../merge/merge-commits.ts";
 import { type Overlay, overlay } from "../../merge/overlay.ts";
-import { inTurns } from "../../merge/steps.ts";
+import { inTurns, type Steps } from "../../merge/steps.ts";
 import type { MergeResult } from "../../merge/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { landingsOf } from "../chain/early.ts";
@@ -14,13 +14,28 @@ import { mergeOptionsAt } from "../integrate/provenance/commits.ts";
 import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
 import { createWorkingObjects } from "../storage/working-objects.ts";
 
-/** Merges as a lander does, and changes no file. `objects` has what the merge has made. */
+export interface TicketMerge {
+  readonly merge: MergeResult;
+  /** Has what the merge has made. */
+  readonly objects: Overlay;
+  /** The work below the task conflicts with the ticket too. That conflict is not this task's to resolve. */
+  readonly isInherited: boolean;
+}
+
+interface Sides {
+  readonly own: Oid;
+  /** The commit of the task below `own`. */
+  readonly base: Oid | null;
+  readonly other: TicketEntry;
+}
+
+/** Merges as a lander does, and changes no file. */
 export async function mergeWithTicket(
   clone: Repository,
   { queue, snapshot }: { readonly queue: Queue; readonly snapshot: Snapshot },
-  { own, other: { message: { ticket, candidate } } }: { own: Oid; other: TicketEntry },
+  { own, base, other: { message: { ticket, candidate } } }: Sides,
   signal: AbortSignal,
-): Promise<{ merge: MergeResult; objects: Overlay }> {
+): Promise<TicketMerge> {
   const tip = snapshot.tip!;
   const working = createWorkingObjects(queue.origin, clone.objects);
   await working.ensure([tip, candidate], signal);
@@ -32,10 +47,15 @@ export async function mergeWithTicket(
   ]);
   const objects = overlay(withRewrites<CommitReader>(working, rewrites));
   const labels = { ours: "HEAD", theirs: `ticket ${ticket}` };
-  const steps = () =>
-    mergeSteps(objects, own, candidate, { ...mergeOptionsAt(working, tip), labels });
-  return {
-    objects,
-    merge: await working.withLazyFetch(() => inTurns(steps(), pacer(signal)), signal),
-  };
+  function* steps(): Steps<TicketMerge> {
+    const options = { ...mergeOptionsAt(working, tip), labels };
+    const merge = yield* mergeSteps(objects, own, candidate, options);
+    const history = withRewrites<CommitReader>(working, rewrites);
+    let isInherited = false;
+    for (const below of merge.clean ? [] : [base ?? [], mergeBases(history, tip, own)].flat()) {
+      isInherited ||= !(yield* mergeSteps(overlay(history), below, candidate, options)).clean;
+    }
+    return { merge, objects, isInherited };
+  }
+  return await working.withLazyFetch(() => inTurns(steps(), pacer(signal)), signal);
 }

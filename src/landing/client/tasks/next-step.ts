@@ -59,6 +59,11 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
       ? { do: "park", waitsFor: blocker.name }
       : { do: "tell" };
   }
+  if (broken) return { do: "requeue" };
+  // With none of this clone's tasks below it, it is blocked by a colleague's ticket.
+  if (below.length === 0) return { do: "tell" };
+  // A new ticket would be refused as this one was, until something changes below it.
+  const parent = below.find(isOpen);
   const isRepairedBelow = below.some((one) => lastTicket(one).ticket! > lastTicket(task).ticket!);
-  return broken || isRepairedBelow ? { do: "requeue" } : { do: "tell" };
+  return parent && !isRepairedBelow ? { do: "park", waitsFor: parent.name } : { do: "requeue" };
 }

@@ -10,7 +10,9 @@ import * as z from "zod/mini";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { type Call, flag, integer } from "../../call/options.ts";
+import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { landingsOf } from "../../chain/early.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { shortIds } from "../../integrate/earlier-work.ts";
 import { requeue } from "../../submission/requeue.ts";
@@ -23,8 +25,11 @@ import {
   tasksAbove,
   tasksBelow,
   taskState,
+  withDueResolution,
 } from "../../tasks/task.ts";
+import { previewConflicts } from "../../working-copy/preview.ts";
 import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
+import { successorOf } from "../../working-copy/switch/carry.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
 import { writeNotes } from "../../working-copy/switch/notes.ts";
 import { sync } from "../../working-copy/sync.ts";
@@ -77,7 +82,7 @@ async function reopenTask(context: Context, name: string): Promise<Outcome> {
   const store = tasksOf(context);
   const session = await openTaskQueue(context);
   const branch = session.queue.names.branchName;
-  const task = store.get(name)!;
+  let task = store.get(name)!;
   const tooLate: Outcome = {
     outcome: "landed",
     ...about(task),
@@ -89,6 +94,7 @@ async function reopenTask(context: Context, name: string): Promise<Outcome> {
 
   const worktree = await openWorktree(context);
   const { repository } = worktree;
+  task = (await store.update(name, withDueResolution))!;
   const mark = (): Promise<unknown> =>
     store.update(name, (now) => ({
       ...now,
@@ -104,7 +110,7 @@ async function reopenTask(context: Context, name: string): Promise<Outcome> {
     return tooLate;
   }
   await withdrawAbove(context, session, task);
-  const conflicts = moved.length > 0 ? moved : await mergeBranch(context);
+  const conflicts = moved.length > 0 ? moved : await mergeBranch(context, session, task);
   if (!isResumed) await mark();
 
   const isMoved = moved.length > 0 ||
@@ -161,8 +167,20 @@ async function checkOut(
   });
 }
 
-async function mergeBranch(context: Context): Promise<TaskDocument["conflicts"]> {
+/** Leaves the branch out while that would show a conflict of the task below, whose resolution waits. */
+async function mergeBranch(
+  context: Context,
+  { queue, snapshot }: LandingSession,
+  task: Task,
+): Promise<TaskDocument["conflicts"]> {
   const { remote, branch, namespace, signal, progress } = context;
+  const parent = successorOf(tasksOf(context).list(), task.parent);
+  if (parent !== null && snapshot.tip !== null) {
+    const landings = () => landingsOf(queue.chains, snapshot, signal);
+    const merge = { tip: snapshot.tip, candidate: parent.head, landings };
+    const { paths } = await previewConflicts(context.repository(), queue.origin, merge, signal);
+    if (paths.length > 0) return [];
+  }
   const options = { remote, branch, namespace, signal, onNote: progress.line };
   try {
     const { conflicts, warnings } = await sync(

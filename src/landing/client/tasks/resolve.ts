@@ -57,13 +57,16 @@ export async function resolveWith(
   ) {
     throw nothingToResolve(task, '--with needs "requires": "0.6" in agentq.json');
   }
-  const { merge, objects } = await mergeWithTicket(
+  const { merge, objects, isInherited } = await mergeWithTicket(
     repository,
     session,
-    { own: ours, other },
+    { own: ours, base: task.base, other },
     signal,
   );
   if (merge.clean) throw nothingToResolve(task, `it has no conflict with ticket ${ticket}`);
+  if (isInherited) {
+    throw nothingToResolve(task, `the work below it has its own conflict with ticket ${ticket}`);
+  }
 
   const branch = queue.names.branchName;
   const isResumed = resolvingTask(context)?.name === name &&

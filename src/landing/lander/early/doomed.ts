@@ -52,9 +52,18 @@ export async function findDoomed(session: Session, state: QueueState): Promise<D
   // An assembler forgets the merges that its last train did not use, and the lander still needs its own.
   const spare = createAssembler(queue, workspace);
   const doomed: Doomed[] = [];
+  /** Whether `other` is a resolution of a ticket below `ticket`, and can still land. */
+  function mayUnblock(other: TicketEntry, ticket: TicketEntry): boolean {
+    const below = ticket.message.agentq?.after?.map((one) => one.ticket) ?? [];
+    const originals = other.message.agentq?.after?.flatMap(({ original }) => original ?? []) ?? [];
+    return numberOf(other) < numberOf(ticket) && originals.some((one) => below.includes(one)) &&
+      !doomed.some((one) => one.ticket === other);
+  }
+
   for (const { ticket, refusal } of await refusalsIn(assembler, state, order, signal)) {
     // The host's rules come first for a pull request, and only the lock holder talks to the host.
     if (ticket.message.agentq?.pr !== undefined) continue;
+    if (isBlocked(refusal) && waiting.some((other) => mayUnblock(other, ticket))) continue;
     const refused = await refusalsIn(spare, state, await stackOf(ticket), signal);
     const alone = refused.find((one) => one.ticket === ticket);
     // The work below it may still land, after a revert or by another ticket of its task.

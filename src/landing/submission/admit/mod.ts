@@ -1,4 +1,5 @@
 /** Decides whether a request may be queued. Every route asks here. It changes neither the queue nor the outbox. */
+import { tasksOf } from "../../call/tasks.ts";
 import { askAboutOtherBranch } from "./other-branch.ts";
 import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
@@ -22,14 +23,26 @@ export async function admit(
   await assertBranchTakes(admission, asked);
   const earlier = await examineEarlierWork(admission, asked);
   const { superseded, requeued, misplaced } = earlier;
+  const below = earlier.task?.below ?? [];
   // The commands in an error repeat this request, and leave the rest to the task's record.
   const checked = {
     ...earlier.request,
     title: asked.title,
     includes: asked.includes,
-    accepts: union(earlier.request.accepts, ...requeued.map((one) => one.request.accepts)),
+    accepts: union(
+      earlier.request.accepts,
+      ...requeued.map((one) => one.request.accepts),
+      ...below.map(({ name }) => tasksOf(context).get(name)?.flags.accepts),
+    ),
   };
-  const { base, repeats } = session ? await assertOwnWork(admission, session, checked) : checked;
+  const admitted = below.filter(({ name, commit }) =>
+    tasksOf(context).get(name)?.tickets.some(({ ticket, candidate }) =>
+      ticket !== null && candidate === commit
+    )
+  ).map(({ commit }) => commit);
+  const { base, repeats } = session
+    ? await assertOwnWork(admission, session, checked, admitted)
+    : checked;
   if (misplaced) return { admission, request: asked, superseded, requeued, misplaced };
   let request = { ...earlier.request, ...(base && { base }), ...(repeats && { repeats }) };
   const objection = await earlier.question?.() ?? await objectionOfGuard(admission, checked) ??

@@ -35,12 +35,14 @@ import type { Admission } from "./types.ts";
 
 /**
  * Returns the request, with what a lander needs to know of the clone.
+ * @param admitted the candidates of the tickets below it, whose resolutions have been judged
  * @throws `needs-sync`, `branch-rewound`, `resolution-refused`
  */
 export async function assertOwnWork(
   admission: Admission,
   session: LandingSession,
   asked: SubmitRequest,
+  admitted: readonly Oid[] = [],
 ): Promise<SubmitRequest> {
   const { context } = admission;
   const { candidate } = asked;
@@ -64,8 +66,11 @@ export async function assertOwnWork(
     const { assertSoundResolutions } = await import("./resolutions.ts");
     const flags = spell("submit", submitFlags(asked, context.repository().head().oid)).split(" ")
       .slice(2);
+    const commits = provenance.commits.filter(({ oid }) =>
+      !admitted.some((below) => contains(context, below, oid))
+    );
     await objects.withLazyFetch(
-      () => assertSoundResolutions(objects, provenance, asked, flags),
+      () => assertSoundResolutions(objects, { ...provenance, commits }, asked, flags),
       context.signal,
     );
     const repeats = provenance.commits.some((commit) => commit.looksLikeCopy);

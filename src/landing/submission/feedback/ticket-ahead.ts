@@ -2,6 +2,7 @@
 import { spell } from "../../../advice/spell.ts";
 import { mergeBases } from "../../../git/history/history.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -42,7 +43,7 @@ export async function warnOfTicketAhead(
   const unacked = numberOf(own) + 1 - session.snapshot.next;
   if (unacked > MAX_AHEAD + 1) return;
   const snapshot = { ...session.snapshot, queue: own, queueHead: own.oid, unacked };
-  const conflict = await findConflict(context, { ...session, snapshot }, own, lander);
+  const conflict = await findConflict(context, { ...session, snapshot }, own, task.base, lander);
   if (conflict === null) return;
   const { ticket, agentq } = conflict.other.message;
   const title = JSON.stringify((agentq?.title || agentq?.subject || "").slice(0, 80));
@@ -62,6 +63,7 @@ async function findConflict(
   context: Context,
   session: LandingSession,
   own: TicketEntry,
+  base: Oid | null,
   lander: DutyOptions,
 ): Promise<Conflict | null> {
   const { signal } = context;
@@ -82,7 +84,9 @@ async function findConflict(
   if (last?.state !== "refused" || last.refusal.reason !== REASONS.merge) return null;
   const cars = places.filter((place) => "car" in place && near.includes(place.ticket));
   for (const { ticket: other } of cars.reverse()) {
-    const { merge } = await mergeWithTicket(clone, session, { own: candidate, other }, signal);
+    const sides = { own: candidate, base, other };
+    const { merge, isInherited } = await mergeWithTicket(clone, session, sides, signal);
+    if (isInherited) continue;
     const paths = merge.conflicts.map(({ path }) => path);
     // Generated files are repaired without the agent.
     if (!paths.every(generatorLookup(config))) return { other, paths };

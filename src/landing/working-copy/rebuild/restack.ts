@@ -13,6 +13,7 @@ import { splitParts } from "../../integrate/provenance/parts.ts";
 import { type Replay, replay, type ReplayOptions } from "../../integrate/provenance/replay.ts";
 import type { Classified } from "../../integrate/provenance/survey.ts";
 import { rewritesOf, taskHistory } from "../../tasks/change.ts";
+import { holds } from "../../tasks/holdings.ts";
 import type { Task } from "../../tasks/task.ts";
 import { signIfConfigured } from "../identity.ts";
 import { commitSteps } from "./rebuild.ts";
@@ -62,7 +63,11 @@ export async function withMergedBranch(
 ): Promise<Oid | null> {
   const { clone, tasks, tip } = restacking;
   const history = taskHistory(clone.objects, tasks);
-  const [fork] = mergeBases(clone.objects, tip, head);
+  // A resolution holds the other ticket's own commit, which stands for its landing.
+  const landings = tasks.flatMap(({ tickets }) => tickets).flatMap(({ merged = [] }) => merged)
+    .filter(({ candidate, landed }) => holds(clone, head, candidate) && holds(clone, tip, landed));
+  let [fork] = mergeBases(clone.objects, tip, head);
+  for (const { landed } of landings) if (!fork || holds(clone, landed, fork)) fork = landed;
   if (fork === undefined || isAncestor(history, fork, onto)) return onto;
   const { clean, tree } = mergeCommits(history, onto, fork, mergeOptionsAt(history, tip));
   if (!clean) return null;
