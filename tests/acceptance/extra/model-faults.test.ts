@@ -1,9 +1,9 @@
 /** The model finds the faults of earlier versions, and this version has none of them. */
 import assert from "node:assert/strict";
-import { binary } from "../../e2e/harness/agent.ts";
 import { scenario } from "../../e2e/harness/scenario.ts";
 import { releasedBinary } from "../../helpers/released.ts";
 import { type Action, play } from "../model/stories.ts";
+import { IN_PROCESS } from "../model/world.ts";
 
 /** Faults of earlier versions. A model that misses one of them has become too weak. */
 const FAULTS_OF_0_3: Record<string, [Action[], RegExp]> = {
@@ -55,13 +55,13 @@ for (
   for (const [name, [story, failure]] of Object.entries(faults)) {
     scenario(`only in ${version}, ${name}`, async () => {
       await assert.rejects(play(releasedBinary(version), "squash", story), failure);
-      await play(binary(), "squash", story);
+      await play(IN_PROCESS, "squash", story);
     });
   }
 }
 
 scenario("a borrowed commit that is rebased onto its amend restores no deleted file", async () => {
-  await play(binary(), "merge", [
+  await play(IN_PROCESS, "merge", [
     { name: "borrow", pick: 1 },
     { name: "submit", agent: 1, edit: "replace", pick: 1 },
     { name: "pullRebase" },

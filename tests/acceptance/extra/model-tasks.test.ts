@@ -1,22 +1,84 @@
-/** Short stories of the model of tasks, for situations that few seeds reach. */
-import { binary } from "../../e2e/harness/agent.ts";
+/** Stories of the model of tasks, for situations that few seeds reach. */
+import assert from "node:assert/strict";
 import { scenario } from "../../e2e/harness/scenario.ts";
-import { playTasks, type TaskAction } from "../model/tasks/stories.ts";
+import { releasedBinary } from "../../helpers/released.ts";
+import { sample } from "../../helpers/size.ts";
+import { parseStory, playTasks } from "../model/tasks/stories.ts";
+import { IN_PROCESS } from "../model/world.ts";
 
-const COLLEAGUE_APPENDS: TaskAction = { name: "submit", agent: 1, edit: "append" };
-const APPEND: TaskAction = { name: "submit", edit: "append" };
+/** Each has a false stop in 0.6.0. */
+const REPAIRS = {
+  "a task is resolved while its repaired parent waits":
+    `ada submit bug, ada submit append, ada land, ben submit append, ada reopen 1, ada landOne,
+    ada reopen, ben submit`,
+  "a task is resolved while its parent waits":
+    `ben submit append, ada submit, ada submit append, ada landOne, ada reopen`,
+  "an entry lands between a resolution and its parent":
+    `ben submit append, ben submit 2, ada submit, ada submit append, ada landOne, ada reopen`,
+  "the task above a resolution meets the colleague's next task":
+    `ben submit append, ada submit append offers=1, ben submit route, ada submit route offers=1`,
+  "a resolution meets the colleague's next task":
+    `ben submit append, ada submit append offers=1 meanwhile=submit, ada landOne, ada submit`,
+  "the task above a waiting resolution is reopened":
+    `ben submit append, ada submit append offers=1, ada submit, ada landOne, ada reopen`,
+};
 
-const STORIES: Record<string, TaskAction[]> = {
-  "a task conflicts while the next one is being edited": [COLLEAGUE_APPENDS, APPEND, {
-    name: "edit",
-    edit: "append",
-  }],
-  "the lower of two tasks conflicts": [COLLEAGUE_APPENDS, APPEND, { name: "submit" }],
-  "a draft builds on a task that is given up": [APPEND, { name: "edit", edit: "append" }, {
-    name: "abandon",
-  }],
+const STORIES = {
+  ...REPAIRS,
+  "a resolved task is replayed on its repaired parent":
+    "ben submit append, ada submit bug, ada submit append offers=1, ada land",
+  "a task conflicts while the next one is being edited":
+    "ben submit append, ada submit append, ada edit append",
+  "the lower of two tasks conflicts": "ben submit append, ada submit append, ada submit",
+  "a draft builds on a task that is given up": "ada submit append, ada edit append, ada abandon",
 };
 
 for (const [name, story] of Object.entries(STORIES)) {
-  scenario(name, async () => void await playTasks(binary(), "squash", story));
+  scenario(name, async () => {
+    const { repeated } = await playTasks(IN_PROCESS, "squash", parseStory(story));
+    assert.equal(repeated, 0, "A conflict was resolved twice.");
+  });
+}
+
+for (const [name, story] of sample(Object.entries(REPAIRS), 3)) {
+  scenario(`the model fails on 0.6.0: ${name}`, () =>
+    assert.rejects(
+      playTasks(releasedBinary("0.6.0"), "squash", parseStory(story)),
+      /A false stop|entries conflict|does not change|only to advise wait|virtual-1/,
+    ));
+}
+
+/** Generated stories that once published the wrong files, or ended in a needless refusal. */
+const REGRESSIONS = {
+  "a stack with a bug is amended and killed": [
+    "merge",
+    `ben submit delete, ada submit bug, ada submit, ada submit delete, ben abandon append 3,
+    ben sync delete 1, ada edit append, ada reopen append 3, ben pull append 3, ada submit
+    append 1, ada amend 2 kills=4/14/10, ben wait bug 3 kills=8/13/11, ben submit append
+    kills=0/3/4, ada sync 3 kills=9/3/10, ada sync append 3`,
+  ],
+  "a stack is reopened, pulled and partly given up": [
+    "squash",
+    `ben submit append, ada submit append, ada submit, ben reopen delete 3, ada submit append 2
+    kills=10/4/13, ada reopen bug 2 kills=13/11/3, ben abandon append, ada pull, ada reopen
+    delete, ada land bug, ben submit delete 2, ada abandon append 2 kills=5/13/0, ben edit
+    bug, ada amend append 2`,
+  ],
+  "the bottom of five tasks is given up under a draft": [
+    "rebase",
+    `ben submit append, ada submit append, ada submit append, ada submit bug 2, ben land
+    append, ada submit 1, ada edit append kills=7/2/9, ada pull kills=1/12/7, ada abandon, ben
+    edit append 2, ada edit 3, ada land append 3`,
+  ],
+  "a killed abandon is followed by a killed reopen": [
+    "rebase",
+    `ben submit append, ada submit append, ada submit delete, ada submit 3 kills=8/2/7, ada
+    submit delete 2, ben wait append 2 kills=9/2/2, ada submit append 1, ada abandon delete 3
+    kills=14/7/9, ada submit append 2, ada reopen append kills=10/3/5, ben start append 3
+    kills=0/2/10`,
+  ],
+};
+
+for (const [name, [method, story]] of Object.entries(REGRESSIONS)) {
+  scenario(name, async () => void await playTasks(IN_PROCESS, method, parseStory(story)));
 }

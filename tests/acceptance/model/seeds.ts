@@ -7,23 +7,32 @@ import { binary } from "../../e2e/harness/agent.ts";
 import { scenario } from "../../e2e/harness/scenario.ts";
 import { methodOf, play, STORIES } from "./stories.ts";
 import { playTasks, TASK_STORIES } from "./tasks/stories.ts";
+import { IN_PROCESS } from "./world.ts";
+
+/** One seed in this many is played through the binary. The default seed is one of them. */
+const BINARY_EVERY = 10;
 
 export function playSeeds(kind, chosen) {
   const [stories, playStory] = kind === "tasks" ? [TASK_STORIES, playTasks] : [STORIES[kind], play];
-  const total = { commands: 0, questions: 0, kills: 0 };
+  const total = { commands: 0, questions: 0, kills: 0, conflicts: 0, repeated: 0 };
   after(() =>
     console.log(
-      `${kind} stories: ${total.questions} of ${total.commands} commands stopped to ask, and ${total.kills} were killed`,
+      `${kind} stories: ${total.questions} of ${total.commands} commands stopped to ask, and ${total.kills} were killed` +
+        (total.conflicts > 0
+          ? `. ${total.repeated} of ${total.conflicts} conflicts were resolved twice`
+          : ""),
     )
   );
   for (const seed of chosen) {
     const method = methodOf(seed);
     const holds = fc.asyncProperty(stories, async (story) => {
-      const { commands, questions, kills } = await playStory(binary(), method, story);
-      if (kind === "plain") assert.equal(questions, 0);
-      total.commands += commands;
-      total.kills += kills;
-      total.questions += questions;
+      const counts = await playStory(
+        seed % BINARY_EVERY === 0 ? binary() : IN_PROCESS,
+        method,
+        story,
+      );
+      if (kind === "plain") assert.equal(counts.questions, 0);
+      for (const [name, count] of Object.entries(counts)) total[name] += count;
     });
     scenario(`${kind} seed ${seed} (${method})`, () =>
       fc.assert(holds, {

@@ -62,6 +62,9 @@ export interface Counts {
   commands: number;
   questions: number;
   kills: number;
+  /** How many conflicts were resolved, and how many of those for a second time. */
+  conflicts?: number;
+  repeated?: number;
 }
 
 export function countsOf({ transcript }: World, questions: number): Counts {

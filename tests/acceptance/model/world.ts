@@ -4,12 +4,16 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { toolPath } from "../../e2e/harness/agent.ts";
+import { binary, toolPath } from "../../e2e/harness/agent.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { commit, git, gitEnv, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
+import { runInProcess } from "./in-process.ts";
 import { apply, type Change, LIST, pathOf, pathsOf } from "./model.ts";
 
 export type Method = "squash" | "rebase" | "merge";
+
+/** Stands for the path of a binary. This version's commands then run in the test's process, unless they are to be killed. */
+export const IN_PROCESS = "in process";
 
 /** The check fails while this file exists. */
 export const BUG = "bug";
@@ -61,19 +65,22 @@ export class Clone {
   }
 
   private async execute(wrapper: string[], program: string, args: string[]): Promise<Output> {
+    const isInProcess = program === "agentq" && this.world.binary === IN_PROCESS;
     const [file, PATH] = program === "agentq"
-      ? [this.world.binary, toolPath()]
+      ? [isInProcess ? binary() : this.world.binary, toolPath()]
       : [program, process.env.PATH];
     // People amend later than they commit, however fast this machine is.
     const date = args.includes("--amend") &&
       { GIT_COMMITTER_DATE: `${Math.floor(Date.now() / 1000) + 1} +0000` };
     const options = { cwd: this.dir, env: { ...this.env, ...date, PATH } };
     const [first, ...rest] = [...wrapper, file, ...args];
-    const output = await new Promise<Output>((resolve) =>
-      execFile(first, rest, options, (error, stdout, stderr) => {
-        resolve({ status: error ? Number(error.code ?? KILLED) : 0, text: stderr + stdout });
-      })
-    );
+    const output = isInProcess && wrapper.length === 0
+      ? await runInProcess(args, options)
+      : await new Promise<Output>((resolve) =>
+        execFile(first, rest, options, (error, stdout, stderr) => {
+          resolve({ status: error ? Number(error.code ?? KILLED) : 0, text: stderr + stdout });
+        })
+      );
     this.note(`${[program, ...args].join(" ")}${output.status ? ` (exit ${output.status})` : ""}`);
     if (program === "agentq") {
       this.world.transcript.push(output.text.trimEnd().replace(/^/gm, "    "));
@@ -180,13 +187,17 @@ export class World {
 const templates = new Map<string, string>();
 
 /** A repository with the output of `init`, in which only the method differs. */
-async function template(binary: string, method: Method): Promise<string> {
-  const key = `${binary} ${method}`;
+async function template(binary: string, method: Method, files): Promise<string> {
+  const key = `${binary} ${method} ${Object.keys(files)}`;
   if (templates.has(key)) return templates.get(key);
   const world = new World(tempDir(), binary);
   const founder = new Clone("founder", world);
   fs.mkdirSync(founder.dir, { recursive: true });
-  commit(makeRepo(founder.dir), "Start the project", { [LIST]: "start\n", "src/old": "old\n" });
+  commit(makeRepo(founder.dir), "Start the project", {
+    [LIST]: "start\n",
+    "src/old": "old\n",
+    ...files,
+  });
   git(world.dir, "clone", "-q", "--bare", founder.dir, world.origin);
   git(founder.dir, "remote", "add", "origin", world.origin);
   await founder.must("agentq", "init", "--verify-cmd", `test ! -e ${BUG}`);
@@ -203,10 +214,11 @@ export async function withWorld<T>(
   method: Method,
   names: readonly string[],
   body: (world: World, clones: Clone[]) => Promise<T>,
+  files: Record<string, string> = {},
 ): Promise<T> {
-  const source = await template(binary, method);
+  const source = await template(binary, method, files);
   const world = new World(tempDir(), binary);
-  const server = await serveGit(world.dir);
+  const server = await serveGit(world.dir, { env: gitEnv() });
   server.intercept = (_, response) => {
     if (world.isOffline) response.destroy();
     return world.isOffline;

@@ -2,15 +2,16 @@
 import assert from "node:assert/strict";
 import { git } from "../../../helpers/git.ts";
 import { commandAfter } from "../hints.ts";
-import { LIST } from "../model.ts";
-import { keepBothSides } from "../team.ts";
 import { choose } from "../turn.ts";
 import type { Clone } from "../world.ts";
+import { CHANGELOG, LISTS } from "./costs.ts";
 import type { Ledger, Task } from "./ledger.ts";
 import type { Worker } from "./worker.ts";
 
-/** Every task adds a file. It may also append to the shared list, delete a landed file, or fail the check. */
-export const EDITS = ["add", "append", "append", "delete", "bug"] as const;
+/** Every task adds a file and a changelog entry. It may also append to a shared list, delete a landed file, or fail the check. */
+export const EDITS = ["add", "append", "append", "route", "delete", "bug"] as const;
+
+const VERBS = ["Add", "Build", "Check", "Draw", "Explain", "Fix", "Guard"];
 
 /** The check is so quick that `--background` often lands. Stacks grow by `--no-wait`. */
 const WAYS_OF_WAITING = [["--no-wait"], ["--background"], ["--no-wait"], ["--wait-timeout=40"]];
@@ -26,7 +27,10 @@ export interface Turn {
 
 function edit({ ledger: { tasks }, worker, edit, pick, id }: Turn): Task {
   if (worker.draft) return worker.draft;
-  const added = [`src/f${id}:text${id}`, ...edit === "append" ? [`${LIST}:entry${id}`] : []];
+  const list = { append: LISTS[0], route: LISTS[1] }[edit];
+  // Merges order entries by their text, which must not follow the order of the tasks.
+  const entry = `${CHANGELOG}:- ${VERBS[(3 * id + pick) % VERBS.length]} part ${id}`;
+  const added = [`src/f${id}:text${id}`, entry, ...list ? [`${list}:entry${id}`] : []];
   const landed = tasks.filter(({ state }) => state === "landed").map(({ change }) =>
     change.added[0]
   );
@@ -51,7 +55,6 @@ async function commit(clone: Clone, ...flags: string[]): Promise<void> {
 }
 
 const isClean = ({ dir }: Clone): boolean => git(dir, "status", "--porcelain") === "";
-const named = (worker: Worker): Task[] => worker.wanted().filter(({ name }) => name);
 
 export const ACTIONS = {
   submit,
@@ -71,10 +74,11 @@ export const ACTIONS = {
 
   /** Somebody else lands, so that refusals go unseen. */
   land: ({ owner }: Turn) => owner.must("agentq", "land"),
+  landOne: ({ owner }: Turn) => owner.must("agentq", "land", "--max", "1"),
 
   /** The agent adds to one of its tasks, or only has a look at it. */
   async reopen({ worker, edit, pick }: Turn) {
-    const task = choose(named(worker), pick);
+    const task = await worker.named(pick);
     if (!task) return;
     const { status, text } = await worker.run(["agentq", "reopen", task.name]);
     if (status !== 0) {
@@ -83,13 +87,13 @@ export const ACTIONS = {
       return await worker.pursue(...first);
     }
     if (edit === "delete") return await worker.must(...commandAfter("To go back", text));
-    keepBothSides(worker.clone);
+    await worker.resolve(task);
     worker.improve(task);
     await worker.pursue(...commandAfter("Then run", text));
   },
 
   async abandon({ worker, pick }: Turn) {
-    const task = choose(named(worker), pick);
+    const task = await worker.named(pick);
     if (!task) return;
     task.state = "given up";
     const text = await worker.must("agentq", "abandon", task.name, "--keep-above");
@@ -114,6 +118,7 @@ export const ACTIONS = {
     const task = worker.wanted().find(({ title }) => title === subject);
     if (!task || worker.draft) return;
     worker.improve(task);
+    worker.hasUsedGit = true;
     await commit(clone, "--amend", "--no-edit");
     await worker.pursue("agentq", "submit", ...WAYS_OF_WAITING[pick]);
   },
@@ -123,8 +128,9 @@ export const ACTIONS = {
   },
 
   /** The agent pulls with git, and backs out of a conflict. */
-  async pull({ worker: { clone }, pick }: Turn) {
+  async pull({ worker, worker: { clone }, pick }: Turn) {
     if (!isClean(clone)) return;
+    worker.hasUsedGit = true;
     // A rebase leaves merges out, so git itself would lose a fix that was made in one.
     const rebases = pick % 2 === 0 &&
       git(clone.dir, "rev-list", "--merges", "origin/main..") === "";

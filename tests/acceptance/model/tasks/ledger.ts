@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { git } from "../../../helpers/git.ts";
 import { apply, assertLines, type Change, difference } from "../model.ts";
 import type { Method, World } from "../world.ts";
+import { Conflicts } from "./costs.ts";
 
 export const BRANCHES = ["main", "release"] as const;
 export type Branch = (typeof BRANCHES)[number];
@@ -33,8 +34,9 @@ interface Landing {
 
 export class Ledger {
   readonly tasks: Task[] = [];
+  readonly conflicts = new Conflicts();
   /** How far each branch has been checked. */
-  private readonly tips: Record<Branch, string>;
+  readonly tips: Record<Branch, string>;
 
   constructor(private readonly world: World, private readonly method: Method) {
     this.tips = { main: world.tip(), release: world.tip("release") };

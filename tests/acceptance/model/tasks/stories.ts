@@ -3,26 +3,33 @@ import fc from "fast-check";
 import { type Counts, countsOf } from "../stories.ts";
 import { type Method, withWorld } from "../world.ts";
 import { ACTIONS, EDITS } from "./actions.ts";
+import { SHARED_FILES } from "./costs.ts";
 import { Ledger } from "./ledger.ts";
 import { Worker } from "./worker.ts";
+
+const AGENTS = ["ada", "ben"];
 
 export interface TaskAction {
   readonly name: keyof typeof ACTIONS;
   readonly agent?: number;
   readonly edit?: (typeof EDITS)[number];
   readonly pick?: number;
+  /** See {@link Worker.offers}. */
+  readonly offers?: number;
+  /** What the colleague or the owner does in the middle of the action's first repair. */
+  readonly meanwhile?: "land" | "landOne" | "submit";
   /** See {@link Worker.kills}. */
   readonly kills?: readonly number[];
 }
 
-/** Recorded seeds depend on these weights. */
 const WEIGHTS: Record<TaskAction["name"], number> = {
-  submit: 6,
+  submit: 8,
   edit: 3,
   commit: 1,
   wait: 2,
-  land: 2,
-  reopen: 3,
+  land: 1,
+  landOne: 4,
+  reopen: 4,
   abandon: 2,
   start: 2,
   amend: 1,
@@ -30,10 +37,20 @@ const WEIGHTS: Record<TaskAction["name"], number> = {
   pull: 2,
 };
 
+const HABITS = {
+  offers: fc.constantFrom(0, 0, 1, 3),
+  meanwhile: fc.constantFrom(undefined, "land", "landOne", "landOne", "submit"),
+};
+
 /** Every story begins with a stack of two, and a colleague's task. */
 const OPENINGS: fc.Arbitrary<TaskAction[]> = fc.tuple(
   ...[1, 0, 0].map((agent) =>
-    fc.constantFrom(...EDITS).map((edit) => ({ name: "submit" as const, agent, edit }))
+    fc.record({
+      name: fc.constant("submit" as const),
+      agent: fc.constant(agent),
+      edit: fc.constantFrom("append", "append", ...EDITS),
+      ...HABITS,
+    }, { noNullPrototype: true })
   ),
 );
 
@@ -46,8 +63,9 @@ const MIDDLES: fc.Arbitrary<TaskAction[]> = fc.array(
     agent: fc.constantFrom(0, 0, 1),
     edit: fc.constantFrom(...EDITS),
     pick: fc.nat(3),
+    ...HABITS,
     kills: fc.oneof(
-      { arbitrary: fc.constant([]), weight: 2 },
+      { arbitrary: fc.constant([]), weight: 4 },
       { arbitrary: fc.array(fc.nat(14), { minLength: 3, maxLength: 3 }), weight: 1 },
     ),
   }, { noNullPrototype: true }),
@@ -55,6 +73,37 @@ const MIDDLES: fc.Arbitrary<TaskAction[]> = fc.array(
 );
 
 export const TASK_STORIES = fc.tuple(OPENINGS, MIDDLES).map((parts) => parts.flat());
+
+/** Reads a story such as `ben submit append, ada reopen 1 offers=2 meanwhile=land kills=3/0/2`. */
+export function parseStory(text: string): TaskAction[] {
+  return text.trim().split(/,\s+/).map((action) => {
+    const [agent, name, ...words] = action.split(/\s+/);
+    const valueOf = (key: string) => words.find((one) => one.startsWith(`${key}=`))?.split("=")[1];
+    return {
+      name,
+      agent: AGENTS.indexOf(agent),
+      edit: EDITS.find((edit) => words.includes(edit)),
+      pick: Number(words.find((word) => /^\d$/.test(word)) ?? 0),
+      offers: Number(valueOf("offers") ?? 0),
+      meanwhile: valueOf("meanwhile"),
+      kills: valueOf("kills")?.split("/").map(Number),
+    };
+  });
+}
+
+/** The opposite of {@link parseStory}, so that a failing story can become a test. */
+const spellStory = (story: readonly TaskAction[]): string =>
+  story.map(({ agent = 0, name, edit, pick, offers, meanwhile, kills }) =>
+    [
+      AGENTS[agent],
+      name,
+      edit !== "add" && edit,
+      pick,
+      offers && `offers=${offers}`,
+      meanwhile && `meanwhile=${meanwhile}`,
+      kills?.length && `kills=${kills.join("/")}`,
+    ].filter(Boolean).join(" ")
+  ).join(", ");
 
 /** In the end, each agent waits with its draft unsent. It then submits one more task, which must land alone too. */
 const ENDING: readonly TaskAction[] = [0, 1].flatMap((agent) =>
@@ -66,18 +115,26 @@ export function playTasks(
   method: Method,
   story: readonly TaskAction[],
 ): Promise<Counts> {
-  return withWorld(binary, method, ["owner", "ada", "ben"], async (world, [owner, ...clones]) => {
+  return withWorld(binary, method, ["owner", ...AGENTS], async (world, [owner, ...clones]) => {
     const ledger = new Ledger(world, method);
     const workers = clones.map((clone) => new Worker(clone, ledger));
     world.afterCommand = () => ledger.check();
-    for (const [index, action] of [...story, ...ENDING].entries()) {
-      const { name, agent = 0, edit = "add", pick = 0, kills = [] } = action;
+    world.transcript.push(`story: ${spellStory(story)}`);
+
+    async function act(action: TaskAction, id: number): Promise<void> {
+      const { name, agent = 0, edit = "add", pick = 0, kills = [], meanwhile } = action;
       const worker = workers[agent];
       worker.kills = [...kills];
-      await ACTIONS[name]({ ledger, owner, worker, edit, pick, id: index + 1 });
+      worker.offers = action.offers ?? 0;
+      worker.meanwhile = meanwhile &&
+        (() => act({ name: meanwhile, agent: 1 - agent, edit }, 100 + id));
+      await ACTIONS[name]({ ledger, owner, worker, edit, pick, id });
+      worker.meanwhile = undefined;
       await worker.returnToDraft();
     }
+    for (const [index, action] of [...story, ...ENDING].entries()) await act(action, index + 1);
     const questions = world.transcript.filter((text) => text.includes("nothing was queued"));
-    return countsOf(world, questions.length);
-  });
+    const { total: conflicts, repeated } = ledger.conflicts;
+    return { ...countsOf(world, questions.length), conflicts, repeated };
+  }, SHARED_FILES);
 }

@@ -4,11 +4,11 @@ import { write } from "../../../helpers/git.ts";
 import { AGAIN, answerToGate, commandAfter, hintsIn } from "../hints.ts";
 import { type Change, pathOf } from "../model.ts";
 import { keepBothSides } from "../team.ts";
+import { choose } from "../turn.ts";
 import { BUG, type Clone, KILLED, type Output } from "../world.ts";
+import { assertHasCause } from "./costs.ts";
 import type { Branch, Ledger, Task } from "./ledger.ts";
 
-/** Hints that need more commands than this go round in circles. */
-const MAX_COMMANDS = 30;
 /** What a repeated command may answer if the killed one had done its work. */
 const ALREADY_DONE = /unfinished work is back|has no draft|No task is reopened/;
 
@@ -19,6 +19,11 @@ export class Worker {
   branch: Branch = "main";
   /** For each of its next agentq commands, the rename at which it is killed. Zero spares it. */
   kills: number[] = [];
+  /** How many offers to resolve a conflict with a ticket ahead it is going to take. */
+  offers = 0;
+  /** What the others do in the middle of its next repair. */
+  meanwhile?: () => Promise<void>;
+  hasUsedGit = false;
   /** The name under which agentq last said that it keeps the draft. */
   private draftName?: string;
   /** Its answer to the gate, which it gives once it has reopened the task. */
@@ -29,6 +34,16 @@ export class Worker {
 
   wanted(): Task[] {
     return this.tasks.filter(({ state }) => state === "wanted");
+  }
+
+  /** Chooses one of its wanted tasks, and looks its name up if no output has had it. */
+  async named(pick: number): Promise<Task | undefined> {
+    const task = choose(this.wanted(), pick);
+    if (task && !task.name) {
+      const { text } = await this.clone.run("agentq", "status");
+      task.name = new RegExp(`^  (t\\d+) .*: ${task.title}\\b`, "m").exec(text)[1];
+    }
+    return task;
   }
 
   begin(title: string, change: Change, isBroken: boolean): Task {
@@ -79,45 +94,57 @@ export class Worker {
     return text;
   }
 
+  /** Resolves the conflicts of the worktree, while the others go on. */
+  async resolve(task?: Task): Promise<void> {
+    this.ledger.conflicts.note(this.clone, task);
+    keepBothSides(this.clone);
+    const { meanwhile } = this;
+    this.meanwhile = undefined;
+    await meanwhile?.();
+  }
+
   /** Runs a command, and then whatever its output asks for. */
   async pursue(...first: string[]): Promise<void> {
     let steps = [first];
     let submit = ["agentq", "submit"];
-    for (let count = 0; steps.length > 0; count++) {
-      assert.ok(count < MAX_COMMANDS, "The hints do not lead to the goal.");
+    const visited = new Set<string>();
+    while (steps.length > 0) {
       const step = steps.shift();
       const command = step[0] === AGAIN ? submit : step;
       const isMerging = this.clone.has(".git/MERGE_HEAD");
       if (command[1] === "submit") submit = command;
       if (command[1] === "sync" && isMerging || command[1] === "commit" && !isMerging) continue;
-      if (command[1] === "commit") keepBothSides(this.clone);
-      const next = this.stepsAfter(command, await this.run(command));
+      if (command[1] === "commit") await this.resolve();
+      const next = await this.stepsAfter(command, await this.run(command));
+      const state = JSON.stringify([command, next, this.clone.lines(), this.ledger.tips]);
+      assert.ok(next.length === 0 || !visited.has(state), "A hint leads back to the same state.");
+      visited.add(state);
       steps = [...next, ...steps];
     }
   }
 
-  private stepsAfter(command: string[], { status, text }: Output): string[][] {
+  private async stepsAfter(command: string[], { status, text }: Output): Promise<string[][]> {
     const [, name, argument] = command;
     if (name === "reopen" && status === 0) {
-      keepBothSides(this.clone);
       const task = this.tasks.find((one) => one.name === argument);
-      if (task.isBroken) this.improve(task);
+      await this.resolve(task);
+      if (task.isBroken && !text.includes("Add no other work")) this.improve(task);
       const submit = this.accept ?? commandAfter("Then run", text);
       this.accept = undefined;
       return [submit];
     }
-    if (status === 0) return [];
+    const offer = commandAfter("To resolve the conflict while", text);
+    if (status === 0) return offer && this.offers-- > 0 ? [offer] : [];
     if (status === 3) return [commandAfter("To keep waiting", text)];
     assert.ok(status === 1, `agentq ${name} has failed.`);
-    if (/: verify command failed$/m.test(text)) {
-      assert.ok(this.wanted().some(({ isBroken }) => isBroken), "A sound task was refused.");
-    }
+    assertHasCause(this, text);
     const answer = commandAfter("If it is a new task", text);
     if (answer) return [answer];
     const hints = hintsIn(text.replace(/^.*warning: .*/gm, "")).map((hint) =>
       hint === AGAIN ? [hint] : hint.split(" ")
     );
     assert.ok(hints.length > 0, "The output names no command.");
+    assert.ok(name !== "wait" || hints[0][1] !== "wait", "wait has failed only to advise wait.");
     assert.doesNotMatch(
       hints[0].join(" "),
       /abandon|--set-aside|--discard|--include/,
@@ -138,7 +165,7 @@ export class Worker {
       assert.ok(this.draftName, "The draft is gone, and nothing has said where to.");
       await this.must("agentq", "reopen", this.draftName);
     }
-    keepBothSides(clone);
+    await this.resolve(draft);
     const lines = clone.lines();
     const { added, removed } = draft.change;
     const lost = [
