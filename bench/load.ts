@@ -52,7 +52,7 @@ for (const flag of FLAGS.filter((flag) => flag in values)) {
 }
 const { seeds = 3, "first-seed": firstSeed = 1, parallel, batch } = flags;
 const { requires, layout = "own machines" } = values as { requires?: string; layout?: Layout };
-assert.match(requires ?? "0.6", /^0\.[3-6]$/, "--requires must be from 0.3 to 0.6.");
+assert.match(requires ?? "0.7", /^0\.[3-7]$/, "--requires must be from 0.3 to 0.7.");
 assert.ok(LAYOUTS.includes(layout), `--layout must be one of: ${LAYOUTS.join(", ")}.`);
 const SETTINGS = {
   ...requires && { requires },
@@ -194,7 +194,7 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
     }
   },
   async conflict() {
-    for (const resolvesAhead of requires && requires !== "0.6" ? [false] : [true, false]) {
+    for (const resolvesAhead of requires && requires < "0.6" ? [false] : [true, false]) {
       await measureConflicts("10% conflicts", {
         share: 0.1,
         rival: "previous task",

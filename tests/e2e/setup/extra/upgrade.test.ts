@@ -28,7 +28,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0"]) {
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    assert.match(stdout, /^\+ {2}"requires": "0.6",$[^]*run agentq init --upgrade --apply\n$/m);
+    assert.match(stdout, /^\+ {2}"requires": "0.7",$[^]*run agentq init --upgrade --apply\n$/m);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
     const expected = initialSettings({ verify: [{ run: "make test" }] }, null, false);
@@ -119,10 +119,10 @@ scenario("comments, chosen values and removed settings stay", () => {
   const own =
     '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0, "secrets": { "guard": "refuse" },\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
   const withVersion = (version) => `{ // Ours.\r\n\t"requires": "${version}", // Why.\r\n${own}`;
-  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.6"));
+  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.7"));
   const { text } = upgradeSettings(`{ // Ours.\r\n${own}`);
-  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.6",\r\n') && text.endsWith(own), text);
-  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.6");
+  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.7",\r\n') && text.endsWith(own), text);
+  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.7");
   assert.deepEqual(JSON.parse(upgradeSettings('{"verify":"a"}').text).verify, { run: "a" });
 });
 
@@ -130,15 +130,18 @@ scenario("a guard that is not set comes to refuse", () => {
   for (const secrets of [undefined, {}, { allow: ["a"] }]) {
     const { text } = upgradeSettings(JSON.stringify({ requires: "0.4", secrets }, null, 2));
     assert.deepEqual(JSON.parse(text), {
-      requires: "0.6",
+      requires: "0.7",
       secrets: { ...secrets, guard: "refuse" },
     });
   }
 });
 
-scenario("in the settings of 0.5, only the version changes", () => {
-  const text = '{"requires": "0.5", "parallel": 4, "batch": 8, "secrets": {"guard": "warn"}}';
-  assert.deepEqual(upgradeSettings(text), { text: text.replace("0.5", "0.6"), notes: [] });
+scenario("in the settings of 0.5 and 0.6, only the version changes", () => {
+  for (const version of ["0.5", "0.6"]) {
+    const text =
+      `{"requires": "${version}", "parallel": 4, "batch": 8, "secrets": {"guard": "warn"}}`;
+    assert.deepEqual(upgradeSettings(text), { text: text.replace(version, "0.7"), notes: [] });
+  }
 });
 
 for (const guard of ["warn", "off"]) {
