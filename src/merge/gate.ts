@@ -45,6 +45,8 @@ export interface GateRequest {
   readonly mode?: GateMode;
   /** Also applies rules 6 and 7. Default: false. */
   readonly extended?: boolean;
+  /** In rule 5, a changelog entry in the place of a landing's own does not count as its rewrite. Default: false. */
+  readonly changelogUndo?: boolean;
   /** The candidate's commits that the tip lacks, if the caller has listed them already. */
   readonly brought?: readonly Oid[];
   /** The merge of the tip and the candidate, if the caller has made it already. */
@@ -179,7 +181,7 @@ export function* gateSteps(db: CommitReader, request: GateRequest): Steps<GateVe
 
 function createContext(
   reader: CommitReader,
-  { tip, options = {}, generatorOf, extended }: GateRequest,
+  { tip, options = {}, generatorOf, extended, changelogUndo }: GateRequest,
 ): GateContext {
   const db = overlay(reader);
   const graph = options.graph ?? commitGraph(reader, options.shallow);
@@ -189,6 +191,7 @@ function createContext(
     tip,
     generatorOf,
     extended,
+    changelogUndo,
     files: openFiles(db),
     options: { labels: LANDING_LABELS, ...options, graph, gated: true },
     attributes: options.attributes ?? attributeLookup({ files: treeFiles(db, graph.tree(tip)) }).of,

@@ -52,6 +52,9 @@ const FEATURES = {
   agentAccidents: "0.6",
   /** An outside service is awaited because `expected` names it, and not because the tip has its status. */
   namedServices: "0.6",
+
+  /** A new changelog entry does not excuse undoing the landing whose entry stood in its place. */
+  changelogUndo: "0.7",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

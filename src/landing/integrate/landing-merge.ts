@@ -99,6 +99,7 @@ export function* landingMerge(
     candidate,
     mode,
     extended: isEnabled(config, "extendedGate"),
+    changelogUndo: isEnabled(config, "changelogUndo"),
     brought,
     merge,
     options,

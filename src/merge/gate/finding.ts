@@ -20,6 +20,8 @@ export interface GateContext {
   readonly generatorOf?: GeneratorLookup | undefined;
   /** Whether rules 6 and 7 apply. */
   readonly extended?: boolean | undefined;
+  /** As in `GateRequest`. */
+  readonly changelogUndo?: boolean | undefined;
 }
 
 /** A line that differs from what the candidate should have. */

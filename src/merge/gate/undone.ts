@@ -9,6 +9,7 @@ import { commitsBetween } from "../../git/history/history.ts";
 import { createBoundedCache } from "../../git/objects/bounded-cache.ts";
 import type { Oid } from "../../git/types.ts";
 import { isDirectory, sameVersion, type Version } from "../entry.ts";
+import { isChangelog } from "../names/changelog.ts";
 import type { Steps } from "../steps.ts";
 import type { Difference } from "../tree-paths.ts";
 import { addedLines, type File, needObjects } from "./files.ts";
@@ -178,7 +179,7 @@ function recentLandings(
  * A line that the candidate has replaced with its own does not survive either, but the undo is then not exact.
  */
 function* undoneIn(
-  { files }: GateContext,
+  { files, changelogUndo }: GateContext,
   changes: readonly Difference[],
   fileAt: (path: string) => File,
 ): Steps<{ losses: Loss[]; isExact: boolean }> {
@@ -201,7 +202,10 @@ function* undoneIn(
       const keepsFile = side.oid !== base.oid && result.oid === side.oid;
       if (keepsMode || keepsFile) return survives;
       if ([...addedLines(files, base, result)].some((line) => added.has(line))) return survives;
-      isExact = false;
+      // Every task adds its entry at the same place, so that is no sign of follow-up work.
+      const isNewEntry = changelogUndo && isChangelog(path) &&
+        changes.some((one) => !isChangelog(one.path));
+      if (!isNewEntry) isExact = false;
     } else restoresFile ||= losses.length > 0;
     addsLines ||= added.size > 0;
     all.push(losses);

@@ -131,3 +131,13 @@ test("an ordinary candidate costs no file of earlier landings", () => {
   assert.deepEqual(judge(tip, candidate), { ok: true });
   assert.deepEqual([...blobs], [padded("b\n")]);
 });
+
+test("a new changelog entry in the place of the landing's does not excuse an old tree", () => {
+  const log = (entry: string) => ({ "CHANGELOG.md": `## Unreleased\n\n- Old\n${entry}` });
+  const trees = [{ ...before, ...log("") }, { ...after, ...log("- Theirs\n") }];
+  const old = { ...stale, ...log("- Mine\n") };
+  const more = { changelogUndo: true };
+  refusal(judgeOn(trees, old, "work", more));
+  assert.ok(judgeOn(trees, old).ok);
+  assert.ok(judgeOn([log(""), log("- Typo\n")], log("- Reworded\n"), "work", more).ok);
+});
