@@ -215,6 +215,8 @@ export function recoverMerge(
   // Lock even if there is nothing to repair, because that breaks the killed writer's lock.
   const lock = lockIndex(join(gitDir, "index"), repository);
   try {
+    // Its writer may have been alive, and have finished by now.
+    if (readJournal(gitDir)?.nonce !== journal.nonce) return { outcome: "nothing", paths: [] };
     if (!applies(repository, journal)) return result("nothing");
     if (operationInProgress(repository) !== null) return result("finished");
     const found = readIndex(join(gitDir, "index"), objects);

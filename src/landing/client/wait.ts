@@ -7,6 +7,7 @@ import { hasResult } from "../chain/early.ts";
 import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { anothersTicket } from "../lander/wait-for-ticket.ts";
 import { isForQueue } from "../outbox/matching.ts";
+import { recoverUpdate } from "../submission/conclude/update-clone.ts";
 import { ticketOf } from "../submit/find-ticket.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
@@ -26,6 +27,7 @@ export async function run(
   options: z.output<typeof OPTIONS> & Pick<PipelineOptions, "stopsAt" | "offersReopen">,
   ticket: number,
 ): Promise<ResultDocument> {
+  recoverUpdate(context);
   // A wait starts no merge that the agent would have to finish, so it makes no further attempt.
   const pipeline = createPipeline(context, { ...options, attempts: 1 });
   const submissions = await outboxOrNull(context);

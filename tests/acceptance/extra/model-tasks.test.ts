@@ -25,6 +25,8 @@ const REPAIRS = {
 
 const STORIES = {
   ...REPAIRS,
+  "git pulls after wait was killed while it moved the clone":
+    "ben submit append, ada land, ben wait kills=13, ada sync, ada submit append 3, ben pull 2",
   "a resolved task is replayed on its repaired parent":
     "ben submit append, ada submit bug, ada submit append offers=1, ada land",
   "a task conflicts while the next one is being edited":

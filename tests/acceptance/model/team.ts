@@ -287,6 +287,9 @@ export function keepBothSides(clone: Clone, unwanted: readonly string[] = []): v
     const lines = apply(ours, difference(base, theirs)).filter((line) =>
       theirs.length > 0 || !unwanted.includes(line)
     );
+    // An agent edits between the markers, and moves no other line.
+    const marked = clone.lines();
+    lines.sort((a, b) => marked.indexOf(a) - marked.indexOf(b));
     clone.save(path, lines);
     clone.note(`resolves ${path} as ${lines.join(" ") || "deleted"}`);
   }

@@ -17,6 +17,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
+import { recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
 import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
@@ -36,6 +37,7 @@ type Advice = Pick<WaitDocument, "hint" | "command">;
 
 export async function run(context: Call<WaitDocument>, options: Options): Promise<WaitDocument> {
   const warnings = collectWarnings(context);
+  recoverUpdate(context);
   const deadline = systemClock.monotonic() + options.waitTimeout * 1000;
   const timeLeft = (): Options => ({
     ...options,

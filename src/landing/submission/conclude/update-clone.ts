@@ -1,5 +1,6 @@
 /** The setting `updateClone`. After a squash or a rebase, git sees the clone as diverged and suggests a harmful pull. */
 import { isAgentqError } from "../../../errors.ts";
+import { recoverMerge } from "../../../git/merge-state/in-progress-journal.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
@@ -54,6 +55,20 @@ export async function updateClone(
       `this clone was not moved to ${landed.slice(0, 12)}: ${error.message} ` +
         `To catch up, run ${spell("sync")}`,
     );
+  }
+}
+
+/** Finishes or undoes the move of a call that was killed. Git would trip over its locks, and mix up HEAD and the files. */
+export function recoverUpdate(context: Context): void {
+  const repository = context.repositoryOrNull();
+  if (!repository?.workTree || isReadOnly(repository.gitDir)) return;
+  try {
+    const { paths } = recoverMerge(repository);
+    if (paths.length === 0) return;
+    context.progress.warn(`an interrupted merge was undone, except in ${listPaths(paths)}`);
+  } catch (error) {
+    // Its writer may be alive. Any command that needs the files tries again.
+    if (!isAgentqError(error)) throw error;
   }
 }
 

@@ -76,6 +76,12 @@ export class Worker {
       output = await this.clone.run(program, ...args);
       if (ALREADY_DONE.test(output.text)) output = { status: 0, text: "" };
     }
+    // A draft that came back with a conflict is still a merge in progress.
+    const conclude = this.draft && commandAfter("Conclude it with", output.text);
+    if (conclude) {
+      await this.clone.must(...conclude, "-m", this.draft.title);
+      output = await this.clone.run(program, ...args);
+    }
     for (const task of this.tasks) {
       if (command.includes(task.title)) task.name ??= /This is task (t\d+)/.exec(output.text)?.[1];
       const name = new RegExp(`\\b(t\\d+) "${task.title}"`).exec(output.text)?.[1] ?? task.name;
