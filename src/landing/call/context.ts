@@ -69,6 +69,8 @@ export interface Context {
   readonly namespace: string;
   /** The state directory, which may not exist yet. @throws `state-unavailable` */
   readonly stateDirectory: string;
+  /** Whether agentq chose the state directory, because neither a setting nor `$AGENTQ_STATE` names one. */
+  readonly isDefaultState?: boolean;
   /** How long this call waits for an origin that limits its rate. Set it before the origin is opened. */
   rateLimitWaitMs: number;
   /** Opens the origin that `remote` names. `close()` closes it. */
@@ -133,6 +135,7 @@ export function createContext(
     remote,
     branch,
     namespace: namespace.replace(/\/+$/, ""),
+    isDefaultState: !settings.state && !process.env.AGENTQ_STATE,
     // Resolved on demand, so that a call that needs no state works without a home directory.
     get stateDirectory() {
       return state ??= absolutePath(

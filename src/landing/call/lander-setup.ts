@@ -79,6 +79,7 @@ async function openWorkspace(
     onWarning: (text) => context.progress.warn(text),
     isSubmittedHere: (ticket) => isSubmittedHere(context, ticket),
     state: stateOrNull(context),
+    isDefaultState: context.isDefaultState,
     place: {
       clone: context.repositoryOrNull(),
       remote: context.remote,

@@ -1,21 +1,26 @@
 /**
  * Chooses where checks run. The place must be outside the clone, because programs search upwards (`node_modules`,
  * `.env`, `go.work`) and would find uncommitted files. It must not be below a `.git`, where Jest finds no tests.
+ * It should not be below a hidden folder, where Express serves no files and svelte-check finds none.
  *
- *   <repository>/agentq/worktrees            for the lander's private repository, in the state directory
- *   <state>/checkouts/<clone>-<origin>       for a clone
- *   <state>/checkouts/<key>-<origin>-shared  for clones whose checks have a setup (shared-pool.ts)
- *   <tmp>/agentq-checkouts-<uid>/…           if the state directory is in the clone, read-only or noexec
+ *   <repository>/agentq/worktrees    for the lander's private repository, in the state directory
+ *   <state>/checkouts/               for a clone
+ *   ~/agentq-checkouts/              instead of both, if the state directory is the default one and is hidden
+ *   <tmp>/agentq-checkouts-<uid>/    if those are in the clone, read-only or noexec
+ *
+ * The temporary directory comes late. It is often in memory, and other users can put files above the checkout there.
+ * The last three hold `<repository>-<origin>`, or `<key>-<origin>-shared` for checks with a setup (shared-pool.ts).
  *
  * Checkouts outside a repository outlive it. A file names their repository, and a later run removes orphans.
  */
 import fs from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import type { Repository } from "../../git/repository/repository.ts";
 import { nodeOs } from "../../platform/builtins.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { hash } from "../../platform/hash.ts";
 import { isNoexec } from "../../platform/fs/probe.ts";
+import { isReadOnly } from "../../platform/fs/read-only.ts";
 import { namesIn, recordOwner, sweepCheckouts, sweepPools } from "./unused-checkouts.ts";
 
 export { removeCheckout } from "./unused-checkouts.ts";
@@ -26,13 +31,15 @@ export interface CheckoutsRequest {
   readonly clone: Pick<Repository, "commonDir" | "workTree"> | null;
   /** The state directory, or null if there is none. */
   readonly state: string | null;
+  /** Nobody named the state directory, so it need not hold the checkouts. */
+  readonly isDefaultState?: boolean | undefined;
 }
 
 export interface CheckoutsPlace {
   /** Contains the worktrees or, if `isShared`, one directory of worktrees for each repository and origin. */
   readonly directory: string;
   readonly isShared: boolean;
-  /** True for the `checkouts` folder of the state directory. */
+  /** True for the `checkouts` folder of the state directory, and for a folder that replaces a hidden one. */
   readonly isInState?: boolean;
   /** True if the only usable place is inside the clone or below `.git`. */
   readonly isExposed: boolean;
@@ -43,7 +50,9 @@ export const worktreesOf = ({ commonDir }: Pick<Repository, "commonDir">): strin
   join(commonDir, "agentq", "worktrees");
 
 /** Chooses the place without creating it. */
-export function checkoutsPlace({ repository, clone, state }: CheckoutsRequest): CheckoutsPlace {
+export function checkoutsPlace(
+  { repository, clone, state, isDefaultState }: CheckoutsRequest,
+): CheckoutsPlace {
   const own = worktreesOf(repository);
   const tops = clone === null ? [] : [
     ...clone.workTree === null ? [] : [clone.workTree],
@@ -53,19 +62,30 @@ export function checkoutsPlace({ repository, clone, state }: CheckoutsRequest): 
     const real = `${realPath(path)}/`;
     return !real.includes("/.git/") && !tops.some((top) => real.startsWith(`${top}/`));
   };
-  if (repository.commonDir !== clone?.commonDir && isApart(own)) {
-    return { directory: own, isShared: false, isExposed: false };
+  const isOwnApart = repository.commonDir !== clone?.commonDir && isApart(own);
+  const isUsable = (path: string): boolean => isApart(path) && isWritable(nearest(path));
+  const inState = state === null ? [] : [join(state, "checkouts")].filter(isUsable);
+  const usual = isOwnApart ? own : inState[0];
+  if (isDefaultState && usual !== undefined && isHidden(usual)) {
+    const directory = privatePlaces().find((path) =>
+      !isHidden(path) && isPrivate(path) && isUsable(path) && !isReadOnly(path) &&
+      !isNoexec(nearest(path))
+    );
+    if (directory) return { directory, isShared: true, isInState: !isOwnApart, isExposed: false };
   }
-  const inState = state === null ? [] : [join(state, "checkouts")];
-  const usable = [
-    ...inState,
-    ...[temporaryPlace()].filter(isPrivate),
-  ].filter((path) => isApart(path) && isWritable(nearest(path)));
+  if (isOwnApart) return { directory: own, isShared: false, isExposed: false };
+  const usable = [...inState, ...[temporaryPlace()].filter(isPrivate).filter(isUsable)];
   const directory = usable.find((path) => !isNoexec(nearest(path))) ?? usable[0];
   return directory === undefined
     ? { directory: own, isShared: false, isExposed: true }
     : { directory, isShared: true, isInState: inState.includes(directory), isExposed: false };
 }
+
+export const isHidden = (path: string): boolean => realPath(path).includes("/.");
+
+export const hiddenWarning = ({ directory }: CheckoutsPlace): string =>
+  `checks run in ${directory}, below a hidden folder. Some tools skip such paths, ` +
+  "so a check can give another verdict than in the clone";
 
 export const exposedWarning = ({ directory }: CheckoutsPlace): string =>
   `checks run in ${directory}, inside the clone, so they see the clone's uncommitted files (such as node_modules) ` +
@@ -91,7 +111,7 @@ export function claimCheckouts(path: string, repository: Pick<Repository, "commo
   writingTo(shared, () => {
     fs.mkdirSync(shared, { recursive: true, mode: 0o700 });
     // If another user created the directory first, fail with EEXIST.
-    if (shared === temporaryPlace() && !isPrivate(shared)) fs.mkdirSync(shared);
+    if (privatePlaces().includes(shared) && !isPrivate(shared)) fs.mkdirSync(shared);
   });
   sweepPools(shared, path);
   writingTo(path, () => {
@@ -113,6 +133,21 @@ export function sweepState(state: string, pool: string): void {
 
 const temporaryPlace = (): string =>
   join(nodeOs().tmpdir(), `agentq-checkouts-${process.geteuid?.() ?? 0}`);
+
+/** The places outside the state directory, best first. */
+const privatePlaces = (): string[] => [...homePlaces(), temporaryPlace()];
+
+/** Empty if the home is missing, is another user's, as under sudo, or is open to everybody. */
+function homePlaces(): string[] {
+  try {
+    const home = nodeOs().homedir();
+    const { uid, mode } = fs.statSync(home);
+    const isOwn = isAbsolute(home) && uid === process.geteuid?.() && !(mode & 0o002);
+    return isOwn ? [join(home, "agentq-checkouts")] : [];
+  } catch {
+    return [];
+  }
+}
 
 /** Whether the path is absent or a directory that only this user can write to. Anyone can create names in /tmp. */
 function isPrivate(path: string): boolean {

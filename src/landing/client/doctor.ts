@@ -60,7 +60,8 @@ async function originChecks(
       checks.push(...spaceCheck("origin-space", origin.directory, hint));
     }
     if (!origin || !hasState || clone?.shallow.size === 0) return checks;
-    return [...privateDiskChecks(privateRepositoryPath(context, origin)), ...checks];
+    const path = privateRepositoryPath(context, origin);
+    return [...privateDiskChecks(path, context.isDefaultState), ...checks];
   } finally {
     origin?.close();
   }

@@ -5,9 +5,12 @@ import type { Repository } from "../../git/repository/repository.ts";
 import { errnoOf } from "../../platform/fs/durable.ts";
 import { freeBytes, freeInodes, isNoexec, probeWriting } from "../../platform/fs/probe.ts";
 import {
+  type CheckoutsPlace,
   checkoutsPlace,
   checkoutsPrefix,
   exposedWarning,
+  hiddenWarning,
+  isHidden,
   nearest,
   worktreesOf,
 } from "../checks/checkouts.ts";
@@ -51,19 +54,19 @@ export function execCheck(name: string, directory: string, otherwise: string): C
 }
 
 /** The places that a landing writes to. Those of a shallow clone are in the state directory. */
-export function cloneDiskChecks(clone: Repository, state: string | null): Check[] {
+export function cloneDiskChecks(
+  clone: Repository,
+  state: string | null,
+  isDefaultState = false,
+): Check[] {
   if (clone.shallow.size > 0) return [];
-  const place = checkoutsPlace({ repository: clone, clone, state });
+  const place = checkoutsPlace({ repository: clone, clone, state, isDefaultState });
   const { directory, isShared, isExposed } = place;
   const trouble = unwritable([...placesIn(clone.commonDir), directory]);
   if (trouble !== null) {
     const hint = "Free some space or make it writable, or land with another clone or --state.";
     return [check("clone-disk", "fail", `no check can run in this clone: ${trouble}`, hint)];
   }
-  const prefix = join(directory, place.isInState && sharedPrefix(clone) || checkoutsPrefix(clone));
-  const pools = isShared
-    ? directoriesIn(directory).filter((one) => one.startsWith(prefix))
-    : [directory];
   const there = nearest(directory);
   const elsewhere = "name another directory with --state or AGENTQ_STATE";
   const spaces = spaceCheck(
@@ -74,8 +77,10 @@ export function cloneDiskChecks(clone: Repository, state: string | null): Check[
   return [
     isExposed
       ? check("checkouts", "warn", exposedWarning(place), `Outside the clone, ${elsewhere}.`)
+      : isHidden(directory)
+      ? check("checkouts", "warn", hiddenWarning(place), `Outside hidden folders, ${elsewhere}.`)
       : check("checkouts", "ok", `checks run below ${directory}`),
-    ...checkoutChecks("clone-disk", pools),
+    ...checkoutChecks("clone-disk", poolsIn(place, clone)),
     ...spaces.length > 0 ? spaces : spaceCheck(
       "clone-space",
       nearest(worktreesOf(clone)),
@@ -90,18 +95,31 @@ export function cloneDiskChecks(clone: Repository, state: string | null): Check[
 }
 
 /** Like {@link cloneDiskChecks}, for the private repository at `path` and its variants in the same directory. */
-export function privateDiskChecks(path: string): Check[] {
+export function privateDiskChecks(path: string, isDefaultState = false): Check[] {
   const parent = dirname(path);
   const variants = directoriesIn(parent).filter((one) =>
     one.startsWith(path.replace(/\.git$/, ""))
   );
   const trouble = unwritable([parent, ...variants.flatMap(placesIn)]);
   if (trouble === null) {
-    return checkoutChecks("state-disk", variants.map((commonDir) => worktreesOf({ commonDir })));
+    const pools = variants.map((commonDir) => ({ commonDir })).flatMap((repository) =>
+      poolsIn(checkoutsPlace({ repository, clone: null, state: null, isDefaultState }), repository)
+    );
+    return checkoutChecks("state-disk", pools);
   }
   const hint =
     `Make it writable, or remove ${parent}, which is only a cache, or name another directory with --state.`;
   return [check("state-disk", "fail", `nothing can be landed from here: ${trouble}`, hint)];
+}
+
+/** The directories in `place` that hold the repository's checkouts. */
+function poolsIn(
+  { directory, isShared, isInState }: CheckoutsPlace,
+  repository: Pick<Repository, "commonDir">,
+): string[] {
+  if (!isShared) return [directory];
+  const prefix = isInState && sharedPrefix(repository) || checkoutsPrefix(repository);
+  return directoriesIn(directory).filter((one) => one.startsWith(join(directory, prefix)));
 }
 
 /** The most directories that are examined in the checkouts, breadth first. */

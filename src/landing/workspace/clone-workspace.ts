@@ -39,6 +39,8 @@ export interface CloneWorkspaceOptions {
   readonly isSubmittedHere?: (ticket: TicketEntry) => Promise<boolean>;
   /** The state directory, below which checks run (checkouts.ts). Default: the temporary directory. */
   readonly state?: string | null;
+  /** Lets checks run outside `state` if that is below a hidden folder. Default: false. */
+  readonly isDefaultState?: boolean | undefined;
   /** The lander's clone and branch. Without it, checks see the refs of the repository as they are. */
   readonly place?: LanderPlace;
   /** How many runs may be in progress in the state directory. Default: `jobs` in `agentq.json`, or 1. */
@@ -76,7 +78,7 @@ export function createCloneWorkspace(
   repository: Repository,
   options: CloneWorkspaceOptions,
 ): Workspace {
-  const { place, jobs, openHost } = options;
+  const { place, jobs, openHost, isDefaultState } = options;
   const isPrivate = place !== undefined && place.clone?.commonDir !== repository.commonDir;
   const nearby = isPrivate ? place.clone?.objects : undefined;
   const objects = createWorkingObjects(origin, repository.objects, nearby);
@@ -85,7 +87,7 @@ export function createCloneWorkspace(
   const clone = isPrivate ? place.clone : repository;
   const state = options.state ?? null;
   if (state !== null) sweepDeletedClones(state);
-  const findCheckouts = () => checkoutsPlace({ repository, clone, state });
+  const findCheckouts = () => checkoutsPlace({ repository, clone, state, isDefaultState });
   const checkouts = () => poolOf(findCheckouts(), repository, origin.url).path;
   const guard: typeof damage = (work) =>
     damage((...args) => withRoom(repository, checkouts, () => work(...args), warn));

@@ -21,6 +21,8 @@ import {
   type CheckoutsPlace,
   claimCheckouts,
   exposedWarning,
+  hiddenWarning,
+  isHidden,
   removeCheckout,
   sweepState,
   worktreesOf,
@@ -134,7 +136,9 @@ export function createPreparer(
       // An earlier run may have had no place outside the clone.
       if (where.isShared) removeCheckout(join(home, name));
       if (state !== null) sweepState(state, directory);
-      const caveats = [...caveatsOf(checkout), ...where.isExposed ? [exposedWarning(where)] : []];
+      const caveats = caveatsOf(checkout);
+      if (where.isExposed) caveats.push(exposedWarning(where));
+      else if (isHidden(directory)) caveats.push(hiddenWarning(where));
       const local = await objects.withLazyFetch(
         () => localFilesOfRun(place ? place.clone : repository, objects, request),
         signal,

@@ -37,7 +37,7 @@ export function cloneChecks(context: Context, { repository, problem }: FoundClon
     return [
       cloneCheck(repository),
       ...workTreeCheck(repository),
-      ...cloneDiskChecks(repository, stateOrNull(context)),
+      ...cloneDiskChecks(repository, stateOrNull(context), context.isDefaultState),
       ...limitationChecks(repository),
       ...environmentWarnings(repository).map((text) =>
         check("environment", "warn", text, "Correct this before you land from this clone.")

@@ -44,7 +44,7 @@ export async function trySetup(
   files: Pick<FailedTrial, "top" | "isIgnored" | "written">,
   warnings: string[],
 ): Promise<NonNullable<InitDocument["trial"]>> {
-  const { signal, progress } = context;
+  const { signal, progress, isDefaultState } = context;
   const clone = context.repository();
   const { commit, tree } = commitAside(clone, warnings);
   const config = configIn(clone, tree);
@@ -68,7 +68,7 @@ export async function trySetup(
   const { stopTimeout } = config;
   progress.line("running the checks in a clean checkout");
   const checkouts = realPath(
-    checkoutsPlace({ repository, clone, state: stateOrNull(context) }).directory,
+    checkoutsPlace({ repository, clone, state: stateOrNull(context), isDefaultState }).directory,
   );
   // Failed tests can leave a server open, and the run then lasts until its time limit.
   const reminder = setTimeout(() => {
