@@ -117,7 +117,7 @@ function reopened(context: Call<InitDocument>, top: string): Context {
   const settings = {
     branch: branch ?? undefined,
     namespace,
-    state: stateOrNull(context) ?? undefined,
+    state: context.isDefaultState ? undefined : stateOrNull(context) ?? undefined,
   };
   const fresh = createContext(settings, clone, signal, progress);
   context.defer(fresh.close);
@@ -255,9 +255,10 @@ function requiredChecks(
 ): Pick<InitDocument, "checks" | "hosted"> {
   const wantedHosted = wanted.verify.find((check) => "host" in check);
   try {
-    const { verify, hosted } = parseBranchConfig(
+    const { verify, hosted, warnings: ofSettings } = parseBranchConfig(
       readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"),
     );
+    warnings.push(...ofSettings);
     if (hosted) {
       const checks = [...new Set([...hosted.checks, ...check?.checks ?? []])];
       if (wantedHosted && checks.length + verify.length === 0) {

@@ -52,7 +52,7 @@ export function callOn<Document>(context: Call<Document>, queue: QueueAddress): 
     remote: queue.remote === printableRemote(context) ? context.remote : queue.remote,
     namespace: queue.namespace,
     branch: queue.branch ?? undefined,
-    state: context.stateDirectory,
+    state: context.isDefaultState ? undefined : context.stateDirectory,
   };
   const clone = Object.assign(() => context.repository(), { problem: () => null, close() {} });
   const inner = createContext(settings, clone, context.signal, context.progress);
