@@ -17,10 +17,8 @@
  * If the owner cannot be proved dead (git, another machine, an earlier boot), agentq waits, then reports the lock.
  */
 import {
-  closeSync,
   existsSync,
   lstatSync,
-  openSync,
   readFileSync,
   readlinkSync,
   symlinkSync,
@@ -87,6 +85,9 @@ export interface LockBase {
   readonly sharedMode?: number;
 }
 
+/** How file systems and security policies refuse symbolic links. If writing is denied too, the plain lock says so. */
+const LINKS_DENIED: readonly unknown[] = ["EPERM", "EACCES", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
+
 /**
  * Creates the lock unless it exists. Missing directories are created only below `within`.
  * @throws `io-error`
@@ -98,38 +99,25 @@ export function createLock(
 ): "created" | "exists" {
   for (let attempt = 0;; attempt++) {
     try {
-      symlinkSync(text, path);
+      createLinkOrFile(path, text);
       return "created";
     } catch (cause) {
       const code = codeOf(cause);
       if (code === "EEXIST") return "exists";
       // The directory may be missing, or be pruned by another git at this moment.
       if (code === "ENOENT" && within !== null && attempt < 5) makeDirectory(path, within);
-      else if (
-        code === "EPERM" || code === "ENOTSUP" || code === "EOPNOTSUPP" || code === "ENOSYS"
-      ) {
-        return createPlainLock(path, text);
-      } else throw lockError(path, cause);
+      else throw lockError(path, cause);
     }
   }
 }
 
-function createPlainLock(path: string, text: string): "created" | "exists" {
-  let fd: number;
+function createLinkOrFile(path: string, text: string): void {
   try {
-    fd = openSync(path, "wx", 0o666);
-  } catch (cause) {
-    if (codeOf(cause) === "EEXIST") return "exists";
-    throw lockError(path, cause);
+    symlinkSync(text, path);
+  } catch (error) {
+    if (!LINKS_DENIED.includes(codeOf(error))) throw error;
+    writeFileSync(path, text, { flag: "wx" });
   }
-  try {
-    writeFileSync(fd, text);
-  } catch (cause) {
-    throw lockError(path, cause);
-  } finally {
-    closeSync(fd);
-  }
-  return "created";
 }
 
 function makeDirectory(path: string, { base, sharedMode = 0 }: LockBase): void {
