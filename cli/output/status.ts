@@ -95,8 +95,8 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
     const times = count === 1 ? "once" : `${count} times`;
     add(
       `ticket ${ticket} could not be published, ${times} so far: ${why.replace(/\s+/g, " ")}`,
-      `It blocks the tickets behind it. If the origin will never accept it, run ${
-        spell("cancel", ticket)
+      `It blocks the tickets behind it, unless its submitter cancels it. To try again, run ${
+        spell("land")
       }`,
     );
   }

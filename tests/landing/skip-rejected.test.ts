@@ -23,7 +23,7 @@ const isRefused = (ticket: number, count: number) => (error: unknown) => {
   assert.ok(isAgentqError(error, "push-refused"), String(error));
   const { refused } = error.details as { refused: { ticket: number; count: number } };
   assert.deepEqual([refused.ticket, refused.count], [ticket, count]);
-  assert.match(error.hint, new RegExp(`stays queued.*agentq cancel ${ticket}\\.`));
+  assert.match(error.hint, /stays queued.*To try again, run agentq (land|wait)/);
   return true;
 };
 

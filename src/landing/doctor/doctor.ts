@@ -204,9 +204,9 @@ async function queueCheck(queue: Queue, snapshot: Snapshot, signal?: AbortSignal
         "queue",
         "warn",
         `ticket ${ticket} could not be published and blocks the queue: ${why}`,
-        `Fix the cause and run ${spell("land", queue.flags)}, or run ${
-          spell("cancel", ticket, queue.flags)
-        } to skip the ticket.`,
+        `Fix the cause and run ${
+          spell("land", queue.flags)
+        }, or ask the ticket's submitter to cancel it.`,
       );
     }
     const lost = lockLost(queue, snapshot);

@@ -100,6 +100,7 @@ export async function perform(
         count,
         behind: snapshot.unacked - 1,
         attempts: view.attempts,
+        own: view.own,
       });
     }
   }

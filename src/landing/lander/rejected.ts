@@ -72,8 +72,16 @@ export function stuck(queue: Queue, refusal: {
   readonly behind: number;
   readonly attempts: number;
   readonly error: AgentqError;
+  /** The ticket that the caller waits for. */
+  readonly own?: number | undefined;
 }): AgentqError {
-  const { ticket, count, behind, attempts, error } = refusal;
+  const { ticket, count, behind, attempts, error, own } = refusal;
+  const retry = own === undefined ? spell("land", queue.flags) : spell("wait", own, queue.flags);
+  const removal = own === ticket
+    ? `If the ticket is yours and the origin will never accept it, run ${
+      spell("cancel", ticket, queue.flags)
+    }.`
+    : "Leave it to its submitter to cancel it.";
   const waits = behind === 0 ? "" : `, and ${behind} behind it ${behind === 1 ? "waits" : "wait"}`;
   const tried = count >= attempts
     ? behind === 0
@@ -91,7 +99,7 @@ export function stuck(queue: Queue, refusal: {
         `${
           error.details?.ruleHint ? `${error.hint} ` : ""
         }The ticket stays queued${waits}, until the origin accepts a lander's push. ${tried} ` +
-        `To remove it, run ${spell("cancel", ticket, queue.flags)}.`,
+        `To try again, run ${retry}. ${removal}`,
       details: { ...error.details, refused: { ticket, count, behind } },
     },
   );

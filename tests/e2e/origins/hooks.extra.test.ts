@@ -100,7 +100,7 @@ overOne(
       const { error } = await runJson(a, ["land"], 2);
       assert.equal(error.code, "push-refused");
       assert.match(error.message, /ticket 0 passed and could not be published.*code freeze/s);
-      assert.match(error.hint, /stays queued, and 2 behind it wait.*run agentq cancel 0/);
+      assert.match(error.hint, /stays queued, and 2 behind it wait.*run agentq land/);
       assert.deepEqual(error.details.refused, { ticket: 0, count: i, behind: 2 });
     }
     const { refused } = await runJson(a, ["status"]);
