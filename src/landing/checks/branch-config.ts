@@ -23,7 +23,8 @@ import {
   localCheckSchema,
   SETTINGS_SINCE_0_3,
 } from "./config-schema.ts";
-import { requiresAtLeast } from "./requires.ts";
+import { repeatedKeys } from "./repeated-keys.ts";
+import { isEnabled, requiresAtLeast } from "./requires.ts";
 
 export { branchConfigSchema };
 
@@ -110,6 +111,8 @@ export interface BranchConfig {
   readonly updateClone: boolean;
   /** Keys that this version does not know and ignores, quoted for printing. */
   readonly unknown: readonly string[];
+  /** Keys that one object has twice, quoted for printing. */
+  readonly repeated?: readonly string[];
 }
 
 export const DEFAULT_CONFIG: BranchConfig = {
@@ -184,7 +187,8 @@ export function readBranchConfig(objects: ObjectReader, tree: Oid): BranchConfig
 
 /** Parses the content of an `agentq.json`. @throws `pins-invalid` */
 export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
-  const value = parseJsonc(decodeSavedText(bytes) ?? new TextDecoder().decode(bytes));
+  const text = decodeSavedText(bytes) ?? new TextDecoder().decode(bytes);
+  const value = parseJsonc(text);
   if (!isObject(value)) throw invalid("is not valid: it is not an object");
   demandVersion(value.requires);
   const stopsOldLanders = [value.verify].flat().some(isObject);
@@ -205,6 +209,15 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     if (intended) throw invalid(`has no setting ${quoted(key)}; did you mean "${intended}"?`);
   }
   const { data } = parsed;
+  const repeated = repeatedKeys(text);
+  if (repeated.length > 0) {
+    const keys = repeated.slice(0, 5).join(", ");
+    if (isEnabled({ requires: data.requires ?? null }, "uniqueKeys")) {
+      const problem = `has ${keys} more than once; combine the values under one key`;
+      throw invalid(problem, undefined, { repeated });
+    }
+    warnings.push(`${CONFIG_FILE} has ${keys} more than once, and only the last counts.`);
+  }
   if (data.localFiles && !requiresAtLeast({ requires: data.requires ?? null }, "0.5")) {
     warnings.push('Older landers ignore "localFiles". Set "requires" to "0.5".');
   }
@@ -252,6 +265,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     sign: data.sign ?? defaults.sign,
     updateClone: data.updateClone ?? defaults.updateClone,
     unknown: unknown.map(quoted),
+    ...(repeated.length > 0 && { repeated }),
   };
 }
 
@@ -372,6 +386,9 @@ const AT_TIP = " at the tip of the branch";
 /** The message of a `pins-invalid` error, for a file that is not on the branch yet. */
 export const configProblem = ({ message }: AgentqError): string => message.replace(AT_TIP, "");
 
-function invalid(problem: string, hint?: string): AgentqError {
-  return new AgentqError("pins-invalid", `${CONFIG_FILE}${AT_TIP} ${problem}`, { hint });
+function invalid(problem: string, hint?: string, details?: Settings): AgentqError {
+  return new AgentqError("pins-invalid", `${CONFIG_FILE}${AT_TIP} ${problem}`, {
+    hint,
+    ...(details && { details }),
+  });
 }

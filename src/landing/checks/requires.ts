@@ -55,6 +55,8 @@ const FEATURES = {
 
   /** A new changelog entry does not excuse undoing the landing whose entry stood in its place. */
   changelogUndo: "0.7",
+  /** A key that `agentq.json` has twice makes the file invalid. */
+  uniqueKeys: "0.7",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -24,7 +24,6 @@ import {
 import { branchRewound } from "../lander/rewound.ts";
 import { findLocalFiles } from "../checks/local-files.ts";
 import { missingPrograms } from "../setup/programs.ts";
-import { repeatedKeys } from "../checks/repeated-keys.ts";
 import { patternWarnings } from "../checks/unmatched-patterns.ts";
 import { missingSandbox } from "../checks/sandbox.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
@@ -220,18 +219,13 @@ function needsChecks(config: BranchConfig, clone: Repository | null): Check[] {
   return [...programs, ...files];
 }
 
-/** Warns about repeated keys, and about patterns that match no file. It uses only what the clone has. */
+/** Warns about patterns that match no file. It uses only what the clone has. */
 function lostRules(config: BranchConfig, tip: Oid | null, clone: Repository | null): string[] {
   if (tip === null || clone === null) return [];
   const { objects } = clone;
   try {
     const { tree } = parseCommit(objects.read(tip).data, tip);
-    return [
-      ...repeatedKeys(objects, tree).map((key) =>
-        `${CONFIG_FILE} has ${key} more than once, and only the last counts`
-      ),
-      ...patternWarnings(objects, tree, config),
-    ];
+    return patternWarnings(objects, tree, config);
   } catch (error) {
     // The clone may be behind or partial, and damage has its own check.
     if (!isAgentqError(error)) throw error;

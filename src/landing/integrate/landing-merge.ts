@@ -25,7 +25,6 @@ import {
   configProblem,
   readBranchConfig,
 } from "../checks/branch-config.ts";
-import { repeatedKeys } from "../checks/repeated-keys.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
@@ -189,10 +188,12 @@ function guarded(objects: ObjectReader, ready: ReadyMerge, tip: Oid | null): Rea
   const after = branchConfigEntry(ready.objects, ready.tree);
   const before = onBranch === null ? null : branchConfigEntry(objects, onBranch);
   if (after === null || after.oid === before?.oid) return ready;
+  let repeated: readonly string[];
   try {
-    readBranchConfig(ready.objects, ready.tree);
+    repeated = readBranchConfig(ready.objects, ready.tree).repeated ?? [];
   } catch (error) {
     if (!isAgentqError(error, "pins-invalid")) throw error;
+    if (Array.isArray(error.details?.repeated)) return repeatsKeys(error.details.repeated);
     return refusal(
       REASONS.failed,
       `${
@@ -201,9 +202,13 @@ function guarded(objects: ObjectReader, ready: ReadyMerge, tip: Oid | null): Rea
       ["agentq.json"],
     );
   }
-  const known = onBranch === null ? [] : repeatedKeys(objects, onBranch);
-  const repeated = repeatedKeys(ready.objects, ready.tree).filter((key) => !known.includes(key));
   if (repeated.length === 0) return ready;
+  const known = onBranch === null ? [] : readBranchConfig(objects, onBranch).repeated ?? [];
+  const added = repeated.filter((key) => !known.includes(key));
+  return added.length === 0 ? ready : repeatsKeys(added);
+}
+
+function repeatsKeys(repeated: readonly string[]): Refusal {
   return refusal(
     REASONS.failed,
     advice`After the merge, agentq.json has ${

@@ -78,7 +78,9 @@ export function upgradeSettings(text: string, services: readonly string[] | null
   if (requiresAtLeast(config, "0.5")) {
     // Whatever else differs from a new file is the owner's choice.
     replace(own.get("requires")!, recommended.requires);
-    return { text: applyEdits(text, edits), notes };
+    const raised = applyEdits(text, edits);
+    parseBranchConfig(Buffer.from(raised));
+    return { text: raised, notes };
   }
   const added: string[] = [];
   const omitted: string[] = [];
