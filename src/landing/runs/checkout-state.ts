@@ -72,7 +72,7 @@ export interface PendingSetup {
  * Otherwise a commit could pass in the run that installs, and fail in the next.
  */
 export function beginSetup(
-  checkout: FilledCheckout,
+  checkout: FilledCheckout & { readonly buildFolders?: readonly string[] },
   { setup, cache, sandbox }: Check,
 ): PendingSetup | null {
   if (setup === undefined) {
@@ -87,7 +87,7 @@ export function beginSetup(
     { path, mode, oid },
   ) => [path, mode, oid]);
   // Containers that share a clone also share `gitDir`, but each may have its own checkout.
-  const place = [checkout.path, fs.statSync(checkout.path).ino];
+  const place = [checkout.path, fs.statSync(checkout.path).ino, ...checkout.buildFolders ?? []];
   const key = hash("sha256", JSON.stringify([setup.command, sandbox, cache, inputs, place]));
   const before = openWorkTree(checkout.path);
   const last = readStamp(checkout.gitDir);

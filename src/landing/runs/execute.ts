@@ -47,6 +47,8 @@ export interface Job {
   readonly repository: RepositoryStamp;
   /** Changes to the environment. Null removes a variable. */
   readonly env: Readonly<Record<string, string | null>>;
+  /** The variables of `env` that move a shared build folder into the checkout. */
+  readonly buildFolders?: readonly string[];
   /** Removed from the log and the report. A job must therefore never be stored. */
   readonly secrets: readonly string[];
   readonly localFiles?: readonly LocalFile[];
@@ -68,6 +70,8 @@ export interface Job {
 
 export interface ExecuteOptions {
   readonly signal: AbortSignal;
+  /** The checks are descendants of the caller, so whatever stops the caller may stop them first. */
+  readonly isTied?: boolean;
   /** Where to write the log. */
   readonly log?: string | undefined;
   readonly onOutput?: ((chunk: Uint8Array) => void) | undefined;
@@ -326,6 +330,9 @@ export async function execute(
     writeCacheState(job.gitDir, "interrupted");
     signal.addEventListener("abort", noteStop);
     const verdict = await reachVerdict();
+    // A stopped check can exit with any code, even 0. The wait is never longer than the checks took.
+    if (options.isTied) await systemClock.sleep(Math.min(SHUTDOWN_MS, ms), signal);
+    signal.throwIfAborted();
     if (!verdict.failed?.timedOut) writeCacheState(job.gitDir, "sound");
     return verdict;
   } catch (error) {

@@ -4,12 +4,15 @@
  */
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
+import { quietly } from "./locks.ts";
 import { type Assignment, supervise } from "./supervise.ts";
 
 /** @returns the exit code */
 export async function runDetached(): Promise<number> {
   const stop = new AbortController();
-  for (const name of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(name, () => stop.abort());
+  for (const name of ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"]) {
+    process.on(name, () => stop.abort());
+  }
   let assignment: Assignment;
   try {
     assignment = JSON.parse(Buffer.from(readFileSync(0)).toString());
@@ -17,6 +20,8 @@ export async function runDetached(): Promise<number> {
     // The caller died before it had handed the run over.
     return 2;
   }
+  const { launcher } = assignment;
+  if (launcher !== undefined) quietly(() => process.kill(launcher, "SIGKILL"));
   const { outcome, isStored } = await supervise(assignment, { signal: stop.signal });
   return outcome === null || isStored ? 0 : 1;
 }

@@ -128,7 +128,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
     const { job, locks: worktreeLocks } = run;
     const onPass = ({ id }: { id: string }) => passed.add(id);
     const labelled = onOutput && ((chunk: Uint8Array) => onOutput(chunk, labelOf(record.subject)));
-    const given = { signal: stop.signal, onOutput: labelled, onWarning, onPass };
+    const given = { signal: stop.signal, onOutput: labelled, onWarning, onPass, isTied: true };
     const running: Promise<{ outcome: Outcome | null; isStored?: boolean }> = reservation
       ? supervise({ job, files: reservation.files, worktreeLocks }, given)
       : settle(job, given).then((outcome) => ({ outcome }));
@@ -202,7 +202,9 @@ export function createRunner(options: RunnerOptions): LocalRunner {
     try {
       tried()?.remove(request);
       const { job, release } = await options.prepare(request, signal);
-      const outcome = await execute(job, { signal, onOutput, onWarning }).finally(release);
+      const outcome = await execute(job, { signal, onOutput, onWarning, isTied: true }).finally(
+        release,
+      );
       if (outcome.kind === "verdict" && !outcome.failed) {
         if (outcome.warning) onWarning?.(outcome.warning);
         if (outcome.flaky.length === 0) tried()?.add(request, outcome.warning);

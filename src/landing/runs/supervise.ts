@@ -29,6 +29,8 @@ export interface Assignment {
   readonly job: Job;
   readonly files: RunFiles;
   readonly worktreeLocks: readonly string[];
+  /** The pid of the shell that links a detached run to its caller (detach.ts). */
+  readonly launcher?: number;
 }
 
 export interface StoredError {

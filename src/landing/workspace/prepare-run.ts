@@ -10,6 +10,7 @@ import { prepareWorktree, type Worktree } from "../../git/worktree/worktree.ts";
 import { pathText } from "../../merge/state.ts";
 import { withoutRunSettings } from "../../platform/process/run-settings.ts";
 import type { TicketEntry } from "../chain/chain.ts";
+import { ownBuildFolders } from "../checks/build-folders.ts";
 import { cacheRule } from "../checks/cache.ts";
 import { checkEnvironment } from "../checks/check-environment.ts";
 import {
@@ -156,9 +157,11 @@ export function createPreparer(
         ...await submoduleSettings(worktree, tree, signal),
       ];
       const landerDirectory = repository.workTree ?? repository.gitDir;
+      const buildFolders = await ownBuildFolders(path, process.env);
       const env = Object.entries({
         ...checkEnvironment(process.env, settings),
         ...withoutRunSettings(),
+        ...buildFolders,
         CI: process.env.CI ?? "true",
         AGENTQ_TIP: base ?? repository.objects.format.zero,
         AGENTQ_REPO: landerDirectory,
@@ -173,6 +176,7 @@ export function createPreparer(
         ...{ checks, retries, path, commit, tree, gitDir, caveats, usedCache, wasTried },
         stopTimeout,
         download,
+        buildFolders: Object.keys(buildFolders),
         hasDoubtfulCaches: usedCache && cacheState === "stopped" ||
           cacheState === "inherited" && !fresh,
         repository: stamp,
