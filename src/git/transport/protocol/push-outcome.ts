@@ -6,13 +6,14 @@
  *                      │              all hold our new values ─────▶ won (the push was repeated)
  *                      └── all unchanged, even after a pause ──────▶ refused,
  *                             unless the server's text mentions a lock: `ref-locked`, which is retried
+ *                             or a failure of the host itself (server-failure.ts): unknown
  *   no report, the whole request was sent ───────────────────────▶ unknown
  *      with a final status (401, 403, 413 …) ─▶ read the refs ── as above, but moved: unknown
  *   no report, the end of the pack was never sent ────────────────▶ an error: nothing happened
  *
  * A server says ng both when a hook declines and when another push holds the ref's lock. That push soon moves
  * the ref or gives up, so the refs are read up to three times. If it holds the lock for longer (a slow hook),
- * only the server's text distinguishes it from a refusal (contention.ts). The text decides nothing else.
+ * only the server's text distinguishes it from a refusal (contention.ts).
  */
 import { command } from "../../../advice/command.ts";
 import { advice, hintOf } from "../../../advice/text.ts";
@@ -21,6 +22,7 @@ import { systemClock } from "../../../platform/clock.ts";
 import type { Oid, PushOutcome, RefSnapshot, RefUpdate } from "../../types.ts";
 import { contentionOf } from "./contention.ts";
 import type { PushReport } from "./receive-pack.ts";
+import { serverFailure } from "./server-failure.ts";
 
 /** The part of a `PushWire` that is needed after the push. */
 interface Wire {
@@ -119,8 +121,7 @@ export async function refusedOrLost(
     };
   }
   const remoteOutput = report.remoteOutput();
-  // GitHub's storage failed. That says nothing about the push, and the next one usually works.
-  const fault = /^(?:remote: )?(fatal error in commit_refs\w*)\s*$/m.exec(remoteOutput)?.[1];
+  const fault = serverFailure(report);
   if (fault) {
     const message = `${wire.name} could not update its refs: ${fault}`;
     return { status: "unknown", message, cause: new AgentqError("server-error", message) };

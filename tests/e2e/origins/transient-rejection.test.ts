@@ -1,0 +1,70 @@
+/** A landing that the origin rejects for a while. */
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { serveGit } from "../../git/transport-http/server.ts";
+import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
+import { makeOrigin, setHook } from "../harness/origin.ts";
+import { scenario } from "../harness/scenario.ts";
+
+const packet = (text) => (text.length + 4).toString(16).padStart(4, "0") + text;
+
+scenario(
+  "a push is repeated after the host's own failure, but not if a hook only quotes one",
+  async () => {
+    const origin = makeOrigin();
+    const server = await serveGit(dirname(origin.dir));
+    const agent = makeAgent({ ...origin, url: `${server.url}/origin.git` });
+    try {
+      await runJson(agent, ["init", "--verify-cmd", "true"]);
+      for (
+        const [ref, reason, output, exit] of [
+          ["refs/heads/main", "Internal Server Error", "", 0],
+          [
+            "refs/weave/main/queue",
+            "pre-receive hook declined",
+            "GitLab: Internal API unreachable",
+            0,
+          ],
+          ["refs/heads/main", "pre-receive hook declined", "Internal Server Error", 2],
+        ]
+      ) {
+        server.intercept = ({ url, body }, response) => {
+          if (!url.endsWith("/git-receive-pack") || !body.includes(` ${ref}`)) return false;
+          server.intercept = null;
+          const refs = body.toString("latin1").match(/refs\/[a-z/]+/g);
+          const report = ["unpack ok\n", ...refs.map((one) => `ng ${one} ${reason}\n`)].map(packet);
+          response.setHeader("Content-Type", "application/x-git-receive-pack-result");
+          response.end(`${packet(`\x02${output}\n`)}${packet(`\x01${report.join("")}0000`)}0000`);
+          return true;
+        };
+        agentCommit(agent, { note: output });
+        await runJson(agent, ["submit"], exit);
+        assert.equal(server.intercept, null);
+      }
+    } finally {
+      await server.close();
+    }
+  },
+);
+
+scenario(
+  "only a ticket's own waiter is told how to cancel it, and the first hint lands it",
+  async () => {
+    const origin = makeOrigin();
+    const [ada, ben] = [makeAgent(origin), makeAgent(origin)];
+    setHook(origin, "pre-receive", "! grep -q refs/heads/main");
+    agentCommit(ada, { a: "a\n" });
+    assert.match((await runJson(ada, ["submit"], 2)).error.hint, /agentq wait 0.*agentq cancel 0/);
+    agentCommit(ben, { b: "b\n" });
+    const { hint } = (await runJson(ben, ["submit"], 2)).error;
+    for (
+      const text of [hint, (await run(ben, ["status"])).stdout, (await run(ben, ["doctor"])).stdout]
+    ) {
+      assert.match(text, /submitter/);
+      assert.doesNotMatch(text, /agentq cancel/);
+    }
+    setHook(origin, "pre-receive", ":");
+    await runJson(ben, /agentq ([^.]+)/.exec(hint)[1].split(" "));
+    assert.equal((await runJson(ada, ["wait", "0"])).outcome, "landed");
+  },
+);
