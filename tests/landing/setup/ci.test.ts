@@ -84,7 +84,7 @@ test("a step that could refuse good work is left out, with the reason", async ()
   ) {
     const { checks, leftOut } = await plan({ ...PNPM, ...workflow({ a: job(steps, more) }) });
     assert.deepEqual(
-      [checks, leftOut.at(-1)?.split(": ").at(-1)],
+      [checks, leftOut[0]?.split(": ").at(-1)],
       [["pnpm test"], reason],
       JSON.stringify(steps),
     );
@@ -218,7 +218,7 @@ test("every operand of concurrently is a step, also a script without arguments",
   assert.deepEqual(steps.map(({ text }) => text), ["npm run lint", "./check.sh"]);
 });
 
-test("only test and lint commands are listed as left out", async () => {
+test("test and lint commands come first among those left out", async () => {
   const steps = [
     { uses: "actions/labeler@v5" },
     "sudo apt-get install shellcheck",
@@ -236,6 +236,11 @@ test("only test and lint commands are listed as left out", async () => {
     "shellcheck a.sh",
     "tox",
     "a/b/all.yml",
+    "actions/labeler",
+    "sudo apt-get install shellcheck",
+    "docker pull db",
+    "pnpm build",
+    "pnpm release",
   ]);
 });
 

@@ -29,7 +29,9 @@ export interface Adoption {
 
 /** Commands that neither check anything nor change what a later command does. */
 const HARMLESS =
-  /^(echo|printf|set|ls|pwd|cat|env|which|corepack|rustup|chmod|source|\.|git (config|status|log|fetch|submodule|lfs))( |$)|^\S+ (--version|-v|version)$|^npm (i|install) (-g|--global) (npm|pnpm|yarn|corepack)\b/;
+  /^(echo|printf|set|ls|pwd|cat|env|which|corepack|rustup|(source|\.) \S*activate|git (config|status|log|fetch|submodule|lfs))( |$)|^\S+ (--version|-v|version)$|^npm (i|install) (-g|--global) (npm|pnpm|yarn|corepack)\b/;
+/** Commands that later ones can usually do without. */
+const ADJUSTS = /^(chmod|source|\.) [^>|]*$/;
 const STARTS_SERVICES =
   /\b(docker|podman|compose|systemctl|service|postgres\w*|mysql|redis|mongo\w*)\b/i;
 /** Variables that only suit the CI's machines. */
@@ -63,13 +65,14 @@ const REASONS = {
 interface JobState {
   needs: string | null;
   isPrepared: boolean;
+  hasCheck: boolean;
 }
 
 interface Rejection {
   readonly reason: string;
   /** Whether later steps may depend on it. */
   readonly prepares: boolean;
-  /** Only tests and linters are worth listing. */
+  /** Tests and linters are listed first. */
   readonly isCheck: boolean;
 }
 
@@ -80,13 +83,18 @@ export function adoptCi(packages: readonly FoundPackage[], jobs: readonly CiJob[
   );
   // Several jobs often run one command. It is left out only if none of them had it adopted.
   const verdicts = new Map<string, LeftOut | null>();
+  const checks = new Set<string>();
+  /** The steps of the jobs that check something. Other jobs label, publish or deploy. */
+  const relevant = new Set<string>();
   for (const { source, needs, steps } of jobs) {
-    const job: JobState = { needs, isPrepared: true };
+    const ownSteps: string[] = [];
+    const job: JobState = { needs, isPrepared: true, hasCheck: false };
     const record = (step: string, rejection: Rejection | null) => {
       if (rejection === null) return verdicts.set(step, null);
-      if (rejection.isCheck && !verdicts.has(step)) {
-        verdicts.set(step, { source, step, reason: rejection.reason });
-      }
+      if (!verdicts.has(step)) verdicts.set(step, { source, step, reason: rejection.reason });
+      ownSteps.push(step);
+      if (rejection.isCheck) checks.add(step);
+      job.hasCheck ||= rejection.isCheck;
       if (rejection.prepares) job.isPrepared = false;
       if (rejection.prepares && STARTS_SERVICES.test(step)) job.needs ??= NEEDS.services;
     };
@@ -101,8 +109,10 @@ export function adoptCi(packages: readonly FoundPackage[], jobs: readonly CiJob[
         record(folder === "" ? text : `cd ${folder} && ${text}`, adopt(uses, job, step, command));
       }
     }
+    if (job.hasCheck) ownSteps.forEach((step) => relevant.add(step));
   }
-  return { uses, leftOut: [...verdicts.values()].filter((entry) => entry !== null) };
+  const listed = [...new Set([...checks, ...relevant])];
+  return { uses, leftOut: listed.flatMap((step) => verdicts.get(step) ?? []) };
 }
 
 /** Adds the command to its package's use. Returns null if that was done, or if there is nothing to add. */
@@ -113,6 +123,9 @@ function adopt(
   command: ShellCommand,
 ): Rejection | null {
   if (HARMLESS.test(command.words.join(" ")) && !/[>|]/.test(command.text)) return null;
+  if (ADJUSTS.test(command.text)) {
+    return { reason: REASONS.unknown, prepares: false, isCheck: false };
+  }
   const found = recognize([...uses.keys()], command);
   if (found === null) {
     const reason = step.optional ?? step.needs ??
@@ -123,6 +136,7 @@ function adopt(
   }
   const { owner, recognized } = found;
   if (recognized.purpose === "install") return null;
+  job.hasCheck = true;
   const { purpose, run } = recognized;
   const reject = (reason: string) => ({
     reason,

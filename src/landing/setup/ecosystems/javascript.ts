@@ -181,6 +181,13 @@ function testOf(workspace: Workspace): string | Unusable {
 }
 
 const MEMBER_FLAGS = ["--filter", "-F", "--workspace", "workspace"];
+/** Flags that do not change what is installed, and whose value would look like the name of a package. */
+const INSTALL_FLAGS = [
+  "--network-timeout",
+  "--network-concurrency",
+  "--cache-folder",
+  "--loglevel",
+];
 /** Programs that CI may run without a script, and the package that has each. */
 const TOOLS = new Map([
   ["tsc", "typescript"],
@@ -205,7 +212,8 @@ function recognize(
   const operands = rest.filter((word) =>
     !word.startsWith("-") && !options.includes(word) && !/^(run|run-script|exec)$/.test(word)
   );
-  const [name = "install", ...targets] = operands;
+  const values = flagsWithValues(rest, INSTALL_FLAGS);
+  const [name = "install", ...targets] = operands.filter((word) => !values.includes(word));
   if (/^(ci|i|install)$/.test(name)) return targets.length === 0 ? INSTALLS : null;
   if (name === "config") return INSTALLS;
 

@@ -1,0 +1,36 @@
+/** Each step of a CI job that checks something is used or listed. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readCi } from "../../../src/landing/setup/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/plan.ts";
+import { projectOf } from "./project.ts";
+
+async function plan(...commands) {
+  const jobs = {
+    test: { steps: commands.map((run) => ({ run })) },
+    greet: { steps: [{ run: "./greet" }] },
+  };
+  const project = projectOf({
+    "package.json": JSON.stringify({
+      scripts: { "build-pages": "node pages", test: "node --test" },
+    }),
+    "yarn.lock": "",
+    ".github/workflows/ci.yml": JSON.stringify({ on: "pull_request", jobs }),
+  });
+  const { settings, leftOut } = planChecks(project, await readCi(project));
+  return [settings.verify[0].run, leftOut.map(({ step }) => step)];
+}
+
+test("the value of an install's flag is no package", async () => {
+  assert.deepEqual(
+    await plan("yarn install --network-timeout 600000", "yarn build-pages", "yarn test"),
+    ["yarn run build-pages && yarn test", []],
+  );
+});
+
+test("preparations that are left out are listed, after the checks", async () => {
+  assert.deepEqual(
+    await plan("source env.sh", "./generate", "yarn build-pages", "yarn test", "./lint"),
+    ["yarn test", ["./lint", "source env.sh", "./generate", "yarn build-pages"]],
+  );
+});
