@@ -42,7 +42,15 @@ const selfTestDocument = z.object({
   schema: z.literal("agentq.self-test/1"),
   system: z.string(),
   directory: z.string(),
-  tests: z.array(z.object({ name: z.string(), ok: z.boolean(), message: z.string() })),
+  origin: z.optional(z.string()),
+  branch: z.optional(z.string()),
+  tests: z.array(z.object({
+    name: z.string(),
+    ok: z.boolean(),
+    message: z.string(),
+    code: z.optional(z.string()),
+    hint: z.optional(z.string()),
+  })),
   ok: z.boolean(),
 });
 

@@ -1,12 +1,13 @@
 /** An origin and agents in a temporary directory, for `demo` and `self-test`. Each call of an agent is a real process. */
-import { spawn } from "node:child_process";
+import { spawn, type SpawnOptions } from "node:child_process";
 import { join } from "node:path";
 import { AgentqError } from "../../src/errors.ts";
 import { serializeCommit } from "../../src/git/objects/commit.ts";
 import { MODE, serializeTree } from "../../src/git/objects/tree.ts";
 import { updateRef } from "../../src/git/refs/ref-update.ts";
 import { initRepository } from "../../src/git/repository/init.ts";
-import { openRepository } from "../../src/git/repository/repository.ts";
+import { openRepository, type Repository } from "../../src/git/repository/repository.ts";
+import type { Oid } from "../../src/git/types.ts";
 import { selfCommand } from "../../src/platform/process/self.ts";
 
 export interface Finished {
@@ -19,21 +20,29 @@ export interface Finished {
 export function makeOrigin(dir: string, files: Readonly<Record<string, string>>): void {
   const config = "[receive]\n\tdenyNonFastForwards = true\n\tdenyDeletes = true\n";
   const repository = openRepository(initRepository(dir, { bare: true, branch: "main", config }));
-  const { objects } = repository;
   const author = `founder <founder@demo.invalid> ${Math.floor(Date.now() / 1000)} +0000`;
-  const first = objects.batch(() => {
+  const first = writeFirstCommit(repository, files, author, "the program so far\n");
+  updateRef(repository, { ref: "refs/heads/main", new: first, old: null });
+  repository.close();
+}
+
+/** Stores a commit without parents that holds these files. */
+export function writeFirstCommit(
+  { objects }: Repository,
+  files: Readonly<Record<string, string>>,
+  author: string,
+  message: string,
+): Oid {
+  return objects.batch(() => {
     const entries = Object.entries(files).map(([path, content]) => (
       { mode: MODE.file, path, oid: objects.write("blob", new TextEncoder().encode(content)) }
     ));
     const tree = objects.write("tree", serializeTree(entries));
-    const message = "the program so far\n";
     return objects.write(
       "commit",
       serializeCommit({ tree, parents: [], author, committer: author, message }),
     );
   });
-  updateRef(repository, { ref: "refs/heads/main", new: first, old: null });
-  repository.close();
 }
 
 /** The user's own settings for agentq and git are left out, so that a run is the same everywhere. */
@@ -57,16 +66,21 @@ export function agentq(
   signal: AbortSignal,
   args: readonly string[],
 ): Promise<Finished> {
+  const env = environmentOf(dir, agent);
+  return runAgentq(agent, args, { cwd, env, stdio: ["ignore", "pipe", "inherit"], signal });
+}
+
+/** Like {@link agentq}, in any environment. Standard output must be a pipe. */
+export function runAgentq(
+  agent: string,
+  args: readonly string[],
+  options: SpawnOptions,
+): Promise<Finished> {
   const [program, ...leading] = selfCommand();
   return new Promise((resolve, reject) => {
-    const child = spawn(program!, [...leading, ...args, "--json", "--quiet"], {
-      cwd,
-      env: environmentOf(dir, agent),
-      stdio: ["ignore", "pipe", "inherit"],
-      signal,
-    });
+    const child = spawn(program!, [...leading, ...args, "--json", "--quiet"], options);
     let out = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => out += text);
+    child.stdout!.setEncoding("utf8").on("data", (text: string) => out += text);
     child.on("error", reject);
     child.on("close", (code, killed) => {
       try {

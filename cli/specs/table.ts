@@ -48,13 +48,21 @@ const OTHER_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["self-test"],
-    summary: "Test locks and recovery from kills on this device",
+    summary: "Test that agentq works on this device, or on your origin",
+    details:
+      "With --origin, it lands, races, refuses and takes over tasks on a new branch without your files, using your credentials. It changes no other branch or queue, and deletes its refs afterwards.",
+    flags: [{
+      name: "origin",
+      kind: "boolean",
+      argvOnly: true,
+      description: "test the origin's server on a throw-away branch, instead of this device",
+    }],
     arguments: [{
       name: "directory",
       description: "a directory on the disk to test (default: the temporary directory)",
       required: false,
     }],
-    examples: ["agentq self-test"],
+    examples: ["agentq self-test", "agentq self-test --origin"],
     load: () => import("../commands/self-test/run.ts"),
   },
   {
