@@ -21,7 +21,7 @@ import { plan, STATIC_CHECKS } from "./test/plan.ts";
 import { installDebianPackages, installNewGit } from "./test/programs.ts";
 import { scratchRoot } from "./test/scratch.ts";
 
-const totals = { passed: 0, failed: 0 };
+const totals = { passed: 0, failed: 0, cpuSeconds: 0 };
 const failures: { job: Job; outcome: Outcome }[] = [];
 const notRun: string[] = [];
 
@@ -33,9 +33,11 @@ async function report(job: Job, progress: () => string): Promise<boolean> {
   const failed = outcome.failures.length;
   totals.passed += outcome.passed;
   totals.failed += failed;
+  totals.cpuSeconds += outcome.cpuSeconds;
   notRun.push(...outcome.notRun ?? []);
   const counts = `${outcome.passed} passed${failed ? `, ${failed} failed` : ""}`;
-  console.log(`${failed ? "FAILED" : "ok    "} ${progress()}${job.name}: ${counts} (${seconds} s)`);
+  const times = `${seconds} s, CPU ${outcome.cpuSeconds.toFixed(1)} s`;
+  console.log(`${failed ? "FAILED" : "ok    "} ${progress()}${job.name}: ${counts} (${times})`);
   if (failed) {
     failures.push({ job, outcome });
     console.log(outcome.output);
@@ -110,7 +112,8 @@ function printSummary(): void {
       `Could not run ${notRun.filter((one) => one === group).length} of the tests: group ${group}.`,
     );
   }
-  console.log(`\nTook ${Math.round(performance.now() / 1000)} s.`);
+  const seconds = Math.round(performance.now() / 1000);
+  console.log(`\nTook ${seconds} s, CPU ${Math.round(totals.cpuSeconds)} s.`);
   console.log(`${totals.passed} passed, ${totals.failed} failed`);
 }
 

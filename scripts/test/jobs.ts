@@ -15,6 +15,8 @@ export interface Outcome {
   /** For each test that this machine cannot run, its group and the reason. */
   readonly notRun?: readonly string[];
   readonly output: string;
+  /** User and system time, with that of every descendant that its parent waited for. */
+  readonly cpuSeconds: number;
 }
 
 export interface Job {
@@ -68,17 +70,28 @@ async function withScratch<T>(root: string, work: (directory: string) => Promise
   }
 }
 
+/** Node does not report what a child has used, so a shell runs the command and writes that to `$0`. */
+const TIMED = '"$@"; status=$?; times >"$0"; exit $status';
+
+/** Adds up the output of `times`. A command that timed out has left none. */
+function readCpuSeconds(path: string): number {
+  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
+  return [...text.matchAll(/(\d+)m([\d.]+)/g)]
+    .reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0);
+}
+
 /** Runs a command, then kills what it left running. `problem` is null if it exited with 0. */
 async function execute(
   [program, ...args]: readonly string[],
   scratch: string,
   minutes: number,
   shard?: string,
-): Promise<{ problem: string | null; output: string }> {
+): Promise<{ problem: string | null; output: string; cpuSeconds: number }> {
   // The output goes to a file, because an orphan would keep a pipe open.
   const log = join(scratch, "output.log");
   const fd = openSync(log, "a");
-  const child = spawn(program!, args, {
+  const times = join(scratch, "times.log");
+  const child = spawn("sh", ["-c", TIMED, times, program!, ...args], {
     env: { ...process.env, TMPDIR: scratch, AGENTQ_TEST_SHARD: shard },
     stdio: ["ignore", fd, fd],
     detached: true,
@@ -92,7 +105,7 @@ async function execute(
   if (child.pid) killGroup(child.pid);
   const lines = readFileSync(log, "utf8").split("\n");
   const output = lines.filter((line) => !/^\(pass\)| \.\.\. ok \(/.test(line)).join("\n");
-  return { problem, output: output.slice(-OUTPUT_LIMIT) };
+  return { problem, output: output.slice(-OUTPUT_LIMIT), cpuSeconds: readCpuSeconds(times) };
 }
 
 /** A command that counts as one test, and passes if it exits with 0. */
@@ -101,9 +114,13 @@ export function checkJob(name: string, command: readonly string[]): Job {
     name,
     run: () =>
       withScratch(tmpdir(), async (scratch) => {
-        const { problem, output } = await execute(command, scratch, LIMIT_MINUTES.quick);
+        const { problem, output, cpuSeconds } = await execute(
+          command,
+          scratch,
+          LIMIT_MINUTES.quick,
+        );
         const failures = problem ? [`${problem}\n${output.slice(0, 1500)}`] : [];
-        return { passed: 1 - failures.length, failures, output };
+        return { passed: 1 - failures.length, failures, output, cpuSeconds };
       }),
   };
 }
@@ -111,7 +128,7 @@ export function checkJob(name: string, command: readonly string[]): Job {
 const ENTITIES = { lt: "<", gt: ">", amp: "&", quot: '"', apos: "'", "#10": "\n" };
 
 /** Counts a JUnit report. A skipped test fails, unless a name filter is what skipped it. */
-export function countReport(xml: string, filtered: boolean): Omit<Outcome, "output"> {
+export function countReport(xml: string, filtered: boolean): Pick<Outcome, "passed" | "failures"> {
   const cases = xml.split("<testcase").slice(1)
     // Deno reports a failed test a second time, as a failure of the suite around it.
     .filter((one) => !/>\d+ test steps? failed\.\s*</.test(one))
@@ -168,13 +185,14 @@ export function testJob(test: PlannedTest, options: TestOptions): Job {
         const { passed, failures } = countReport(xml, Boolean(options.name));
         const problem = run.problem ?? (passed === 0 && !options.name ? "no test ran" : null);
         if (problem !== null && failures.length === 0) {
-          return { passed, failures: [problem], output: run.output };
+          return { passed, failures: [problem], output: run.output, cpuSeconds: run.cpuSeconds };
         }
         return {
           passed,
           failures: failures.filter((failure) => options.allGroups || !missingGroup(failure)),
           notRun: failures.flatMap((failure) => missingGroup(failure) ?? []),
           output: run.output,
+          cpuSeconds: run.cpuSeconds,
         };
       }),
   };

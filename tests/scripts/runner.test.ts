@@ -49,6 +49,15 @@ test("a file that crashes or has no tests counts as one failure", async () => {
   }
 });
 
+test("a file's CPU time includes that of its children", async () => {
+  const { passed, cpuSeconds } = await run(
+    `import { execFileSync } from "node:child_process";
+     test("busy", () => { execFileSync("node", ["-e", "while (process.cpuUsage().user < 5e5);"]); });`,
+  );
+  assert.equal(passed, 1);
+  assert.ok(cpuSeconds >= 0.5, `${cpuSeconds} s`);
+});
+
 test("the shards of a file run each of its cases once", async () => {
   const scratch = tempDir();
   write(
