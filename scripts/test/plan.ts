@@ -56,7 +56,7 @@ export const UNDER_DENO: readonly string[] = [
 export const ON_DISK: readonly string[] = ["platform/", "store/identity.", "store/store."];
 
 /** At full size, these would pass the time limit of a file. Each runs as several processes, which divide its cases. */
-export const SHARDED: readonly string[] = ["acceptance/extra/model.", "e2e/agents/tasks/killed."];
+export const SHARDED: readonly string[] = ["acceptance/model.", "e2e/agents/tasks/killed."];
 const SHARDS = 8;
 
 /** These take longest, so they start first. The other files follow, the largest first. */

@@ -68,7 +68,7 @@ test("the shards of a file run each of its cases once", async () => {
     for (const name of shard([..."abcdefghij"])) test(name, () => { throw new Error("ran"); });`,
   );
   const file = relative(".", `${scratch}/one.test.ts`);
-  const shards = plan({ paths: ["tests/acceptance/extra/model.test.ts"], long: true, fast: false });
+  const shards = plan({ paths: ["tests/acceptance/model.extra.test.ts"], long: true, fast: false });
   assert.ok(shards.length > 1);
   const ran = [];
   for (const one of shards) {

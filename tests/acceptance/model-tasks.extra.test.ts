@@ -1,10 +1,10 @@
 /** Stories of the model of tasks, for situations that few seeds reach. */
 import assert from "node:assert/strict";
-import { scenario } from "../../e2e/harness/scenario.ts";
-import { releasedBinary } from "../../helpers/released.ts";
-import { sample } from "../../helpers/size.ts";
-import { parseStory, playTasks } from "../model/tasks/stories.ts";
-import { IN_PROCESS } from "../model/world.ts";
+import { scenario } from "../e2e/harness/scenario.ts";
+import { releasedBinary } from "../helpers/released.ts";
+import { sample } from "../helpers/size.ts";
+import { parseStory, playTasks } from "./model/tasks/stories.ts";
+import { IN_PROCESS } from "./model/world.ts";
 
 /** Each has a false stop in 0.6.0. */
 const REPAIRS = {

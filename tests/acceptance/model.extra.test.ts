@@ -6,8 +6,8 @@
  * `AGENTQ_TEST_KEEP=DIR` saves its origin and clones.
  */
 import process from "node:process";
-import { shard, size } from "../../helpers/size.ts";
-import { playSeeds } from "../model/seeds.ts";
+import { shard, size } from "../helpers/size.ts";
+import { playSeeds } from "./model/seeds.ts";
 
 const first = Number(process.env.AGENTQ_TEST_SEED) || 1;
 

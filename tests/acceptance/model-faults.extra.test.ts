@@ -1,9 +1,9 @@
 /** The model finds the faults of earlier versions, and this version has none of them. */
 import assert from "node:assert/strict";
-import { scenario } from "../../e2e/harness/scenario.ts";
-import { releasedBinary } from "../../helpers/released.ts";
-import { type Action, play } from "../model/stories.ts";
-import { IN_PROCESS } from "../model/world.ts";
+import { scenario } from "../e2e/harness/scenario.ts";
+import { releasedBinary } from "../helpers/released.ts";
+import { type Action, play } from "./model/stories.ts";
+import { IN_PROCESS } from "./model/world.ts";
 
 /** Faults of earlier versions. A model that misses one of them has become too weak. */
 const FAULTS_OF_0_3: Record<string, [Action[], RegExp]> = {

@@ -1,5 +1,5 @@
 /** Seeds whose stories once published the wrong files, or ended in a needless refusal. */
-import { playSeeds } from "../model/seeds.ts";
+import { playSeeds } from "./model/seeds.ts";
 
 playSeeds("basic", [20261171, 20261201, 20261213, 20261234, 20261307]);
 playSeeds("full", [
