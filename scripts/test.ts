@@ -17,7 +17,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { checkJob, type Job, type Outcome, testJob } from "./test/jobs.ts";
 import { runInLanes } from "./test/lanes.ts";
-import { plan, STATIC_CHECKS } from "./test/plan.ts";
+import { needsExtraPrograms, plan, STATIC_CHECKS } from "./test/plan.ts";
 import { installDebianPackages, installNewGit } from "./test/programs.ts";
 import { scratchRoot } from "./test/scratch.ts";
 
@@ -74,7 +74,7 @@ async function main(): Promise<void> {
   process.chdir(resolve(import.meta.dirname!, ".."));
   prepareEnvironment(long);
   const tests = plan({ paths: positionals, long, fast, extra });
-  const needsLongTools = tests.some(({ file }) => file.startsWith("tests/long/"));
+  const extraPrograms = tests.some(needsExtraPrograms);
 
   const scratch = scratchRoot(disk);
   console.log(`seed ${process.env.AGENTQ_TEST_SEED} (AGENTQ_TEST_SEED), scratch in ${scratch}`);
@@ -87,8 +87,8 @@ async function main(): Promise<void> {
 
   // The static checks need none of the programs, so they run while those are being installed.
   const checking = runAll(checks.map(([title, command]) => checkJob(title, command)));
-  await installDebianPackages(needsLongTools).finally(() => checking);
-  if (needsLongTools) process.env.NEW_GIT ??= installNewGit();
+  await installDebianPackages(extraPrograms).finally(() => checking);
+  if (extraPrograms) process.env.NEW_GIT ??= installNewGit();
   await runAll(
     tests.map((test) =>
       testJob(test, { scratch: scratchRoot(disk || test.disk), long, name, allGroups })

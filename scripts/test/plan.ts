@@ -17,11 +17,8 @@ export const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   "generated docs": ["bun", "scripts/docs.ts", "--check"],
 };
 
-/**
- * `npm run test:extra` runs tests/long/, every folder named `extra`, and every `NAME.extra.test.ts`. They hold slow
- * fault matrices, unusual set-ups and rare damage, which keeps `npm test` under 15 minutes on two cores.
- */
-const EXTRA = /^tests\/long\/|\/extra\/|\.extra\.test\.ts$/;
+/** `npm run test:extra` runs these files. They hold slow fault matrices, unusual set-ups and rare damage. */
+const EXTRA = /\.extra\.test\.ts$/;
 
 // An entry of the lists below is the start of a path below tests/.
 
@@ -55,13 +52,19 @@ export const UNDER_DENO: readonly string[] = [
 /** These run on a real disk, where a sync takes time and inode numbers are used again. */
 export const ON_DISK: readonly string[] = ["platform/", "store/identity.", "store/store."];
 
+/** These need the newest git, or the packages that scripts/debian-packages.txt marks as `extra`. */
+export const WITH_EXTRA_PROGRAMS: readonly string[] = [
+  "e2e/origins/reftable-",
+  "e2e/package/arm64.",
+];
+
 /** At full size, these would pass the time limit of a file. Each runs as several processes, which divide its cases. */
 export const SHARDED: readonly string[] = ["acceptance/model.", "e2e/agents/tasks/killed."];
 const SHARDS = 8;
 
 /** These take longest, so they start first. The other files follow, the largest first. */
 const SLOWEST: readonly string[] = [
-  "long/",
+  "e2e/package/arm64.",
   "acceptance/",
   "e2e/package/install.",
   // Stories on the fakes of GitHub and GitLab, and their agreement with GitHub's API description.
@@ -103,6 +106,10 @@ function placeIn(list: readonly string[], file: string): number {
   return list.findIndex((start) => file.startsWith(`tests/${start}`));
 }
 
+export function needsExtraPrograms({ file }: PlannedTest): boolean {
+  return placeIn(WITH_EXTRA_PROGRAMS, file) >= 0;
+}
+
 function selectFiles({ paths, long, fast, extra = false }: Selection): string[] {
   const all = readdirSync("tests", { recursive: true }).map((name) => join("tests", String(name)))
     .filter((file) => file.endsWith(".test.ts")).sort();
@@ -133,7 +140,8 @@ export function plan(selection: Selection): PlannedTest[] {
       return shards.map((shard) => ({ file, runtime: "bun", disk, shard }));
     }
     // The simulated systems run the binary, so the runtime of their tests does not matter.
-    const isUnderDeno = placeIn(UNDER_DENO, file) >= 0 && !file.startsWith("tests/platform/extra/");
+    const isUnderDeno = placeIn(UNDER_DENO, file) >= 0 &&
+      !file.startsWith("tests/platform/simulated/");
     const runtimes = isUnderDeno ? ["bun", "deno"] as const : ["bun"] as const;
     return runtimes.map((runtime) => ({ file, runtime, disk }));
   });

@@ -11,10 +11,12 @@ function isInstalled(program: string): boolean {
   return places.some((place) => existsSync(join(place, program)));
 }
 
-function missingPackages(long: boolean): string[] {
+function missingPackages(extra: boolean): string[] {
   const missing = readFileSync("scripts/debian-packages.txt", "utf8").split("\n")
     .map((line) => line.replace(/#.*/, "").trim().split(/\s+/))
-    .filter(([program, , suite]) => program && (long || suite !== "long") && !isInstalled(program));
+    .filter(([program, , suite]) =>
+      program && (extra || suite !== "extra") && !isInstalled(program)
+    );
   return [...new Set(missing.map(([, name]) => name!))];
 }
 
@@ -23,15 +25,15 @@ function missingPackages(long: boolean): string[] {
  *
  * @throws with the command to run, if this user or machine cannot install it.
  */
-export async function installDebianPackages(long: boolean): Promise<void> {
-  let packages = missingPackages(long);
+export async function installDebianPackages(extra: boolean): Promise<void> {
+  let packages = missingPackages(extra);
   if (packages.length > 0 && process.getuid?.() === 0 && isInstalled("apt-get")) {
     const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
     const apt = (...args: string[]) =>
       once(spawn("apt-get", args, { stdio: "inherit", env }), "exit");
     await apt("update", "-q");
     await apt("install", "-q", "-y", "--no-install-recommends", ...packages);
-    packages = missingPackages(long);
+    packages = missingPackages(extra);
   }
   if (packages.length > 0) {
     throw new Error(`Programs are missing. Run:\n  sudo apt-get install -y ${packages.join(" ")}`);

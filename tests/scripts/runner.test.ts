@@ -3,7 +3,13 @@ import { relative, resolve } from "node:path";
 import { test } from "node:test";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
-import { ON_DISK, plan, SHARDED, UNDER_DENO } from "../../scripts/test/plan.ts";
+import {
+  ON_DISK,
+  plan,
+  SHARDED,
+  UNDER_DENO,
+  WITH_EXTRA_PROGRAMS,
+} from "../../scripts/test/plan.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const files = (selection) =>
@@ -80,14 +86,14 @@ test("the shards of a file run each of its cases once", async () => {
 
 test("the lists of the plan name tests that exist", () => {
   const all = files({ long: true });
-  for (const start of [...UNDER_DENO, ...ON_DISK, ...SHARDED]) {
+  for (const start of [...UNDER_DENO, ...ON_DISK, ...SHARDED, ...WITH_EXTRA_PROGRAMS]) {
     assert.ok(all.some((file) => file.startsWith(`tests/${start}`)), start);
   }
 });
 
 test("each file is either quick or extra, and a wrong path is an error", () => {
-  const isLong = (file) => file.startsWith("tests/long/");
-  assert.ok(!files({}).some(isLong));
+  // A folder named `extra` or `long` would not keep its files out of the quick suite.
+  assert.deepEqual(files({}).filter((file) => /[./](extra|long)[./]/.test(file)), []);
   assert.deepEqual([...files({}), ...files({ extra: true })].sort(), files({ long: true }).sort());
   assert.throws(() => files({ paths: ["tests/missing"] }), /no test file/);
 });

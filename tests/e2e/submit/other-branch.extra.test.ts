@@ -1,0 +1,54 @@
+/** Squashing another branch's commits hides from later merges that they were merged. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { git } from "../../helpers/git.ts";
+import { withWorld } from "./world.ts";
+
+const setting = (from: string, to: string): string =>
+  `sed -i 's/${from}/${to}/' agentq.json; git commit --allow-empty -am Settings; git push`;
+
+for (const method of ["squash", "rebase"]) {
+  test(`branches are merged both ways, and a deleted file stays deleted (${method})`, () =>
+    withWorld(async ({ ada, ben, origin }) => {
+      await ada(`${setting('"squash"', `"${method}"`)}; git push origin main:epic`);
+      await ben("git fetch; git switch epic; save Epic epic; agentq submit --branch epic");
+      await ada("save Login login debug; agentq submit");
+      await ben("git fetch; git merge origin/main");
+      const question = await ben("agentq submit --branch epic --no-wait", 1);
+      assert.equal(
+        question,
+        `agentq: nothing was queued, because this would ${method} commits of main onto epic. A later merge of the branches could then bring deleted files back.
+hint: If those commits belong on epic, land them as a merge: agentq submit --merge --branch epic --no-wait
+If the branches will never be merged again, ${method} them: agentq submit --flatten --branch epic --no-wait
+`,
+      );
+      await ben(/agentq submit .*/.exec(question)[0]);
+      await ben("save More more; agentq submit --branch epic");
+      git(origin, "merge-base", "--is-ancestor", "main", "epic");
+
+      await ada("git rm debug; save Log log; agentq submit");
+      await ben((await ben.json("submit --branch main")).error.details.command);
+      const files = git(origin, "ls-tree", "--name-only", "main", "debug", "epic", "log", "more");
+      assert.equal(files, "epic\nlog\nmore");
+    }));
+}
+
+test("a clone's own feature branch is squashed unasked, and a colleague's when the agent says so", () =>
+  withWorld(async ({ ada, ben, titles }) => {
+    await ada("git switch -c own; save Own own; git push -u origin own; agentq submit");
+    await ada("git switch -c topic origin/main; save Draft a; save Topic b; git push origin topic");
+    await ben("git fetch; git merge origin/topic");
+    const { code, details } = (await ben.json("submit --title Topic")).error;
+    assert.deepEqual([code, details.branches], ["other-branch", ["topic"]]);
+    await ben("agentq submit --merge --flatten", 64);
+    await ben(`${details.flattenCommand}; save Next c; agentq submit`);
+    assert.deepEqual(titles(), ["Own", "Topic", "Next"]);
+  }));
+
+test("with older settings nothing is asked, and --merge is refused", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(`${setting('"0.7"', '"0.5"')}; save Topic topic; git push origin HEAD:topic`);
+    await ben("git fetch; git merge origin/topic");
+    assert.equal((await ben.json("submit --merge")).error.code, "config-invalid");
+    await ben("agentq submit");
+  }));

@@ -1,0 +1,15 @@
+import process from "node:process";
+import { test } from "node:test";
+import { http } from "../../acceptance/origins.ts";
+import { make } from "../../acceptance/projects.ts";
+import { story } from "../../acceptance/story.ts";
+import { passSelfTest, surviveKilledLander } from "./scenarios.ts";
+import { androidBinary } from "./systems.ts";
+
+process.env.AGENTQ_BIN = androidBinary();
+const setting = { project: make, origin: http, layout: "without git" } as const;
+const SLOW = { timeout: 480_000 };
+
+story("the story on a simulated Android", setting);
+test("short waits replace a killed lander", SLOW, () => surviveKilledLander(setting));
+test("self-test passes", SLOW, passSelfTest);
