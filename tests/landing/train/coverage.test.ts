@@ -89,3 +89,14 @@ test("a publication cannot end before the commit that passed", async () => {
   assertChecked(line);
   assert.throws(() => assertChecked(line.slice(0, 1)), { code: "internal" });
 });
+
+test("a publication needs a pass of every check", async () => {
+  const [place] = await placesAfter([pass(spanOf([first]))], [TICKETS[0]]);
+  const checks = [...first.checks, { id: "lint", command: "lint", by: "branch" }];
+  const car = { ...first, checks };
+  const [tests, lint] = checks.map((check) => spanOf([{ ...car, checks: [check] }]));
+  assertChecked([{ ...place, car, by: [pass(tests), pass(lint)] }]);
+  for (const by of [[pass(tests)], [pass(lint)], [pass(tests), fail(lint)]]) {
+    assert.throws(() => assertChecked([{ ...place, car, by }]), { code: "internal" });
+  }
+});
