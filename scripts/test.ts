@@ -6,6 +6,7 @@
  *   npm test -- --fast                everything but the end-to-end tests
  *   npm test -- --disk                with scratch files on disk instead of in memory
  *   npm test -- --all-groups          a test that this machine cannot run counts as failed
+ *   npm test -- --no-compile          with dist/agentq as it is
  *   npm run test:extra                the files that the quick suite leaves out, at their quick size
  *   npm run test:long                 every test, at its full size
  *
@@ -66,6 +67,7 @@ async function main(): Promise<void> {
       fast: { type: "boolean" },
       extra: { type: "boolean" },
       "all-groups": { type: "boolean" },
+      "no-compile": { type: "boolean" },
       disk: { type: "boolean" },
       name: { type: "string", short: "t" },
     },
@@ -78,7 +80,8 @@ async function main(): Promise<void> {
 
   const scratch = scratchRoot(disk);
   console.log(`seed ${process.env.AGENTQ_TEST_SEED} (AGENTQ_TEST_SEED), scratch in ${scratch}`);
-  if (!await report(checkJob("compile", ["sh", "compile.sh"]), () => "")) return;
+  const compiles = !values["no-compile"];
+  if (compiles && !await report(checkJob("compile", ["sh", "compile.sh"]), () => "")) return;
 
   const checks = positionals.length > 0 || name || extra ? [] : Object.entries(STATIC_CHECKS);
   let finished = 0;
@@ -94,7 +97,7 @@ async function main(): Promise<void> {
       testJob(test, { scratch: scratchRoot(disk || test.disk), long, name, allGroups })
     ),
   );
-  if (totals.passed + totals.failed + notRun.length === 1) {
+  if (totals.passed + totals.failed + notRun.length === (compiles ? 1 : 0)) {
     throw new Error(`No test has "${name}" in its name.`);
   }
 }
