@@ -34,4 +34,4 @@ jobs:
             (deny process-exec (literal "/bin/ps"))
         run: sandbox-exec -p "$PROFILE" dist/agentq self-test
       - name: Acceptance story
-        run: TMPDIR="$RUNNER_TEMP" npx bun test ./tests/acceptance/npm-http.test.ts
+        run: AGENTQ_TEST_LONG=1 TMPDIR="$RUNNER_TEMP" npx bun test ./tests/acceptance/npm-http.extra.test.ts

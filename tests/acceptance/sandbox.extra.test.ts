@@ -8,4 +8,5 @@ story("make over HTTP, in a sandbox with a read-only home", {
   origin: http,
   layout: "clones",
   caller: sandbox,
+  quick: ["slow check", "stack"],
 });

@@ -7,16 +7,16 @@ import { make } from "./projects.ts";
 import { runStory } from "./story.ts";
 
 const SETTINGS = [
-  ["on disk, in worktrees", disk, "worktrees"],
-  ["over HTTP, in git's clones", http, "clones"],
-  ["over ssh, without git", ssh, "without git"],
+  ["on disk, in worktrees", disk, "worktrees", ["stack"]],
+  ["over HTTP, in git's clones", http, "clones", ["direct push", "failure"]],
+  ["over ssh, without git", ssh, "without git", ["conflict"]],
 ] as const;
 
-for (const [name, start, layout] of SETTINGS) {
+for (const [name, start, layout, quick] of SETTINGS) {
   test(`SHA-256 ${name}`, { timeout: 480_000 }, () =>
     withSha256(async () => {
       const origin = await start();
-      await runStory({ project: make, origin: async () => origin, layout }, ({ agents }) => {
+      await runStory({ project: make, origin: async () => origin, layout, quick }, ({ agents }) => {
         for (const { dir } of [origin, ...agents]) {
           assert.equal(git(dir, "rev-parse", "--show-object-format"), "sha256");
           git(dir, "fsck", "--strict");

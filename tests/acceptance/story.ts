@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runJson } from "../e2e/harness/agent.ts";
 import { git, write } from "../helpers/git.ts";
+import { size } from "../helpers/size.ts";
 import type { Project } from "./projects.ts";
 import { type Member, type Setting, type Team, TTL, withTeam } from "./team.ts";
 
@@ -13,6 +14,14 @@ const notesIn = (dir: string) => readFileSync(join(dir, "NOTES.md"), "utf8");
 function landTest(agent: Member, name: string) {
   agent.addTest(name);
   return agent.land(`Test ${name}`);
+}
+
+async function landTogether({ agents }: Team): Promise<void> {
+  await Promise.all(["one", "two", "three"].map((name, i) => landTest(agents[i], name)));
+}
+
+function pushTest(team: Team, project: Project): Promise<void> {
+  return team.pushDirectly(Object.fromEntries([project.test("direct", 4, 0)]));
 }
 
 async function resolveConflict({ agents: [ada, ben] }: Team): Promise<void> {
@@ -61,37 +70,67 @@ async function repairInStack({ agents: [ada, , cy] }: Team): Promise<void> {
 }
 
 /** Ada's first call ends before her check does. */
-async function outlastLease({ agents: [ada, ben] }: Team): Promise<void> {
+async function outlastLease(
+  { agents: [ada, ben] }: Team,
+  _: Project,
+  nextTicket: number,
+): Promise<void> {
   ada.addTest("slow", 4, TTL + 1);
   const answers = await Promise.all([ada.land("Test slowly", 2), landTest(ben, "six")]);
-  assert.deepEqual(answers.map(({ ticket }) => ticket).sort(), [10, 11]);
+  assert.deepEqual(answers.map(({ ticket }) => ticket).sort((a, b) => a - b), [
+    nextTicket,
+    nextTicket + 1,
+  ]);
 }
 
-export function runStory(setting: Setting, inspect?: (team: Team) => void): Promise<void> {
-  const { project } = setting;
+/** Each names the tests, and counts the commits, that it adds to the branch. */
+const CHAPTERS = {
+  "together": { play: landTogether, tests: ["one", "two", "three"], commits: 3, tickets: 3 },
+  "conflict": { play: resolveConflict, tests: [], commits: 2, tickets: 3 },
+  "rename": { play: refuseBrokenRename, tests: [], commits: 0, tickets: 1 },
+  "direct push": { play: pushTest, tests: ["direct"], commits: 1, tickets: 0 },
+  "failure": { play: refuseFailingTest, tests: ["four"], commits: 1, tickets: 2 },
+  "slow check": { play: outlastLease, tests: ["slow", "six"], commits: 2, tickets: 2 },
+  "stack": { play: repairInStack, tests: ["five"], commits: 2, tickets: 4 },
+};
+
+export interface StorySetting extends Setting {
+  /** The chapters of the quick size: those in which this setting matters. Default: all. */
+  readonly quick?: readonly (keyof typeof CHAPTERS)[];
+}
+
+export function runStory(setting: StorySetting, inspect?: (team: Team) => void): Promise<void> {
+  const all = Object.keys(CHAPTERS);
+  const { project, quick = all } = setting;
+  const names = size(quick, all);
   return withTeam(setting, async (team) => {
-    await Promise.all(["one", "two", "three"].map((name, i) => landTest(team.agents[i], name)));
-    await resolveConflict(team);
-    await refuseBrokenRename(team, project);
-    await team.pushDirectly(Object.fromEntries([project.test("direct", 4, 0)]));
-    await refuseFailingTest(team);
-    await outlastLease(team);
-    await repairInStack(team);
+    // So far there are the first commit and the landing of the settings.
+    const expected = { tests: ["first"], commits: 2, tickets: 1 };
+    for (const { play, tests, commits, tickets } of names.map((name) => CHAPTERS[name])) {
+      await play(team, project, expected.tickets);
+      expected.tests.push(...tests);
+      expected.commits += commits;
+      expected.tickets += tickets;
+    }
 
     const clone = await team.testFreshClone();
     const pathOf = (name: string) => project.test(name, 4, 0)[0];
     assert.deepEqual(
       git(clone, "ls-files", pathOf("*")).split("\n"),
-      "first one two three direct four five slow six".split(" ").map(pathOf).sort(),
+      expected.tests.map(pathOf).sort(),
     );
-    assert.equal(notesIn(clone), "# Notes\nAda was here.\nBen was here.\n");
-    // The history has the first commit, the direct push and eleven landings, but no refused attempt.
-    assert.equal(git(clone, "rev-list", "--count", "HEAD"), "13");
-    assert.equal(git(clone, "log", "-2", "--format=%s"), "Explain five\nTest five");
+    // The history has no refused attempt.
+    assert.equal(git(clone, "rev-list", "--count", "HEAD"), `${expected.commits}`);
+    if (names.includes("conflict")) {
+      assert.equal(notesIn(clone), "# Notes\nAda was here.\nBen was here.\n");
+    }
+    if (names.includes("stack")) {
+      assert.equal(git(clone, "log", "-2", "--format=%s"), "Explain five\nTest five");
+    }
     inspect?.(team);
   });
 }
 
-export function story(name: string, setting: Setting): void {
+export function story(name: string, setting: StorySetting): void {
   test(name, { timeout: 480_000 }, () => runStory(setting));
 }

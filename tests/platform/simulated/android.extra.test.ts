@@ -10,6 +10,6 @@ process.env.AGENTQ_BIN = androidBinary();
 const setting = { project: make, origin: http, layout: "without git" } as const;
 const SLOW = { timeout: 480_000 };
 
-story("the story on a simulated Android", setting);
+story("the story on a simulated Android", { ...setting, quick: ["conflict", "stack"] });
 test("short waits replace a killed lander", SLOW, () => surviveKilledLander(setting));
 test("self-test passes", SLOW, passSelfTest);

@@ -23,7 +23,7 @@ const SLOW = { timeout: 900_000 };
 test(
   "the story in a simulated sandbox on a Mac's disk",
   SLOW,
-  () => withMacDisk((disk) => runStory({ ...setting, disk })),
+  () => withMacDisk((disk) => runStory({ ...setting, disk, quick: ["conflict", "stack"] })),
 );
 test("short waits replace a killed lander", SLOW, () => surviveKilledLander(setting));
 test("self-test passes", SLOW, passSelfTest);

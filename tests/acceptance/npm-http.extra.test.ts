@@ -6,4 +6,5 @@ story("npm and tsc over HTTP, from separate clones", {
   project: npm,
   origin: http,
   layout: "clones",
+  quick: ["rename", "failure"],
 });
