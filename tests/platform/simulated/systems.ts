@@ -34,7 +34,8 @@ function build(replacements: Record<string, string>): string {
   for (const name of ["node_modules", "package.json"]) {
     fs.symlinkSync(join(ROOT, name), join(copy, name));
   }
-  const flags = "--compile --minify --bytecode --splitting --format=esm --external cpu-features";
+  const flags = "--compile --minify --bytecode --splitting --format=esm " +
+    "--compile-jit-policy=128 --external cpu-features";
   const entries = [
     "cli/main.ts",
     "src/git/checkout/checkout-thread.ts",
