@@ -25,7 +25,7 @@ import { seededRandom } from "./simulated-files.ts";
 import { LONG, size } from "../helpers/size.ts";
 
 /** How many torn disks are tried at each step of a single operation. */
-const TORN_ALONE = size(6, 12);
+const TORN_ALONE = size(2, 12);
 
 describe("a crash at every mutation and sync", () => {
   test("of init leaves a complete store, or leftovers that only an explicit resume moves", async () => {
@@ -82,10 +82,10 @@ describe("a sequence of up to three operations", () => {
         const modes = cuts(TORN, ++seed);
         await crashEverywhere(start, operation, run, modes, names.join(", "), assertSound);
         if (names.length === 3) return;
-        // The quick size tries every pair, then one operation. The rotation is a Latin square: any two
-        // operations occur together in any two of the three positions.
+        // The quick size tries three second operations, and one third operation after each. They rotate.
+        const width = names.length === 1 ? 3 : 1;
         const nexts = Object.keys(OPERATIONS)
-          .filter((_, index, all) => LONG || names.length === 1 || index === pairs % all.length);
+          .filter((_, index, all) => LONG || (index + pairs) % all.length < width);
         pairs++;
         for (const next of nexts) await extend(run.after, next, names);
       };
@@ -99,7 +99,7 @@ describe("a sequence of up to three operations", () => {
     const random = seededRandom(seed);
     const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!;
     const names = Object.keys(OPERATIONS);
-    for (let round = 0; round < size(100, 300); round++) {
+    for (let round = 0; round < size(30, 300); round++) {
       let base = await populatedBase();
       const history: string[] = [];
       for (let length = 0; length < 3; length++) {

@@ -19,6 +19,11 @@ export function sample<T>(items: readonly T[], step: number): T[] {
   return items.filter((_, index) => index % stride === first);
 }
 
+/** The columns of a matrix to try in one row: each in turn at the quick size, and all at the full size. */
+export function inTurn<T>(row: number, columns: readonly T[]): readonly T[] {
+  return size([columns[row % columns.length]!], columns);
+}
+
 /** The items of this process, in a file that scripts/test/plan.ts lists as sharded. */
 export function shard<T>(items: readonly T[]): T[] {
   const [own = 1, count = 1] = (process.env.AGENTQ_TEST_SHARD || "1/1").split("/").map(Number);

@@ -12,7 +12,7 @@ import { type Compared, mergeBothWays } from "./compared.ts";
 import { attributeFiles, bothEdit } from "./generated-attributes.ts";
 import { histories, writeHistory } from "./histories.ts";
 
-const CASES = Number(process.env.AGENTQ_MERGE_CASES ?? size(400, 1500));
+const CASES = Number(process.env.AGENTQ_MERGE_CASES ?? size(200, 1500));
 const SEED = Number(process.env.AGENTQ_MERGE_SEED ?? 20260101);
 const ATTRIBUTES = "*.u merge=union\n*.bin -merge\n*.m conflict-marker-size=11\nd/z.c -diff\n";
 

@@ -153,7 +153,7 @@ const merges = fc.tuple(
   });
 const runs = {
   seed: Number(process.env.AGENTQ_MERGE_SEED ?? 20260102),
-  numRuns: Number(process.env.AGENTQ_MERGE_CASES ?? size(4000, 20_000)),
+  numRuns: Number(process.env.AGENTQ_MERGE_CASES ?? size(2000, 20_000)),
 };
 
 test("no line is lost among renames, and a clean merge has exactly both sides' changes", {

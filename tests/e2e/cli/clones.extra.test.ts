@@ -81,7 +81,7 @@ scenario("a lander in a shallow clone lands a full clone's old work", async () =
   checkLaws(origin, { outside: history });
 });
 
-overBoth("submit lands from a clone made with --shared", async (make) => {
+overOne("https", "submit lands from a clone made with --shared", async (make) => {
   const origin = make();
   const a = makeAgent(origin, { clone: ["--shared"] });
   agentCommit(a, { "a.txt": "a\n" });

@@ -13,7 +13,12 @@ import { scenario } from "../harness/scenario.ts";
 const SIZE = size(50_000, 200_000);
 const noise = () => randomBytes(SIZE).toString("base64");
 
-for (const wire of ["http", "http, protocol 0", "git://"] as const) {
+for (
+  const wire of size(
+    ["http, protocol 0", "git://"],
+    ["http", "http, protocol 0", "git://"] as const,
+  )
+) {
   scenario(`a full clone fetches only what is new since its last run [${wire}]`, async () => {
     const origin = makeOrigin();
     const server = await serveCounted(origin, wire);

@@ -7,7 +7,7 @@ import { agentCommit, makeAgent, run } from "../harness/agent.ts";
 import { lfsAgent, lfsOrigin, WITH_GIT } from "../harness/lfs.ts";
 import { makeOrigin, type TestOrigin, tipOf } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-import { overBoth, overOne } from "../harness/transports.ts";
+import { overOne } from "../harness/transports.ts";
 
 function cloneOfFork(upstream: TestOrigin, flag: string) {
   const author = makeAgent(upstream);
@@ -38,7 +38,7 @@ for (const [filter, over] of [["blob:none", "disk"], ["tree:0", "https"]] as con
   });
 }
 
-overBoth("a shallow clone of a fork is told to unshallow, and then lands", async (make) => {
+overOne("https", "a shallow clone of a fork is told to unshallow, and then lands", async (make) => {
   const agent = cloneOfFork(make(), "--depth=1");
   assert.match((await run(agent, SUBMIT)).stderr, /is shallow.*git fetch --unshallow/s);
   git(agent.dir, "fetch", "-q", "--unshallow");

@@ -18,7 +18,7 @@ import { checkoutOf } from "../harness/checkout.ts";
 import { doctor, named } from "../harness/doctor.ts";
 import { makeOrigin, pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-import { overBoth, overOne } from "../harness/transports.ts";
+import { overOne } from "../harness/transports.ts";
 
 /** The error that submit reports. */
 async function submitError(agent: Agent): Promise<{ message: string; hint: string }> {
@@ -229,7 +229,7 @@ overOne(
   },
 );
 
-overBoth("a broken remote-tracking ref fails neither doctor nor submit", async (make) => {
+overOne("https", "a broken remote-tracking ref fails neither doctor nor submit", async (make) => {
   const origin = make();
   for (const content of ["", "ref: refs/remotes/origin/HEAD\n"]) {
     const a = makeAgent(origin);

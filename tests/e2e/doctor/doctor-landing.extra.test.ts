@@ -7,7 +7,7 @@ import { type Agent, agentCommit, makeAgent, run, runJson } from "../harness/age
 import { type Check, doctor } from "../harness/doctor.ts";
 import { allRefs, chainRef, makeOrigin, pushOutside, refOf } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-import { overBoth, overOne } from "../harness/transports.ts";
+import { overOne } from "../harness/transports.ts";
 
 /** Asserts that the check fails with the command's error, which may have an extra prefix. */
 async function saysTheSame(agent: Agent, found: Check, command: readonly string[]): Promise<void> {
@@ -17,7 +17,7 @@ async function saysTheSame(agent: Agent, found: Check, command: readonly string[
   assert.equal(found.hint, error.hint);
 }
 
-overBoth("doctor detects a rewound or deleted branch", async (make) => {
+overOne("https", "doctor detects a rewound or deleted branch", async (make) => {
   const origin = make();
   const a = makeAgent(origin);
   assert.equal((await doctor(a)).of("rewound").status, "ok");

@@ -1,6 +1,7 @@
 /** What an agent learns when the host's CI fails, and what a lander does when the host's API does. */
 import assert from "node:assert/strict";
 import { tempDir } from "../../helpers/git.ts";
+import { inTurn } from "../../helpers/size.ts";
 import { github } from "../../hosts/fake-github.ts";
 import { gitlab } from "../../hosts/fake-gitlab.ts";
 import { startFake } from "../../hosts/fake-host.ts";
@@ -37,7 +38,7 @@ scenario("status and try work while the host's API refuses them", async () => {
   }
 });
 
-for (const dialect of [github, gitlab]) {
+for (const [turn, dialect] of [github, gitlab].entries()) {
   const verify = [{ host: dialect.kind, checks: [] }];
 
   scenario(
@@ -70,14 +71,15 @@ for (const dialect of [github, gitlab]) {
     },
   );
 
-  for (
-    const [name, [status, body]] of Object.entries({
-      "an empty reply": [200, ""],
-      "a reply of another shape": [200, '{"message":"Hello"}'],
-      "HTTP 403": [403, "{}"],
-      "HTTP 400": [400, "{}"],
-    })
-  ) {
+  const replies = [
+    ...inTurn(turn, [["an empty reply", 200, ""], [
+      "a reply of another shape",
+      200,
+      '{"message":"Hello"}',
+    ]]),
+    ...inTurn(turn, [["HTTP 403", 403, "{}"], ["HTTP 400", 400, "{}"]]),
+  ];
+  for (const [name, status, body] of replies) {
     scenario(`${dialect.kind}: land --watch outlives ${name} from each route`, async () => {
       const repo = await startFake(dialect);
       seed(repo, { verify });

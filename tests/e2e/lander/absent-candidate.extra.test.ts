@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { startDaemon, startSshd } from "../../helpers/git-servers.ts";
+import { size } from "../../helpers/size.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { results } from "../harness/chains.ts";
 import { chainRef, makeOrigin, type TestOrigin } from "../harness/origin.ts";
@@ -76,7 +77,15 @@ function breakQueue(origin: TestOrigin): void {
   rmSync(join(origin.dir, "objects", candidate.slice(0, 2), candidate.slice(2)));
 }
 
-for (const way of ["path", "http", "http, protocol 0", "git://, protocol 0", "ssh, protocol 0"]) {
+for (
+  const way of size(["path", "http", "git://, protocol 0"], [
+    "path",
+    "http",
+    "http, protocol 0",
+    "git://, protocol 0",
+    "ssh, protocol 0",
+  ])
+) {
   scenario(`a ticket whose candidate the origin lacks is refused [${way}]`, async () => {
     const origin = makeOrigin();
     rmSync(join(origin.dir, "hooks"), { recursive: true });

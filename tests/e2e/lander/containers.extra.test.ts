@@ -78,7 +78,7 @@ scenario("an outbox lock left by a killed container does not block the next one"
     const calls = `${DURABLE_CALLS},flock,pwrite64`;
     const { made: places } = await countCalls(newClone(), ["submit", "--no-wait"], calls);
     const held: string[] = [];
-    for (const place of sampleUntil(spread(places, 28), 3, () => held.length > 1)) {
+    for (const place of sampleUntil(spread(places, 28), 5, () => held.length > 1)) {
       if (!found) rmSync(agent.state, { recursive: true, force: true });
       const victim = newClone();
       await killAtCall(victim, ["submit", "--no-wait"], place, { wrapper: container() });
@@ -117,7 +117,7 @@ scenario(
     let locks = 0;
     // The clone is written in the last calls of the submit.
     const release = { call: "unlink", nth: 1, path: lock };
-    for (const place of [release, ...sample(places.slice(-32), 4)]) {
+    for (const place of [release, ...sample(places.slice(-32), 8)]) {
       restore();
       await killAtCall(anew(agent), ["submit"], place, { wrapper: container() });
       // A merge that is already in progress is for the user to finish.

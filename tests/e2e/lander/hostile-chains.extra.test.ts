@@ -1,7 +1,7 @@
 /** Chains are untrusted input: a malformed one fails with corrupt-chain and changes nothing. */
 import assert from "node:assert/strict";
 import { git, tryGit } from "../../helpers/git.ts";
-import { size } from "../../helpers/size.ts";
+import { inTurn } from "../../helpers/size.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { allRefs, chainRef, makeOrigin, type TestOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -79,10 +79,6 @@ async function oneTicket(): Promise<{ origin: TestOrigin; agent: Agent; candidat
   await runJson(agent, ["submit", "--no-wait"]);
   return { origin, agent, candidate };
 }
-
-/** The quick suite runs one of the commands for each case, and the long suite all of them. */
-const inTurn = (row: number, commands: string[][]) =>
-  size([commands[row % commands.length]!], commands);
 
 /** One origin serves all of these cases: each sets the queue's head and may change nothing else. */
 let shared: Promise<{ origin: TestOrigin; candidate: string; queue: string }> | undefined;

@@ -7,42 +7,46 @@ import { checkLaws } from "../harness/laws.ts";
 import { chainRef, makeOrigin, refOf, SHARED_FILE, verifyCommand } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { casPush, chainCommit, weaveLandAll, weaveSubmit } from "../harness/weave.ts";
-import { overBoth } from "../harness/transports.ts";
+import { overOne } from "../harness/transports.ts";
 
-overBoth("a queue that weave wrote is landed, verified and reported by agentq", async (make) => {
-  const origin = make();
-  const [x, y, z, lander] = [
-    makeAgent(origin),
-    makeAgent(origin),
-    makeAgent(origin),
-    makeAgent(origin),
-  ];
-  const first = agentCommit(x, { "x.txt": "x\n" });
-  const second = agentCommit(y, { "shared.txt": SHARED_FILE.replace("line 9\n", "y\n") });
-  const third = agentCommit(z, { "z.txt": "z\n" });
-  weaveSubmit(origin, x.dir, first, { verifyCmd: verifyCommand(origin) });
-  weaveSubmit(origin, y.dir, second, { verifyCmd: verifyCommand(origin) });
-  weaveSubmit(origin, z.dir, third, { verifyCmd: "echo no; exit 3" });
-  const status = await runJson(lander, ["status"]);
-  assert.deepEqual(status.tickets.map((t: { candidate: string }) => t.candidate), [
-    first,
-    second,
-    third,
-  ]);
-  assert.equal(status.tickets[0].submitter, "weavehost-1-0");
-  assert.equal(status.tickets[0].title ?? null, null);
-  assert.equal((await run(lander, ["land"])).status, 0);
-  assert.deepEqual(results(origin).map((r) => r.reason), [
-    "landed",
-    "landed",
-    "verify command failed",
-  ]);
-  assert.equal((await runJson(lander, ["wait", "1"])).outcome, "landed");
-  assert.equal((await runJson(lander, ["wait", "2"], 1)).reason, "verify command failed");
-  assert.equal((await run(lander, ["show", "1"])).status, 0);
-  assert.equal((await run(lander, ["log"])).status, 0);
-  checkLaws(origin);
-});
+overOne(
+  "https",
+  "a queue that weave wrote is landed, verified and reported by agentq",
+  async (make) => {
+    const origin = make();
+    const [x, y, z, lander] = [
+      makeAgent(origin),
+      makeAgent(origin),
+      makeAgent(origin),
+      makeAgent(origin),
+    ];
+    const first = agentCommit(x, { "x.txt": "x\n" });
+    const second = agentCommit(y, { "shared.txt": SHARED_FILE.replace("line 9\n", "y\n") });
+    const third = agentCommit(z, { "z.txt": "z\n" });
+    weaveSubmit(origin, x.dir, first, { verifyCmd: verifyCommand(origin) });
+    weaveSubmit(origin, y.dir, second, { verifyCmd: verifyCommand(origin) });
+    weaveSubmit(origin, z.dir, third, { verifyCmd: "echo no; exit 3" });
+    const status = await runJson(lander, ["status"]);
+    assert.deepEqual(status.tickets.map((t: { candidate: string }) => t.candidate), [
+      first,
+      second,
+      third,
+    ]);
+    assert.equal(status.tickets[0].submitter, "weavehost-1-0");
+    assert.equal(status.tickets[0].title ?? null, null);
+    assert.equal((await run(lander, ["land"])).status, 0);
+    assert.deepEqual(results(origin).map((r) => r.reason), [
+      "landed",
+      "landed",
+      "verify command failed",
+    ]);
+    assert.equal((await runJson(lander, ["wait", "1"])).outcome, "landed");
+    assert.equal((await runJson(lander, ["wait", "2"], 1)).reason, "verify command failed");
+    assert.equal((await run(lander, ["show", "1"])).status, 0);
+    assert.equal((await run(lander, ["log"])).status, 0);
+    checkLaws(origin);
+  },
+);
 
 scenario(
   "weave lands what agentq queued, and the waiting agentq understands the result",

@@ -95,8 +95,8 @@ for (const [turn, [how, fault]] of FAULTY.entries()) {
     const reads = (request: ProxiedRequest) => !pushes(request);
     const total = await countRequests(reads);
     assert.ok(total >= 5, `refs, chains, push capabilities: ${total}`);
-    // In the quick suite each read meets one of the faults, and in the long suite all of them.
-    for (let n = size(turn, 0); n < total; n += size(FAULTY.length, 1)) {
+    // In the quick suite every other read meets one fault. In the long suite each meets all of them.
+    for (let n = size(2 * turn, 0); n < total; n += size(2 * FAULTY.length, 1)) {
       const { origin, proxy } = await proxied();
       const agent = await prepared(origin);
       proxy.decide = nth(n, fault, reads);

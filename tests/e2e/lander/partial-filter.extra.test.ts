@@ -6,6 +6,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { git } from "../../helpers/git.ts";
+import { size } from "../../helpers/size.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { results } from "../harness/chains.ts";
 import { serveCounted } from "../harness/counted.ts";
@@ -34,7 +35,7 @@ function holds(agent: Agent, origin: TestOrigin, name: string): boolean {
 
 const edited = (line: number, text: string) => SHARED_FILE.replace(`line ${line}\n`, `${text}\n`);
 
-for (const filter of ["blob:none", "blob:limit=1k", "tree:0"]) {
+for (const filter of size(["blob:limit=1k", "tree:0"], ["blob:none", "blob:limit=1k", "tree:0"])) {
   scenario(`${filter}: blobs that nothing reads stay on the server`, async () => {
     const { origin, a } = await setUp(filter);
     pushOutside(origin, { "assets/x": "x".repeat(2000), "shared.txt": edited(40, "theirs") });

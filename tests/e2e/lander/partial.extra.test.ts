@@ -159,7 +159,7 @@ function packs(agent: Agent): number {
 }
 
 /** What a filter leaves out of a clone, all of which a landing may need. */
-const FILTERS = ["blob:none", "tree:0", "blob:limit=1k"];
+const FILTERS = ["blob:none", "tree:0", ...size([], ["blob:limit=1k"])];
 
 for (const [row, filter] of FILTERS.entries()) {
   overOne(

@@ -1,7 +1,7 @@
 /** A faulty server causes a typed error and exit code 2, and the origin is unchanged. */
 import assert from "node:assert/strict";
 import { git, tempDir } from "../../helpers/git.ts";
-import { LONG, size } from "../../helpers/size.ts";
+import { inTurn, LONG } from "../../helpers/size.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { checkLaws } from "../harness/laws.ts";
 import { allRefs, makeOrigin, type TestOrigin } from "../harness/origin.ts";
@@ -62,7 +62,7 @@ for (const [n, [name, fault]] of FAULTS.entries()) {
     const { origin, agent, proxy } = await behindProxy();
     proxy.decide = () => fault;
     const before = allRefs(origin);
-    const cases = size([COMMANDS[n % COMMANDS.length]!], COMMANDS);
+    const cases = inTurn(n, COMMANDS);
     for (const args of name.includes("stall") ? COMMANDS.slice(1, 2) : cases) {
       const result = await runJson(agent, args, 2, IMPATIENT);
       assert.equal(result.schema, "agentq.error/1");

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { makeLongQueue } from "../../../bench/fixtures/long-queue.ts";
 import { git, tempDir } from "../../helpers/git.ts";
-import { size } from "../../helpers/size.ts";
+import { inTurn, size } from "../../helpers/size.ts";
 import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";
 import { serveCounted } from "../harness/counted.ts";
 import { makeOrigin, type TestOrigin } from "../harness/origin.ts";
@@ -22,7 +22,7 @@ function pushCommits(origin: TestOrigin, path: string, count: number): void {
   git(outsider.dir, "push", "-q", origin.dir, "HEAD");
 }
 
-for (const wire of ["http", "git://"] as const) {
+for (const wire of inTurn(0, ["http", "git://"] as const)) {
   scenario(
     `a changed line is sent as a delta, and unrelated refs are not listed [${wire}]`,
     async () => {
@@ -53,7 +53,9 @@ for (const wire of ["http", "git://"] as const) {
 
 let longQueue: string | undefined;
 
-for (const wire of ["http", "http, protocol 0", "git://"] as const) {
+for (
+  const wire of size(["http", "http, protocol 0"], ["http", "http, protocol 0", "git://"] as const)
+) {
   scenario(`a fresh clone finds an old ticket without reading the queue [${wire}]`, async () => {
     const origin = makeOrigin();
     rmSync(origin.dir, { recursive: true });
@@ -120,7 +122,7 @@ scenario("status and doctor in a shallow clone fetch no history after a direct p
   }
 });
 
-for (const wire of ["http", "git://"] as const) {
+for (const wire of inTurn(1, ["http", "git://"] as const)) {
   scenario(`a push reads neither old history nor unchanged files [${wire}]`, async () => {
     const origin = makeOrigin({ files: { "same/file": "same\n", "d/file": "old\n" } });
     pushCommits(origin, "d/file", 20);

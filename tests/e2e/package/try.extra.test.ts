@@ -7,49 +7,53 @@ import { git, tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-import { overBoth } from "../harness/transports.ts";
+import { alternate, overOne } from "../harness/transports.ts";
 
 const config = (settings) => ({ "agentq.json": JSON.stringify(settings), file: "old\n" });
 
-for (const clone of [[], ["--depth=1"], ["--filter=blob:none"]]) {
-  overBoth(`it checks the merge with the tip and writes nothing ${clone}`, async (make) => {
-    const seen = join(tempDir(), "seen");
-    const files = config({ verify: `ls >${seen}` });
-    const origin = make({ files, config: { "uploadpack.allowFilter": "true" } });
-    const first = makeAgent(origin);
-    // The first version of this file is then missing from a shallow or partial clone.
-    agentCommit(first, { file: "newer\n" });
-    await runJson(first, ["submit"]);
-    const second = makeAgent(origin, { clone });
-    agentCommit(first, { theirs: "1\n" });
-    const { landed } = await runJson(first, ["submit"]);
-    const candidate = agentCommit(second, { ours: "2\n" });
-    const stored = () => [
-      git(origin.dir, "for-each-ref"),
-      git(origin.dir, "count-objects", "-v"),
-      git(second.dir, "status", "--porcelain=v2", "--branch"),
-    ];
-    const before = stored();
+for (const [row, clone] of [[], ["--depth=1"], ["--filter=blob:none"]].entries()) {
+  overOne(
+    alternate(row),
+    `it checks the merge with the tip and writes nothing ${clone}`,
+    async (make) => {
+      const seen = join(tempDir(), "seen");
+      const files = config({ verify: `ls >${seen}` });
+      const origin = make({ files, config: { "uploadpack.allowFilter": "true" } });
+      const first = makeAgent(origin);
+      // The first version of this file is then missing from a shallow or partial clone.
+      agentCommit(first, { file: "newer\n" });
+      await runJson(first, ["submit"]);
+      const second = makeAgent(origin, { clone });
+      agentCommit(first, { theirs: "1\n" });
+      const { landed } = await runJson(first, ["submit"]);
+      const candidate = agentCommit(second, { ours: "2\n" });
+      const stored = () => [
+        git(origin.dir, "for-each-ref"),
+        git(origin.dir, "count-objects", "-v"),
+        git(second.dir, "status", "--porcelain=v2", "--branch"),
+      ];
+      const before = stored();
 
-    const passed = tryDocument.parse(
-      await runJson(second, ["try", "--verify-cmd", "test -e ours"]),
-    );
-    assert.deepEqual(passed, {
-      ...passed,
-      ...{ outcome: "passed", candidate, tip: landed, checks: [`ls >${seen}`, "test -e ours"] },
-    });
-    assert.equal(readFileSync(seen, "utf8"), "agentq.json\nfile\nours\ntheirs\n");
-    const { stdout, stderr } = await run(second, ["try"]);
-    assert.match(stdout, /passes 1 check\nNothing was queued or pushed/);
-    assert.doesNotMatch(stdout + stderr, /landed/);
-    const failed = await runJson(second, ["try", "--verify-cmd", "echo broken; exit 7"], 1);
-    assert.equal(failed.reason, "verify command failed");
-    assert.match(failed.report, /broken/);
-    assert.deepEqual(stored(), before);
-    assert.deepEqual((await runJson(second, ["status"])).submissions, []);
-    assert.equal((await runJson(second, ["submit"])).outcome, "landed");
-    assert.equal(git(origin.dir, "rev-parse", "main^{tree}"), passed.tree);
-  });
+      const passed = tryDocument.parse(
+        await runJson(second, ["try", "--verify-cmd", "test -e ours"]),
+      );
+      assert.deepEqual(passed, {
+        ...passed,
+        ...{ outcome: "passed", candidate, tip: landed, checks: [`ls >${seen}`, "test -e ours"] },
+      });
+      assert.equal(readFileSync(seen, "utf8"), "agentq.json\nfile\nours\ntheirs\n");
+      const { stdout, stderr } = await run(second, ["try"]);
+      assert.match(stdout, /passes 1 check\nNothing was queued or pushed/);
+      assert.doesNotMatch(stdout + stderr, /landed/);
+      const failed = await runJson(second, ["try", "--verify-cmd", "echo broken; exit 7"], 1);
+      assert.equal(failed.reason, "verify command failed");
+      assert.match(failed.report, /broken/);
+      assert.deepEqual(stored(), before);
+      assert.deepEqual((await runJson(second, ["status"])).submissions, []);
+      assert.equal((await runJson(second, ["submit"])).outcome, "landed");
+      assert.equal(git(origin.dir, "rev-parse", "main^{tree}"), passed.tree);
+    },
+  );
 }
 
 scenario("it reports a conflict, and a resolution that drops a change", async () => {

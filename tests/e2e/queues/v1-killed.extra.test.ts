@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { tempDir } from "../../helpers/git.ts";
-import { LONG } from "../../helpers/size.ts";
+import { LONG, sample } from "../../helpers/size.ts";
 import { makeAgent, type Run, run } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -122,7 +122,8 @@ for (const { words, before, end, least, half } of CASES) {
     const points = await changes(words);
     assert.ok(points.length >= least, points.join("\n"));
     // At the quick size, the two dequeue cases divide the kill points between them.
-    for (const point of points.filter((_, i) => LONG || half === undefined || i % 2 === half)) {
+    const own = points.filter((_, i) => LONG || half === undefined || i % 2 === half);
+    for (const point of sample(own, 2)) {
       await kill(words, ...point).then(recover).catch((cause) => {
         throw new Error(`killed at ${point.join(" ")}: ${cause}`, { cause });
       });

@@ -170,7 +170,7 @@ scenario("killing purge at any point loses no ticket", async () => {
   const { made } = await countCalls(world.owner, ["purge", "--apply"], DURABLE_CALLS);
   const renames = made.filter(({ call }) => call.startsWith("rename"));
   assert.ok(renames.length >= 3);
-  for (const at of new Set([...renames, ...spread(made, 8)])) {
+  for (const at of new Set([...renames, ...spread(made, 3)])) {
     world.restore();
     const { status } = await killAtCall(world.owner, ["purge", "--apply"], at);
     assert.notEqual(status, 0);

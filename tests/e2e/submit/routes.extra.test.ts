@@ -1,6 +1,7 @@
 /** Every situation, on every route into the queue, must stop for the same reason and leave the same files on the branch. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inTurn } from "../../helpers/size.ts";
 import { isPush, withWorld } from "./world.ts";
 
 /** Each submits HEAD, and returns the result or the error. */
@@ -152,8 +153,13 @@ const SITUATIONS = {
   },
 };
 
-for (const [situation, expected] of Object.entries(SITUATIONS)) {
-  for (const [route, submit] of Object.entries(ROUTES)) {
+// Every situation meets `flush`, which decides without the agent. The other routes take turns.
+const OFFLINE = "offline and flush";
+const ONLINE = Object.keys(ROUTES).filter((route) => route !== OFFLINE);
+
+for (const [row, [situation, expected]] of Object.entries(SITUATIONS).entries()) {
+  for (const route of [OFFLINE, ...inTurn(row + 2, ONLINE)]) {
+    const submit = ROUTES[route];
     test(`${situation}: ${route}`, () =>
       withWorld(async (world) => {
         const { arrange, flags = "", stops, repair, files, titles } = expected;

@@ -33,8 +33,8 @@ async function killEverywhere(agent: Agent, args: string[], whenDone?: string, c
   );
   assert.equal(whole.json.error, undefined);
   const expected = stateOf(agent);
-  // The quick size tries every seventh call, but at least three.
-  for (const at of sample(made, Math.min(7, Math.floor(made.length / 3)))) {
+  // The quick size tries three or four calls.
+  for (const at of sample(made, Math.floor(made.length / 3))) {
     rmSync(cwd, { recursive: true });
     cpSync(saved, cwd, { recursive: true });
     await killAtCall(agent, args, at, { cwd });

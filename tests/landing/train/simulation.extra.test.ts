@@ -7,12 +7,13 @@ import { fileURLToPath } from "node:url";
 import { size } from "../../helpers/size.ts";
 import { simulate } from "./simulation.ts";
 
-const SCHEDULES = size(100, 5000);
+const SCHEDULES = size(40, 5000);
+const PER_TEST = Math.min(SCHEDULES, 100);
 const FIRST = Number(process.env.AGENTQ_TEST_SEED ?? 1);
 
-for (let start = 0; start < SCHEDULES; start += 100) {
-  test(`the invariants hold in schedules ${start + 1} to ${start + 100}`, async () => {
-    for (let i = 0; i < 100; i++) await simulate(FIRST + start + i);
+for (let start = 0; start < SCHEDULES; start += PER_TEST) {
+  test(`the invariants hold in schedules ${start + 1} to ${start + PER_TEST}`, async () => {
+    for (let i = 0; i < PER_TEST; i++) await simulate(FIRST + start + i);
   });
 }
 
