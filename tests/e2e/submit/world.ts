@@ -1,11 +1,11 @@
 /** Two agents on a small C project, over HTTP, with the settings that `init` writes. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { renameSync, symlinkSync } from "node:fs";
+import { cpSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { serveGit } from "../../git/transport-http/server.ts";
-import { git, tempDir } from "../../helpers/git.ts";
+import { git, tempDir, write } from "../../helpers/git.ts";
 import { binary } from "../harness/agent.ts";
 
 const PROJECT = `
@@ -30,8 +30,7 @@ function agentIn(dir, name, program) {
     AGENTQ_POLL: "0.1",
     AGENTQ_LEASE_TTL: "4",
   };
-  git(home, "config", "-f", ".gitconfig", "user.name", name);
-  git(home, "config", "-f", ".gitconfig", "user.email", `${name}@example.com`);
+  write(home, ".gitconfig", `[user]\n\tname = ${name}\n\temail = ${name}@example.com\n`);
 
   function start(script) {
     const child = spawn("sh", ["-ec", `${SAVE}\n${script}`], { cwd: dir, env });
@@ -53,15 +52,34 @@ function agentIn(dir, name, program) {
   return Object.assign(sh, { start, json, dir });
 }
 
+/** For each binary, copies of the repositories of its first world. `init` writes nothing outside the clone. */
+const templates = new Map();
+
+async function fillRepositories(program, { origin, url, ada, ben }) {
+  const directories = [origin, ada.dir, ben.dir];
+  const copy = (from, to) => from.forEach((dir, i) => cpSync(dir, to[i], { recursive: true }));
+  if (templates.has(program)) {
+    copy(templates.get(program), directories);
+    for (const { dir } of [ada, ben]) {
+      git(dir, "remote", "set-url", "origin", url);
+      git(dir, "update-index", "--refresh");
+    }
+    return;
+  }
+  git("/", "init", "-q", "--bare", "-b", "main", origin);
+  await ada(`git clone ${url} . ${PROJECT}\ngit remote set-head origin main`);
+  await ben(`git clone ${url} .`);
+  templates.set(program, directories.map(() => tempDir()));
+  copy(directories, templates.get(program));
+}
+
 export async function withWorld(body, program = binary()) {
   const root = tempDir();
   const origin = join(root, "origin.git");
-  git(root, "init", "-q", "--bare", "-b", "main", origin);
   const server = await serveGit(root);
   const [ada, ben] = ["ada", "ben"].map((name) => agentIn(tempDir(), name, program));
   try {
-    await ada(`git clone ${server.url}/origin.git . ${PROJECT}\ngit remote set-head origin main`);
-    await ben(`git clone ${server.url}/origin.git .`);
+    await fillRepositories(program, { origin, url: `${server.url}/origin.git`, ada, ben });
     const start = git(origin, "rev-parse", "main");
     const lines = (...args) => git(origin, ...args).split("\n").filter(Boolean);
     return await body({
