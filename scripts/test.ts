@@ -19,7 +19,7 @@ import { parseArgs } from "node:util";
 import { checkJob, type Job, type Outcome, testJob } from "./test/jobs.ts";
 import { runInLanes } from "./test/lanes.ts";
 import { needsExtraPrograms, plan, STATIC_CHECKS } from "./test/plan.ts";
-import { installDebianPackages, installNewGit } from "./test/programs.ts";
+import { installDebianPackages, installFromCondaForge, installVersions } from "./test/programs.ts";
 import { scratchRoot } from "./test/scratch.ts";
 
 const totals = { passed: 0, failed: 0, cpuSeconds: 0 };
@@ -91,10 +91,16 @@ async function main(): Promise<void> {
   // The static checks need none of the programs, so they run while those are being installed.
   const checking = runAll(checks.map(([title, command]) => checkJob(title, command)));
   await installDebianPackages(extraPrograms).finally(() => checking);
-  if (extraPrograms) process.env.NEW_GIT ??= installNewGit();
+  if (extraPrograms) process.env.NEW_GIT ??= installFromCondaForge("git");
   await runAll(
     tests.map((test) =>
-      testJob(test, { scratch: scratchRoot(disk || test.disk), long, name, allGroups })
+      testJob(test, {
+        scratch: scratchRoot(disk || test.disk),
+        env: installVersions(test),
+        long,
+        name,
+        allGroups,
+      })
     ),
   );
   if (totals.passed + totals.failed + notRun.length === (compiles ? 1 : 0)) {

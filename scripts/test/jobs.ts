@@ -85,14 +85,14 @@ async function execute(
   [program, ...args]: readonly string[],
   scratch: string,
   minutes: number,
-  shard?: string,
+  env: Record<string, string | undefined> = {},
 ): Promise<{ problem: string | null; output: string; cpuSeconds: number }> {
   // The output goes to a file, because an orphan would keep a pipe open.
   const log = join(scratch, "output.log");
   const fd = openSync(log, "a");
   const times = join(scratch, "times.log");
   const child = spawn("sh", ["-c", TIMED, times, program!, ...args], {
-    env: { ...process.env, TMPDIR: scratch, AGENTQ_TEST_SHARD: shard },
+    env: { ...process.env, ...env, TMPDIR: scratch },
     stdio: ["ignore", fd, fd],
     detached: true,
   });
@@ -147,6 +147,7 @@ export function countReport(xml: string, filtered: boolean): Pick<Outcome, "pass
 export interface TestOptions {
   /** The directory in which the file gets its TMPDIR. */
   readonly scratch: string;
+  readonly env?: Record<string, string>;
   readonly long: boolean;
   /** Runs only the tests that have this text in their name. */
   readonly name?: string;
@@ -173,14 +174,16 @@ const missingGroup = (failure: string): string | undefined =>
 
 /** A test file under one runtime. A crash, or a file without tests, counts as one failure. */
 export function testJob(test: PlannedTest, options: TestOptions): Job {
-  const { file, runtime, shard } = test;
+  const { file, runtime, shard, redis } = test;
+  const env = { ...options.env, AGENTQ_TEST_SHARD: shard };
   return {
-    name: file + (runtime === "deno" ? " under Deno" : "") + (shard ? `, shard ${shard}` : ""),
+    name: file + (runtime === "deno" ? " under Deno" : "") +
+      (redis ? ` on the newest ${redis}` : "") + (shard ? `, shard ${shard}` : ""),
     run: () =>
       withScratch(options.scratch, async (scratch) => {
         const report = join(scratch, "junit.xml");
         const minutes = LIMIT_MINUTES[options.long ? "long" : "quick"];
-        const run = await execute(testCommand(test, report, options), scratch, minutes, shard);
+        const run = await execute(testCommand(test, report, options), scratch, minutes, env);
         const xml = existsSync(report) ? readFileSync(report, "utf8") : "";
         const { passed, failures } = countReport(xml, Boolean(options.name));
         const problem = run.problem ?? (passed === 0 && !options.name ? "no test ran" : null);

@@ -58,15 +58,33 @@ export const WITH_EXTRA_PROGRAMS: readonly string[] = [
   "e2e/package/arm64.",
 ];
 
+/** Besides Debian's Redis, these run on each of the servers at full size. `test:extra` takes the servers in turn. */
+export const ON_NEW_SERVERS: readonly string[] = [
+  "queuefs/conformance.",
+  "queuefs/redis-faults.",
+  "queuefs/redis-permissions.",
+  "queuefs/delays.",
+  "queuefs/redis-replica.",
+  "queuefs/retries.",
+];
+const NEW_SERVERS = ["valkey-server", "redis-server"];
+
+/** These run the library under several versions of Node. */
+export const UNDER_NODES: readonly string[] = ["e2e/package/install."];
+const NODES = { extra: [20, 24], long: [20, 22, 24] };
+
 /** At full size, these would pass the time limit of a file. Each runs as several processes, which divide its cases. */
 export const SHARDED: readonly string[] = ["acceptance/model.", "e2e/agents/tasks/killed."];
 const SHARDS = 8;
 
 /** These take longest, so they start first. The other files follow, the largest first. */
 const SLOWEST: readonly string[] = [
+  "e2e/package/install.",
   "e2e/package/arm64.",
   "acceptance/",
-  "e2e/package/install.",
+  "services/",
+  "platform/simulated/",
+  "released/",
   // Stories on the fakes of GitHub and GitLab, and their agreement with GitHub's API description.
   "e2e/hosted/",
   "hosts/openapi.",
@@ -82,6 +100,9 @@ const SLOWEST: readonly string[] = [
   "git/transport-stream/stream.",
   "e2e/",
   "crash/",
+  "hosts/",
+  "landing/train/",
+  "queuefs/",
 ];
 
 export interface PlannedTest {
@@ -90,6 +111,10 @@ export interface PlannedTest {
   readonly disk: boolean;
   /** Such as `2/8`. See `shard` in tests/helpers/size.ts. */
   readonly shard?: string;
+  /** The conda-forge package that takes the place of Debian's Redis. */
+  readonly redis?: string;
+  /** The major versions that take the place of the Node on PATH. */
+  readonly nodes?: readonly number[];
 }
 
 export interface Selection {
@@ -128,6 +153,13 @@ function selectFiles({ paths, long, fast, extra = false }: Selection): string[] 
   });
 }
 
+function newServersFor(file: string, { long, extra }: Selection): string[] {
+  const place = placeIn(ON_NEW_SERVERS, file);
+  if (place < 0) return [];
+  if (long) return NEW_SERVERS;
+  return extra ? [NEW_SERVERS[place % NEW_SERVERS.length]!] : [];
+}
+
 /** Returns the test runs in the order in which they should start. */
 export function plan(selection: Selection): PlannedTest[] {
   const rank = (file: string) => placeIn([...SLOWEST, ""], file);
@@ -139,10 +171,15 @@ export function plan(selection: Selection): PlannedTest[] {
       const shards = Array.from({ length: SHARDS }, (_, index) => `${index + 1}/${SHARDS}`);
       return shards.map((shard) => ({ file, runtime: "bun", disk, shard }));
     }
+    if ((selection.long || selection.extra) && placeIn(UNDER_NODES, file) >= 0) {
+      return [{ file, runtime: "bun", disk, nodes: selection.long ? NODES.long : NODES.extra }];
+    }
+    const onNewServers = newServersFor(file, selection)
+      .map((redis): PlannedTest => ({ file, runtime: "bun", disk, redis }));
     // The simulated systems run the binary, so the runtime of their tests does not matter.
     const isUnderDeno = placeIn(UNDER_DENO, file) >= 0 &&
       !file.startsWith("tests/platform/simulated/");
     const runtimes = isUnderDeno ? ["bun", "deno"] as const : ["bun"] as const;
-    return runtimes.map((runtime) => ({ file, runtime, disk }));
+    return [...runtimes.map((runtime) => ({ file, runtime, disk })), ...onNewServers];
   });
 }

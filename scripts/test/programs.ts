@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
+import type { PlannedTest } from "./plan.ts";
 
 function isInstalled(program: string): boolean {
   if (program.startsWith("/")) return existsSync(program);
@@ -41,19 +42,28 @@ export async function installDebianPackages(extra: boolean): Promise<void> {
 }
 
 /**
- * Installs the newest git from conda-forge and returns its path. `npm ci` removes the copy.
+ * Installs a package from conda-forge, such as `nodejs=22`, and returns the path of its program. `npm ci` removes it.
  *
  * @throws if micromamba is missing or fails.
  */
-export function installNewGit(): string {
-  const prefix = resolve("node_modules/.cache/new-git");
-  const git = join(prefix, "bin", "git");
-  if (existsSync(git)) return git;
+export function installFromCondaForge(spec: string, program = spec): string {
+  const prefix = resolve("node_modules/.cache", spec.replace("=", "-"));
+  const path = join(prefix, "bin", program);
+  if (existsSync(path)) return path;
   const args = ["create", "-q", "-y", "-p", prefix, "--override-channels", "-c", "conda-forge"];
-  spawnSync("micromamba", [...args, "git"], { stdio: "inherit" });
-  if (existsSync(git)) return git;
-  throw new Error(
-    "Could not install git from conda-forge. Install micromamba, or set NEW_GIT to the path of " +
-      "a git 2.47 or newer that is installed outside /usr.",
-  );
+  spawnSync("micromamba", [...args, spec], { stdio: "inherit" });
+  if (existsSync(path)) return path;
+  throw new Error(`Could not install ${spec} from conda-forge. Check that micromamba is on PATH.`);
+}
+
+/** Installs the versions of Redis and Node that a test is planned on, and returns the variables that name them. */
+export function installVersions({ redis, nodes }: PlannedTest): Record<string, string> {
+  const env: Record<string, string> = {};
+  if (redis) env.REDIS_SERVER = installFromCondaForge(redis);
+  if (nodes) {
+    env.AGENTQ_TEST_NODES = nodes.map((version) =>
+      installFromCondaForge(`nodejs=${version}`, "node")
+    ).join(":");
+  }
+  return env;
 }

@@ -5,16 +5,18 @@ import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
 import {
   ON_DISK,
+  ON_NEW_SERVERS,
   plan,
   SHARDED,
   UNDER_DENO,
+  UNDER_NODES,
   WITH_EXTRA_PROGRAMS,
 } from "../../scripts/test/plan.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const files = (selection) =>
   plan({ paths: [], long: false, fast: false, ...selection })
-    .filter(({ shard = "1/1" }) => shard.startsWith("1/")).map(({ file }) => file);
+    .filter(({ shard = "1/1", redis }) => shard.startsWith("1/") && !redis).map(({ file }) => file);
 
 function run(body, runtime = "bun", options = {}) {
   const scratch = tempDir();
@@ -86,7 +88,16 @@ test("the shards of a file run each of its cases once", async () => {
 
 test("the lists of the plan name tests that exist", () => {
   const all = files({ long: true });
-  for (const start of [...UNDER_DENO, ...ON_DISK, ...SHARDED, ...WITH_EXTRA_PROGRAMS]) {
+  for (
+    const start of [
+      ...UNDER_DENO,
+      ...ON_DISK,
+      ...SHARDED,
+      ...ON_NEW_SERVERS,
+      ...UNDER_NODES,
+      ...WITH_EXTRA_PROGRAMS,
+    ]
+  ) {
     assert.ok(all.some((file) => file.startsWith(`tests/${start}`)), start);
   }
 });
@@ -96,6 +107,16 @@ test("each file is either quick or extra, and a wrong path is an error", () => {
   assert.deepEqual(files({}).filter((file) => /[./](extra|long)[./]/.test(file)), []);
   assert.deepEqual([...files({}), ...files({ extra: true })].sort(), files({ long: true }).sort());
   assert.throws(() => files({ paths: ["tests/missing"] }), /no test file/);
+});
+
+test("the extra suite samples the versions of Redis and Node, and the long suite has them all", () => {
+  function versions(selection) {
+    const tests = plan({ paths: [], long: false, fast: false, ...selection });
+    return [tests.filter(({ redis }) => redis).length, tests.flatMap(({ nodes = [] }) => nodes)];
+  }
+  assert.deepEqual(versions({}), [0, []]);
+  assert.deepEqual(versions({ extra: true }), [ON_NEW_SERVERS.length, [20, 24]]);
+  assert.deepEqual(versions({ long: true }), [2 * ON_NEW_SERVERS.length, [20, 22, 24]]);
 });
 
 test("the lanes start every job in order, and finish after the last one", async () => {
