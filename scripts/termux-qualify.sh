@@ -52,7 +52,7 @@ for directory in "$@"; do
   echo "mode 0600 is kept as $(stat -c %a "$work/a")"
   TMPDIR=$work run_tests tests/platform tests/crash \
     tests/store/store.test.ts tests/store/init.test.ts tests/store/identity.test.ts \
-    tests/store/lock.test.ts tests/store/races.test.ts || status=1
+    tests/store/lock.test.ts tests/store/races.extra.test.ts || status=1
   if command -v strace >/dev/null 2>&1; then
     log=$work/strace.log
     case $runtime in

@@ -82,6 +82,8 @@ const SLOWEST: readonly string[] = [
   "e2e/package/install.",
   "e2e/package/arm64.",
   "acceptance/",
+  "e2e/agents/tasks/",
+  "e2e/stacks/",
   "services/",
   "platform/simulated/",
   "released/",

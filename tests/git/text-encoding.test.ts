@@ -1,4 +1,4 @@
-/** The built-in conversions, with no `iconv` program to fall back on. worktree-eol.test.ts compares them with git. */
+/** The built-in conversions, with no `iconv` program to fall back on. worktree-eol.extra.test.ts compares them with git. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";

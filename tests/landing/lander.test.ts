@@ -1,4 +1,4 @@
-/** Single-lander scenarios that the random simulations in protocol.property.test.ts cannot isolate. */
+/** Single-lander scenarios that the random simulations in protocol.property.extra.test.ts cannot isolate. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";

@@ -43,7 +43,7 @@ const PATH = process.env.PATH ?? "/usr/bin:/bin";
 
 /**
  * Uses the system's ssh with ControlPersist, so that all connections share one login.
- * ssh.test.ts covers a separate login for each connection.
+ * ssh.extra.test.ts covers a separate login for each connection.
  */
 async function bySystem(options?: SshServerOptions): Promise<Place> {
   const server = await startSshd(options);

@@ -28,7 +28,7 @@ function agreement({ git, own }: Compared): Agreement {
 
 /**
  * The histories are full of equal files, changes of kind and colliding renames, where more than one answer is
- * right. renames-keep-work.test.ts and text.test.ts check that ours loses nothing.
+ * right. renames-keep-work.extra.test.ts and text.extra.test.ts check that ours loses nothing.
  */
 function assertMostAgree(all: readonly Agreement[]): void {
   const allowed = {

@@ -245,7 +245,7 @@ describe("a merge left in progress matches what git merge leaves", () => {
         mergeCommits(overlay(store), ours, theirs, { labels: { ours, theirs } }),
       );
       store.close();
-      // Where the two merges differ, so must what they leave. generated.test.ts limits how often they do.
+      // Where the two merges differ, so must what they leave. generated.extra.test.ts limits how often they do.
       const [expected] = gitAnswers(dir, [[ours, theirs]]);
       if (!isDeepStrictEqual([own.tree, own.stages], [expected?.tree, expected?.stages])) continue;
       git(dir, "update-ref", "refs/heads/main", ours);
