@@ -51,7 +51,7 @@ function keepsSecret(inputs: fc.Arbitrary<string>, shown: (input: string) => unk
       }
       assert.doesNotMatch(JSON.stringify(result), /secret/);
     }),
-    { numRuns: size(3000, 20_000) },
+    { numRuns: size(1000, 20_000) },
   );
 }
 

@@ -105,7 +105,7 @@ test("commit writes the same tree as git add -A && git commit", slow, async () =
       git(ours, "fsck", "--strict");
       repository.close();
     }),
-    { numRuns: size(25, 600) },
+    { numRuns: size(12, 600) },
   );
 });
 
@@ -152,6 +152,6 @@ test("git applies the output of diff and gets the tree that commit writes", slow
         repository.close();
       },
     ),
-    { numRuns: size(20, 400) },
+    { numRuns: size(10, 400) },
   );
 });

@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { type Agent, agentCommit, run, runJson } from "../e2e/harness/agent.ts";
 import { scenario, until } from "../e2e/harness/scenario.ts";
 import { commit, git, write } from "../helpers/git.ts";
+import { size } from "../helpers/size.ts";
 import {
   agentOf,
   type Ci,
@@ -88,7 +89,7 @@ export function hostedStories(host: string, create: Create): void {
     await assertSettled(repo, ci);
   });
 
-  for (const method of ["squash", "rebase"]) {
+  for (const method of size([host === "GitLab" ? "rebase" : "squash"], ["squash", "rebase"])) {
     test(`after an update by ${method}, the next approval is the last`, async (repo, ci) => {
       const committer = { name: "Lander", email: "lander@example.com" };
       const owner = seed(repo, { method, committer });

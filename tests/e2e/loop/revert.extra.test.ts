@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git } from "../../helpers/git.ts";
+import { size } from "../../helpers/size.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin, pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -90,7 +91,7 @@ scenario("a ticket that cannot be reverted leaves the working copy alone", async
   assert.deepEqual(stateOf(agent), before);
 });
 
-for (const method of ["merge", "squash", "rebase"]) {
+for (const method of size(["squash"], ["merge", "squash", "rebase"])) {
   overOne("https", `revert removes a new check and a changelog line (${method})`, async (make) => {
     const settings = (...more) =>
       JSON.stringify({

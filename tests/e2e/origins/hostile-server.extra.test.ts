@@ -85,8 +85,11 @@ for (const [n, [name, fault]] of FAULTS.entries()) {
 
 /** Each is like another fault as the answer to a push, so only the long suite tries it there. */
 const SIMILAR_FOR_PUSH = [
+  "403",
   "404",
   "503",
+  "no HTTP at all",
+  "a stall",
   "garbage as advertisement",
   "a packet length past the end",
   "a redirect to a file",

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { git, gitEnv, tryGit, write } from "../../helpers/git.ts";
+import { inTurn } from "../../helpers/size.ts";
 import { runJson } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";
 import { change, follow, land, METHODS, newWorld, question } from "./world.ts";
@@ -92,8 +93,8 @@ scenario("the command that lands reverted work again keeps the reverter's other 
   assert.deepEqual(files(), ["a", "b"]);
 });
 
-for (const method of METHODS) {
-  for (const how of ["amended", "corrected"]) {
+for (const [row, method] of METHODS.entries()) {
+  for (const how of inTurn(row, ["amended", "corrected"])) {
     scenario(`an urgent fix that landed as a copy can be ${how} (${method})`, async () => {
       const { ada, files } = newWorld({ ...SETTINGS, method });
       await runJson(ada, ["pause", "--allow-urgent"]);

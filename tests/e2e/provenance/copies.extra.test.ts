@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir, tryGit } from "../../helpers/git.ts";
+import { size } from "../../helpers/size.ts";
 import { makeAgent, runJson } from "../harness/agent.ts";
 import { pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -64,7 +65,7 @@ scenario("a landed commit can be cherry-picked on purpose", async () => {
   assert.deepEqual(files(), ["debug", "login", "news"]);
 });
 
-for (const method of METHODS) {
+for (const method of size(["merge", "squash"], METHODS)) {
   scenario(`a deletion survives a rebase of a waiting ticket (${method})`, async () => {
     const { origin, ada, files } = newWorld({ method });
     pushOutside(origin, { other: "x\n" });

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { git, tryGit, write } from "../../helpers/git.ts";
+import { size } from "../../helpers/size.ts";
 import { makeAgent, runJson } from "../harness/agent.ts";
 import { pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -11,7 +12,7 @@ import { change, follow, land, METHODS, newWorld, question, repair } from "./wor
 
 const RECORD = "refs/weave/main/spec/removed";
 
-for (const method of METHODS) {
+for (const method of size(["merge", "rebase"], METHODS)) {
   overOne("https", `a file that the owner amended away stays away (${method})`, async (make) => {
     const { origin, ada, ben, files } = newWorld({ method }, make);
     pushOutside(origin, { other: "x\n" });
@@ -119,7 +120,7 @@ for (const method of ["merge", "squash"]) {
   });
 }
 
-for (const method of METHODS) {
+for (const method of size(["merge", "squash"], METHODS)) {
   scenario(`reverted work is reported as reverted (${method})`, async () => {
     const { origin, ada, ben, files } = newWorld({ method });
     pushOutside(origin, { other: "x\n" });

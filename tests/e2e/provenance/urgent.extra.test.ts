@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
 import { releasedBinary } from "../../helpers/released.ts";
+import { size } from "../../helpers/size.ts";
 import { run, runJson } from "../harness/agent.ts";
 import { submitAway } from "../harness/keeping.ts";
 import { pushOutside } from "../harness/origin.ts";
@@ -15,7 +16,7 @@ async function withPausedFeature(method = "squash") {
   return world;
 }
 
-for (const method of METHODS) {
+for (const method of size(["merge", "squash"], METHODS)) {
   scenario(`an urgent ticket leaves a waiting one behind (${method})`, async () => {
     const { ada, files } = await withPausedFeature(method);
     const head = change(ada, "Repair", { fix: "x\n" });

@@ -256,6 +256,6 @@ test("randomly damaged objects are accepted or rejected as by git, under random 
         assert.equal(ours.taken, expected, told(lines.join(""), theirs, ours));
       },
     ),
-    { numRuns: size(25, 60) },
+    { numRuns: size(10, 60) },
   );
 });

@@ -66,7 +66,7 @@ function survivesMutations(name, make) {
       });
     },
   );
-  test(`mutations of ${name}`, () => fc.assert(property, { numRuns: size(150, 5000) }));
+  test(`mutations of ${name}`, () => fc.assert(property, { numRuns: size(60, 5000) }));
 }
 
 const entry = (type, data, base = [], level = 6) =>

@@ -82,7 +82,7 @@ for (const method of ["squash", "rebase"]) {
         const parent = grow(branch, start, files, lower);
         if (await compare(start, parent)) await compare(parent, grow(branch, parent, files, upper));
       }),
-      { numRuns: size(15, 500), endOnFailure: true },
+      { numRuns: size(8, 500), endOnFailure: true },
     );
     assert.ok(compared >= 5, `only ${compared} candidates landed`);
   });
