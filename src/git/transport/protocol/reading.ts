@@ -44,8 +44,8 @@ export interface Reading extends Pick<Origin, "refs" | "readCommits" | "fetch"> 
   common(near: readonly Oid[], signal?: AbortSignal): Promise<Oid[]>;
 }
 
-/** The maximum number of commits in one request. */
-const BATCH = 256;
+/** The maximum number of commits in one request, which then has about 100 kB. */
+const BATCH = 2048;
 /** Chain commits are small, but a hostile one could be huge. */
 const MAX_COMMITS_PACK = 128 * 1024 * 1024;
 /** The limit for prefetched parents, because other people's commits can have any size. */
