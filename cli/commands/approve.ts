@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
 import type { Review } from "../../src/landing/client/mod.ts";
 import type { CommandModule } from "../args/spec.ts";
-import { command, EXIT, ticketNumber } from "../client-command.ts";
+import { command, EXIT, ticketOrTask } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
 import { short } from "../output/landing.ts";
 import { printPatch } from "./diff.ts";
@@ -17,7 +17,7 @@ export const { run }: CommandModule = command(
       print(null, () => "Approve it? [y/N]");
       return /^y(es)?$/i.test((await readLine(context.signal)).trim());
     }
-    const { outcome } = await client.approve(ticketNumber(args[0]), {
+    const { outcome } = await client.approve(ticketOrTask(args[0]), {
       ...options,
       ...(!context.json && { onReview }),
       onResult: (result) => print(result, (room) => describe(result, { room })),

@@ -1,5 +1,6 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
 import { spell } from "../../src/advice/spell.ts";
+import { AgentqError } from "../../src/errors.ts";
 import { stateFlags } from "../../src/landing/call/context.ts";
 import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
@@ -29,14 +30,18 @@ function waiting(
 
 export const submit: CommandModule = waiting((client, options) => client.submit(options));
 
-const waitForTicket: CommandModule = waiting((client, options, ticket) =>
-  client.wait(ticketOrTask(ticket), options)
-);
+const waitForTicket: CommandModule = waiting((client, options, ticket) => {
+  const { all: _, ...rest }: typeof options & { all?: boolean } = options;
+  return client.wait(ticketOrTask(ticket), rest);
+});
 
 export const wait: CommandModule = {
   async run(context, args, flags) {
-    const chosen = args[0] === undefined ? (await import("./tasks.ts")).wait : waitForTicket;
-    return await chosen.run(context, args, flags);
+    if (args[0] === undefined) {
+      return await (await import("./tasks.ts")).wait.run(context, args, flags);
+    }
+    if (flags.all) throw new AgentqError("usage", "wait takes either a task or --all");
+    return await waitForTicket.run(context, args, flags);
   },
 };
 

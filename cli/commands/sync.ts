@@ -3,6 +3,7 @@ import type { SyncDocument } from "../../src/landing/client/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
+import { taskLabel } from "../output/open-tasks.ts";
 
 export const { run }: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.sync(options);
@@ -13,7 +14,8 @@ export const { run }: CommandModule = command(async ({ client, options, print })
 const LISTED = 10;
 
 function unlandedLines({ unlanded: all = [], setAside }: SyncDocument): string[] {
-  const tasks = [...new Set(all.flatMap(({ task }) => task ?? []))].reverse();
+  const tasks = [...new Set(all.flatMap(({ task, number }) => task ? taskLabel(task, number) : []))]
+    .reverse();
   const stack = tasks.length === 0 ? [] : [`these tasks have not landed yet: ${tasks.join(", ")}`];
   const unlanded = all.filter(({ task }) => task === undefined);
   if (unlanded.length === 0) return stack;

@@ -15,7 +15,8 @@ function moving(
       /^\d+$/.test(task ?? "") ? ticketNumber(task) : task,
     );
     print(document, () => describeMove(document));
-    return document.outcome === "landed" ? 1 : 0;
+    if (document.outcome === "later") return EXIT.queued;
+    return document.outcome === "landed" || document.outcome === "none" ? 1 : 0;
   }, "short");
 }
 

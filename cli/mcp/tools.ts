@@ -150,22 +150,27 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       name: "wait",
       description:
         'Wait for all tasks of the worktree, or for one ticket, landing queued tickets meanwhile. Repeat it while the outcome is "queued".',
-      inputSchema: z.strictObject({ ticket: ticket.optional() }),
+      inputSchema: z.strictObject({
+        ticket: ticket.optional(),
+        all: optionalFlag("Wait for everybody's tasks instead."),
+      }),
       annotations: { idempotentHint: true },
-      async run({ ticket }, waitTimeout, options) {
+      async run({ ticket, all: isForAll }, waitTimeout, options) {
         const all = { ...lander, waitTimeout, ...options };
         if (ticket !== undefined) return forAgent(await client.wait(ticket, all), options);
-        const document = await client.wait(all);
+        const document = await client.wait({ ...all, all: isForAll });
         return { ...document, results: document.results.map(withShortLog) };
       },
     }),
     tool({
       name: "reopen",
       description:
-        "Go back to a task to repair it, and merge its branch. Fix it, then call submit. " +
+        "Check out a task to repair it, also another clone's, and merge its branch. Fix it, then call submit. " +
         "Your unfinished work is kept, and comes back afterwards.",
       inputSchema: z.strictObject({
         task: task.optional(),
+        next: optionalFlag("Take over the oldest task that needs a repair."),
+        revive: optionalFlag("Only if the user wants a cancelled task after all."),
         abort: optionalFlag("Go back without a repair instead."),
         with: z.int().nonnegative().optional().describe(
           "The ticket ahead to merge, if a warning offers it.",

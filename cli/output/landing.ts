@@ -45,6 +45,7 @@ export function describeResult(
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const notes = [
+    ...result.repairedBy ? [`${result.repairedBy} has repaired this task.`] : [],
     ...warnings.map((text) => `warning: ${text}`),
     ...flaky.map((command) => `flaky check (failed, then passed): ${command}`),
     ...result.unchecked && result.outcome === "landed"
@@ -71,12 +72,12 @@ export function describeResult(
           : "") +
         (result.reason === "queued" && callerFlags().background
           ? `\n  ${
-            result.task ? `This is task ${result.task}. ` : ""
+            result.task ? `This is task ${result.number ?? result.task}. ` : ""
           }Work on, and before you finish, run ${spell("wait", { branch: null })}`
           : "") +
         (result.reason === "still queued"
           ? `\n  ${expectation(result)}${
-            isListed ? "" : `To keep waiting, run ${spell("wait", ticket!)}`
+            isListed ? "" : `To keep waiting, run ${spell("wait", result.number ?? ticket!)}`
           }`
           : "");
     case "landed":

@@ -51,9 +51,9 @@ export function describeResults(
 export function describeOpen(results: readonly ResultDocument[], now: number): string {
   return table(
     ["TICKET", "TASK", "WHERE", "AGE", "RESULT", "SUBJECT"],
-    results.map(({ ticket, task, worktree, author, endedAt, reason, subject }) => [
+    results.map(({ ticket, number, worktree, author, endedAt, reason, subject }) => [
       String(ticket),
-      task ?? "-",
+      String(number),
       worktree ?? author ?? "-",
       endedAt == null ? "-" : formatDuration(now - endedAt),
       reason,
@@ -78,7 +78,8 @@ export function describeTicket(shown: ShowDocument): string {
     ["title", shown.title],
     ["subject", shown.subject ?? null],
     ["author", shown.author ?? null],
-    ["task", shown.task ?? null],
+    ["task", shown.number?.toString() ?? null],
+    ["continues as", shown.continuesAs === undefined ? null : `ticket ${shown.continuesAs}`],
     ["worktree", shown.worktree ?? null],
     ["submitter", shown.submitter],
     ["submitted", time(shown.submittedAt)],
@@ -94,6 +95,7 @@ export function describeTicket(shown: ShowDocument): string {
     ["ended", time(shown.result?.endedAt ?? null)],
     ["branch was at", shown.result?.tip ?? null],
     ["reverted by", undone?.ticket != null ? `ticket ${undone.ticket}` : undone?.commit ?? null],
+    ["reason", undone?.why ?? null],
     ["to land it again", undone?.how === "reverted" ? undone.command : null],
   ];
   const head = fields.flatMap(([name, value]) =>

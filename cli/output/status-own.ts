@@ -3,6 +3,7 @@ import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument, TaskSummary } from "../../src/landing/client/schemas.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";
+import { taskLabel } from "./open-tasks.ts";
 import { truncate } from "./table.ts";
 
 const MAX_TITLE = 80;
@@ -39,9 +40,9 @@ export function describeOwnWork(
 /** @param usual the branch that need not be named */
 export function describeTask(task: TaskSummary, usual: string, state: string = task.state): string {
   const { name, ticket, branch, title } = task;
-  const number = ticket === null ? "" : `, ticket ${ticket}`;
+  const number = ticket === null || ticket === task.number ? "" : `, ticket ${ticket}`;
   const where = branch === null || branch === usual ? "" : ` on ${branch}`;
-  return `${name} ${state}${number}${where}: ${truncate(title, MAX_TITLE)}`;
+  return `${taskLabel(name, task.number)} ${state}${number}${where}: ${truncate(title, MAX_TITLE)}`;
 }
 
 const explanations = (): Readonly<Record<string, string>> => ({

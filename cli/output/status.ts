@@ -2,9 +2,11 @@
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import { describeAsked, timeLeft } from "../../src/landing/client/presentation.ts";
+import { describeWindow } from "../../src/landing/tasks/ledger/open.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short, unconfirmedLines } from "./landing.ts";
+import { describeOpenTasks } from "./open-tasks.ts";
 import { describeOwnWork } from "./status-own.ts";
 import { table } from "./table.ts";
 
@@ -20,6 +22,8 @@ export function describeStatus(status: StatusDocument, now = Date.now()): string
     describeQueue(status, now),
     describeTickets(status, now),
     ...(status.unconfirmedFailures ?? []).map(unconfirmedLines),
+    describeOpenTasks(status.open ?? [], now),
+    status.openFrom ? [describeWindow(status.openFrom)] : [],
     ...describeOwnWork(status, (ticket) => stageNow(status, ticket, now)),
   ]).join("\n");
 }

@@ -5,7 +5,8 @@ import type {
   WaitDocument,
 } from "../../src/landing/client/schemas.ts";
 import { escapeLine } from "./escape.ts";
-import type { Layout } from "./landing.ts";
+import { describeResult, type Layout } from "./landing.ts";
+import { describeOpenTasks, taskLabel } from "./open-tasks.ts";
 import { fold } from "./short.ts";
 
 const MAX_CONFLICTS = 40;
@@ -25,8 +26,8 @@ function draftLines(drafts: TaskDocument["drafts"], returning: string | null = n
   );
 }
 
-function headline({ outcome, task, title, branch, head, abandoned }: TaskDocument): string {
-  const name = task === null ? abandoned[0] : `${task} "${title}"`;
+function headline({ outcome, task, number, title, branch, head, abandoned }: TaskDocument): string {
+  const name = task === null ? abandoned[0] : `${taskLabel(task, number)} "${title}"`;
   switch (outcome) {
     case "started":
       return `started a task on ${branch} (${head!.slice(0, 12)})`;
@@ -37,37 +38,60 @@ function headline({ outcome, task, title, branch, head, abandoned }: TaskDocumen
     case "aborted":
       return `left ${name} as it was`;
     case "abandoned":
-      return `gave up ${[name, ...abandoned.slice(1)].join(", ")}`;
+      return `gave up ${[name, ...number === undefined ? abandoned.slice(1) : []].join(", ")}`;
+    case "none":
+      return "no task needs an agent";
+    case "later":
+      return "no task needs an agent yet";
     case "landed":
       return `too late: ${name} has landed on ${branch}`;
   }
 }
 
 export function describeMove(document: TaskDocument): string {
-  const { conflicts, hint, drafts, draft } = document;
-  return escaped([
-    headline(document) + (conflicts.length > 0 ? ", with conflicts:" : ""),
-    ...fold(conflicts.map(({ path, message }) => `  ${path}: ${message}`), MAX_CONFLICTS),
-    ...hint?.split("\n") ?? [],
-    ...draftLines(drafts, draft),
-  ]).join("\n");
+  const { conflicts, hint, drafts, draft, refusal } = document;
+  return [
+    ...escaped([
+      headline(document) + (conflicts.length > 0 ? ", with conflicts:" : ""),
+      ...fold(conflicts.map(({ path, message }) => `  ${path}: ${message}`), MAX_CONFLICTS),
+    ]),
+    ...refusal ? [describeResult(refusal, { room: MIN_REFUSAL_LINES }).trimEnd()] : [],
+    ...escaped([...hint?.split("\n") ?? [], ...draftLines(drafts, draft)]),
+  ].join("\n");
 }
 
 export function describeWait(
-  { outcome, results, open, drafts, hint }: WaitDocument,
+  { outcome, results, open, all, drafts, hint }: WaitDocument,
   room: number,
   describe: (result: ResultDocument, layout: Layout) => string,
 ): string {
   const refusal = outcome === "refused" && hint === null ? results.at(-1) : undefined;
-  const others = open.filter(({ task }) => !results.some((result) => result.task === task));
+  const others = open.filter(({ task }) => !all && !results.some((result) => result.task === task));
   const before = results.filter((result) => result !== refusal)
     .flatMap((result) =>
       describe(result, { room: LANDING_LINES, isListed: true }).trimEnd().split("\n")
     );
   const after = escaped([
-    ...fold(others.map(({ task, title, state }) => `${task} "${title}" is ${state}`), MAX_TASKS),
+    ...fold(
+      others.map(({ task, number, title, state }) =>
+        `${taskLabel(task, number)} "${title}" is ${state}`
+      ),
+      MAX_TASKS,
+    ),
+    ...describeOpenTasks(all ?? [], Date.now()),
+    ...fold(
+      (all ?? []).filter(({ needs }) => !needs).map(({ number, title }) =>
+        `task ${number} "${title}" is waiting`
+      ),
+      MAX_TASKS,
+    ),
     ...outcome === "done"
-      ? ["no task of this worktree is left to land", ...draftLines(drafts)]
+      ? [
+        all
+          ? "the queue is empty, and no task is open"
+          : "no task of this worktree is left to land",
+        ...draftLines(drafts),
+      ]
       : [],
     ...hint?.split("\n") ?? [],
   ]);

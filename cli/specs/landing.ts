@@ -51,8 +51,17 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       "Without a ticket, it follows this worktree's tasks on all branches, until one needs you or none is left.\n" +
       "Exit codes: 0 landed, 1 refused, 2 error, 3 still queued, 64 bad usage.",
     arguments: [{ ...TICKET, required: false }],
-    flags: [...WAIT_FLAGS, ...LANDER_FLAGS],
-    examples: ["agentq wait", "agentq wait 7 --wait-timeout 600 --json"],
+    flags: [
+      {
+        name: "all",
+        kind: "boolean",
+        argvOnly: true,
+        description: "land until the queue is empty, and exit 0 only if nobody's task is open",
+      },
+      ...WAIT_FLAGS,
+      ...LANDER_FLAGS,
+    ],
+    examples: ["agentq wait", "agentq wait --all", "agentq wait 7 --wait-timeout 600 --json"],
     load: load("wait"),
   },
   {
@@ -73,6 +82,12 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
         value: "MSG",
         argvOnly: true,
         description: 'the commit message (default: Revert "SUBJECT")',
+      },
+      {
+        name: "revive",
+        kind: "boolean",
+        argvOnly: true,
+        description: "undo somebody else's revert",
       },
       ...SUBMIT_FLAGS.filter(({ name }) =>
         ![
@@ -129,7 +144,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["cancel"],
     brief: true,
-    summary: "Cancel a ticket so that it does not land",
+    summary: "Cancel a task so that it does not land",
     details: "Its commits stay in the clone that made them. To take them out too, use abandon.",
     arguments: [TICKET],
     flags: [{
@@ -137,7 +152,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       kind: "text",
       value: "R",
       argvOnly: true,
-      description: "why you decline a ticket that needs approval, or give up another refused one",
+      description: "why it must not land, which its agent is shown",
     }],
     examples: ["agentq cancel 7", 'agentq cancel 7 --reason "Keep the old column"'],
     load: load("cancel"),

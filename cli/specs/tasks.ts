@@ -6,7 +6,7 @@ const load = (name: "start" | "reopen" | "abandon") => async () =>
 
 const TASK = {
   name: "task",
-  description: "a task such as t3, any of its ticket numbers, or a draft such as d1",
+  description: "a task's number, a name such as t3, or a draft such as d1",
 } as const;
 
 export const TASK_COMMANDS: readonly CommandSpec[] = [
@@ -22,7 +22,7 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["reopen"],
-    summary: "Go back to a task to repair it, or to a draft",
+    summary: "Repair a task, your own or another clone's, or go back to a draft",
     details:
       "Withdraws the task if it still waits, checks it out, and merges its branch. The next submit is its\n" +
       "repair, and queues the tasks above it again. Your unfinished work is kept, and comes back afterwards.\n" +
@@ -34,6 +34,17 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
       argvOnly: true,
       description: "go back without a repair",
     }, {
+      name: "next",
+      kind: "boolean",
+      argvOnly: true,
+      description:
+        "take over the oldest task that needs a repair; exit 1 if there is none, 3 if none yet",
+    }, {
+      name: "revive",
+      kind: "boolean",
+      argvOnly: true,
+      description: "reopen a task although somebody else has cancelled it",
+    }, {
       name: "with",
       kind: "integer",
       value: "TICKET",
@@ -41,7 +52,7 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
       argvOnly: true,
       description: "keep the task queued, and resolve its conflict with this ticket ahead",
     }],
-    examples: ["agentq reopen t3", "agentq reopen --abort"],
+    examples: ["agentq reopen 7", "agentq reopen --next", "agentq reopen --abort"],
     load: load("reopen"),
   },
   {
@@ -65,7 +76,7 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
         description: "give those tasks up too",
       },
     ],
-    examples: ["agentq abandon t3 --keep-above"],
+    examples: ["agentq abandon 7 --keep-above"],
     load: load("abandon"),
   },
 ];

@@ -141,6 +141,16 @@ export const LANDING_ERRORS = {
   "ticket-unknown": {
     ...hintOf(advice`Run ${command("status")} or ${command("log")} to list the tickets.`),
   },
+  "task-taken": {
+    ...hintOf(
+      advice`Another agent has the task. Your edits are kept. To go on, run ${command("wait")}`,
+    ),
+    exit: 1,
+  },
+  "task-cancelled": {
+    ...hintOf(advice`Somebody does not want this work to land. To go on, run ${command("wait")}`),
+    exit: 1,
+  },
   "ticket-replaced": { hint: "Approve or decline the task's last ticket instead." },
   "nothing-to-approve": { hint: 'Only a ticket with the result "needs approval" can be approved.' },
   "not-approved": {

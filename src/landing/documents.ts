@@ -30,6 +30,7 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     report: reportFor(message, callerFlags()),
     lander: message.lander,
     drops: message.agentq?.drops ?? [],
+    ...(message.agentq?.number !== undefined && { number: message.agentq.number }),
     ...(warnings && { warnings }),
     ...(accepts && { accepts }),
     ...(blame && { blame }),

@@ -21,6 +21,8 @@ export const undone = z.object({
   commit: nullableOid,
   /** Lands reverted work again, or drops removed work from a clone. */
   command: z.string(),
+  /** For somebody else's revert under `requires` 0.7: its author and message. */
+  why: z.optional(z.string()),
 });
 export type Undone = z.infer<typeof undone>;
 
@@ -60,6 +62,12 @@ export const resultDocument = z.object({
   command: z.optional(z.string()),
   /** The name of the task in the clone that submitted it, such as `t3`. */
   task: z.optional(z.string()),
+  /** With `requires` 0.7, and in `log --open`: the number of the task, which is the same in every clone. */
+  number: z.optional(count),
+  /** Who has made this ticket for a task of this clone. */
+  repairedBy: z.optional(z.string()),
+  /** In `log --open`: what the task needs, as in `status`. */
+  needs: z.optional(z.string()),
   /** `submit`, `wait` and `revert` add the ticket's title. */
   title: z.optional(z.string()),
   /** They add the files that a landing changed, if this machine has its commit. At most 100 are listed. */

@@ -68,7 +68,7 @@ export async function fetchPromised(
   );
 }
 
-/** Throws if the missing object is just beyond the shallow boundary, because agentq never deepens a clone. */
+/** Throws if the missing object is just beyond the shallow boundary, because a push never deepens a clone. */
 function refuseShallow({ shallow, objects }: Repository, missed: AgentqError): void {
   const end = [...shallow].find((oid) =>
     objects.has(oid) &&

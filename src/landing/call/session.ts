@@ -296,3 +296,23 @@ export function warnOnceInto(context: Context, warnings: string[]): (text: strin
   const warn = warnInto(context, warnings);
   return (text) => warnings.includes(text) ? undefined : warn(text);
 }
+
+/** The clone or, if that cannot hold the history, the private repository, after fetching `commits` into it. */
+export async function repositoryWith(
+  context: Context,
+  { origin }: LandingSession,
+  commits: readonly Oid[],
+): Promise<Repository> {
+  const { signal } = context;
+  async function fetch(shallow?: readonly Oid[]): Promise<Repository> {
+    const repository = await workingRepository(context, origin, shallow);
+    const missing = commits.filter((oid) => !repository.objects.has(oid));
+    if (missing.length > 0) await origin.fetch(missing, repository.objects, { signal });
+    return repository;
+  }
+  return await fetch().catch(async (error) => {
+    if (!isAgentqError(error, "object-missing")) throw error;
+    // Asking for a shallow origin's boundary needs push access, which a reader may lack.
+    return await fetch(await origin.shallow?.(signal));
+  });
+}

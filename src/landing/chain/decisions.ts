@@ -6,7 +6,8 @@
  *                    └▶ declined
  *     any refusal ────▶ given up
  *
- * The first decision on a ticket stands. Each entry repeats the recent ones, so a reader needs only the head.
+ * The first decision on a ticket stands, unless it only withdrew the ticket for a repair.
+ * Each entry repeats the recent ones, so a reader needs only the head.
  */
 import { Buffer } from "node:buffer";
 import * as z from "zod/mini";
@@ -39,6 +40,16 @@ type Entry = z.infer<typeof entrySchema>;
 
 /** The candidate tells a ticket from one of the same number in a queue that was deleted. */
 type Subject = Pick<Decision, "ticket" | "candidate">;
+
+/** The reason with which `reopen` keeps a ticket from being approved. Its task stays open. */
+export const WITHDRAWAL = "withdrawn for a repair";
+
+export const isWithdrawal = (decision: Decision): boolean =>
+  decision.kind === "given up" && decision.reason === WITHDRAWAL;
+
+/** Whether the decision ends the ticket's task. */
+export const isClosing = (decision: Decision): decision is Closing =>
+  decision.kind !== "approved" && !isWithdrawal(decision);
 
 let lastRead: { readonly head: Oid; readonly entry: Entry } | null = null;
 
@@ -119,7 +130,7 @@ export async function recordDecision(
   for (;;) {
     // This reading has the ticket of any approval that `snapshot` shows. A later approval fails the push.
     const standing = await decisionOn(queue, await readSnapshot(queue, signal), decision, signal);
-    if (standing) return standing;
+    if (standing && !(isWithdrawal(standing) && isClosing(decision))) return standing;
     const { update, commit } = await prepareDecision(queue, snapshot, decision, signal);
     const pushed = await pushOnce(queue, { updates: [update], commits: [commit], signal });
     if (pushed.status === "won") return decision;

@@ -36,6 +36,17 @@ export const afterSchema = z.looseObject({
   original: z.optional(count),
 });
 
+/** How a ticket continues its task. See submit/fence.ts. */
+export const followsSchema = z.looseObject({
+  /** The task's first ticket, which gives it its number, and the last one that the submitter has seen. */
+  first: count,
+  last: count,
+  /** The ticket must not be queued if somebody has given this one up. */
+  unlessClosed: z.optional(count),
+  /** Who has repaired the task, if it came from another clone. */
+  by: z.optional(text),
+});
+
 export const genesisSchema = z.looseObject({ kind: z.literal("genesis"), chain: text });
 
 export const ticketSchema = z.looseObject({
@@ -70,6 +81,11 @@ export const ticketSchema = z.looseObject({
     copies: z.optional(z.array(copySchema)),
     /** The id of the task, which all its tickets share and no other clone uses. */
     task: z.optional(text),
+    follows: z.optional(followsSchema),
+    /** It was submitted under `requires` 0.7, so other clones may finish its task unasked. */
+    shared: z.optional(z.boolean()),
+    /** Its submitter does not wait for the result. */
+    unattended: z.optional(z.boolean()),
     /** The unlanded tickets below this one. It must not add their commits to the branch. */
     after: z.optional(z.array(afterSchema)),
     /** The ticket goes ahead of ordinary ones. */
@@ -154,6 +170,8 @@ export const resultSchema = z.looseObject({
     /** Git's name for the linked worktree that the ticket came from. */
     worktree: z.optional(text),
     task: z.optional(text),
+    /** The number of the task, if the ticket is `shared`. */
+    number: z.optional(count),
     submittedAt: z.optional(number),
     /** How the candidate was added, unless it was merged: "squash" or "rebase". */
     method: z.optional(text),
@@ -259,6 +277,7 @@ export const lockSchema = z.looseObject({
 
 export type Approval = z.infer<typeof approvalSchema>;
 export type After = z.infer<typeof afterSchema>;
+export type Follows = z.infer<typeof followsSchema>;
 export type Breakage = z.infer<typeof breakageSchema>;
 export type Copy = z.infer<typeof copySchema>;
 export type Genesis = z.infer<typeof genesisSchema>;

@@ -142,3 +142,7 @@ export function boundedList(list: readonly string[]): string[] {
 export function isBehindGap(error: unknown): boolean {
   return isAgentqError(error, "object-missing") && error.details?.gap !== undefined;
 }
+
+/** A handler for reads that can do without the entries behind a gap. */
+export const nullIfGap = (error: unknown): null | Promise<never> =>
+  isBehindGap(error) ? null : Promise.reject(error);

@@ -25,6 +25,10 @@ export const removedRef = ({ namespace, branchName }: QueueNames): string =>
 export const decisionsRef = ({ namespace, branchName }: QueueNames): string =>
   `${namespace}/${branchName}/spec/decisions`;
 
+/** Who is repairing which task. See claims.ts. */
+export const claimsRef = ({ namespace, branchName }: QueueNames): string =>
+  `${namespace}/${branchName}/spec/repairs`;
+
 export interface QueueNames {
   readonly namespace: string;
   /** Short name, `main`. */

@@ -20,6 +20,7 @@ import type { EntryCache } from "./entry-cache.ts";
 import { corruptChain, isBehindGap } from "./messages.ts";
 import {
   assertNoCollision,
+  claimsRef,
   decisionsRef,
   earlyRef,
   hiddenHint,
@@ -64,6 +65,8 @@ export interface Snapshot {
   readonly removedHead?: Oid;
   /** Set once a refused ticket was approved, declined or given up. See decisions.ts. */
   readonly decisionsHead?: Oid;
+  /** Set once a task was reopened. See claims.ts. */
+  readonly claimsHead?: Oid;
   /** The decoded heads. Null for a chain that does not exist or has only its genesis commit. */
   readonly queue: TicketEntry | null;
   readonly done: ResultEntry | null;
@@ -222,7 +225,9 @@ async function interpret(
   const lanes = names.lanes.map((ref) => refs.get(ref) ?? null);
   const removedHead = refs.get(removedRef(names));
   const decisionsHead = refs.get(decisionsRef(names));
+  const claimsHead = refs.get(claimsRef(names));
   return {
+    ...(claimsHead && { claimsHead }),
     ...(removedHead && { removedHead }),
     ...(decisionsHead && { decisionsHead }),
     ...(earlyHead && { earlyHead, early: await readEarly(chains, earlyHead, heads, signal) }),

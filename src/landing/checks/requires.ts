@@ -57,6 +57,8 @@ const FEATURES = {
   changelogUndo: "0.7",
   /** A key that `agentq.json` has twice makes the file invalid. */
   uniqueKeys: "0.7",
+  /** Tasks go by their numbers, other clones may finish them unasked, and somebody else's cancel or revert holds. */
+  sharedTasks: "0.7",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

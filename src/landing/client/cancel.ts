@@ -1,15 +1,19 @@
-/** `cancel`: marks a ticket so that it is refused when it reaches the front of the queue. */
+/** `cancel`: ends a task. A waiting ticket is marked, so that it is refused when it reaches the front of the queue. */
 import * as z from "zod/mini";
 import { openSessionOfTicket } from "../call/branch.ts";
 import { type Call, text } from "../call/options.ts";
-import { warnOfWeave } from "../call/session.ts";
+import { type LandingSession, warnOfWeave } from "../call/session.ts";
 import { assertValidReason } from "../chain/decisions.ts";
+import { REASONS } from "../chain/reasons.ts";
 import { documentOfResult, withWarnings } from "../documents.ts";
 import type { CancelDocument, ResultDocument } from "../schemas.ts";
-import { cancelIn } from "../submission/deliver/cancel.ts";
+import { cancelIn, closeTask } from "../submission/deliver/cancel.ts";
 import { dependentsOfCancelled } from "../submission/deliver/dependents.ts";
+import { mayBeShared, taskOfTicket, withNewSnapshot } from "../submission/sharing/lookup.ts";
+import type { SharedTask } from "../tasks/ledger/derive.ts";
 import { closeRefused } from "./review/decline.ts";
 import { cancelWithAlternatives } from "../submission/resolution/cancel.ts";
+import { assertNotReplaced } from "./review/replaced.ts";
 
 export { cancelIn };
 
@@ -25,14 +29,74 @@ export async function run(
   const { reason = null } = OPTIONS.parse(options ?? {});
   assertValidReason(reason ?? "");
   const session = await openSessionOfTicket(context, ticket);
+  const needsLedger = mayBeShared(session.snapshot) || session.snapshot.claimsHead !== undefined;
+  const task = needsLedger ? await taskOfTicket(context, session, ticket) : undefined;
+  const isWithdrawn = task?.claim?.withdrawn.includes(ticket) && task.last.ticket === ticket;
+  const document = task && (task.row.shared || isWithdrawn)
+    ? await cancelTask(context, session, task, reason)
+    : await cancelTicket(context, session, ticket, reason);
+  await context.report(document);
+  return document;
+}
+
+/** Ends the task in whatever state it is, and records who did that and why. */
+async function cancelTask(
+  context: Call<Document>,
+  session: LandingSession,
+  task: SharedTask,
+  reason: string | null,
+): Promise<Document> {
+  const { ticket, candidate, reason: outcome } = task.last;
+  if (task.carrier !== undefined) {
+    await assertNotReplaced(session.queue, session.snapshot, ticket, context.signal);
+  }
+  if (task.state === "landed") return await cancelTicket(context, session, ticket, null);
+  if (task.state === "waiting") {
+    const document = await cancelTicket(context, session, ticket, null);
+    const isLate = "cancelled" in document ? !document.cancelled : document.outcome === "landed";
+    if (isLate) return document;
+    const rest = await cancelNewest(context, session, ticket, reason);
+    return withWarnings(rest, document.warnings ?? []);
+  }
+  const kind = outcome === REASONS.approval ? "declined" : "given up";
+  const decision = await closeTask(context, session, { ticket, candidate, kind, reason });
+  // See cancelIfClosed for the other side of this race.
+  const now = await withNewSnapshot(context, session);
+  const newest = (await taskOfTicket(context, now, ticket))!;
+  if (newest.last.ticket !== ticket) return await cancelTask(context, now, newest, reason);
+  const isWaiting = outcome === REASONS.cancelled;
+  return { schema: "agentq.cancel/1", ticket, cancelled: true, ...(!isWaiting && { decision }) };
+}
+
+async function cancelNewest(
+  context: Call<Document>,
+  session: LandingSession,
+  ticket: number,
+  reason: string | null,
+): Promise<Document> {
+  const now = await withNewSnapshot(context, session);
+  return await cancelTask(context, now, (await taskOfTicket(context, now, ticket))!, reason);
+}
+
+async function cancelTicket(
+  context: Call<Document>,
+  session: LandingSession,
+  ticket: number,
+  reason: string | null,
+): Promise<Document> {
   const outcome = await cancelWithAlternatives(context, session, ticket);
   const decision = typeof outcome !== "string" &&
     await closeRefused(context, session, outcome, reason);
   if (decision) {
-    if (decision.kind === "approved") return await run(context, options, decision.as);
-    const closed: Document = { schema: "agentq.cancel/1", ticket, cancelled: true, decision };
-    await context.report(closed);
-    return closed;
+    if (decision.kind === "approved") {
+      return await cancelTicket(
+        context,
+        await withNewSnapshot(context, session),
+        decision.as,
+        reason,
+      );
+    }
+    return { schema: "agentq.cancel/1", ticket, cancelled: true, decision };
   }
   if (outcome === "cancelled" && reason !== null) {
     context.progress.warn("the reason was not recorded, because the ticket was still waiting");
@@ -48,6 +112,5 @@ export async function run(
   if (outcome === "cancelled") {
     document = withWarnings(document, await warnOfWeave(context, session));
   }
-  await context.report(document);
   return document;
 }

@@ -1,5 +1,6 @@
 /** `land`: lands the queued tickets, then stops, or keeps going with `watch`. */
 import * as z from "zod/mini";
+import type { Snapshot } from "../chain/snapshot.ts";
 import { stateOf } from "../outbox/state.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { documentOfResult } from "../documents.ts";
@@ -12,6 +13,8 @@ import { type Call, callback, flag, integer, landerOptions, text } from "../call
 import { deliverOutbox } from "../submission/deliver/saved.ts";
 import { callerOf, type LandingSession, openSession, outboxOrNull } from "../call/session.ts";
 import { assertNotRewound } from "../submission/admit/rewound.ts";
+import { mayBeShared, withNewSnapshot } from "../submission/sharing/lookup.ts";
+import { requeueReady } from "../submission/sharing/ready.ts";
 
 export const OPTIONS = z.object({
   ...landerOptions.shape,
@@ -52,7 +55,7 @@ export async function run(
   const lander: Parameters<typeof landQueue>[2] = {
     ...landerOptionsOf(context, { ...options, noDetach: true }, session),
     watch,
-    ...(watch && { beforeTurn: keepDelivering(context, session) }),
+    ...(watch && { beforeTurn: keepQueueing(context, session) }),
     ...(max !== undefined && { max }),
     onResult: (entry) => {
       const document = documentOfResult(entry);
@@ -63,7 +66,7 @@ export async function run(
     },
   };
   const landing = label === undefined
-    ? landQueue(session.queue, snapshot, lander)
+    ? landAndRequeue(context, { ...session, snapshot }, lander, results)
     : (await import("./labels/mod.ts")).landLabelled(context, session, lander, label);
   const end = await landing.finally(() => reported);
   if (failures.length > 0) throw failures[0];
@@ -74,6 +77,40 @@ export async function run(
   }
   options.onEnd?.(end);
   return results;
+}
+
+/** A landing may free the tasks that it has blocked, so those are queued and landed too. */
+async function landAndRequeue(
+  context: Context,
+  session: LandingSession,
+  lander: Parameters<typeof landQueue>[2],
+  results: readonly ResultDocument[],
+): Promise<LandEnd> {
+  for (;;) {
+    const left = lander.max === undefined ? {} : { max: lander.max - results.length };
+    const end = await landQueue(session.queue, session.snapshot, { ...lander, ...left });
+    const isOver = end.why !== "idle" || results.length >= (lander.max ?? Infinity);
+    if (isOver || !mayBeShared(session.snapshot)) return end;
+    if (await requeueReady(context, await withNewSnapshot(context, session)) === 0) return end;
+    session = await withNewSnapshot(context, session);
+  }
+}
+
+/** Returns the hook of a watching lander, which queues saved submissions and the tasks that have become ready. */
+function keepQueueing(
+  context: Context,
+  session: LandingSession,
+): (snapshot: Snapshot) => Promise<void> {
+  const deliver = keepDelivering(context, session);
+  let [seen, seenAt] = ["", -Infinity];
+  return async (snapshot) => {
+    await deliver();
+    const state = [snapshot.tip, snapshot.doneHead, snapshot.claimsHead].join();
+    // A claim can end without any change to the refs.
+    if (systemClock.monotonic() - seenAt < (state === seen ? RETRY_MS : LOOK_MS)) return;
+    [seen, seenAt] = [state, systemClock.monotonic()];
+    await requeueReady(context, { ...session, snapshot });
+  };
 }
 
 const LOOK_MS = 3000;

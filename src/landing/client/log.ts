@@ -3,10 +3,11 @@ import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import { documentOfResult } from "../documents.ts";
 import { endedSince, finished, finishedTickets, resultPages } from "../reports/history.ts";
-import { OPEN_WINDOW, openAmong } from "../reports/open-tasks.ts";
+import { openAmong } from "../reports/open-tasks.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { type Call, flag, integer, seconds, text } from "../call/options.ts";
-import { type LandingSession, openSession } from "../call/session.ts";
+import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
+import { LEDGER_WINDOW } from "../tasks/ledger/read.ts";
 
 export const OPTIONS = z.object({
   /** Default: 20, or all with `since` or `open`. */
@@ -58,15 +59,17 @@ async function select(
   const all = finishedTickets(
     queue.chains,
     snapshot,
-    from === null ? OPEN_WINDOW : Infinity,
+    from === null ? LEDGER_WINDOW : Infinity,
     signal,
   );
   const recent = [];
   for await (const ticket of from === null ? all : endedSince(all, from)) recent.push(ticket);
-  if (from === null && snapshot.next > OPEN_WINDOW) {
-    context.progress.line(`Searched the last ${OPEN_WINDOW} results. --since can reach further.`);
+  if (from === null && snapshot.next > LEDGER_WINDOW) {
+    context.progress.line(`Searched the last ${LEDGER_WINDOW} results. --since can reach further.`);
   }
-  const selected = open ? await openAmong(queue, snapshot, recent, signal) : recent;
+  const selected = open
+    ? await openAmong({ queue, snapshot }, recent, { state: stateOrNull(context), signal })
+    : recent;
   const results = selected.slice(0, number).map(({ result, ...facts }) => ({
     ...documentOfResult(result),
     ...((long || open) && facts),

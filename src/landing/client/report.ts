@@ -18,7 +18,7 @@ import { type Row, rowOfFinished, rowOfWaiting } from "../reports/timeline.ts";
 import type { ReportDocument } from "../schemas.ts";
 import { oldestTickets } from "../status.ts";
 import { type Call, integer, text } from "../call/options.ts";
-import { openSession } from "../call/session.ts";
+import { openSession, stateOrNull } from "../call/session.ts";
 import { bypassedIn } from "./commits/bypassed.ts";
 
 /** The page takes about 1 KB for a ticket. */
@@ -74,7 +74,7 @@ export async function run(
   const gaps = [newest ?? [], gapsBetween(finished.map(({ result }) => result.message))].flat();
   const bypassed = await bypassedIn(context, session, gaps, context.progress.warn);
   const page = renderPage(stats, rows, now, bypassed, {
-    open: await openAmong(queue, snapshot, finished, signal),
+    open: await openAmong(session, finished, { state: stateOrNull(context), signal }),
     branchFailure: branchFailure(await recentResults(queue.chains, snapshot, signal), snapshot),
     paused: control.paused,
   });

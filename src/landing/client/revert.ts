@@ -2,7 +2,9 @@
 import * as z from "zod/mini";
 import { spellAdvice } from "../../advice/text.ts";
 import { callerFlags, spell } from "../../advice/spell.ts";
-import { REVERT_ADVICE } from "../integrate/revert-merge.ts";
+import { withCommits } from "../chain/chain-commit.ts";
+import { summaryOf } from "../integrate/provenance/commits.ts";
+import { isRevertCommit, REVERT_ADVICE } from "../integrate/revert-merge.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
@@ -10,29 +12,34 @@ import { findResult } from "../chain/early.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { unknownTicket } from "../chain/snapshot.ts";
 import type { ResultDocument } from "../schemas.ts";
+import { describeRevert, isOwnTicket } from "../submission/conclude/standing.ts";
 import { prepareRequest } from "../submission/prepare/candidate.ts";
 import type { Call } from "../call/options.ts";
 import { type LandingSession, openSession, reaches, warnInto } from "../call/session.ts";
+import { currentTicket } from "../submission/sharing/lookup.ts";
 import { OPTIONS as SUBMIT_OPTIONS } from "./submit.ts";
 import { assertBranchIsClear, ownBranches, whichBranch } from "../call/branch.ts";
 import { nameOf, revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
 import { findCommit, ticketOrCommit } from "./commits/find.ts";
 
-export const OPTIONS = z.omit(SUBMIT_OPTIONS, {
-  candidate: true,
-  pr: true,
-  noVerify: true,
-  offline: true,
-  background: true,
-  createBranch: true,
-  include: true,
-  after: true,
-});
+export const OPTIONS = z.extend(
+  z.omit(SUBMIT_OPTIONS, {
+    candidate: true,
+    pr: true,
+    noVerify: true,
+    offline: true,
+    background: true,
+    createBranch: true,
+    include: true,
+    after: true,
+  }),
+  { revive: z.optional(z.boolean()) },
+);
 
 export async function run(
   context: Call<ResultDocument>,
-  { message, ...given }: z.output<typeof OPTIONS>,
+  { message, revive, ...given }: z.output<typeof OPTIONS>,
   target: number | string,
 ): Promise<ResultDocument> {
   context.repository();
@@ -43,9 +50,10 @@ export async function run(
   const meant = ticketOrCommit(session, target);
   if (typeof meant === "number") await assertTicketIsClear(context, queue.names.branchName, meant);
   const reverted = typeof meant === "number"
-    ? await landingOf(session, meant, context.signal)
+    ? await landingOf(session, await currentTicket(context, session, meant), context.signal)
     : await changeOf(context, session, meant);
   const { ticket } = reverted;
+  if (!revive && typeof ticket === "number") await assertUndoesNoRevert(context, session, ticket);
   const { commit, isRepeat, settings } = await revertCommit(context, session, reverted, message);
   const options = SUBMIT_OPTIONS.parse({ ...given, candidate: commit });
   const warnings: string[] = [];
@@ -73,6 +81,34 @@ export async function run(
 }
 
 export { run as runOnCommit };
+
+/** Reverting somebody else's revert lands the work that they took out. @throws `task-cancelled` */
+async function assertUndoesNoRevert(
+  context: Call<ResultDocument>,
+  session: LandingSession,
+  ticket: number,
+): Promise<void> {
+  const { signal } = context;
+  const { candidate, agentq } =
+    (await findResult(session.queue, session.snapshot, ticket, signal))!.message;
+  if (agentq?.number === undefined || isOwnTicket(context, session, ticket)) return;
+  const content = (await session.origin.readCommits([candidate], signal)).get(candidate);
+  if (content === undefined) return;
+  const objects = withCommits([{ oid: candidate, content }]);
+  if (!isRevertCommit(objects, candidate)) return;
+  const { author, message } = summaryOf(objects, candidate);
+  const [command, revive] = [spell("show", ticket), spell("revert", ticket, { revive: true })];
+  throw new AgentqError(
+    "task-cancelled",
+    `nothing was queued, because ticket ${ticket} is a revert by ${
+      describeRevert(author, message)
+    }`,
+    {
+      hint: `To read it, run ${command}\nOnly if the user wants it undone, run ${revive}`,
+      details: { command, revive },
+    },
+  );
+}
 
 async function assertTicketIsClear(
   context: Call<ResultDocument>,

@@ -15,6 +15,7 @@ import type { Context } from "../call/context.ts";
 import { type Call, callback, flag } from "../call/options.ts";
 import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
 import { openSessionOfTicket } from "../call/branch.ts";
+import { currentTicket } from "../submission/sharing/lookup.ts";
 
 export const OPTIONS = z.object({
   log: flag,
@@ -96,6 +97,10 @@ async function showTicket(
   if (subject !== undefined) document.subject = subject;
   if (author !== undefined) document.author = author;
   Object.assign(document, sourceOf(ticket.message.agentq));
+  const { task: id, follows } = ticket.message.agentq ?? {};
+  if (id !== undefined) document.number = follows?.first ?? number;
+  const current = await currentTicket(context, session, number);
+  if (current !== number) document.continuesAs = current;
   if (approved) document.approvedBy = approved.by;
   if (result && !result.message.landed) {
     const decision = await decisionOn(queue, snapshot, result.message, context.signal);

@@ -2,7 +2,7 @@
 import * as z from "zod/mini";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
 import { repositoryInputs } from "../../git/repository/inputs.ts";
 import type { Oid } from "../../git/types.ts";
 import { currentDirectory } from "../../platform/fs/directory.ts";
@@ -23,6 +23,7 @@ import type { Bypassed, StatusDocument } from "../schemas.ts";
 import { stateWithoutTicket, statusOf, type TipConfig } from "../status.ts";
 import { taskDirectories } from "../tasks/directories.ts";
 import type { Context } from "../call/context.ts";
+import { openTasksIn, readUnfinished } from "../tasks/ledger/open.ts";
 import type { jobsReader } from "./hosted/jobs.ts";
 import { type Call, flag, integer, seconds } from "../call/options.ts";
 import { warnOfElsewhere } from "../submission/deliver/warnings.ts";
@@ -184,6 +185,22 @@ export function statusReader(
       if (staged.length > 0) document.hosted = staged;
       if (warning) warn(warning);
       repeatable = false;
+    }
+    try {
+      const unfinished = await readUnfinished({ queue, snapshot }, {
+        state: stateOrNull(context),
+        signal,
+      });
+      const hasCommands = unfinished.tasks.some(({ needs }) => needs);
+      const flags = hasCommands
+        ? (await import("../submission/sharing/lookup.ts")).flagsForNumbers(context, queue)
+        : {};
+      document.open = openTasksIn(unfinished, flags, Date.now()).tasks;
+      if (unfinished.from > 0) document.openFrom = unfinished.from;
+      if (document.open.some(({ reservedUntil }) => reservedUntil !== null)) repeatable = false;
+    } catch (error) {
+      if (!isAgentqError(error, "corrupt-chain", "chain-unsupported")) throw error;
+      warn(`the open tasks could not be read: ${error.message}`);
     }
     if (tasksIn(context).some((directory) => existsSync(directory))) {
       const { addOwnTasks } = await import("./overview/own-tasks.ts");

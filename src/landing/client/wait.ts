@@ -8,6 +8,7 @@ import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { anothersTicket } from "../lander/wait-for-ticket.ts";
 import { isForQueue } from "../outbox/matching.ts";
 import { recoverUpdate } from "../submission/conclude/update-clone.ts";
+import { currentTicket } from "../submission/sharing/lookup.ts";
 import { ticketOf } from "../submit/find-ticket.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
@@ -38,6 +39,7 @@ export async function run(
   const { snapshot } = submissions
     ? await deliverOutbox(context, session, submissions, { budget, listed })
     : session;
+  ticket = await currentTicket(context, { queue, snapshot }, ticket);
   // Fail before waiting if the ticket number now belongs to another submission.
   const records = submissions ? await ownOf(context, session, submissions, snapshot, ticket) : [];
   const [own] = records;

@@ -34,14 +34,15 @@ export async function landQueue(
     readonly watch: boolean;
     readonly max?: number;
     /** Runs before each turn. Tickets that it enqueues are seen in the following turn. */
-    readonly beforeTurn?: () => Promise<void>;
+    readonly beforeTurn?: (snapshot: Snapshot) => Promise<void>;
   },
 ): Promise<LandEnd> {
   const ends = options.watch ? ["max"] : ["max", "idle", "paused", "left"];
   const { turn } = await runLander(queue, snapshot, options, {
     endsAt: ({ why }) => ends.includes(why),
-    async onSnapshot({ unacked, lock }) {
-      await options.beforeTurn?.();
+    async onSnapshot(snapshot) {
+      const { unacked, lock } = snapshot;
+      await options.beforeTurn?.(snapshot);
       // With nothing to land there is no push that would remove a dead holder's ref locks.
       const holder = holderOf(lock);
       if (unacked === 0 && holder !== null && holder !== options.me) {

@@ -8,7 +8,7 @@ import {
   processIdentity,
 } from "../../platform/process/host.ts";
 import type { Claim, Json } from "../../store/types.ts";
-import { afterSchema, count, oid } from "../chain/message-schemas.ts";
+import { afterSchema, count, followsSchema, oid } from "../chain/message-schemas.ts";
 import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../chain/messages.ts";
 import { leaseLeft } from "./foreign-claim.ts";
 import { pushing } from "./in-flight.ts";
@@ -84,6 +84,9 @@ const recordSchema = z.object({
   worktree: z.optional(upTo(MAX_TITLE_BYTES)),
   includes: z.optional(z.array(oid)),
   task: z.optional(z.string()),
+  follows: z.optional(followsSchema),
+  shared: flag,
+  unattended: flag,
   after: z.optional(z.array(afterSchema)),
   deferred: z.optional(z.object({
     supersedes: z.boolean(),

@@ -1,8 +1,8 @@
 /** A request to land a commit: what the outbox records and a ticket carries. */
-import type { Flags } from "../../advice/command.ts";
+import { DEFAULTS, type Flags } from "../../advice/command.ts";
 import type { Oid } from "../../git/types.ts";
 import type { ReflogEntry } from "../../git/refs/reflog.ts";
-import type { After, Approval } from "../chain/message-schemas.ts";
+import type { After, Approval, Follows, Ticket } from "../chain/message-schemas.ts";
 
 /** The options that have the same name in a request, a ticket and a document. */
 export interface TicketFlags {
@@ -48,6 +48,10 @@ export interface SubmitRequest extends TicketFlags {
   readonly includes?: readonly Oid[] | undefined;
   /** The id of the task. */
   readonly task?: string | undefined;
+  /** These three are as in a ticket. See chain/message-schemas.ts. */
+  readonly follows?: Follows | undefined;
+  readonly shared?: boolean | undefined;
+  readonly unattended?: boolean | undefined;
   /** The unlanded tickets below the candidate, whose commits it must not land. */
   readonly after?: readonly After[] | undefined;
   readonly deferred?: Deferred;
@@ -92,6 +96,30 @@ export function flagsOf(
   };
 }
 
+type Sharing = Pick<SubmitRequest, "follows" | "shared" | "unattended">;
+
+/** What other clones need in order to finish the task. Fields that are not set are left out. */
+export const sharingOf = ({ follows, shared, unattended }: Sharing): Sharing => ({
+  ...(follows && { follows }),
+  ...(shared && { shared }),
+  ...(unattended && { unattended }),
+});
+
+/** The request that a ticket was made from. An approval is no part of it. */
+export function requestOf(
+  { candidate, verify_cmd, verify_timeout, agentq }: Ticket,
+): SubmitRequest {
+  const terms = termsOf({
+    ...agentq,
+    candidate,
+    verifyCmd: verify_cmd ?? null,
+    verifyTimeout: verify_timeout ?? DEFAULTS.verifyTimeout as number,
+    title: agentq?.title ?? null,
+    drops: agentq?.drops ?? [],
+  });
+  return { candidate, ...terms };
+}
+
 /** The fields that a request contributes to its record and its ticket. Empty optional ones are left out. */
 export function termsOf(request: SubmitRequest) {
   const { verifyCmd, title, accepts = [], replaces, subject, author, worktree } = request;
@@ -109,6 +137,7 @@ export function termsOf(request: SubmitRequest) {
     ...(worktree && { worktree }),
     ...(request.includes?.length && { includes: [...request.includes] }),
     ...(request.task && { task: request.task }),
+    ...sharingOf(request),
     ...(request.after?.length && { after: [...request.after] }),
     ...(request.deferred && { deferred: request.deferred }),
     ...flagsOf(request),
@@ -117,7 +146,7 @@ export function termsOf(request: SubmitRequest) {
 
 /** The fields that say what the clone knows about the candidate's history. Those that are not set are left out. */
 export function historyOf(
-  { base, repeats, replaces, includes, task, after }: SubmitRequest,
+  { base, repeats, replaces, includes, task, after, follows, shared }: SubmitRequest,
 ): Partial<SubmitRequest> {
   return {
     ...(base && { base }),
@@ -125,6 +154,7 @@ export function historyOf(
     ...(replaces && { replaces }),
     ...(includes && { includes }),
     ...(task && { task }),
+    ...sharingOf({ follows, shared }),
     ...(after && { after }),
   };
 }

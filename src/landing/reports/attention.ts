@@ -1,10 +1,9 @@
 /** The top of the report: what needs a person. */
 import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
-import { REASONS } from "../chain/reasons.ts";
 import { describeAsked } from "./activity.ts";
-import type { Finished } from "./history.ts";
 import { type Markup, markup } from "./html.ts";
+import type { OpenResult } from "./open-tasks.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
 
 const MAX_TASKS = 50;
@@ -12,13 +11,13 @@ const MAX_LABEL = 200;
 
 export interface Attention {
   /** The last result of each open task, newest first. */
-  readonly open?: readonly Finished[];
+  readonly open?: readonly OpenResult[];
   readonly branchFailure?: StatusDocument["branchFailure"];
   readonly paused?: StatusDocument["paused"];
   readonly bypassed?: Bypassed | undefined;
 }
 
-const needsApproval = ({ result }: Finished): boolean => result.message.reason === REASONS.approval;
+const needsApproval = ({ needs }: OpenResult): boolean => needs === "approval";
 
 export function attentionSection(
   { open = [], branchFailure, paused, bypassed }: Attention,
@@ -54,7 +53,7 @@ function pausedSection({ reason }: NonNullable<Attention["paused"]>): Markup {
 function taskSection(
   id: string,
   heading: string,
-  tasks: readonly Finished[],
+  tasks: readonly OpenResult[],
   now: number,
 ): Markup | null {
   if (tasks.length === 0) return null;
@@ -64,18 +63,18 @@ function taskSection(
   return markup`<section id="${id}" class="section"><h2>${heading}: ${tasks.length}</h2>${rows}${more}</section>`;
 }
 
-function taskRow(finished: Finished, now: number): Markup {
+function taskRow(finished: OpenResult, now: number): Markup {
   const {
     result: { message: { ticket, reason, files = [] } },
     subject,
     worktree,
     author,
-    task,
+    number,
     endedAt,
   } = finished;
   const cells = [
     subject ?? "",
-    [worktree ?? author, task].filter(Boolean).join(" · "),
+    [worktree ?? author, `task ${number}`].filter(Boolean).join(" · "),
     needsApproval(finished) ? files.join(", ") : reason,
     endedAt === null ? "" : `${formatDuration(now - endedAt)} ago`,
   ].map((text) => markup`<span>${text.slice(0, MAX_LABEL)}</span>`);

@@ -9,6 +9,7 @@ import {
   unconfirmedFailure,
 } from "../result-schema.ts";
 import { breakageSchema, decisionSchema } from "../chain/message-schemas.ts";
+import { openTaskSchema } from "../tasks/ledger/open.ts";
 import { STAGES } from "../train/states.ts";
 import { taskSummary, worktreesDocument } from "./worktrees/schemas.ts";
 
@@ -160,6 +161,10 @@ export const statusDocument = z.object({
     /** The name of its task, if that is one of this clone's. */
     task: z.optional(z.string()),
   })),
+  /** Everybody's tasks on this branch that have neither landed nor been given up. Absent if they could not be read. */
+  open: z.optional(z.array(openTaskSchema)),
+  /** Set if the tasks whose last ticket is below this number were not searched. */
+  openFrom: z.optional(count),
   /** This worktree's open tasks on all branches, and those that have landed without being reported. */
   tasks: z.optional(z.array(taskSummary)),
   /** With `--watch`: the newest results, as `log --long` returns them. */
@@ -181,6 +186,9 @@ export const showDocument = z.object({
   title: z.nullable(z.string()),
   subject: z.optional(z.string()),
   author: z.optional(z.string()),
+  /** The number of its task, and the ticket that has taken this one's place. */
+  number: z.optional(count),
+  continuesAs: z.optional(count),
   /** The name of its task, and the linked worktree that it came from. */
   task: z.optional(z.string()),
   worktree: z.optional(z.string()),

@@ -23,7 +23,7 @@ Begin your next task right away, on top of this one. When you have no more work,
 
 - Exit 0: all your tasks have landed. Do not finish before that.
 - Exit 3: some are still queued. Wait again.
-- Exit 1, from either command: read the report. To repair a task such as t3, run \`agentq reopen TASK\`, fix it, and run
+- Exit 1, from either command: read the report. To repair a task, run \`agentq reopen TASK\`, fix it, and run
   \`agentq submit --background\`. In a conflict, keep the changes of both sides. Your later tasks and edits are kept.
 - Otherwise follow the printed hint.
 
@@ -69,6 +69,7 @@ ${repair}
 - **See your commits that have not landed.** \`agentq diff --outgoing\`
 - **Begin work that must not wait for your earlier tasks.** \`agentq start\`, or \`agentq start --branch NAME\` for another branch.
 - **Give one task up.** \`agentq abandon TASK --keep-above\` keeps your later tasks and edits.
+- **Finish other agents' work, if you are asked to.** \`agentq reopen --next\` checks out a task that needs a repair. Fix and submit it. Repeat until \`agentq wait --all\` exits 0.
 - **Undo a landed ticket.** \`agentq revert N --wait-timeout 60\` queues a new ticket.
 - **Undo a commit that bypassed the queue.** \`agentq status\` lists such commits. Read one with \`agentq show COMMIT --patch\`, and undo it with \`agentq revert COMMIT --wait-timeout 60\`.
 - **Repair a broken branch ahead of other tickets.** Add \`--urgent\` to \`submit\` or \`revert\`. If the branch does not allow it, follow the hint.

@@ -12,7 +12,7 @@ import { readControl } from "../lease/control.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
 import { ignoredOptions } from "../submit/resubmit.ts";
-import { refreshTasks } from "../tasks/events.ts";
+import { refreshTasks } from "../tasks/refresh.ts";
 import { hasUnseenRefusal, lastTicket, type Task } from "../tasks/task.ts";
 import type { Admission } from "./admit/types.ts";
 import { forgetReported } from "./conclude/cleanup.ts";

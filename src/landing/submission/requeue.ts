@@ -11,13 +11,16 @@ import type { Context } from "../call/context.ts";
 import { type Call, waitOptions } from "../call/options.ts";
 import { type LandingSession, worktreeOf } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
+import { readClaims } from "../chain/claims.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
 import type { ResultDocument } from "../schemas.ts";
-import { refreshTasks } from "../tasks/events.ts";
+import { isFenced } from "../submit/fence.ts";
 import { holdingsAt, holds, orElse } from "../tasks/holdings.ts";
 import { plainRequest, withFlags } from "../tasks/inherit.ts";
+import { describeTask, labelOf, wordsFor } from "../tasks/naming.ts";
+import { isOutdated } from "../tasks/position.ts";
+import { refreshTasks } from "../tasks/refresh.ts";
 import {
-  describeTask,
   isCalledOff,
   isOnBranch,
   isOpen,
@@ -28,10 +31,10 @@ import {
   taskState,
   withDueResolution,
 } from "../tasks/task.ts";
+import { ELSEWHERE } from "../tasks/worktree-id.ts";
 import { moveHead } from "../working-copy/rebuild/rebuild.ts";
 import { replayTask, standsOnBranch } from "../working-copy/rebuild/restack.ts";
 import { isManagedByJj } from "../working-copy/state.ts";
-import { isOutdated } from "../working-copy/switch/carry.ts";
 import { readNotes } from "../working-copy/switch/notes.ts";
 import { admit } from "./admit/mod.ts";
 import { trackBranch } from "./conclude/results.ts";
@@ -41,6 +44,7 @@ import { withdrawReplaced } from "./deliver/withdraw.ts";
 import { createPipeline } from "./pipeline.ts";
 import { describeCandidate } from "./prepare/candidate.ts";
 import { openTarget } from "./prepare/target.ts";
+import { rivalClaim } from "./sharing/claims.ts";
 import type { Pipeline, Queued } from "./types.ts";
 import { rewrittenCommits } from "../integrate/provenance/reflog.ts";
 
@@ -77,6 +81,9 @@ export async function requeue(
     if (!task || tip === null || !isOpen(task) || task.mark || canLand(tasks, task)) continue;
     // Only the agent can bring back a task that was called off, or say that another should land without it.
     if (unlandedLine(tasks, task).some(isCalledOff)) continue;
+    if (rivalClaim(context, await readClaims(session.queue, session.snapshot, signal), task)) {
+      continue;
+    }
     const parent = tasksBelow(tasks, task).find(isOpen);
     if (parent && !canLand(tasks, parent)) continue;
 
@@ -115,9 +122,11 @@ export async function requeue(
     const commit = replayed ??
       (keepsConflicts && holds(clone, onto, task.base!) ? task.head : null);
     const ticket = commit && await queueAgain(context, session, task, commit).catch((error) => {
+      if (isFenced(error)) return "fenced" as const;
       if (!isAgentqError(error, "resolution-refused", ...NOT_ADMITTED)) throw error;
       progress.warn(`${describeTask(task)}: ${error.message}`);
     });
+    if (ticket === "fenced") continue;
     if (!ticket) {
       done.stuck.push(task);
       continue;
@@ -160,11 +169,15 @@ async function queueAgain(
   // Nothing is reported, and the cancellation of the old ticket is no news.
   const call: Call<ResultDocument> = Object.create(context);
   const pipeline = { ...createPipeline(call, options), warn: () => {} };
+  const worktree = task.worktree === ELSEWHERE
+    ? worktreeOf(context).worktree ?? null
+    : task.worktree;
   const request = {
     ...withFlags(plainRequest(commit), task.flags),
     ...describeCandidate(context.repository(), commit),
-    ...(task.worktree !== null && { worktree: task.worktree }),
+    ...(worktree !== null && { worktree }),
     task: task.id,
+    unattended: task.unattended,
   };
   const prepared = { request, session, isRepair: true };
   const { admission } = await openTarget(pipeline, prepared);
@@ -189,10 +202,10 @@ export async function requeueAbove(
   const { queued, tickets, stuck } = await requeue(context, session, stale, { keepsConflicts });
   for (const task of stuck) {
     warn(
-      `${
-        describeTask(task)
-      } does not apply on the repaired ${repaired.name}, and was not queued again. ` +
-        `To repair it, run ${spell("reopen", task.name)}`,
+      `${describeTask(task)} does not apply on the repaired ${
+        labelOf(repaired)
+      }, and was not queued again. ` +
+        `To repair it, run ${spell("reopen", ...wordsFor(task))}`,
     );
   }
   const { worktree = null } = worktreeOf(context);
@@ -204,7 +217,7 @@ export async function requeueAbove(
     await moveWorktree(context, session, repaired.head, last.head);
   } catch (error) {
     if (!isAgentqError(error, "work-tree-dirty")) throw error;
-    warn(`this worktree stays on ${repaired.name}: ${error.message}`);
+    warn(`this worktree stays on ${labelOf(repaired)}: ${error.message}`);
   }
   return tickets[queued.findIndex(({ name }) => name === last.name)];
 }

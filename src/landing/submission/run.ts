@@ -9,9 +9,11 @@
  * `submit` and `revert` start at prepare, `flush` and labels at admit, and `wait` at await. `try` takes the first two
  * steps. Delivery takes only the value that admission returns, so no route can skip a check.
  */
+import { AgentqError } from "../../errors.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { tasksOf } from "../call/tasks.ts";
 import type { ResultDocument } from "../schemas.ts";
+import { isFenced } from "../submit/fence.ts";
 import { tasksAbove } from "../tasks/task.ts";
 import { admit } from "./admit/mod.ts";
 import { awaitResult, namingTicket, type Waiter, withWaiter } from "./await.ts";
@@ -19,15 +21,29 @@ import { conclude, reportRepeat } from "./conclude/mod.ts";
 import { deliver, saveForLater } from "./deliver/mod.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
 import { openTarget } from "./prepare/target.ts";
+import { withNewSnapshot } from "./sharing/lookup.ts";
 import type { Pipeline, Prepared, Queued } from "./types.ts";
 import type { Admitted } from "./admit/types.ts";
 import { hasResult } from "../chain/early.ts";
-import { nextAlternative, repeatedAlternative } from "./resolution/follow.ts";
+import { nextAlternative, nextOfTask, repeatedAlternative } from "./resolution/follow.ts";
 
 export { createPipeline } from "./pipeline.ts";
 
 /** Takes a prepared request through the other steps, and reports what became of it. */
 export async function runSubmit(pipeline: Pipeline, prepared: Prepared): Promise<ResultDocument> {
+  const { context, options: { noWait, background } } = pipeline;
+  const request = { ...prepared.request, unattended: noWait && !background };
+  try {
+    return await takeSteps(pipeline, { ...prepared, request });
+  } catch (error) {
+    if (!isFenced(error) || (error as AgentqError).details?.command) throw error;
+    // Another clone got in between admission and the push. Admission knows what that means for this request.
+    const session = prepared.session && await withNewSnapshot(context, prepared.session);
+    return await takeSteps(pipeline, { ...prepared, request, session });
+  }
+}
+
+async function takeSteps(pipeline: Pipeline, prepared: Prepared): Promise<ResultDocument> {
   const { admission, unreachable } = await openTarget(pipeline, prepared);
   const approved = admission.session?.snapshot.decisionsHead &&
     await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
@@ -91,7 +107,8 @@ export async function followTicket(
     ? { result: null, waitsFor: "waiting for a person's approval" }
     : await awaitResult(pipeline, next, waiter);
   const { result } = awaited;
-  const alternative = result && await nextAlternative(pipeline, next!, result);
+  const alternative = result &&
+    (await nextAlternative(pipeline, next!, result) ?? await nextOfTask(pipeline, next!, result));
   if (alternative) return await followTicket(pipeline, alternative, waiter, top);
   if (top && !pipeline.options.noWait && (result === null || result.message.landed)) {
     if (result) pipeline.context.progress.line(`ticket ${queued.ticket} has landed`);

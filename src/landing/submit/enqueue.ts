@@ -10,7 +10,7 @@ import { isAgentqError } from "../../errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ObjectReader, Oid, RefUpdate } from "../../git/types.ts";
 import type { BeforePush } from "./before-push.ts";
-import { type Draft, flagsOf } from "../outbox/request.ts";
+import { type Draft, flagsOf, sharingOf } from "../outbox/request.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { chainCommit, genesisOf, type NewCommit } from "../chain/chain-commit.ts";
 import { type Lists, listsAfter } from "../chain/lists.ts";
@@ -19,6 +19,7 @@ import { foundAfterStop, isRefusedForGood, pushOnce } from "../chain/push.ts";
 import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
 import type { LockReservation } from "../lease/reservation.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { objectionOfFence } from "./fence.ts";
 
 /** The longest pause after a lost race, in milliseconds. It starts at about half and grows with each loss. */
 const MAX_BACKOFF_MS = 10_000;
@@ -77,6 +78,8 @@ export async function enqueue(
   for (let first = true;; first = false) {
     const earlier = await findSubmission(queue, snapshot, draft.submission, since, signal);
     if (earlier) return earlier;
+    const objection = await objectionOfFence(queue, snapshot, draft, signal);
+    if (objection) throw objection;
     if (first && options.beforePush) {
       await options.beforePush(draft.candidate, snapshot.tip, queue.origin);
     }
@@ -150,7 +153,7 @@ export async function findSubmission(
   return null;
 }
 
-/** Leaves out the submissions that have a ticket already. */
+/** Leaves out the submissions that have a ticket already, and repairs, each of which must pass the fence by itself. */
 async function withoutTickets(
   queue: Queue,
   snapshot: Snapshot,
@@ -159,7 +162,8 @@ async function withoutTickets(
 ): Promise<OtherSubmission[]> {
   const left: OtherSubmission[] = [];
   for (const other of others) {
-    const { draft: { submission }, since } = other;
+    const { draft: { submission, follows }, since } = other;
+    if (follows) continue;
     if (!await findSubmission(queue, snapshot, submission, since, signal)) left.push(other);
   }
   return left;
@@ -221,6 +225,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.repeats && { repeats: true }),
       ...(draft.includes?.length && { includes: [...draft.includes] }),
       ...(draft.task && { task: draft.task }),
+      ...sharingOf(draft),
       ...(draft.after?.length && { after: [...draft.after] }),
       ...(draft.subject && { subject: draft.subject }),
       ...(draft.author && { author: draft.author }),

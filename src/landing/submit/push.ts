@@ -11,6 +11,7 @@ import { foundAfterStop, isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import type { Draft } from "../outbox/request.ts";
 import { enqueue, type EnqueueOptions, findSubmission } from "./enqueue.ts";
+import { isFenced } from "./fence.ts";
 import type { PushTurn } from "./shared-push.ts";
 
 export interface PushOptions extends Omit<EnqueueOptions, "onUnknown" | "others"> {
@@ -55,7 +56,8 @@ export async function pushTicket(
     return await pushInTurn();
   } catch (error) {
     const carried = turn?.carried ?? "no";
-    const isRejected = isRefusedForGood(error) && !isInDoubt && carried !== "in doubt";
+    const isRejected = (isRefusedForGood(error) || isFenced(error)) && !isInDoubt &&
+      carried !== "in doubt";
     const isUnsent = signal?.aborted && !hasBegun && carried === "no";
     if (isRejected || isUnsent) {
       await undo?.();

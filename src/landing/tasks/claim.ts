@@ -11,6 +11,7 @@ import type { SubmitPlace } from "../outbox/matching.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import { orElse } from "./holdings.ts";
 import { union } from "./inherit.ts";
+import { ticketNumbers } from "./naming.ts";
 import type { TaskStore } from "./store.ts";
 import {
   type Attempt,
@@ -20,6 +21,7 @@ import {
   type Task,
   type TaskFlags,
 } from "./task.ts";
+import { ELSEWHERE } from "./worktree-id.ts";
 
 /** A task keeps this many of its newest commits and marks. */
 const MAX_KEYS = 4096;
@@ -49,7 +51,7 @@ export interface TaskClaim {
 export async function recordClaim(
   store: TaskStore,
   { name, title, flags, head, commits, below, supersedes, isResolution }: TaskClaim,
-  { candidate, worktree, replaces, after }: SubmitRequest,
+  { candidate, worktree, replaces, after, follows, shared, unattended }: SubmitRequest,
   place: SubmitPlace,
   { since, again }: { readonly since: number | undefined; readonly again: boolean },
 ): Promise<Task> {
@@ -62,11 +64,12 @@ export async function recordClaim(
     base,
     replaces,
     since,
+    by: follows?.by,
     reason: null,
     ...(isResolution && { after: [...after!] }),
   };
   const fields = {
-    ...{ title, flags, head, remote, url, namespace, branch, isDefault },
+    ...{ title, flags, head, remote, url, namespace, branch, isDefault, shared, unattended },
     worktree: worktree ?? null,
     parent: parent?.name ?? null,
     base: parent?.commit ?? null,
@@ -84,9 +87,18 @@ export async function recordClaim(
       .map((one) => supersedes && one.candidate !== candidate ? { ...one, replaced: true } : one),
     mark: undefined,
     reopenedAt: undefined,
+    isOvertaken: undefined,
+    lender: old.shared && old.lender?.worktree !== ELSEWHERE ? old.lender : undefined,
   }));
   const isSame = (other: Task): boolean => other.head === head && isInQueue(other, place);
-  return continued || await store.create({ ...fields, tickets: [pending] }, isSame);
+  if (continued) return continued;
+  // After an origin has refused one namespace, the same work is submitted to another.
+  const isMisdirected = (other: Task): boolean =>
+    other.namespace !== namespace && isInQueue({ ...other, namespace }, place) &&
+    ticketNumbers(other).length === 0 && commits.includes(other.head);
+  const made = await store.create({ ...fields, tickets: [pending] }, isSame);
+  for (const other of store.list().filter(isMisdirected)) await store.remove(other.name);
+  return made;
 }
 
 function withPending(task: Task, pending: Attempt, again: boolean): Attempt[] {

@@ -19,6 +19,7 @@ import { randomBytes } from "../../platform/hash.ts";
 import { noteOwner } from "../storage/owner.ts";
 import { taskDirectories } from "./directories.ts";
 import { type Task, TASK_NAME, taskSchema, taskState } from "./task.ts";
+import { withLiveWorktree, withWorktreeId } from "./worktree-id.ts";
 
 export const TASK_REFS = "refs/agentq-tasks/";
 
@@ -27,12 +28,20 @@ const KEPT = { "landed": 64, "given-up": 256 } as const;
 const PRUNE_EVERY = 16;
 const LOCK_TIMEOUT_MS = 30_000;
 
-export type NewTask = Omit<Task, "v" | "name" | "id" | "updatedAt">;
+/** A task from the origin keeps its id, and one whose record was damaged keeps its name. */
+export type NewTask =
+  & Omit<Task, "v" | "name" | "id" | "updatedAt">
+  & Partial<Pick<Task, "name" | "id">>;
 
 /** Every method can throw `io-error`. */
 export interface TaskStore {
   readonly clone: Repository;
-  /** The tasks of all worktrees and branches, oldest first. A damaged file is passed over. */
+  readonly state: string | null;
+  /** Changes are not stored, so nothing needs to be fetched for them. */
+  readonly isCopy?: boolean;
+  /** The unlanded tasks whose record cannot be read. Their refs still have their last commits. */
+  damaged(): { name: string; head: Oid; path: string }[];
+  /** The tasks of all worktrees and branches, oldest first. See also {@link damaged}. */
   list(): Task[];
   get(name: string): Task | null;
   /** @param isSame finds the task if another process has just made it, in which case that one is returned */
@@ -54,8 +63,14 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
 
   function get(name: string): Task | null {
     if (!TASK_NAME.test(name)) return null;
-    return directories.flatMap((directory) => readTask(directory, name) ?? [])
-      .sort((a, b) => b.updatedAt - a.updatedAt)[0] ?? null;
+    const [task] = directories.flatMap((directory) => readTask(directory, name) ?? [])
+      .sort((a, b) => b.updatedAt - a.updatedAt);
+    return task ? withWorktrees(task, withLiveWorktree) : null;
+  }
+
+  function withWorktrees(task: Task, convert: typeof withWorktreeId): Task {
+    const lender = task.lender && convert(clone.commonDir, task.lender);
+    return { ...convert(clone.commonDir, task), ...(lender && { lender }) };
   }
 
   async function locked<T>(work: (directory: string) => T): Promise<T> {
@@ -78,7 +93,11 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
   function write(directory: string, changed: Task): Task {
     const task = { ...changed, updatedAt: Math.max(Date.now(), changed.updatedAt + 1) };
     setRef(directory, task.name, taskState(task) === "landed" ? null : task.head);
-    replaceFileDurable(pathOf(directory, task.name), JSON.stringify(task), { mode: 0o644 });
+    replaceFileDurable(
+      pathOf(directory, task.name),
+      JSON.stringify(withWorktrees(task, withWorktreeId)),
+      { mode: 0o644 },
+    );
     return task;
   }
 
@@ -100,13 +119,24 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
 
   return {
     clone,
+    state,
+    damaged: () =>
+      clone.refs.list(TASK_REFS).flatMap(({ name: ref, oid: head }) => {
+        const name = ref.slice(TASK_REFS.length);
+        return TASK_NAME.test(name) && !get(name) ? { name, head, path: pathOf(shared, name) } : [];
+      }),
     list,
     get,
     create: (task, isSame) =>
       locked((directory) => {
-        const existing = isSame && list().find(isSame);
+        const all = list();
+        const existing = isSame && all.find(isSame);
         if (existing) return existing;
-        const made = write(directory, named(task, names()));
+        const needsBranch = [task, ...all].some(({ isDefault }) => !isDefault) || undefined;
+        for (const other of needsBranch ? all : []) {
+          if (other.shared && !other.needsBranch) write(directory, { ...other, needsBranch });
+        }
+        const made = write(directory, named({ ...task, needsBranch }, names()));
         if (numberIn(made.name) % PRUNE_EVERY === 0) prune(directory);
         return made;
       }),
@@ -122,7 +152,7 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
 }
 
 /** A copy of the tasks whose changes are not stored, for a command that only reads. */
-export function inMemory({ clone, list }: TaskStore): TaskStore {
+export function inMemory({ clone, state, list, damaged }: TaskStore): TaskStore {
   const tasks = new Map(list().map((task) => [task.name, task]));
   const get = (name: string): Task | null => tasks.get(name) ?? null;
   function put(task: Task | null): Promise<Task | null> {
@@ -131,6 +161,9 @@ export function inMemory({ clone, list }: TaskStore): TaskStore {
   }
   return {
     clone,
+    state,
+    isCopy: true,
+    damaged,
     get,
     list: () => [...tasks.values()],
     create: async (task) => (await put(named(task, [...tasks.keys()])))!,
@@ -141,8 +174,9 @@ export function inMemory({ clone, list }: TaskStore): TaskStore {
 
 /** @param taken the names so far, in order */
 function named(task: NewTask, taken: readonly string[]): Task {
-  const name = `t${numberIn(taken.at(-1) ?? "t0") + 1}`;
-  return { ...task, v: 1, name, id: `${name}-${randomBytes(8).toString("hex")}`, updatedAt: 0 };
+  const name = task.name ?? `t${numberIn(taken.at(-1) ?? "t0") + 1}`;
+  const id = task.id ?? `${name}-${randomBytes(8).toString("hex")}`;
+  return { ...task, v: 1, name, id, updatedAt: 0 };
 }
 
 const pathOf = (directory: string, name: string): string => join(directory, `${name}.json`);

@@ -1,6 +1,7 @@
 /**
  * A task is one change that an agent wants on a branch. It keeps its name through repairs, each of which has a new
- * ticket. Its state is derived from the last one.
+ * ticket. A clone's record of it holds what the origin cannot know, and a copy of what ledger/ has derived from the
+ * refs, which refresh.ts keeps up to date. docs/internals/tasks.md has the invariants.
  *
  *   unqueued ─▶ waiting ─▶ landed
  *      ▲           ├─────▶ refused, blocked ─▶ given-up
@@ -11,7 +12,7 @@ import * as z from "zod/mini";
 import { afterSchema, count, oid } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { isSameOrigin } from "../storage/same-origin.ts";
-import { alternativesIn, decidingAmong } from "./alternatives.ts";
+import { alternativesIn, decidingAmong, isBlockedBy } from "./alternatives.ts";
 
 export const TASK_NAME = /^t[1-9]\d{0,14}$/;
 
@@ -39,6 +40,12 @@ const attemptSchema = z.object({
   branchWasBroken: z.optional(z.boolean()),
   /** Says who declined it or gave it up after its refusal, and why. That is news, so it resets `seen`. */
   closed: z.optional(z.string()),
+  /** This clone has ended it, or was asked to revive it. So that is no reason to stop a later ticket. */
+  isRevivable: z.optional(z.boolean()),
+  /** Another clone has queued it. */
+  isForeign: z.optional(z.boolean()),
+  /** Who has made it as a repair of another clone's task. */
+  by: z.optional(z.string()),
   /** The agent has been shown its result. */
   seen: z.optional(z.boolean()),
   /** A later ticket of the task takes its place, so it must not land. */
@@ -80,6 +87,21 @@ export const taskSchema = z.object({
   flags: flagsSchema,
   /** The name of the linked worktree that it was last submitted from. Null for the main one. */
   worktree: z.nullable(z.string()),
+  /** See worktree-id.ts. */
+  worktreeId: z.optional(z.string()),
+  /** The worktree that had it before another one reopened it. */
+  lender: z.optional(
+    z.object({ worktree: z.nullable(z.string()), worktreeId: z.optional(z.string()) }),
+  ),
+  /** Set if it came from another clone. */
+  imported: z.optional(z.object({ number: count, author: z.optional(z.string()) })),
+  /** Another clone has changed it since this one last had it checked out. */
+  isOvertaken: z.optional(z.boolean()),
+  /** As in its last ticket. */
+  shared: z.optional(z.boolean()),
+  unattended: z.optional(z.boolean()),
+  /** The clone has tasks for other branches too, so a number alone is ambiguous. */
+  needsBranch: z.optional(z.boolean()),
   /** The name of the task that it is stacked on. That task may have landed since. */
   parent: z.nullable(z.string()),
   /** The commit of the parent that `head` is built on. The parent's own head moves on when it is repaired. */
@@ -114,7 +136,8 @@ export type TaskState =
   | "reopened"
   | "given-up";
 
-export const lastTicket = (task: Task): Attempt => decidingAmong(alternativesIn(task.tickets));
+export const lastTicket = (task: Pick<Task, "tickets">): Attempt =>
+  decidingAmong(alternativesIn(task.tickets));
 
 /** A repair starts from a resolution whose other ticket has landed, so that the conflict is not resolved again. */
 export function withDueResolution(task: Task): Task {
@@ -125,25 +148,44 @@ export function withDueResolution(task: Task): Task {
   return { ...task, head: candidate, commits: [...task.commits, candidate] };
 }
 
-export const isOnBranch = ({ reason }: Attempt): boolean =>
-  reason === REASONS.landed || reason === REASONS.nothing;
+/** A stranger's repair that leaves nothing to land may have dropped the work, so a person has to look at it. */
+export const isOnBranch = ({ reason, by }: Attempt): boolean =>
+  reason === REASONS.landed || reason === REASONS.nothing && by === undefined;
 
-/** Whether somebody has cancelled or declined it, other than for a repair. The agent may not know that yet. */
-export function isCalledOff(task: Task): boolean {
-  const { reason, closed, replaced, withdrawn } = lastTicket(task);
-  return task.mark === undefined && !replaced && !withdrawn &&
-    (reason === REASONS.cancelled || closed !== undefined);
+/** What a task's deciding ticket says about it. Every clone derives the same. */
+export type Fate = "waiting" | "landed" | "closed" | "blocked" | "refused";
+
+export function fateOf(last: Attempt): Fate {
+  const { reason, closed, replaced, withdrawn } = last;
+  if (isOnBranch(last)) return "landed";
+  if (reason === null) return "waiting";
+  if (!replaced && !withdrawn && (reason === REASONS.cancelled || closed !== undefined)) {
+    return "closed";
+  }
+  return isBlockedBy(reason) ? "blocked" : "refused";
 }
 
+/** Whether somebody has cancelled or declined it, other than for a repair. The agent may not know that yet. */
+export const isCalledOff = (task: Task): boolean =>
+  task.mark === undefined && fateOf(lastTicket(task)) === "closed";
+
+/** Whether somebody else has ended it, so that only `reopen --revive` brings it back. */
+export function isVetoed(task: Task): boolean {
+  const last = lastTicket(task);
+  return (task.shared === true || task.imported !== undefined) && task.mark !== "included" &&
+    last.ticket !== null && fateOf(last) === "closed" && !last.isRevivable;
+}
+
+/** The task's fate, with what only this clone knows. */
 export function taskState(task: Task): TaskState {
   const last = lastTicket(task);
-  if (isOnBranch(last) || task.mark === "included") return "landed";
+  const fate = fateOf(last);
+  if (fate === "landed" || task.mark === "included") return "landed";
   if (task.mark !== undefined) return task.mark;
-  if (last.reason === null) return last.ticket === null ? "unqueued" : "waiting";
+  if (fate === "waiting" && last.ticket === null) return "unqueued";
+  if (fate !== "closed") return fate;
   // Somebody else may have cancelled it, and then the agent has to be told.
-  if (isCalledOff(task) && last.seen) return "given-up";
-  const isBlocked = last.reason === REASONS.blocked || last.reason === REASONS.holdsCancelled;
-  return isBlocked ? "blocked" : "refused";
+  return last.seen ? "given-up" : "refused";
 }
 
 /** Whether the agent still wants it to land. */
@@ -152,12 +194,14 @@ export const isOpen = (task: Task): boolean => !["landed", "given-up"].includes(
 /** It counts as refused, but only a person can move it on. */
 export const awaitsApproval = (task: Task): boolean =>
   taskState(task) === "refused" && lastTicket(task).reason === REASONS.approval &&
-  !lastTicket(task).closed;
+  !lastTicket(task).closed && !lastTicket(task).withdrawn;
 
 export const hasUnseenRefusal = (task: Task): boolean =>
   ["refused", "blocked"].includes(taskState(task)) && !lastTicket(task).seen;
 
 export interface TaskQueue {
+  /** The name or URL that was given. A name stays when its URL changes. */
+  readonly remote?: string | undefined;
   readonly url: string;
   readonly namespace: string;
   readonly branch: string | null;
@@ -165,15 +209,22 @@ export interface TaskQueue {
 }
 
 export function isInQueue(task: TaskQueue, queue: TaskQueue): boolean {
-  if (task.namespace !== queue.namespace || !isSameOrigin(task.url, queue.url)) return false;
+  const hasSameName = task.remote !== undefined && task.remote === queue.remote &&
+    !/[/:]/.test(task.remote);
+  return isForBranchOf(task, queue) && (hasSameName || isSameOrigin(task.url, queue.url));
+}
+
+export function isForBranchOf(task: TaskQueue, queue: TaskQueue): boolean {
+  if (task.namespace !== queue.namespace) return false;
   if (task.branch !== null && queue.branch !== null) return task.branch === queue.branch;
   return [task, queue].every(({ branch, isDefault }) => branch === null || isDefault);
 }
 
 /** The tasks with this name, or with a ticket of this number. Each queue counts from 0, so a number can match several. */
 export function findTasks(tasks: readonly Task[], wanted: string | number): Task[] {
-  return tasks.filter(({ name, tickets }) =>
-    name === wanted || tickets.some(({ ticket }) => ticket === wanted)
+  return tasks.filter(({ name, tickets, imported }) =>
+    name === wanted || imported?.number === wanted ||
+    tickets.some(({ ticket }) => ticket === wanted)
   );
 }
 
@@ -194,9 +245,3 @@ export function tasksAbove(tasks: readonly Task[], { name }: Task): Task[] {
   return tasks.filter((one) => isOpen(one) && heightOf(one) >= 0)
     .sort((a, b) => heightOf(a) - heightOf(b));
 }
-
-const MAX_SHOWN_TITLE = 80;
-
-/** Such as `t3 "Add search"`. */
-export const describeTask = ({ name, title }: Pick<Task, "name" | "title">): string =>
-  `${name} ${JSON.stringify(title.slice(0, MAX_SHOWN_TITLE))}`;

@@ -6,9 +6,8 @@ import { AgentqError } from "../../errors.ts";
 import { type GitConfig, openConfig } from "../../git/config/config.ts";
 import { quoteConfig } from "../../git/config/config-file.ts";
 import { enumerate } from "../../git/history/enumerate.ts";
-import { parseCommit, parseCommitLinks } from "../../git/objects/commit.ts";
+import { parseCommit } from "../../git/objects/commit.ts";
 import { copyObjectStore } from "../../git/objects/copy-store.ts";
-import { peel } from "../../git/objects/tag.ts";
 import { isTreeBomb } from "../../git/objects/tree-bomb.ts";
 import { storePack } from "../../git/pack/pack-store.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
@@ -19,12 +18,13 @@ import { pacer } from "../../git/repository/pacer.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
 import { parseRemoteUrl, redactUrl } from "../../git/transport/remote.ts";
 import { rewriteUrl } from "../../git/transport/url-rewrite.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
+import type { Oid, Origin } from "../../git/types.ts";
 import { isZeroOid, SHA1 } from "../../git/objects/object-format.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { buildInPlace, finishMove, UNFINISHED_CLONE } from "./destination.ts";
 import type { CloneDocument } from "./schemas.ts";
+import { findBoundary } from "../storage/deepen.ts";
 
 export interface CloneOptions {
   /** Must be empty or not exist. Default: the last part of the URL, in the current directory. */
@@ -246,28 +246,6 @@ function mebibytesIn(directory: string): number {
   return Math.floor(
     fs.readdirSync(directory).reduce((sum, name) => sum + sizeOf(name), 0) / 2 ** 20,
   );
-}
-
-/** The commits whose parents are beyond `depth`, or are missing because the origin is shallow itself. */
-async function findBoundary(
-  objects: ObjectReader,
-  tips: readonly Oid[],
-  depth: number,
-  signal: AbortSignal | undefined,
-): Promise<Set<Oid>> {
-  const pause = pacer(signal);
-  const commits = tips.map((oid) => peel(objects, oid)).filter(({ type }) => type === "commit");
-  // A map visits the entries that are added while it is iterated, so this is a breadth-first walk.
-  const levels = new Map(commits.map(({ oid }) => [oid, 1]));
-  const boundary = new Set<Oid>();
-  for (const [oid, level] of levels) {
-    const { parents } = parseCommitLinks(objects.read(oid).data, oid);
-    const unseen = parents.filter((parent) => !levels.has(parent));
-    if (unseen.some((parent) => level >= depth || !objects.has(parent))) boundary.add(oid);
-    else for (const parent of unseen) levels.set(parent, level + 1);
-    await pause();
-  }
-  return boundary;
 }
 
 async function checkOut(

@@ -88,6 +88,7 @@ const syncDocument = z.object({
     subject: z.string(),
     /** The open task that it belongs to. */
     task: z.optional(z.string()),
+    number: z.optional(z.number()),
   }))),
   /** The command that gives one of them up, with the word COMMIT in place of its id. */
   setAside: z.optional(z.string()),

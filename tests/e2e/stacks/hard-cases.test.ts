@@ -38,7 +38,7 @@ test("a repair that changes a later task's file stays where it is, and can land 
   withWorld(async ({ ada, titles, files }) => {
     await ada(`${BLOCKED}; ${FIX}; rm two; save One; git tag before`);
     const { error } = await ada.json("submit");
-    assert.match(error.message, /repairs t1 "One", but cannot be moved below t2, t3/);
+    assert.match(error.message, /repairs task 0 "One", but cannot be moved below task 1, task 2/);
     await ada(`git diff --exit-code before; ${commandsIn(error.hint)[1]}`);
     assert.deepEqual([titles(), files()], [["One"], ["one.c", "three"]]);
   }));

@@ -31,7 +31,7 @@ test("a conflicted revert that is made by hand can be closed", () =>
     await ada("agentq sync; echo Two > list; agentq submit -m Undo");
     const text = await ada("agentq wait", 1);
     assert.doesNotMatch(text, /reopen/);
-    await ada(`${/close t3: (.*)/.exec(text)[1]}; agentq wait`);
+    await ada(`${/close task 2: (.*)/.exec(text)[1]}; agentq wait`);
     assert.deepEqual(titles(), ["One", "Two", "Undo"]);
   }));
 
@@ -94,7 +94,7 @@ for (const [place, depth] of [["top", 1], ["middle", 2]]) {
         echo fix > fix; git add fix; git commit --amend; git rebase --continue; agentq submit`,
         1,
       );
-      await ada(`${/agentq reopen t1.*/.exec(text)[0]}; echo 'int one;' > one.c; agentq submit`);
+      await ada(`${/agentq reopen 0.*/.exec(text)[0]}; echo 'int one;' > one.c; agentq submit`);
       await ada("agentq wait");
       assert.deepEqual(titles(), ["One", "Two", "Three"]);
       const fixed = git(origin, "log", "--format=%s", "main", "--", "fix");

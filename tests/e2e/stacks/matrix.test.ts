@@ -30,7 +30,7 @@ const REPAIRS = {
     for (let round = 0; round < 4; round++) {
       const { outcome, command, results } = await ada.json("wait");
       if (outcome === "done") return;
-      assert.match(command ?? JSON.stringify(results), /^agentq reopen t/);
+      assert.match(command ?? JSON.stringify(results), /^agentq reopen \d/);
       await repair(command, trouble === "fails" ? fixOf(at) : KEEP_BOTH);
     }
   },

@@ -12,9 +12,9 @@ test("a ticket does not land its refused parent, and a repair on top moves down 
     assert.equal(
       withoutIds(await ada("agentq wait 1 --quiet", 1)),
       `ticket 1: refused ID: blocked by another task
-  t1 "Search" was refused as ticket 0: verify command failed.
-  t2 is built on it, and is queued again with its repair. To repair t1, run: agentq reopen t1
-  To give this task up instead, run agentq abandon t2 --keep-above
+  task 0 "Search" was refused as ticket 0: verify command failed.
+  task 1 is built on it, and is queued again with its repair. To repair task 0, run: agentq reopen 0
+  To give this task up instead, run agentq abandon 1 --keep-above
 `,
     );
     await ada("echo x > helper; agentq submit -m Search");
@@ -32,9 +32,9 @@ test("submit asks whether new work is a repair, even if it shares a file", () =>
     assert.equal(
       withoutIds(question),
       `agentq: nothing was queued, because this change is built on a task that has not landed:
-  t1 "Legacy" was refused as ticket 0: verify command failed
-hint: If this change repairs t1, run: agentq submit --replace t1 --no-wait
-If it is a new task, which can land once t1 is repaired, run: agentq submit --after t1 --no-wait
+  task 0 "Legacy" was refused as ticket 0: verify command failed
+hint: If this change repairs task 0, run: agentq submit --replace 0 --no-wait
+If it is a new task, which can land once task 0 is repaired, run: agentq submit --after 0 --no-wait
 To land only your new work, and keep the earlier work under a backup ref, run: agentq sync --set-aside ID && agentq submit --no-wait
 To read the refusal, run: agentq show 0
 `,

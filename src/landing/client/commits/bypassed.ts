@@ -4,10 +4,10 @@ import { type CommitReader, commitsBetween, isAncestor } from "../../../git/hist
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import type { Gap } from "../../reports/gaps.ts";
 import type { Bypassed } from "../../reports/schemas.ts";
-import { authorName, repositoryWith } from "./find.ts";
+import { authorName } from "./find.ts";
 
 const MAX_LISTED = 100;
 const MAX_TEXT = 200;

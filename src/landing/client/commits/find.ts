@@ -4,10 +4,9 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, workingRepository } from "../../call/session.ts";
+import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import { numberOf } from "../../chain/chain.ts";
 import type { Result } from "../../chain/messages.ts";
 import { unknownTicket } from "../../chain/snapshot.ts";
@@ -32,26 +31,6 @@ export function ticketOrCommit(
   return /^\d+$/.test(String(given)) && Number(given) <= numberOf(snapshot.queue)
     ? Number(given)
     : given;
-}
-
-/** The clone or, if that cannot hold the history, the private repository, after fetching `commits` into it. */
-export async function repositoryWith(
-  context: Context,
-  { origin }: LandingSession,
-  commits: readonly Oid[],
-): Promise<Repository> {
-  const { signal } = context;
-  async function fetch(shallow?: readonly Oid[]): Promise<Repository> {
-    const repository = await workingRepository(context, origin, shallow);
-    const missing = commits.filter((oid) => !repository.objects.has(oid));
-    if (missing.length > 0) await origin.fetch(missing, repository.objects, { signal });
-    return repository;
-  }
-  return await fetch().catch(async (error) => {
-    if (!isAgentqError(error, "object-missing")) throw error;
-    // Asking for a shallow origin's boundary needs push access, which a reader may lack.
-    return await fetch(await origin.shallow?.(signal));
-  });
 }
 
 /** @throws `revision-unknown`, `revision-ambiguous`, `ticket-unknown` */

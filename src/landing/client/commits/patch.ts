@@ -6,10 +6,9 @@ import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
 import { isEmptyTree } from "../../../git/objects/object-format.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { diffFiles } from "../../working-copy/diff.ts";
-import { repositoryWith } from "./find.ts";
 import { forkOf } from "./unlanded.ts";
 
 /** What `commit` has changed since it left the history of `base`, as a unified diff. */

@@ -14,6 +14,8 @@ import { hasLabel } from "../../hosts/host.ts";
 import { type LandEnd, landQueue } from "../../lander/land-queue.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, workingRepository } from "../../call/session.ts";
+import { withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { requeueReady } from "../../submission/sharing/ready.ts";
 import { intake } from "./intake.ts";
 import { labelRecords } from "./records.ts";
 import { type Route, settle } from "./report.ts";
@@ -95,8 +97,8 @@ export async function landLabelled(
         lookAt = 0;
         options.onResult?.(entry);
       },
-      async beforeTurn() {
-        await options.beforeTurn?.();
+      async beforeTurn(now) {
+        await options.beforeTurn?.(now);
         if (systemClock.monotonic() >= lookAt) await look().catch(warn);
       },
     });
@@ -108,6 +110,7 @@ export async function landLabelled(
   for (;;) {
     const end = await land(snapshot);
     const failure = await look();
+    if (end.why === "idle") await requeueReady(context, await withNewSnapshot(context, session));
     snapshot = await readSnapshot(queue, signal);
     if (end.why === "idle" && snapshot.unacked > 0) continue;
     if (failure) throw failure;

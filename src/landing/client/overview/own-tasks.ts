@@ -9,7 +9,8 @@ import {
   summarizeTask,
 } from "../../reports/worktrees/tasks.ts";
 import type { StatusDocument } from "../../schemas.ts";
-import { isOpen, type Task, taskState } from "../../tasks/task.ts";
+import { isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { recoverTasks } from "../tasks/recover.ts";
 
 /** @returns whether the answer depends on another queue */
 export async function addOwnTasks(
@@ -21,6 +22,7 @@ export async function addOwnTasks(
   const { worktree = null } = worktreeOf(context);
   const queues = queuesBeside(opened, signal);
   const isOwn = (task: Task): boolean => task.worktree === worktree && queues.has(task);
+  await recoverTasks(context, context.progress.warn);
   const all = await currentTasks(tasksOf(context), queues, signal, isOwn);
   for (const submission of document.submissions) {
     const task = all.find(({ tickets }) =>
@@ -30,6 +32,12 @@ export async function addOwnTasks(
     );
     if (task) submission.task = task.name;
   }
+  // A refusal is no longer news once its task has gone on under another ticket.
+  document.submissions = document.submissions.filter(({ task: name, ticket, state }) => {
+    const task = all.find((one) => one.name === name);
+    return state !== "refused" || task === undefined ||
+      (lastTicket(task).ticket ?? ticket) === ticket;
+  });
   const hasJustLanded = (task: Task): boolean =>
     taskState(task) === "landed" &&
     document.submissions.some((one) => one.task === task.name && one.state === "landed");

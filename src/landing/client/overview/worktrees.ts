@@ -34,9 +34,11 @@ import {
   summarizeTask,
 } from "../../reports/worktrees/tasks.ts";
 import { createWorkingObjects, type WorkingObjects } from "../../storage/working-objects.ts";
-import { isOpen, type Task, taskState } from "../../tasks/task.ts";
+import { isCalledOff, isOpen, type Task, taskState } from "../../tasks/task.ts";
+import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
 import { currentLine } from "../../working-copy/switch/lines.ts";
+import { recoverTasks } from "../tasks/recover.ts";
 import { findUnlanded, type Unlanded } from "./commits.ts";
 
 export const OPTIONS = z.object({});
@@ -65,6 +67,7 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
   const repository = context.repository();
   const session = await openSession(context, { cached: true });
   const queues = queuesBeside(session, signal);
+  await recoverTasks(context);
   const tasks = await currentTasks(tasksOf(context), queues, signal);
   const objects = createWorkingObjects(session.origin, repository.objects);
   const worktrees = listWorktrees(repository);
@@ -110,7 +113,8 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
 }
 
 /** A cancelled task is open until its agent has seen the cancellation, but that agent may never come back. */
-const isWanted = (task: Task): boolean => isOpen(task) && summarizeTask(task).state !== "cancelled";
+const isWanted = (task: Task): boolean =>
+  isOpen(task) && !isCalledOff(task) && task.worktree !== ELSEWHERE;
 
 function unexamined({ name, path }: Worktree, tasks: readonly Task[]): WorktreeSummary {
   return {

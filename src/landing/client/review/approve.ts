@@ -7,7 +7,7 @@ import { systemClock } from "../../../platform/clock.ts";
 import { openSessionOfTicket } from "../../call/branch.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { type Call, callback, flag, waitOptions } from "../../call/options.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import {
   type Decision,
@@ -22,14 +22,14 @@ import type { Approval } from "../../chain/message-schemas.ts";
 import type { Result } from "../../chain/messages.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "../../chain/snapshot.ts";
-import type { Draft } from "../../outbox/request.ts";
+import { type Draft, requestOf } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
-import { VERIFY_TIMEOUT } from "../../submission/prepare/candidate.ts";
 import { createPipeline, followTicket } from "../../submission/run.ts";
+import { currentTicket, mayBeShared, withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { requeueReady } from "../../submission/sharing/ready.ts";
 import type { Pipeline } from "../../submission/types.ts";
 import { pushTicket } from "../../submit/push.ts";
 import { nameOfUser } from "../../working-copy/identity.ts";
-import { repositoryWith } from "../commits/find.ts";
 import { patchSince } from "../commits/patch.ts";
 import { assertNotReplaced } from "./replaced.ts";
 
@@ -72,6 +72,11 @@ export async function run(
   const session = await openSessionOfTicket(context, number);
   const { queue } = session;
   const pipeline = createPipeline(context, { ...options, attempts: 1 });
+  // An approval is for the commit that was read, so a ticket that needs one never stands for a later one.
+  const named = await findResult(queue, session.snapshot, number, signal);
+  if (named?.message.reason !== REASONS.approval) {
+    number = await currentTicket(context, session, number);
+  }
   const held = await findHeld(session, number, signal);
   let ticket = await earlierApproval(queue, session.snapshot, held, signal);
   if (ticket === null) {
@@ -81,7 +86,12 @@ export async function run(
   context.progress.line(`ticket ${number} is approved, and continues as ticket ${ticket}`);
   const snapshot = await readSnapshot(queue, signal);
   const queued = { session: { ...session, snapshot }, ticket, outbox: null, records: [] };
-  return await followTicket(pipeline, queued, landerOptionsOf(context, options, session));
+  const document = await followTicket(pipeline, queued, landerOptionsOf(context, options, session));
+  const mayUnblock = document.outcome === "landed" && mayBeShared(snapshot);
+  if (mayUnblock && await requeueReady(context, await withNewSnapshot(context, session)) > 0) {
+    context.progress.line(`To land what is queued now, run ${spell("wait", { all: true })}`);
+  }
+  return document;
 }
 
 function nothingToApprove(message: string, hint?: string): AgentqError {
@@ -189,13 +199,13 @@ async function queueApproved(
 
 /** The same terms again. Every approver derives the same submission id, so a ticket is approved only once. */
 function draftOf({ oid, message }: TicketEntry, submitter: string, approved: Approval): Draft {
+  const { ticket, agentq: { task, follows } = {} } = message;
   return {
-    ...message.agentq,
-    candidate: message.candidate,
-    verifyCmd: message.verify_cmd ?? null,
-    verifyTimeout: message.verify_timeout ?? VERIFY_TIMEOUT,
-    title: message.agentq?.title ?? null,
-    drops: message.agentq?.drops ?? [],
+    ...requestOf(message),
+    ...(message.agentq?.label && { label: message.agentq.label }),
+    follows: task === undefined
+      ? undefined
+      : { first: follows?.first ?? ticket, last: ticket, by: follows?.by },
     submission: `approval-${oid}`,
     submitter,
     submittedAt: systemClock.wall(),

@@ -2,7 +2,8 @@
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import type { Queue, Snapshot } from "../../chain/snapshot.ts";
-import { successorOf } from "../../reports/open-tasks.ts";
+import { newestTicket } from "../../tasks/ledger/derive.ts";
+import { readLedger } from "../../tasks/ledger/read.ts";
 
 /** @throws `ticket-replaced` if the same work has a later ticket, other than this ticket's approval */
 export async function assertNotReplaced(
@@ -11,9 +12,12 @@ export async function assertNotReplaced(
   ticket: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const { message } = await queue.chains.find("queue", snapshot.queue!, ticket, signal);
-  const later = await successorOf(queue, snapshot, message, signal);
-  if (later === null || later.agentq?.approved?.ticket === ticket) return;
+  const task = (await readLedger({ queue, snapshot }, { from: ticket, state: null, signal }))
+    .taskOf(ticket)!;
+  const newest = task.carrier ?? newestTicket(task);
+  if (newest === ticket) return;
+  const { message: later } = await queue.chains.find("queue", snapshot.queue!, newest, signal);
+  if (later.agentq?.approved?.ticket === ticket) return;
   throw new AgentqError(
     "ticket-replaced",
     `ticket ${ticket} was replaced by ticket ${later.ticket}`,

@@ -12,8 +12,8 @@ import { updateRef } from "../../../git/refs/ref-update.ts";
 import { type Call, flag } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { requeue } from "../../submission/requeue.ts";
+import { describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
 import {
-  describeTask,
   isInQueue,
   isOpen,
   type Task,
@@ -80,7 +80,7 @@ async function abandonTask(
   const abandoned: Task[] = [];
   for (const one of withAbove ? [task, ...above] : [task]) {
     if (!await withdraw(context, session, one.name)) {
-      const hint = `To undo it, run ${spell("revert", one.name, ANY_BRANCH)}`;
+      const hint = `To undo it, run ${spell("revert", ANY_BRANCH, ...wordsFor(one))}`;
       return { outcome: "landed", ...subject, ...about(one), abandoned: namesOf(abandoned), hint };
     }
     await giveUp(context, session, one.name);
@@ -90,10 +90,13 @@ async function abandonTask(
   const { queued, stuck } = await requeue(context, session, withAbove ? [] : above);
   const conflicts = await takeOut(context, abandoned);
   const hints = [
+    ...task.shared && abandoned.length > 1
+      ? [`Also gave up ${abandoned.slice(1).map(describeTask).join(", ")}`]
+      : [],
     ...conflicts.length > 0 ? [`Your unfinished work builds on it. ${RESOLVE_MOVED}`] : [],
     ...stuck.map((one) =>
       `${describeTask(one)} does not apply without it. To repair that task, run ${
-        spell("reopen", one.name, ANY_BRANCH)
+        spell("reopen", ANY_BRANCH, ...wordsFor(one))
       }`
     ),
   ];
@@ -123,16 +126,17 @@ function stillAbove(context: Context, task: Task): Task[] {
 const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name);
 
 function whatAboutAbove(task: Task, above: readonly Task[]): AgentqError {
-  const keepAbove = spell("abandon", task.name, { keepAbove: true }, ANY_BRANCH);
-  const withAbove = spell("abandon", task.name, { withAbove: true }, ANY_BRANCH);
+  const keepAbove = spell("abandon", { keepAbove: true }, ANY_BRANCH, ...wordsFor(task));
+  const withAbove = spell("abandon", { withAbove: true }, ANY_BRANCH, ...wordsFor(task));
   return new AgentqError(
     "needs-choice",
     `nothing was changed: other work is stacked on ${describeTask(task)}: ${
       above.map(describeTask).join(", ")
     }`,
     {
-      hint:
-        `To land that work without ${task.name}, run ${keepAbove}. To give it up too, run ${withAbove}`,
+      hint: `To land that work without ${
+        labelOf(task)
+      }, run ${keepAbove}. To give it up too, run ${withAbove}`,
       details: { tasks: namesOf(above), keepAbove, withAbove },
     },
   );

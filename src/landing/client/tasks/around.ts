@@ -12,6 +12,7 @@ import { markSeen } from "../../tasks/events.ts";
 import { holds } from "../../tasks/holdings.ts";
 import { withWarnings } from "../../documents.ts";
 import type { ResultDocument } from "../../schemas.ts";
+import { fieldsFor } from "../../tasks/naming.ts";
 import {
   awaitsApproval,
   hasUnseenRefusal,
@@ -22,6 +23,7 @@ import {
 import type { SyncDocument } from "../../working-copy/schemas.ts";
 import { readNotes, writeNotes } from "../../working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
+import { recoverTasks } from "./recover.ts";
 import { refreshWaiting, unseenRefusals } from "./reminders.ts";
 
 interface SubmitOptions {
@@ -42,9 +44,10 @@ export async function aroundSubmit(
   const message = options.message ?? null;
   const isOfHead = repository.workTree !== null && options.candidate === undefined &&
     options.pr === undefined;
+  await recoverTasks(context);
   if (options.pr === undefined) await followLine(context, options.candidate);
   if (isOfHead && readNotes(repository).restored) {
-    (await import("./detour.ts")).refuseRepeatedRepair(repository, message);
+    (await import("./detour.ts")).refuseRepeatedRepair(tasksOf(context), message);
   }
 
   let reminders: string[] = [];
@@ -115,7 +118,7 @@ export async function afterSync(
   }
   const unlanded = document.unlanded?.map((one) => {
     const task = open.find(({ commits }) => commits.includes(one.commit));
-    return task ? { ...one, task: task.name } : one;
+    return task ? { ...one, ...fieldsFor(task) } : one;
   });
   return {
     ...document,

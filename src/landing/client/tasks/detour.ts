@@ -11,12 +11,14 @@ import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { holdingsAt, holds } from "../../tasks/holdings.ts";
+import { labelIn, labelOf } from "../../tasks/naming.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
+import type { TaskStore } from "../../tasks/store.ts";
 import { type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { backupOf } from "../../working-copy/discard.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
 import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/switch/notes.ts";
-import { countedIn } from "./copies.ts";
+import { countedIn } from "../../tasks/copies.ts";
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
@@ -118,27 +120,36 @@ export async function endDetour(
 
   const plan = await planRestore(worktree, { position: detour.from, files: draft?.files });
   if (plan.waitsFor !== null && isInStack(tasks, plan.waitsFor.name, detour)) {
-    return `your unfinished work comes back once ${plan.waitsFor.name} is queued again`;
+    return `your unfinished work comes back once ${labelOf(plan.waitsFor)} is queued again`;
   }
   const { carried } = plan;
   if (carried.conflict) return stay("conflicts with the repair, and is still set aside");
   const hasUnrepaired = draft && !detour.resolving &&
     holdingsAt(repository, tasks, carried.head, plan.tip)
       .some(({ task, form }) => task.name === detour.task && form !== "same");
-  if (hasUnrepaired) return stay(`holds ${detour.task} without the repair, and is still set aside`);
+  if (hasUnrepaired) {
+    return stay(
+      `holds ${labelIn(tasksOf(context), detour.task)} without the repair, and is still set aside`,
+    );
+  }
   const restored = draft && { head: carried.head, task: detour.task, message };
   await restore(worktree, plan, { label: draft?.name ?? carried.head, release: draft, restored });
   if (draft) return "your unfinished work is back in this worktree, and was not queued";
-  return `this worktree is back on ${detour.from.task ?? detour.from.branch}`;
+  return `this worktree is back on ${
+    detour.from.task ? labelIn(tasksOf(context), detour.from.task) : detour.from.branch
+  }`;
 }
 
 /** An agent may repeat a command whose end it did not see. @throws `usage` if that would queue the draft */
-export function refuseRepeatedRepair(repository: Repository, message: string | null): void {
+export function refuseRepeatedRepair(store: TaskStore, message: string | null): void {
+  const repository = store.clone;
   const { restored } = readNotes(repository);
   if (restored?.head !== repository.head().oid || restored.message !== message) return;
   throw new AgentqError(
     "usage",
-    `nothing was queued: the repair of ${restored.task} has its ticket, and your unfinished work is back`,
+    `nothing was queued: the repair of ${
+      labelIn(store, restored.task)
+    } has its ticket, and your unfinished work is back`,
     {
       hint: `To follow the repair, run ${spell("wait", ANY_BRANCH)}. ` +
         `To submit the other work under its own title, run ${spell("submit", { message: "MSG" })}`,
@@ -174,6 +185,6 @@ export async function leaveRepair(
   const keep = losesNothing ? undefined : backupOf(repository, copy, stored, task.head);
   const plan = await planRestore(worktree, { position, files: draft?.files });
   const conflicts = await restore(worktree, plan, { label: position.head, keep, release: draft });
-  if (keep) context.progress.warn(`your changes to ${task.name} are saved as ${keep.ref}`);
+  if (keep) context.progress.warn(`your changes to ${labelOf(task)} are saved as ${keep.ref}`);
   return conflicts;
 }

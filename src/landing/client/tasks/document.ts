@@ -3,11 +3,13 @@ import { spell } from "../../../advice/spell.ts";
 import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
-import type { Task } from "../../tasks/task.ts";
+import { fieldsFor } from "../../tasks/naming.ts";
+import { isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
 import { listDrafts } from "../../working-copy/switch/drafts.ts";
 import { readNotes } from "../../working-copy/switch/notes.ts";
-import { ANY_BRANCH, worktreeName } from "./find.ts";
-import type { TaskDocument } from "./schemas.ts";
+import { ANY_BRANCH, followedTasks, worktreeName } from "./find.ts";
+import { recoverTasks } from "./recover.ts";
+import type { TaskDocument, WaitDocument } from "./schemas.ts";
 
 export type Outcome = Pick<TaskDocument, "outcome" | "branch"> & Partial<TaskDocument>;
 
@@ -15,9 +17,9 @@ export const RESOLVE = "Edit the conflicted files so that the changes of both si
 export const RESOLVE_MOVED =
   `${RESOLVE} Delete any line that only a task which you gave up has added.`;
 
-export const about = ({ name, title }: Task): Pick<TaskDocument, "task" | "title"> => ({
-  task: name,
-  title,
+export const about = (task: Task): Pick<TaskDocument, "task" | "number" | "title"> => ({
+  ...fieldsFor(task),
+  title: task.title,
 });
 
 /** The worktree knows the branch, and a repair knows its title. */
@@ -49,6 +51,7 @@ export async function reporting(
   work: () => Promise<Outcome>,
 ): Promise<TaskDocument> {
   const warnings = collectWarnings(context);
+  await recoverTasks(context);
   const { outcome, ...rest } = await work();
   const repository = context.repository();
   const drafts = ownDrafts(context);
@@ -71,4 +74,14 @@ export async function reporting(
   };
   await context.report(document);
   return document;
+}
+
+export function openTasksOf(context: Context): WaitDocument["open"] {
+  return followedTasks(context).filter(isOpen).map((task) => ({
+    ...fieldsFor(task),
+    title: task.title,
+    branch: task.branch,
+    ticket: lastTicket(task).ticket,
+    state: taskState(task),
+  }));
 }

@@ -1,5 +1,6 @@
 /** Finds the tasks that a command means, and turns the call to their queues. */
 import * as z from "zod/mini";
+import { shellWord } from "../../../advice/shell-word.ts";
 import { spell, withCallerFlags } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import { queueFlagsOf } from "../../call/caller.ts";
@@ -7,7 +8,9 @@ import { type Context, createContext } from "../../call/context.ts";
 import { type Call, integer, text } from "../../call/options.ts";
 import { printableRemote, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { describeTask, findTasks, lastTicket, type Task } from "../../tasks/task.ts";
+import { describeTask, quoteTitle } from "../../tasks/naming.ts";
+import { findTasks, lastTicket, type Task } from "../../tasks/task.ts";
+import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 
 /** A task's name, or the number of any of its tickets. */
 export const taskOrTicket = z.union([integer(0), text]);
@@ -22,20 +25,36 @@ export const worktreeName = (context: Context): string | null =>
 export const ownTasks = (context: Context): Task[] =>
   tasksOf(context).list().filter(({ worktree }) => worktree === worktreeName(context));
 
+/** Those, and the ones that another worktree has taken from this one. */
+export const followedTasks = (context: Context): Task[] =>
+  tasksOf(context).list().filter(({ worktree, lender }) =>
+    [worktree, lender?.worktree].includes(worktreeName(context))
+  );
+
+/** The clone's tasks that a name or number may mean. */
+export const matchingTasks = (context: Call<unknown>, wanted: string | number): Task[] =>
+  findTasks(tasksOf(context).list(), wanted).filter(({ branch, worktree }) =>
+    typeof wanted !== "number" ||
+    worktree !== ELSEWHERE && (!context.namesBranch || branch === context.branch)
+  );
+
 /** @throws `ticket-unknown`, and `usage` if the number is that of several tasks */
 export function findTask(context: Call<unknown>, wanted: string | number): Task {
   const isNumber = typeof wanted === "number";
-  const found = findTasks(tasksOf(context).list(), wanted)
-    .filter(({ branch }) => !isNumber || !context.namesBranch || branch === context.branch);
+  const found = matchingTasks(context, wanted);
   if (found.length === 1) return found[0]!;
   if (found.length > 1) {
     throw new AgentqError("usage", `this clone has a ticket ${wanted} on several branches`, {
-      hint: `Name the task instead: ${found.map(describeTask).join(" or ")}.`,
+      hint: `Repeat the command with ${
+        found.map(({ branch, title }) =>
+          `--branch ${shellWord(branch ?? "")} for ${quoteTitle(title)}`
+        ).join(", or ")
+      }.`,
     });
   }
   const what = isNumber ? `with ticket ${wanted}` : JSON.stringify(wanted.slice(0, 100));
   throw new AgentqError("ticket-unknown", `this clone has no task ${what}`, {
-    hint: `A task has a name such as t3. To list yours, run ${spell("status")}`,
+    hint: `To list the tasks, run ${spell("status")}`,
   });
 }
 
@@ -46,10 +65,12 @@ export const queueKey = ({ remote, namespace, branch }: QueueAddress): string =>
 
 /** The same call on another queue, with its own connection to the origin. */
 export function callOn<Document>(context: Call<Document>, queue: QueueAddress): Call<Document> {
+  // A record has no credentials, and its remote may have been renamed.
+  const isGone = !/[/:]|^\./.test(queue.remote) &&
+    !context.repository().config.subsections("remote").includes(queue.remote);
   const settings = {
     repo: context.repo,
-    // A record has no credentials.
-    remote: queue.remote === printableRemote(context) ? context.remote : queue.remote,
+    remote: isGone || queue.remote === printableRemote(context) ? context.remote : queue.remote,
     namespace: queue.namespace,
     branch: queue.branch ?? undefined,
     state: context.isDefaultState ? undefined : context.stateDirectory,

@@ -4,9 +4,9 @@ import { isAgentqError } from "../../../errors.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { refreshTasks } from "../../tasks/events.ts";
+import { describeTask, wordsFor } from "../../tasks/naming.ts";
+import { refreshTasks } from "../../tasks/refresh.ts";
 import {
-  describeTask,
   hasUnseenRefusal,
   lastTicket,
   type Task,
@@ -61,7 +61,7 @@ export function unseenRefusals(context: Call<unknown>, reported?: string): strin
   const more = refused.length > MAX_NAMED ? ` and ${refused.length - MAX_NAMED} more` : "";
   // Without a name, `wait` would repeat the known refusal, whose advice may lead back here.
   const command = tasks.some(isKnown)
-    ? spell("wait", unseen[0]!.name, ANY_BRANCH)
+    ? spell("wait", ANY_BRANCH, ...wordsFor(unseen[0]!))
     : spell("wait", ANY_BRANCH);
   return [
     `${refused.slice(0, MAX_NAMED).join(", ")}${more} did not land. To see why, run ${command}`,

@@ -1,7 +1,7 @@
 /**
  * `reopen`: puts the worktree on a task to repair it, or on a draft.
  *
- *   switch the worktree ─▶ mark the task ─▶ withdraw its ticket ─▶ merge the branch
+ *   claim the task ─▶ switch the worktree ─▶ mark the task ─▶ withdraw its ticket ─▶ merge the branch
  *
  * The mark makes the next `submit` a repair, so it comes after the unfinished work has left. After a kill, the same
  * command takes the remaining steps.
@@ -13,39 +13,42 @@ import { type Call, flag, integer } from "../../call/options.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { landingsOf } from "../../chain/early.ts";
-import { REASONS } from "../../chain/reasons.ts";
 import { shortIds } from "../../integrate/earlier-work.ts";
-import { requeue } from "../../submission/requeue.ts";
-import { markTask } from "../../tasks/events.ts";
+import { claimRepair } from "../../submission/sharing/claims.ts";
+import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
+import { updateTicket } from "../../tasks/events.ts";
+import { describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
+import { successorOf } from "../../tasks/position.ts";
 import {
-  describeTask,
   isOpen,
+  isVetoed,
   lastTicket,
   type Task,
-  tasksAbove,
   tasksBelow,
   taskState,
   withDueResolution,
 } from "../../tasks/task.ts";
+import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import { identityLine } from "../../working-copy/identity.ts";
 import { previewConflicts } from "../../working-copy/preview.ts";
 import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
-import { successorOf } from "../../working-copy/switch/carry.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
-import { writeNotes } from "../../working-copy/switch/notes.ts";
 import { sync } from "../../working-copy/sync.ts";
-import { aboveCopies, editedCopyOf, outdatedCommits } from "./copies.ts";
-import {
-  detourFor,
-  isBeingRepaired,
-  isOnDetour,
-  isUntouched,
-  leaveRepair,
-  leftBehind,
-} from "./detour.ts";
+import { aboveCopies, editedCopyOf, outdatedCommits } from "../../tasks/copies.ts";
+import { abortRepair } from "./abort.ts";
+import { detourFor, isBeingRepaired, isUntouched, leftBehind } from "./detour.ts";
 import { about, nextSubmit, type Outcome, reporting, RESOLVE, RESOLVE_MOVED } from "./document.ts";
-import { ANY_BRANCH, findTask, inQueueOf, ownTasks, taskOrTicket, worktreeName } from "./find.ts";
+import {
+  ANY_BRANCH,
+  findTask,
+  inQueueOf,
+  matchingTasks,
+  taskOrTicket,
+  worktreeName,
+} from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
+import { takeNamed, takeNext, withBriefing } from "./take-over.ts";
 import { endRepairs, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
 import { isAtOrAbove, openWorktree, type Worktree } from "./worktree.ts";
 import { resolveWith } from "./resolve.ts";
@@ -53,6 +56,8 @@ import { resolveWith } from "./resolve.ts";
 export const OPTIONS = z.object({
   task: z.optional(taskOrTicket),
   abort: flag,
+  next: flag,
+  revive: flag,
   with: z.optional(integer(0)),
 });
 
@@ -60,27 +65,40 @@ type Context = Call<TaskDocument>;
 
 export function run(
   context: Context,
-  { task: wanted, abort, with: other }: z.output<typeof OPTIONS>,
+  { task: wanted, abort, next, revive, with: other }: z.output<typeof OPTIONS>,
 ): Promise<TaskDocument> {
-  if (abort === (wanted !== undefined)) {
-    throw new AgentqError("usage", "reopen needs either a task or --abort", {
-      hint: `A task has a name such as t3. To list yours, run ${spell("status")}`,
+  if ([abort, next, wanted !== undefined].filter(Boolean).length !== 1) {
+    throw new AgentqError("usage", "reopen needs either a task, --next or --abort", {
+      hint: `To list the tasks, run ${spell("status")}`,
     });
   }
-  return reporting(context, () => {
+  return reporting(context, async () => {
+    if (next) {
+      return await takeNext(
+        context,
+        (task) => inQueueOf(context, task, (call) => reopenTask(call, task.name, { isNext: true })),
+      );
+    }
     if (wanted === undefined) return abortRepair(context);
     if (typeof wanted === "string" && DRAFT_NAME.test(wanted)) return reopenDraft(context, wanted);
-    const task = findTask(context, wanted);
+    const isOthers = typeof wanted === "number" && matchingTasks(context, wanted).length === 0;
+    const task = isOthers ? await takeNamed(context, wanted) : findTask(context, wanted);
     return inQueueOf(context, task, async (call) => {
-      const resolving = other === undefined ? null : await resolveWith(call, task.name, other);
-      return resolving ?? await reopenTask(call, task.name);
+      const resolving = other === undefined || isOthers
+        ? null
+        : await resolveWith(call, task.name, other);
+      return resolving ?? await reopenTask(call, task.name, { revive });
     });
   });
 }
 
-async function reopenTask(context: Context, name: string): Promise<Outcome> {
+async function reopenTask(
+  context: Context,
+  name: string,
+  { revive = false, isNext = false },
+): Promise<Outcome> {
   const store = tasksOf(context);
-  const session = await openTaskQueue(context);
+  const session = await openTaskQueue(context, name);
   const branch = session.queue.names.branchName;
   let task = store.get(name)!;
   const tooLate: Outcome = {
@@ -90,10 +108,17 @@ async function reopenTask(context: Context, name: string): Promise<Outcome> {
     hint: "Submit a further change as a new task.",
   };
   if (taskState(task) === "landed") return tooLate;
+  if (isVetoed(task) && !revive) throw vetoOf(task);
+  const isOthers = task.worktree === ELSEWHERE || task.isOvertaken === true;
+  if (isOthers && task.mark === "reopened") throw overtakingOf(task);
+  if ((isOthers || isNext) && taskState(task) === "waiting") throw stillQueued(task);
   refuseBlocked(store.list(), task);
 
   const worktree = await openWorktree(context);
   const { repository } = worktree;
+  if (isOthers) identityLine(repository.config, "author");
+  await claimRepair(context, session, task, !isNext);
+  if (isVetoed(task)) await updateTicket(store, task, lastTicket(task), { isRevivable: true });
   task = (await store.update(name, withDueResolution))!;
   const mark = (): Promise<unknown> =>
     store.update(name, (now) => ({
@@ -101,6 +126,9 @@ async function reopenTask(context: Context, name: string): Promise<Outcome> {
       mark: "reopened",
       reopenedAt: repository.head().oid!,
       worktree: worktreeName(context),
+      lender: now.lender ??
+        (now.worktree === worktreeName(context) ? undefined : { worktree: now.worktree }),
+      isOvertaken: undefined,
     }));
   const isResumed = isBeingRepaired(worktree, task) && !isUntouched(worktree);
   const moved = isResumed ? [] : await checkOut(worktree, task, branch);
@@ -119,7 +147,21 @@ async function reopenTask(context: Context, name: string): Promise<Outcome> {
   const hint = `${fix} Then run ${nextSubmit()}\nTo go back without a repair, run ${
     spell("reopen", { abort: true }, ANY_BRANCH)
   }`;
-  return { outcome: "reopened", ...about(task), branch, conflicts, hint };
+  const outcome: Outcome = { outcome: "reopened", ...about(task), branch, conflicts, hint };
+  return isOthers || isNext ? await withBriefing(context, session, task, outcome) : outcome;
+}
+
+function stillQueued(task: Task): AgentqError {
+  const { ticket } = lastTicket(task);
+  const command = spell("wait", ticket!);
+  return new AgentqError(
+    "task-taken",
+    `another clone has queued ${describeTask(task)} as ticket ${ticket}, which can still land`,
+    {
+      hint: `You can take it over if it is refused. To find out, run ${command}`,
+      details: { ticket, command },
+    },
+  );
 }
 
 /** Its merge would show the conflicts of the task below, and its ticket could not land. @throws `earlier-work` */
@@ -128,13 +170,15 @@ function refuseBlocked(tasks: readonly Task[], task: Task): void {
     isOpen(one) && !["waiting", "unqueued"].includes(taskState(one))
   );
   if (below === undefined) return;
-  const command = spell("reopen", below.name, ANY_BRANCH);
+  const command = spell("reopen", ANY_BRANCH, ...wordsFor(below));
   throw new AgentqError(
     "earlier-work",
     `${describeTask(task)} is stacked on ${describeTask(below)}, which is ${taskState(below)}`,
     {
       hint: `To repair that task first, run ${command}. ` +
-        `To give it up, run ${spell("abandon", below.name, { keepAbove: true }, ANY_BRANCH)}`,
+        `To give it up, run ${
+          spell("abandon", { keepAbove: true }, ANY_BRANCH, ...wordsFor(below))
+        }`,
       details: { command },
     },
   );
@@ -157,7 +201,9 @@ async function checkOut(
     : { head: task.head, task: task.parent, base: task.base };
   const plan = await planRestore(worktree, { position: { ...start, local, branch } });
   if (edited) {
-    context.progress.line(`the repair starts from your rewritten ${task.name}, with its changes`);
+    context.progress.line(
+      `the repair starts from your rewritten ${labelOf(task)}, with its changes`,
+    );
   }
   await endRepairs(context, task.name);
   return await restore(worktree, plan, {
@@ -218,41 +264,4 @@ async function reopenDraft(context: Context, name: string): Promise<Outcome> {
     conflicts.length > 0 ? `${RESOLVE_MOVED} ` : leaveOut
   }When the work is ready, run ${nextSubmit("MSG")}`;
   return { outcome: "restored", branch: draft.position.branch, conflicts, hint };
-}
-
-/** @throws `no-merge-in-progress` */
-async function abortRepair(context: Context): Promise<Outcome> {
-  const store = tasksOf(context);
-  const worktree = await openWorktree(context);
-  const { detour } = worktree.notes;
-  const task = ownTasks(context).find(({ mark }) => mark === "reopened") ??
-    (detour && store.get(detour.task));
-  if (!task) {
-    throw new AgentqError("no-merge-in-progress", "No task is reopened in this worktree.", {
-      hint: `To list your tasks, run ${spell("status")}`,
-    });
-  }
-  const goesBack = await isOnDetour(worktree, task);
-  await endRepairs(context);
-  const wasWaiting = lastTicket(task).reason === REASONS.cancelled && detour?.was === "waiting" &&
-    !detour.resolving;
-  if (task.mark === "reopened" && detour?.was === "given-up") {
-    await markTask(store, task.name, "given-up");
-  }
-  const queued = !wasWaiting ? [] : await inQueueOf(context, task, async (call) => {
-    const stack = [task, ...tasksAbove(store.list(), task)];
-    const done = await requeue(call, await openTaskQueue(call), stack, { ignoresHead: goesBack });
-    return done.queued.map(({ name }) => name);
-  });
-  const conflicts = goesBack ? await leaveRepair(worktree, task) : [];
-  if (!goesBack) writeNotes(worktree.repository, { ...worktree.notes, detour: undefined });
-  const { branch } = detour?.from ?? worktree.position;
-  return {
-    outcome: "aborted",
-    ...about(task),
-    branch,
-    queued,
-    conflicts,
-    hint: conflicts.length > 0 ? RESOLVE_MOVED : null,
-  };
 }

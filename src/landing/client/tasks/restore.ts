@@ -1,16 +1,18 @@
 /** Takes a worktree back to earlier work. If the task below has been repaired or given up since, the work moves along. */
 import { isAgentqError } from "../../../errors.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
 import type { Oid } from "../../../git/types.ts";
 import { pathText } from "../../../merge/state.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
+import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { labelOf } from "../../tasks/naming.ts";
+import { isOutdated, type Position, successorOf } from "../../tasks/position.ts";
 import type { Task } from "../../tasks/task.ts";
 import { identityLine } from "../../working-copy/identity.ts";
 import { leaveConflict } from "../../working-copy/rebuild/conflict.ts";
 import { messageOf, wholeSources } from "../../working-copy/rebuild/rebuild.ts";
-import { type Carried, carry, isOutdated, successorOf } from "../../working-copy/switch/carry.ts";
+import { type Carried, carry } from "../../working-copy/switch/carry.ts";
 import { lastSeenTip } from "../../working-copy/switch/lines.ts";
-import type { Position } from "../../working-copy/switch/notes.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { fetchTip, lazily, type Move, moveTo, type Worktree } from "./worktree.ts";
 
@@ -46,7 +48,13 @@ export async function planRestore(
   const carried = waitsFor === null && isOutdated(tasks, task, base)
     ? await lazily(
       context,
-      () => carry(restacking, { base, head, files }, below?.head ?? tip, below?.name ?? branch),
+      () =>
+        carry(
+          restacking,
+          { base, head, files },
+          below?.head ?? tip,
+          below ? labelOf(below) : branch,
+        ),
     )
     : { head, files: files ?? summaryOf(repository.objects, head).tree };
   return { position, tip, carried, waitsFor };
@@ -66,8 +74,18 @@ export async function restore(
   }
   const { conflict, onto, head } = carried;
   const step = conflict.steps.at(-1)!;
-  const [sources, message] = [wholeSources(step), messageOf(conflict.objects, step)];
-  const author = identityLine(repository.config, "author");
+  const sources = wholeSources(step);
+  let [author, message] = [
+    identityLine(repository.config, "author"),
+    messageOf(conflict.objects, step),
+  ];
+  // This commit takes the place of the task's own, whose author may be somebody else.
+  const original = summaryOf(conflict.objects, step.sources[0]!.oid);
+  const { name, email } = parseIdentity(author);
+  if (emailOf(original) !== email.toLowerCase()) {
+    author = original.author.replace(/>[^>]*$/, author.slice(author.lastIndexOf(">")));
+    message = `${message.trimEnd()}\n\nCo-authored-by: ${name} <${email}>\n`;
+  }
   await moveTo(worktree, { ...move, head });
   const unfinished = { head, onto, author, message, sources };
   const warnings = await lazily(context, () => leaveConflict(repository, conflict, unfinished));

@@ -1,6 +1,7 @@
 /** The `--json` documents of the commands that work on tasks. */
 import * as z from "zod/mini";
 import { count, nullableOid, resultDocument } from "../../result-schema.ts";
+import { openTaskSchema } from "../../tasks/ledger/open.ts";
 
 const warnings = z.array(z.string());
 
@@ -9,9 +10,22 @@ const drafts = z.array(z.object({ draft: z.string(), command: z.string() }));
 
 const taskDocument = z.object({
   schema: z.literal("agentq.task/1"),
-  /** `restored`: a draft is back. `landed`: it is too late to reopen the task or to give it up. */
-  outcome: z.enum(["started", "reopened", "restored", "aborted", "abandoned", "landed"]),
+  /** `restored`: a draft is back. `landed`: it is too late to reopen the task or to give it up. `none`, `later`: `reopen --next` has no task, or none yet. */
+  outcome: z.enum([
+    "started",
+    "reopened",
+    "restored",
+    "aborted",
+    "abandoned",
+    "landed",
+    "none",
+    "later",
+  ]),
   task: z.nullable(z.string()),
+  /** With `requires` 0.7: the number of the task, which is the same in every clone. */
+  number: z.optional(count),
+  /** After a take-over: why the task's last ticket did not land. */
+  refusal: z.optional(resultDocument),
   title: z.nullable(z.string()),
   branch: z.string(),
   head: nullableOid,
@@ -38,12 +52,15 @@ const waitDocument = z.object({
   /** The worktree's tasks that have not landed. */
   open: z.array(z.object({
     task: z.string(),
+    number: z.optional(count),
     title: z.string(),
     branch: z.nullable(z.string()),
     ticket: z.nullable(count),
     /** Such as `waiting`, `refused`, `blocked` or `reopened`. */
     state: z.string(),
   })),
+  /** With `all`: everybody's open tasks, as in `status`. */
+  all: z.optional(z.array(openTaskSchema)),
   drafts,
   /** What to do next, unless the last result says so. */
   hint: z.nullable(z.string()),

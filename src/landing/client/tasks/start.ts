@@ -1,6 +1,7 @@
 /** `start`: begins a task that is independent of the worktree's earlier ones. */
 import * as z from "zod/mini";
 import type { Call } from "../../call/options.ts";
+import { labelOf } from "../../tasks/naming.ts";
 import { taskState } from "../../tasks/task.ts";
 import { leftBehind } from "./detour.ts";
 import { nextSubmit, reporting } from "./document.ts";
@@ -27,7 +28,7 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
 function absentTasks(context: Call<TaskDocument>, branch: string): string[] {
   const names = ownTasks(context)
     .filter((task) => task.branch === branch && taskState(task) === "waiting")
-    .map(({ name }) => name);
+    .map(labelOf);
   if (names.length === 0) return [];
   return [
     `These files may lack the changes of ${names.join(", ")}, which you have queued. ` +

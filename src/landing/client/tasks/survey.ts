@@ -2,15 +2,26 @@
 import type { Call } from "../../call/options.ts";
 import { cloneHere, type LandingSession, outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { readClaims, type RepairClaim } from "../../chain/claims.ts";
 import { findResult, hasResult } from "../../chain/early.ts";
 import { isBehindGap, type Result } from "../../chain/messages.ts";
 import { ticketsFrom } from "../../chain/read-ahead.ts";
 import { isOwn } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/record.ts";
 import { requeue } from "../../submission/requeue.ts";
-import { isOnBranch, isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
-import { callOn, ownTasks, queueKey, withQueueFlags, worktreeName } from "./find.ts";
-import { nextStep, type QueueFacts, type Step } from "./next-step.ts";
+import { rivalClaim } from "../../submission/sharing/claims.ts";
+import { taskQueueOf } from "../../tasks/events.ts";
+import {
+  fateOf,
+  isInQueue,
+  isOnBranch,
+  isOpen,
+  lastTicket,
+  type Task,
+  taskState,
+} from "../../tasks/task.ts";
+import { callOn, followedTasks, queueKey, withQueueFlags, worktreeName } from "./find.ts";
+import { nextStep, type QueueFacts, type Step } from "../../tasks/next-step.ts";
 import { openTaskQueue } from "./withdraw.ts";
 
 export interface Item {
@@ -32,7 +43,7 @@ const MAX_SEARCHED = 256;
 
 /** The worktree's tasks that are open, or whose landing is news. */
 const pendingTasks = (context: Call<unknown>): Task[] =>
-  ownTasks(context).filter((task) =>
+  followedTasks(context).filter((task) =>
     isOpen(task) || isOnBranch(lastTicket(task)) && !lastTicket(task).seen
   );
 
@@ -61,7 +72,13 @@ export function createSurveyor(
     for (const [key, queue] of new Map(pending.map((one) => [queueKey(one), one]))) {
       const call = calls.get(key) ?? Object.assign(callOn(context, queue), { rateLimitWaitMs });
       calls.set(key, call);
-      surveys.push(await withQueueFlags(call, () => surveyQueue(call, key, tried)));
+      const survey = await withQueueFlags(call, () => surveyQueue(call, key, tried));
+      // Two names may lead to one queue.
+      const known = surveys.flatMap(({ items }) => items.flatMap(({ task }) => task?.name ?? []));
+      surveys.push({
+        ...survey,
+        items: survey.items.filter(({ task }) => !task || !known.includes(task.name)),
+      });
     }
     return surveys;
   };
@@ -74,7 +91,10 @@ async function surveyQueue(
   tried: Set<string>,
 ): Promise<Survey> {
   const session = await openTaskQueue(call);
-  const tasks = pendingTasks(call).filter((task) => queueKey(task) === key);
+  const place = taskQueueOf(session.queue);
+  const tasks = pendingTasks(call).filter((task) =>
+    queueKey(task) === key || isInQueue(task, place)
+  );
   const facts = await readFacts(call, session, tasks);
   const items: Item[] = [];
   for (const task of tasks) {
@@ -123,5 +143,19 @@ async function readFacts(
   const urgent = waiting.find(({ message }) =>
     message.agentq?.urgent && !hasResult(snapshot, message.ticket)
   )?.message.ticket;
-  return { tasks: tasksOf(call).list(), refusals, tip: snapshot.tip, now: Date.now(), urgent };
+  const taken = new Map<string, RepairClaim>();
+  for (
+    const task of own.filter((one) => ["refused", "blocked"].includes(fateOf(lastTicket(one))))
+  ) {
+    const claim = rivalClaim(call, await readClaims(queue, snapshot, signal), task);
+    if (claim) taken.set(task.name, claim);
+  }
+  return {
+    tasks: tasksOf(call).list(),
+    taken,
+    refusals,
+    tip: snapshot.tip,
+    now: Date.now(),
+    urgent,
+  };
 }

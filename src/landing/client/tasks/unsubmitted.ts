@@ -5,6 +5,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { findHoldings, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
+import { labelIn } from "../../tasks/naming.ts";
 import { currentLine, lastSeenTip, trackedBy } from "../../working-copy/switch/lines.ts";
 import { readNotes } from "../../working-copy/switch/notes.ts";
 import { nextSubmit } from "./document.ts";
@@ -18,7 +19,10 @@ export function warnOfUnsubmitted(context: Context): void {
   const warn = (work: string, command: string): void =>
     context.progress.warn(`${work} has not been submitted. When it is ready, run ${command}`);
   if (restored?.head === clone.head().oid) {
-    return warn(`the work that came back after the repair of ${restored.task}`, nextSubmit("MSG"));
+    return warn(
+      `the work that came back after the repair of ${labelIn(tasksOf(context), restored.task)}`,
+      nextSubmit("MSG"),
+    );
   }
   const commit = lastUnsubmitted(context);
   if (commit === undefined) return;

@@ -7,30 +7,34 @@
  *
  * It keeps no state of its own, and it reports a refusal each time until the task is repaired or given up.
  */
-import type * as z from "zod/mini";
+import * as z from "zod/mini";
 import { DEFAULTS } from "../../../advice/command.ts";
 import { spell } from "../../../advice/spell.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { formatDuration } from "../../../platform/format.ts";
-import { type Call, waitOptions } from "../../call/options.ts";
+import { type Call, flag, waitOptions } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
 import { recoverUpdate } from "../../submission/conclude/update-clone.ts";
+import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
+import { describeTask, firstTicket, labelOf, wordsFor } from "../../tasks/naming.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
-import { describeTask, isOpen, lastTicket, taskState } from "../../tasks/task.ts";
+import { isOpen, isVetoed, lastTicket, taskState } from "../../tasks/task.ts";
+import { isOrphaned } from "../../tasks/worktree-id.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
 import { lastSeenTip } from "../../working-copy/switch/lines.ts";
-import { collectWarnings, nextSubmit, ownDrafts } from "./document.ts";
-import { ANY_BRANCH, ownTasks, withQueueFlags } from "./find.ts";
+import { collectWarnings, nextSubmit, openTasksOf, ownDrafts } from "./document.ts";
+import { ANY_BRANCH, withQueueFlags, worktreeName } from "./find.ts";
+import { recoverTasks } from "./recover.ts";
 import type { WaitDocument } from "./schemas.ts";
 import { createSurveyor, type Item, type Survey } from "./survey.ts";
 import { warnOfUnsubmitted } from "./unsubmitted.ts";
 import { untilNews, type Waiting, waitOn } from "./watch.ts";
 
-export const OPTIONS = waitOptions;
+export const OPTIONS = z.extend(waitOptions, { all: flag });
 
 type Options = z.output<typeof OPTIONS>;
 type Advice = Pick<WaitDocument, "hint" | "command">;
@@ -38,6 +42,11 @@ type Advice = Pick<WaitDocument, "hint" | "command">;
 export async function run(context: Call<WaitDocument>, options: Options): Promise<WaitDocument> {
   const warnings = collectWarnings(context);
   recoverUpdate(context);
+  await recoverTasks(context);
+  if (options.all) {
+    return await (await import("./wait-all.ts")).waitForAll(context, options, warnings);
+  }
+  await adoptOrphans(context);
   const deadline = systemClock.monotonic() + options.waitTimeout * 1000;
   const timeLeft = (): Options => ({
     ...options,
@@ -101,7 +110,15 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
     const surveys = await surveyAll();
     const all = surveys.flatMap((survey) => survey.items.map((item) => ({ survey, item })));
     const news = all.filter(({ item: { step } }) => step.do === "tell" || step.do === "requeue");
+    // A cancellation asks for no repair, so it does not keep the other tasks from landing.
+    const isCancellation = ({ task }: Item): boolean =>
+      task !== null && !task.mark && isVetoed(task);
+    const landsFirst = timeLeft().waitTimeout > 0 && all.some(({ item }) =>
+      item.step.do === "follow"
+    ) &&
+      news.every(({ item }) => isCancellation(item) || item.task && !isOpen(item.task));
     for (const { survey, item } of news.sort((a, b) => urgencyOf(a.item) - urgencyOf(b.item))) {
+      if (landsFirst && isCancellation(item)) continue;
       const document = await tell(survey, item);
       if (document) return document;
     }
@@ -118,9 +135,9 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
       const hint = [
         ...all.flatMap(({ item }) => describeParked(item)),
         `To keep waiting, run ${command}`,
-        ...failing.map(({ name }) =>
-          `If ${name} caused that failure, you can repair it now: ${
-            spell("reopen", name, ANY_BRANCH)
+        ...failing.map((task) =>
+          `If ${labelOf(task)} caused that failure, you can repair it now: ${
+            spell("reopen", ANY_BRANCH, ...wordsFor(task))
           }`
         ),
       ].join("\n");
@@ -146,24 +163,32 @@ function urgencyOf({ task }: Item): number {
   return taskState(task) === "reopened" ? -1 : Number(task.name.slice(1));
 }
 
-function openTasksOf(context: Call<WaitDocument>): WaitDocument["open"] {
-  return ownTasks(context).filter(isOpen).map((task) => ({
-    task: task.name,
-    title: task.title,
-    branch: task.branch,
-    ticket: lastTicket(task).ticket,
-    state: taskState(task),
-  }));
+/** The main worktree takes on what a removed one has left without learning its result. */
+async function adoptOrphans(context: Call<WaitDocument>): Promise<void> {
+  if (worktreeName(context) !== null) return;
+  const store = tasksOf(context);
+  for (const task of store.list()) {
+    const isUnseen = task.shared && isOpen(task) && !lastTicket(task).seen;
+    if (!isUnseen || !isOrphaned(store.clone.commonDir, task)) continue;
+    await store.update(task.name, (now) => ({ ...now, worktree: null }));
+  }
 }
 
 function describeParked({ task, step }: Item): string[] {
   if (step.do !== "park") return [];
-  const waits = `${task!.name} waits for ${step.waitsFor}.`;
-  if (step.until === undefined) return [waits];
+  const waits = `${labelOf(task!)} waits for ${step.waitsFor}.`;
+  if (step.until === undefined || step.isTaken) return [waits];
   const turn = formatDuration(Math.max(0, step.until - systemClock.wall()));
   return [
     `${waits} Another agent was asked for it, and your turn comes in ${turn}.`,
-    `To see what broke and who was asked, run ${spell("show", task!.name, ANY_BRANCH)}`,
+    `To see what broke and who was asked, run ${
+      spell(
+        "show",
+        ANY_BRANCH,
+        task!.shared ? lastTicket(task!).ticket! : task!.name,
+        wordsFor(task!)[1],
+      )
+    }`,
   ];
 }
 
@@ -181,13 +206,13 @@ function withNextCommand(
   // Only the report says which ticket of a colleague it waits for.
   if (reason === REASONS.blocked && task.parent === null) return result;
   if (isConflictedRevert(context, result)) {
-    const close = spell("abandon", task.name, ANY_BRANCH);
+    const close = spell("abandon", ANY_BRANCH, ...wordsFor(task));
     return {
       ...result,
-      report: `${result.report}\nOnce the change is undone, close ${task.name}: ${close}`,
+      report: `${result.report}\nOnce the change is undone, close ${labelOf(task)}: ${close}`,
     };
   }
-  const command = spell("reopen", task.name, ANY_BRANCH);
+  const command = spell("reopen", ANY_BRANCH, ...wordsFor(task));
   const sentence = reason === REASONS.blocked
     ? `${describeTask(task)} is built on work that has not landed. To repair it`
     : `Before you repair ${describeTask(task)}`;
@@ -210,7 +235,25 @@ function adviceWithoutResult(
   }
   if (!isOpen(task)) return null;
   const name = describeTask(task);
-  const reopen = spell("reopen", task.name, ANY_BRANCH);
+  const reopen = spell("reopen", ANY_BRANCH, ...wordsFor(task));
+  if (task.mark === "reopened" && (isVetoed(task) || task.isOvertaken)) {
+    const { message, hint, details } = isVetoed(task) ? vetoOf(task) : overtakingOf(task);
+    return { hint: `${message}\n${hint}`, command: String(details!.command) };
+  }
+  const { reason, by, closed } = lastTicket(task);
+  if (reason === REASONS.nothing && !closed && !task.mark) {
+    const show = spell("show", ANY_BRANCH, firstTicket(task), wordsFor(task)[1], { patch: true });
+    const close = spell("abandon", ANY_BRANCH, { keepAbove: true }, ...wordsFor(task));
+    const { hint, command } = advise(
+      `The repair of ${name} by ${by} left nothing to land. To read its first version`,
+      show,
+    );
+    return {
+      hint:
+        `${hint}\nIf the branch lacks that work, run ${reopen}\nIf the branch has it, run ${close}`,
+      command,
+    };
+  }
   if (task.mark === "reopened") {
     const clone = context.repository();
     const [head, tip] = [clone.head().oid, lastSeenTip(clone, task.remote, task.branch ?? "HEAD")];

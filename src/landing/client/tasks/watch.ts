@@ -52,7 +52,8 @@ export async function untilNews(
     const stopsAt = (now: Snapshot): boolean =>
       ended.signal.aborted || tickets.slice(1).some((ticket) => hasResult(now, ticket)) ||
       parked.some(({ until = Infinity }) =>
-        now.tip !== before.tip || now.decisionsHead !== before.decisionsHead || Date.now() >= until
+        now.tip !== before.tip || now.decisionsHead !== before.decisionsHead ||
+        now.claimsHead !== before.claimsHead || Date.now() >= until
       );
     // Nobody else may be landing the repair that the parked tasks wait for.
     const ticket = tickets[0] ?? survey.urgent;
@@ -87,8 +88,8 @@ export async function untilNews(
 }
 
 /** Polls a queue in which the worktree has no ticket. */
-async function untilChange(
-  { session: { queue, snapshot } }: Survey,
+export async function untilChange(
+  { session: { queue, snapshot } }: Pick<Survey, "session">,
   { waitTimeout, poll = IDLE_POLL }: Options,
   signal: AbortSignal,
   stopsAt: (snapshot: Snapshot) => boolean,

@@ -1,6 +1,7 @@
 /** Takes tasks out of the queue, for a repair or for good. */
 import { isAgentqError } from "../../../errors.ts";
 import type { Context } from "../../call/context.ts";
+import type { Call } from "../../call/options.ts";
 import {
   type LandingSession,
   openSession,
@@ -8,24 +9,32 @@ import {
   placeOfQueue,
 } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { closeTicket } from "../../chain/decisions.ts";
+import { WITHDRAWAL } from "../../chain/decisions.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { policyOf } from "../../submission/admit/clone-view.ts";
-import { cancelIn } from "../../submission/deliver/cancel.ts";
+import { cancelIn, closeTask } from "../../submission/deliver/cancel.ts";
 import { deliverOutbox } from "../../submission/deliver/saved.ts";
-import { markTask, refreshTasks, updateTicket } from "../../tasks/events.ts";
-import { describeTask, lastTicket, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
-import { nameOfUser } from "../../working-copy/identity.ts";
-import { ownTasks } from "./find.ts";
+import { noteWithdrawal, releaseRepair } from "../../submission/sharing/claims.ts";
+import { withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { markTask, updateTicket } from "../../tasks/events.ts";
+import { describeTask } from "../../tasks/naming.ts";
+import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
+import { lastTicket, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
+import { callOn, ownTasks } from "./find.ts";
 
-/** Opens the call's queue, delivers the saved submissions, and brings its tasks up to date. */
-export async function openTaskQueue(context: Context): Promise<LandingSession> {
+/** Opens the call's queue, delivers the saved submissions, and brings its tasks up to date. The named one may be over. */
+export async function openTaskQueue(context: Context, named?: string): Promise<LandingSession> {
   const outbox = await outboxOrNull(context);
   const opened = await openSession(context, { cached: true });
   const { snapshot } = outbox ? await deliverOutbox(context, opened, outbox) : opened;
   const session = { ...opened, snapshot };
-  await refreshTasks(tasksOf(context), session, context.signal);
+  await refreshTasks(
+    tasksOf(context),
+    session,
+    context.signal,
+    (task) => task.name === named || mayChange(task),
+  );
   return session;
 }
 
@@ -43,7 +52,7 @@ export async function withdraw(
 ): Promise<boolean> {
   const current = (): Task => tasksOf(context).get(name)!;
   if (lastTicket(current()).reason === REASONS.approval) {
-    await close(context, session, current());
+    await close(context, session, current(), WITHDRAWAL);
     session = await reread(context, session);
   }
   for (const { ticket, reason } of current().tickets) {
@@ -65,24 +74,22 @@ export async function withdrawAbove(
   if (policyOf({ context, session, place }, task.head) !== "combine") return;
   for (const one of tasksAbove(store.list(), task).filter((one) => taskState(one) === "waiting")) {
     await updateTicket(store, one, lastTicket(one), { withdrawn: true });
+    await noteWithdrawal(context, session, one);
     await withdraw(context, await reread(context, session), one.name);
   }
 }
 
 async function close(
   context: Context,
-  { queue, snapshot }: LandingSession,
+  session: LandingSession,
   task: Task,
+  why: string | null,
 ): Promise<void> {
-  const { ticket, candidate, reason, closed } = lastTicket(task);
-  if (ticket === null || reason === null || reason === REASONS.cancelled || closed) return;
-  const by = nameOfUser(context.repository());
-  await closeTicket(
-    queue,
-    snapshot,
-    { ticket, candidate, kind: "given up", by, reason: null },
-    context.signal,
-  );
+  const { ticket, candidate, reason, closed, withdrawn } = lastTicket(task);
+  // Below `requires` 0.7, a cancellation is all that is recorded.
+  const isOver = reason === REASONS.cancelled && !withdrawn && !task.shared;
+  if (ticket === null || reason === null || isOver || closed) return;
+  await closeTask(context, session, { ticket, candidate, kind: "given up", reason: why });
 }
 
 /** Records that a withdrawn task is no longer wanted, here and for the project's owner. */
@@ -93,7 +100,7 @@ export async function giveUp(
 ): Promise<void> {
   const task = (await markTask(tasksOf(context), name, "given-up"))!;
   try {
-    await close(context, session, task);
+    await close(context, await withNewSnapshot(context, session), task, null);
   } catch (error) {
     if (!isAgentqError(error) || context.signal.aborted) throw error;
     context.progress.warn(
@@ -106,14 +113,28 @@ export async function giveUp(
 export async function endRepairs(context: Context, except?: string): Promise<void> {
   for (const { name, mark } of ownTasks(context)) {
     if (mark !== "reopened" || name === except) continue;
-    await tasksOf(context).update(name, (task) => ({
+    const ended = await tasksOf(context).update(name, (task) => ({
       ...task,
+      ...task.lender,
+      lender: undefined,
       mark: undefined,
       reopenedAt: undefined,
       // A ticket that `reopen` has withdrawn must not count as given up.
       tickets: task.tickets.map((one) =>
-        one.reason === REASONS.cancelled || one.closed ? { ...one, withdrawn: true } : one
+        (one.closed ? !task.shared : one.reason === REASONS.cancelled)
+          ? { ...one, withdrawn: true }
+          : one
       ),
     }));
+    try {
+      await releaseRepair(
+        context,
+        await openSession(callOn(context as Call<unknown>, ended!)),
+        ended!,
+      );
+    } catch (error) {
+      // The claim ends by itself, and leaving a repair must work without the origin.
+      if (!isAgentqError(error) || context.signal.aborted) throw error;
+    }
   }
 }

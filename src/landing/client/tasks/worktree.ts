@@ -14,6 +14,7 @@ import { usualBranch } from "../../call/line.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { newCommits } from "../../integrate/provenance/landed.ts";
 import { ownChange, taskHistory } from "../../tasks/change.ts";
+import type { Position } from "../../tasks/position.ts";
 import type { Task } from "../../tasks/task.ts";
 import { finishRebuild } from "../../working-copy/rebuild/conflict.ts";
 import {
@@ -31,7 +32,7 @@ import {
   trackedBy,
   withLine,
 } from "../../working-copy/switch/lines.ts";
-import { type Position, readNotes, type WorktreeNotes } from "../../working-copy/switch/notes.ts";
+import { readNotes, type WorktreeNotes } from "../../working-copy/switch/notes.ts";
 import {
   type StoredFiles,
   storeFiles,
@@ -39,7 +40,7 @@ import {
   switchWorktree,
 } from "../../working-copy/switch/switch.ts";
 import { fetchUpstream } from "../../working-copy/upstream.ts";
-import { aboveCopies, type Copy, countedIn, findCopies } from "./copies.ts";
+import { aboveCopies, type Copy, countedIn, findCopies } from "../../tasks/copies.ts";
 import { worktreeName } from "./find.ts";
 
 export interface Worktree {

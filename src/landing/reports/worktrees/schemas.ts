@@ -4,6 +4,8 @@ import { count, nullableOid } from "../../result-schema.ts";
 
 export const taskSummary = z.object({
   name: z.string(),
+  /** With `requires` 0.7: its first ticket, by which text and commands name it. */
+  number: z.optional(count),
   title: z.string(),
   /** Null for a default branch whose name is unknown. */
   branch: z.nullable(z.string()),

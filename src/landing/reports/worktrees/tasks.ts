@@ -1,10 +1,14 @@
 /** Reads the current state of a clone's tasks without recording anything. */
+import { WITHDRAWAL } from "../../chain/decisions.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { openQueue, type Queue, type Snapshot } from "../../chain/snapshot.ts";
-import { refreshTasks, taskQueueOf } from "../../tasks/events.ts";
+import { taskQueueOf } from "../../tasks/events.ts";
+import { shownNumber } from "../../tasks/naming.ts";
+import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
 import { inMemory, type TaskStore } from "../../tasks/store.ts";
 import {
   awaitsApproval,
+  isCalledOff,
   isInQueue,
   isOpen,
   lastTicket,
@@ -50,9 +54,16 @@ export async function currentTasks(
   isWanted: (task: Task) => boolean = () => true,
 ): Promise<Task[]> {
   const copy = inMemory(store);
+  // This only finds the tasks that know the queue under another URL.
+  await refreshTasks(copy, queues.first, signal, () => false);
   const open = copy.list().filter((task) => isWanted(task) && isOpen(task) && queues.has(task));
   for (const branch of new Set(open.map((task) => task.branch))) {
-    await refreshTasks(copy, await queues.of(branch), signal, isWanted);
+    await refreshTasks(
+      copy,
+      await queues.of(branch),
+      signal,
+      (task) => isWanted(task) && mayChange(task),
+    );
   }
   return copy.list();
 }
@@ -60,11 +71,19 @@ export async function currentTasks(
 export function summarizeTask(task: Task): TaskSummary {
   const { name, title, branch } = task;
   const { ticket, reason, closed = null } = lastTicket(task);
-  const summary = { name, title, branch, state: taskState(task), ticket, reason: null };
+  const summary = {
+    name,
+    number: shownNumber(task),
+    title,
+    branch,
+    state: taskState(task),
+    ticket,
+    reason: null,
+  };
   if (summary.state !== "refused" && summary.state !== "blocked") return summary;
   if (awaitsApproval(task)) return { ...summary, state: "needs approval" };
-  if (closed || reason === REASONS.cancelled) {
+  if (isCalledOff(task)) {
     return { ...summary, state: "cancelled", reason: closed };
   }
-  return { ...summary, reason };
+  return { ...summary, reason: closed || reason === REASONS.cancelled ? WITHDRAWAL : reason };
 }

@@ -2,7 +2,7 @@
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts";
-import { isEnabled } from "../../checks/requires.ts";
+import { type Feature, isEnabled } from "../../checks/requires.ts";
 import { leadsTo } from "../../storage/same-origin.ts";
 import type { Admission } from "./types.ts";
 import { holds, orElse } from "../../tasks/holdings.ts";
@@ -28,14 +28,19 @@ export function upstreamOf({ context, place, session }: View): Oid | null {
     null;
 }
 
-/** What the branch, as far as the clone has seen it, does with earlier work. */
-export function policyOf(view: View, candidate: Oid): Situation["policy"] {
+/** Whether the branch has a feature, as far as the clone has seen it. */
+export function isEnabledFor(view: View, candidate: Oid, feature: Feature): boolean {
   const { objects } = view.context.repository();
   const configAt = (commit: Oid | null): BranchConfig | null =>
     commit === null ? null : orElse(null, () => branchConfigAt(objects, commit));
   const config = configAt(upstreamOf(view)) ?? configAt(candidate);
-  if (config === null || !isEnabled(config, "earlierWork")) return "combine";
-  return isEnabled(config, "separateTasks") ? "separate" : "ask";
+  return config !== null && isEnabled(config, feature);
+}
+
+/** What the branch does with earlier work. */
+export function policyOf(view: View, candidate: Oid): Situation["policy"] {
+  if (isEnabledFor(view, candidate, "separateTasks")) return "separate";
+  return isEnabledFor(view, candidate, "earlierWork") ? "ask" : "combine";
 }
 
 /** This clone's submissions for the queue. */

@@ -17,10 +17,12 @@ import {
   withFlags,
 } from "../../tasks/inherit.ts";
 import { subjectsOf, titleOf } from "../../tasks/new-work.ts";
+import { refreshTasks } from "../../tasks/refresh.ts";
 import { isHeld } from "../../tasks/relate.ts";
 import { inMemory } from "../../tasks/store.ts";
-import { isOnBranch, lastTicket } from "../../tasks/task.ts";
+import { isOnBranch, isVetoed, lastTicket } from "../../tasks/task.ts";
 import { describeCandidate } from "../prepare/candidate.ts";
+import { objectionOfOthers, overtakingOf, vetoOf } from "../sharing/objections.ts";
 import { repeatedRefusal } from "./dissolved.ts";
 import { othersTickets } from "./others-tickets.ts";
 import { examineStack, type Related, type Stack } from "./stack.ts";
@@ -57,8 +59,16 @@ export async function examineEarlierWork(
   const store = command === "try" ? inMemory(tasksOf(context)) : tasksOf(context);
   const { clone } = store;
   const resolution = claimResolution(admission, store, asked);
-  if (resolution) return { ...nothing, ...resolution };
+  if (resolution) {
+    if (admission.session) await refreshTasks(store, admission.session, context.signal);
+    const task = store.get(resolution.task.name!)!;
+    if (isVetoed(task)) throw vetoOf(task);
+    if (task.isOvertaken) throw overtakingOf({ ...task, mark: "reopened" });
+    return { ...nothing, ...resolution };
+  }
   let stack = await examineStack(admission, store, asked);
+  const objection = command !== "try" && objectionOfOthers(clone, stack, asked.candidate);
+  if (objection) throw objection;
   const having = (relation: string): Related[] =>
     stack.related.filter((one) => one.relation === relation);
   if (having("ask").length > 0) {
@@ -88,6 +98,7 @@ export async function examineEarlierWork(
       ...(asked.worktree && { worktree: asked.worktree }),
       ...(one.task.flags.urgent && { urgent: true }),
       accepts: asked.accepts ?? [],
+      unattended: asked.unattended,
     };
     return claimOf(clone, stack, one, request);
   });

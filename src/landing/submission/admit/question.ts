@@ -10,7 +10,8 @@ import { describeWork, shortIds } from "../../integrate/earlier-work.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { markSeen } from "../../tasks/events.ts";
 import { endOf, isMerge } from "../../tasks/holdings.ts";
-import { awaitsApproval, describeTask, lastTicket, type Task } from "../../tasks/task.ts";
+import { argumentFor, describeTask, fieldsFor, labelOf, wordsFor } from "../../tasks/naming.ts";
+import { awaitsApproval, isVetoed, lastTicket, type Task } from "../../tasks/task.ts";
 import type { Stack } from "./stack.ts";
 import type { Admission } from "./types.ts";
 
@@ -53,10 +54,15 @@ export async function askAbout(
     const message = [
       "nothing was queued, because earlier work would land with this change:",
       ...lines,
+      ...asked.flatMap(({ task }) =>
+        lastTicket(task).closed && !lastTicket(task).isRevivable ? lastTicket(task).closed! : []
+      ),
     ];
     const ways = [`If the earlier work should land too, run: ${include}`, leaveOut];
     // The agent has said already that it does not want a task that it gave up.
-    if (asked.every(({ state }) => state === "given-up")) ways.reverse();
+    if (
+      asked.every(({ state }) => state === "given-up") || asked.some(({ task }) => isVetoed(task))
+    ) ways.reverse();
     return new AgentqError("earlier-work", message.join("\n  "), {
       hint: ways.join("\n"),
       details: { work, setAside, include },
@@ -64,11 +70,11 @@ export async function askAbout(
   }
 
   const { task } = asked[0]!;
-  const { name } = task;
+  const name = labelOf(task);
   const { ticket, seen } = lastTicket(task);
-  const repair = submit({ replace: name });
-  const newTask = submit({ after: asked.at(-1)!.task.name });
-  const reopen = spell("reopen", name);
+  const repair = submit({ replace: argumentFor(task) });
+  const newTask = submit({ after: argumentFor(asked.at(-1)!.task) });
+  const reopen = spell("reopen", ...wordsFor(task));
   const needed = awaitsApproval(task) ? "approved" : "repaired";
   const ways = newWork === "none"
     ? [`To repair ${name}, run: ${reopen}`, `To check it again as it is, run: ${repair}`]
@@ -86,7 +92,7 @@ export async function askAbout(
   const show = ticket === null ? [] : [`To read the refusal, run: ${spell("show", ticket)}`];
   return new AgentqError("earlier-work", message.join("\n  "), {
     hint: [...ways, leaveOut, ...show].join("\n"),
-    details: { work, task: name, repair, newTask, reopen, setAside, include },
+    details: { work, ...fieldsFor(task), repair, newTask, reopen, setAside, include },
   });
 }
 

@@ -9,7 +9,6 @@ import { cloneHistory, rewrittenCommits } from "../../integrate/provenance/reflo
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { stateOf } from "../../outbox/state.ts";
 import { adopt, notesToAdopt, readOldNotes, type Work } from "../../tasks/adopt.ts";
-import { refreshTasks } from "../../tasks/events.ts";
 import {
   findHoldings,
   type Holding,
@@ -18,6 +17,7 @@ import {
   unlandedCommits,
 } from "../../tasks/holdings.ts";
 import { hasSameMessage, kindOfWork, looksRepaired } from "../../tasks/new-work.ts";
+import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
 import {
   isHeld,
   relate,
@@ -75,7 +75,19 @@ export async function examineStack(
     { candidate, upstream, rewritten },
     resets.length > 0,
   );
-  if (session && tasks.length > 0) tasks = await refreshTasks(store, session, context.signal);
+  if (session) {
+    const { replace } = admission;
+    const isHeldHere = (task: Task): boolean => rewritten.has(task.head) || task.head === candidate;
+    if (typeof replace === "number" && findTasks(tasks, replace).length === 0) {
+      await (await import("../sharing/import.ts")).importReplaced(context, session, replace);
+    }
+    tasks = await refreshTasks(
+      store,
+      session,
+      context.signal,
+      (task) => mayChange(task) || isHeldHere(task),
+    );
+  }
 
   const commits = unlandedCommits(clone, tasks, candidate, upstream);
   const search = { commits, history, rewritten };

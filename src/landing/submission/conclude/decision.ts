@@ -2,8 +2,9 @@
 import { spell } from "../../../advice/spell.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { describeClosing } from "../../chain/decision-text.ts";
-import { decisionOn } from "../../chain/decisions.ts";
+import { decisionOn, isClosing } from "../../chain/decisions.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { readSnapshot } from "../../chain/snapshot.ts";
 import type { ResultDocument } from "../../schemas.ts";
 
 /** In both cases the advice to repair the task is replaced. */
@@ -14,12 +15,17 @@ export async function withDecision(
 ): Promise<ResultDocument> {
   const { ticket, candidate, outcome, reason, report } = document;
   if (outcome !== "refused" || ticket === null) return document;
+  // The reason for cancelling a waiting ticket is recorded after the cancellation.
+  if (reason === REASONS.cancelled && document.number !== undefined) {
+    snapshot = await readSnapshot(queue, signal);
+  }
   const decision = await decisionOn(queue, snapshot, { ticket, candidate }, signal);
   const command = spell("start");
   const { giveUp: _, ...rest } = document;
-  if (decision && decision.kind !== "approved") {
+  if (decision && isClosing(decision)) {
     const text = `${describeClosing(decision)}\nTo begin other work without it, run ${command}`;
-    return { ...rest, reason: decision.kind, decision, report: text, command };
+    const ended = reason === REASONS.cancelled ? document : { ...rest, reason: decision.kind };
+    return { ...ended, decision, report: text, command };
   }
   if (reason !== REASONS.approval) return document;
   const advice =

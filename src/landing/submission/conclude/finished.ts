@@ -11,7 +11,7 @@ import { forgetReported } from "./cleanup.ts";
 import { suggestMerge } from "./conflicts.ts";
 import { withContents } from "./contents.ts";
 import { withDecision } from "./decision.ts";
-import { noteResult, noteSeen, withTask } from "./task.ts";
+import { adoptRefused, noteResult, noteSeen, withTask } from "./task.ts";
 import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
 import { taskWithAlternative } from "../resolution/follow.ts";
@@ -40,9 +40,10 @@ export async function repairOrReport(
 /** Brings this machine up to date with a result, and returns its document. */
 export async function remember(
   context: Call<ResultDocument>,
-  { session }: Queued,
+  { session, records }: Queued,
   result: ResultEntry,
 ): Promise<ResultDocument> {
+  if (!result.message.landed) await adoptRefused(context, session, records);
   await noteResult(context, session, result);
   const document = await concludeResult(context, session, result);
   const described = withTask(context, session, withContents(context, session, result, document));

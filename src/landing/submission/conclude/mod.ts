@@ -39,7 +39,14 @@ async function reportPending(
     await stopRuns(context, session, ({ last }) => last === ticket);
     pending = documentOfCancelled(what, ticket);
   }
-  const document = withTask(context, session, withWarnings(pending, warnings));
+  let document = withTask(context, session, withWarnings(pending, warnings));
+  if (outlook?.isCancelled) {
+    document = await (await import("./decision.ts")).withDecision(
+      session,
+      document,
+      context.signal,
+    );
+  }
   const isFinal = noWait || pending.outcome === "refused";
   if (await context.report(document, { queueFlags: queue.options }) && isFinal && submitted) {
     outbox!.setReported(record!, true);

@@ -59,7 +59,8 @@ async function currentDocument(
   if (isHere && landed === candidate && isByAnother(context, candidate)) return document;
   const undone = await howUndone(context, session, { tip, landed });
   if (undone === null) return document;
-  const [report, { how, command }] = [describeUndone(ticket, undone), undone];
+  const [report, { how }] = [describeUndone(ticket, undone), undone];
+  const command = undone.why === undefined ? undone.command : spell("sync");
   const { machine: _machine, verified: _verified, ...rest } = document;
   return { ...rest, outcome: "refused", reason: how, landed: null, report, undone, command };
 }

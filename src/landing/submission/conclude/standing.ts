@@ -1,16 +1,22 @@
 /** A result says what happened at the time. This finds out whether a landing still stands. */
 import { isAgentqError } from "../../../errors.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { tasksOf } from "../../call/tasks.ts";
 import { landingsOf } from "../../chain/early.ts";
 import { readRemoved } from "../../chain/removed.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
 import { revertOf, survivorOf, undoesOnly } from "../../integrate/provenance/reverts.ts";
 import type { Undone } from "../../result-schema.ts";
+import { taskQueueOf } from "../../tasks/events.ts";
+import { findTasks, isInQueue } from "../../tasks/task.ts";
 import { userEmail } from "../../working-copy/rebuild/choice.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, reaches } from "../../call/session.ts";
+import { type LandingSession, reaches, worktreeOf } from "../../call/session.ts";
 import { spell } from "../../../advice/spell.ts";
 
 /** How the landing was undone. Null if it stands, or if the branch cannot be read here. */
@@ -59,13 +65,42 @@ export async function howUndone(
         spell("submit"),
       ];
     } else if (ticket !== null && revert.isByAgentq) steps = [spell("revert", ticket)];
-    const command = steps.join(" && ");
-    return { how: "reverted", ticket, commit, command };
+    const undone = { how: "reverted", ticket, commit, command: steps.join(" && ") } as const;
+    const made = await reading((objects) => ({
+      ...summaryOf(objects, commit),
+      isShared: isEnabled(branchConfigAt(objects, tip), "sharedTasks"),
+    }));
+    if (!made?.isShared || isOwnTicket(context, session, ticket)) return undone;
+    return {
+      ...undone,
+      ...(steps.length === 1 && { command: spell("revert", ticket!, { revive: true }) }),
+      why: describeRevert(made.author, made.message),
+    };
   } catch (error) {
     signal.throwIfAborted();
     if (!isAgentqError(error)) throw error;
     return null;
   }
+}
+
+const MAX_REASON = 300;
+
+/** Who made a revert, and its message up to the lines that git and agentq add. */
+export function describeRevert(author: string, message: string): string {
+  const [text] = message.split(/^(?:This reverts |Agentq-)/m);
+  return `${parseIdentity(author).name}: ${text!.trim().replace(/\s+/g, " ").slice(0, MAX_REASON)}`;
+}
+
+/** Whether this worktree has submitted the ticket. */
+export function isOwnTicket(
+  context: Context,
+  { queue }: LandingSession,
+  ticket: number | null,
+): boolean {
+  if (ticket === null || context.repositoryOrNull() === null) return false;
+  const { worktree = null } = worktreeOf(context);
+  return findTasks(tasksOf(context).list(), ticket)
+    .some((task) => task.worktree === worktree && isInQueue(task, taskQueueOf(queue)));
 }
 
 /** Whether the commit's author is not the clone's user. False if the clone has no identity. */
@@ -91,10 +126,19 @@ async function ticketOf(
 }
 
 /** Says how a ticket's landing was undone, and what to run. */
-export function describeUndone(landedAs: number, { how, ticket, commit, command }: Undone): string {
+export function describeUndone(
+  landedAs: number,
+  { how, ticket, commit, command, why }: Undone,
+): string {
   if (how === "removed") {
     return `Ticket ${landedAs} landed, but was removed from the branch. To drop it from your clone too, run ${command}`;
   }
   const by = ticket === null ? `commit ${commit!.slice(0, 12)}` : `ticket ${ticket}`;
+  if (why !== undefined) {
+    return `Ticket ${landedAs} landed, but ${by} reverted it. ${why}\nTo go on without it, run ${
+      spell("sync")
+    }\n` +
+      `Only if the user asks you to land it again, run ${command}`;
+  }
   return `Ticket ${landedAs} landed, but ${by} reverted it. To land it again, run ${command}`;
 }

@@ -7,20 +7,17 @@ import { tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
 import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
 import { isRevertCommit } from "../../integrate/revert-merge.ts";
+import { isOwn } from "../../outbox/matching.ts";
+import type { SubmissionRecord } from "../../outbox/record.ts";
+import { adopt } from "../../tasks/adopt.ts";
 import { holds, orElse } from "../../tasks/holdings.ts";
 import type { ResultDocument } from "../../schemas.ts";
-import {
-  markSeen,
-  noteOutcome,
-  outcomeOf,
-  refreshTasks,
-  taskQueueOf,
-  updateTicket,
-} from "../../tasks/events.ts";
+import { markSeen, noteOutcome, outcomeOf, taskQueueOf, updateTicket } from "../../tasks/events.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
+import { describeTask, fieldsFor, labelOf, wordsFor } from "../../tasks/naming.ts";
+import { refreshTasks } from "../../tasks/refresh.ts";
 import {
   awaitsApproval,
-  describeTask,
   isCalledOff,
   isInQueue,
   isOpen,
@@ -29,6 +26,7 @@ import {
   tasksBelow,
   taskState,
 } from "../../tasks/task.ts";
+import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { policyOf } from "../admit/clone-view.ts";
 import { describeRefusal } from "../admit/question.ts";
 import { alternativesIn } from "../../tasks/alternatives.ts";
@@ -48,6 +46,19 @@ function taskOf(
 /** The result stands even if the record cannot be written. A later call reads it from the queue again. */
 function ignoreFailure(error: unknown): void {
   if (!isAgentqError(error)) throw error;
+}
+
+/** A ticket of an earlier version has no task. Once it is refused it gets one, so that it is not forgotten. */
+export async function adoptRefused(
+  context: Context,
+  { queue }: LandingSession,
+  records: readonly SubmissionRecord[],
+): Promise<void> {
+  const place = placeOfQueue(context, queue);
+  const loose = records.filter((one) =>
+    one.task === undefined && one.pr === undefined && isOwn(one, place)
+  );
+  if (loose.length > 0) await adopt(tasksOf(context), place, [], loose).catch(ignoreFailure);
 }
 
 export async function noteResult(
@@ -97,15 +108,25 @@ export function withTask(
   given: ResultDocument,
 ): ResultDocument {
   const task = taskOf(context, session, given);
-  if (task === undefined) return given;
-  const document = { ...given, task: task.name };
+  if (task === undefined || task.worktree === ELSEWHERE) return withTakeOver(given);
+  const { by, isForeign } = task.tickets.findLast(({ ticket }) => ticket === given.ticket)!;
+  const document = { ...given, ...fieldsFor(task), ...(by && isForeign && { repairedBy: by }) };
   if (given.outcome !== "refused" || taskState(task) === "landed") return document;
-  const giveUp = spell("abandon", task.name, { keepAbove: true });
+  const giveUp = spell("abandon", { keepAbove: true }, ...wordsFor(task));
   const view = { context, session, place: placeOfQueue(context, session.queue) };
   const step = (given.command === undefined || needsSync(given.reason)) &&
     policyOf(view, given.candidate) === "separate" &&
     nextStep(context, task, given);
   return { ...step ? withStep(document, step) : document, giveUp };
+}
+
+/** The steps in a report are for the clone that has the commit. */
+function withTakeOver(document: ResultDocument): ResultDocument {
+  const { number, reason, blame, command } = document;
+  const needsEdit = isMergeRefusal(reason) || isBlocked(reason) || blame === "ticket";
+  if (number === undefined || command !== undefined || !needsEdit) return document;
+  const sentence = `Task ${number} comes from another clone. If you are to repair it`;
+  return withStep(document, { sentence, command: spell("reopen", number) });
 }
 
 /** A conflict's report ends with steps for a clone that has the commit checked out. `reopen` prints its own. */
@@ -140,12 +161,12 @@ function nextStep(
   task: Task,
   { ticket, reason, candidate, blame }: ResultDocument,
 ): { sentence: string; command: string } | null {
-  const { name } = task;
+  const name = labelOf(task);
   const isAlternative = alternativesIn(task.tickets).some((one) => one.ticket === ticket);
   if (!isAlternative) {
     return {
       sentence: `${name} has been queued again. To follow it`,
-      command: spell("wait", name),
+      command: spell("wait", ...wordsFor(task)),
     };
   }
   if (isBlocked(reason)) {
@@ -165,8 +186,10 @@ function nextStep(
       return {
         sentence: `${
           describeRefusal(cause)
-        }.\n${name} is built on it, and is queued again with its repair. To repair ${cause.name}`,
-        command: spell("reopen", cause.name),
+        }.\n${name} is built on it, and is queued again with its repair. To repair ${
+          labelOf(cause)
+        }`,
+        command: spell("reopen", ...wordsFor(cause)),
       };
     }
     const parent = below.find(isOpen);
@@ -186,5 +209,8 @@ function nextStep(
   const needsEdit = isMergeRefusal(reason) || reason === "protected path changed" ||
     needsSync(reason) && !(head && holds(context.repository(), head, task.head));
   if (!isFailure && (isCheckedOut && reason === REASONS.merge || !needsEdit)) return null;
-  return { sentence: `Before you repair ${describeTask(task)}`, command: spell("reopen", name) };
+  return {
+    sentence: `Before you repair ${describeTask(task)}`,
+    command: spell("reopen", ...wordsFor(task)),
+  };
 }

@@ -1,14 +1,27 @@
 /** Cancels a ticket, for `cancel` and for a submission that replaces it. */
+import { AgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue, worktreeOf } from "../../call/session.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
+import { describeClosing } from "../../chain/decision-text.ts";
+import {
+  closeTicket,
+  type Closing,
+  type Decision,
+  decisionOn,
+  isClosing,
+} from "../../chain/decisions.ts";
+import type { Follows } from "../../chain/message-schemas.ts";
+import { readSnapshot } from "../../chain/snapshot.ts";
 import { isOnBranch, requestCancel } from "../../lease/operator.ts";
 import { isSame } from "../../outbox/matching.ts";
+import { closingOf } from "../../submit/fence.ts";
 import { participantId } from "../../submit/participant.ts";
+import { nameOfUser } from "../../working-copy/identity.ts";
 import { stopRuns } from "../conclude/results.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { updateTicket } from "../../tasks/events.ts";
+import { taskQueueOf, updateTicket } from "../../tasks/events.ts";
 import { findTasks, isInQueue } from "../../tasks/task.ts";
 
 /**
@@ -45,10 +58,69 @@ export async function cancelIn(
       const { worktree = null } = worktreeOf(context);
       for (const task of findTasks(store.list(), ticket).filter((one) => isInQueue(one, place))) {
         // The agent of another worktree has yet to be told.
-        const seen = task.worktree === worktree && { seen: true };
+        const seen = task.worktree === worktree && { seen: true, isRevivable: true };
         await updateTicket(store, task, { ticket }, { reason: result, ...seen });
       }
     }
   }
   return result;
+}
+
+/**
+ * A decision and a ticket go to different refs, so their pushes can cross. Each side reads the other's ref after its
+ * own push, and whichever sees both cancels the ticket.
+ */
+export async function cancelIfClosed(
+  context: Context,
+  session: LandingSession,
+  ticket: number,
+  follows: Follows,
+): Promise<void> {
+  const { signal } = context;
+  const { queue } = session;
+  const snapshot = await readSnapshot(queue, signal);
+  const closing = await closingOf(queue, snapshot, follows, signal);
+  if (
+    closing === null || await cancelIn(context, { ...session, snapshot }, ticket) !== "cancelled"
+  ) return;
+  const { message: { candidate } } = await queue.chains.find(
+    "queue",
+    snapshot.queue!,
+    ticket,
+    signal,
+  );
+  await closeTicket(queue, snapshot, { ...closing, ticket, candidate }, signal);
+  throw new AgentqError(
+    "task-cancelled",
+    `ticket ${ticket} was cancelled: ${describeClosing(closing)}`,
+  );
+}
+
+/** Ends a task for every clone. If it is this worktree's own, its agent needs no telling. */
+export async function closeTask(
+  context: Context,
+  { queue, snapshot }: LandingSession,
+  closing: Omit<Closing, "at" | "by">,
+): Promise<Decision> {
+  const { signal } = context;
+  const by = nameOfUser(context.repositoryOrNull());
+  const earlier = await decisionOn(queue, snapshot, closing, signal);
+  const decision = await closeTicket(queue, snapshot, { ...closing, by }, signal);
+  if (!context.repositoryOrNull() || !isClosing(decision) || earlier && isClosing(earlier)) {
+    return decision;
+  }
+  const store = tasksOf(context);
+  const { worktree = null } = worktreeOf(context);
+  const news = {
+    closed: describeClosing(decision),
+    isRevivable: true,
+    seen: true,
+    withdrawn: undefined,
+    replaced: undefined,
+  };
+  for (const task of findTasks(store.list(), closing.ticket)) {
+    const isOwn = task.worktree === worktree && isInQueue(task, taskQueueOf(queue));
+    if (isOwn && task.shared) await updateTicket(store, task, closing, news);
+  }
+  return decision;
 }

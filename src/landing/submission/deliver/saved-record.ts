@@ -163,6 +163,8 @@ export const NOT_ADMITTED = [
   "secret-found",
   "needs-sync",
   "earlier-work",
+  "task-taken",
+  "task-cancelled",
   "other-branch",
   "depends-on-waiting-ticket",
   "config-invalid",

@@ -3,13 +3,15 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
-import type { After } from "../../chain/message-schemas.ts";
+import type { After, Follows } from "../../chain/message-schemas.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { absorb, noteTicket, recordClaim, type TaskClaim } from "../../tasks/claim.ts";
 import { holds } from "../../tasks/holdings.ts";
+import { describeTask, firstTicket, ticketNumbers } from "../../tasks/naming.ts";
 import { openTasks, type TaskStore } from "../../tasks/store.ts";
-import { describeTask, isOnBranch, lastTicket, taskState } from "../../tasks/task.ts";
-import { ownRecords, policyOf } from "../admit/clone-view.ts";
+import { isOnBranch, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { nameOfUser } from "../../working-copy/identity.ts";
+import { isEnabledFor, ownRecords, policyOf } from "../admit/clone-view.ts";
 import type { Admission, Admitted } from "../admit/types.ts";
 import type { Context } from "../../call/context.ts";
 import { REASONS } from "../../chain/reasons.ts";
@@ -39,6 +41,16 @@ export async function deliverAsTask<T>(
   // The tasks below a saved request may have no numbers yet. It is admitted again before its push.
   const after = how === "push" ? ticketsBelow(admission, store, claim, request) : request.after;
   const since = how === "push" ? numberOf(session!.snapshot.queue) + 1 : undefined;
+  const follows = how === "push" && before ? followsOf(admission, before) : undefined;
+  const shared = isEnabledFor(admission, candidate, "sharedTasks") || undefined;
+  const author = before?.imported?.author ?? request.author;
+  request = {
+    ...request,
+    follows,
+    shared,
+    unattended: shared && request.unattended,
+    ...(author && { author }),
+  };
   const { name, id } = await recordClaim(store, claim, request, place, { since, again });
 
   const delivered = await deliver({ ...request, task: id, after }).catch(async (error) => {
@@ -58,7 +70,25 @@ export async function deliverAsTask<T>(
   } catch (error) {
     context.progress.line(`could not note the ticket of ${name}: ${(error as Error).message}`);
   }
+  if (ticket !== null && follows?.unlessClosed !== undefined && ticket > follows.last) {
+    await (await import("./cancel.ts")).cancelIfClosed(context, session!, ticket, follows);
+  }
   return delivered;
+}
+
+/** Undefined for a task's first ticket in this queue. */
+function followsOf({ context, session, isRequeue }: Admission, task: Task): Follows | undefined {
+  const queued = task.tickets.filter(({ ticket }) => ticket !== null);
+  if (queued.length === 0 || firstTicket(task)! > numberOf(session!.snapshot.queue)) {
+    return undefined;
+  }
+  const last = lastTicket({ tickets: queued });
+  return {
+    first: firstTicket(task)!,
+    last: Math.max(...ticketNumbers(task)),
+    ...(task.shared && !(last.closed && last.isRevivable) && { unlessClosed: last.ticket! }),
+    ...(task.imported && !isRequeue && { by: nameOfUser(context.repository()) }),
+  };
 }
 
 function ticketsBelow(

@@ -52,6 +52,11 @@ export async function withdrawAll(
     if (ticket !== null) tickets.set(ticket, why);
     else await updateTicket(store, task, attempt, { reason: REASONS.cancelled, seen: true });
   }
+  for (const task of new Set(superseded.map((one) => one.task))) {
+    if (!session || !task.shared) continue;
+    const { noteWithdrawal } = await import("../sharing/claims.ts");
+    await noteWithdrawal(context, session, task);
+  }
   return tickets.size === 0 ? session : await cancelAll(admission, tickets);
 }
 

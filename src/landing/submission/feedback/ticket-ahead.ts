@@ -18,6 +18,7 @@ import type { DutyOptions } from "../../lander/lander-options.ts";
 import { readControl } from "../../lease/control.ts";
 import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { holds } from "../../tasks/holdings.ts";
+import { labelOf, wordsFor } from "../../tasks/naming.ts";
 import { createAssembler } from "../../train/assembler.ts";
 import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
 import type { Pipeline } from "../types.ts";
@@ -48,12 +49,12 @@ export async function warnOfTicketAhead(
   const { ticket, agentq } = conflict.other.message;
   const title = JSON.stringify((agentq?.title || agentq?.subject || "").slice(0, 80));
   const fact =
-    `${task.name} conflicts in ${listPaths(conflict.paths)} with ticket ${ticket} ${title}, ` +
+    `${labelOf(task)} conflicts in ${listPaths(conflict.paths)} with ticket ${ticket} ${title}, ` +
     "and will be refused if that one lands.";
   if (!options.noWait) return context.progress.line(fact);
   warn(
     `${fact} To resolve the conflict while both are checked, run ${
-      spell("reopen", task.name, { with: ticket })
+      spell("reopen", { with: ticket }, ...wordsFor(task))
     }`,
   );
 }

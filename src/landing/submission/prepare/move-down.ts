@@ -9,8 +9,8 @@ import { shortIds } from "../../integrate/earlier-work.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { endOf } from "../../tasks/holdings.ts";
 import { union } from "../../tasks/inherit.ts";
+import { argumentFor, describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
 import { isHeld, isWhole } from "../../tasks/relate.ts";
-import { describeTask } from "../../tasks/task.ts";
 import { moveRepair } from "../../working-copy/rebuild/restack.ts";
 import type { Stack } from "../admit/stack.ts";
 import type { Admission } from "../admit/types.ts";
@@ -28,7 +28,7 @@ export async function moveDown(
   const line = related.filter(isHeld).slice(related.findIndex((one) => one.relation === "repair"));
   const [repaired, above] = [line[0]!, line.slice(1)];
   const { name } = repaired.task;
-  const names = above.map(({ task }) => task.name).join(", ");
+  const names = above.map(({ task }) => labelOf(task)).join(", ");
   const ends = { top: endOf(above.at(-1)!), onto: endOf(repaired) };
   const canMove = session !== null && tip !== null && fresh.length > 0 && line.every(isWhole);
   const moved = canMove &&
@@ -38,9 +38,9 @@ export async function moveDown(
       () => moveRepair({ clone, tasks, tip, signal: context.signal }, fresh, ends),
     );
   if (!moved) {
-    const reopen = spell("reopen", name);
+    const reopen = spell("reopen", ...wordsFor(repaired.task));
     const include = spell("submit", submitFlags(request, clone.head().oid), {
-      replace: name,
+      replace: argumentFor(repaired.task),
       include: shortIds(union(request.includes, above.map(endOf))),
     });
     throw new AgentqError(
@@ -50,8 +50,9 @@ export async function moveDown(
       }, but cannot be moved below ${names}` +
         (session === null ? " while the origin is unreachable" : ""),
       {
-        hint:
-          `To repair ${name} by itself, run: ${reopen}\nTo land these tasks as one, run: ${include}`,
+        hint: `To repair ${
+          labelOf(repaired.task)
+        } by itself, run: ${reopen}\nTo land these tasks as one, run: ${include}`,
         details: { task: name, reopen, include },
       },
     );
@@ -70,6 +71,6 @@ export async function moveDown(
   const worktree = request.worktree ?? null;
   await store.update(name, (task) => ({ ...task, mark: "reopened", reopenedAt: moved, worktree }));
   await moveWorktree(context, session!, request.candidate, moved);
-  context.progress.line(`moved the repair of ${name} below ${names}`);
+  context.progress.line(`moved the repair of ${labelOf(repaired.task)} below ${names}`);
   return { ...request, ...describeCandidate(clone, moved) };
 }

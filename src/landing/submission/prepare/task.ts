@@ -5,6 +5,7 @@ import { printableRemote, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import { holds, orElse } from "../../tasks/holdings.ts";
+import { labelOf } from "../../tasks/naming.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
 import { isOpen, lastTicket, type Task } from "../../tasks/task.ts";
 
@@ -43,5 +44,5 @@ export function inheritBranch(context: Context, candidate: Oid, named: unknown):
     tasks.find(isContinued);
   if (task === undefined || !isElsewhere(task)) return;
   Object.assign(context, { branch: task.branch });
-  context.progress.line(`${task.name} is for the branch ${task.branch}`);
+  context.progress.line(`${labelOf(task)} is for the branch ${task.branch}`);
 }

@@ -1,16 +1,21 @@
-/** Makes `submit` and `wait` treat an original ticket and its resolutions as one. See tasks/alternatives.ts. */
+/** Makes `submit` and `wait` follow a task from one of its tickets to the one that decides it. */
 import { isAgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
+import { hasResult } from "../../chain/early.ts";
 import type { After } from "../../chain/message-schemas.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
+import { isForQueue } from "../../outbox/matching.ts";
 import { alternativesIn, isBlockedBy } from "../../tasks/alternatives.ts";
-import { refreshTasks, taskQueueOf } from "../../tasks/events.ts";
-import { isInQueue, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { taskQueueOf } from "../../tasks/events.ts";
+import { labelOf } from "../../tasks/naming.ts";
+import { refreshTasks } from "../../tasks/refresh.ts";
+import { isForBranchOf, isInQueue, lastTicket, type Task, taskState } from "../../tasks/task.ts";
 import type { Admission } from "../admit/types.ts";
+import { currentTicket, withNewSnapshot } from "../sharing/lookup.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
 
 /** The task that has this candidate as one of several alternatives. */
@@ -43,7 +48,9 @@ export async function leaveResolution(
     const { moveWorktree } = await import("../requeue.ts");
     await moveWorktree(context, session, submitted!.request.candidate, task.head);
     context.progress.line(
-      `the resolution lands if ticket ${other.ticket} does, and otherwise ${task.name} lands as it was. ` +
+      `the resolution lands if ticket ${other.ticket} does, and otherwise ${
+        labelOf(task)
+      } lands as it was. ` +
         "Until then, your files do not have that ticket's changes.",
     );
   } catch (error) {
@@ -71,16 +78,42 @@ export async function nextAlternative(
   return next;
 }
 
-/** Submitting the original again only asks about the task, unless all its tickets were refused. */
+/** The ticket that has taken the place of a refused one while `wait` followed it. */
+export async function nextOfTask(
+  { context }: Pipeline,
+  queued: Queued,
+  { message }: ResultEntry,
+): Promise<Queued | null> {
+  const wasKnown = hasResult(queued.session.snapshot, queued.ticket);
+  if (message.landed || message.agentq?.number === undefined || queued.submitted || wasKnown) {
+    return null;
+  }
+  const session = await withNewSnapshot(context, queued.session);
+  const ticket = await currentTicket(context, session, queued.ticket);
+  return ticket > queued.ticket ? { session, ticket, outbox: queued.outbox, records: [] } : null;
+}
+
+/** Submitting a commit again only asks about its task, if that goes on under a ticket which the outbox cannot find. */
 export async function repeatedAlternative(
-  { context, session, outbox, again, replace }: Admission,
+  { context, session, place, outbox, again, replace }: Admission,
   { request: { candidate, urgent } }: Prepared,
 ): Promise<Queued | null> {
   if (session === null || again || urgent || replace !== undefined) return null;
-  const task = taskWithAlternative(context, session, candidate);
-  if (task?.head !== candidate) return null;
-  const isKnownToFail = !["waiting", "landed"].includes(taskState(task));
-  return isKnownToFail ? null : await decidingTicket(context, { session, outbox }, task);
+  const store = tasksOf(context);
+  const hasCommit = ({ tickets }: Task): boolean =>
+    tickets.some((one) => one.ticket !== null && one.candidate === candidate);
+  const before = store.list().findLast((one) => hasCommit(one) && isForBranchOf(one, place));
+  if (before === undefined || before.mark) return null;
+  const task = (await refreshTasks(store, session, context.signal, hasCommit)).findLast(hasCommit);
+  if (task === undefined || task.head !== candidate && !task.isOvertaken) return null;
+
+  const isGoing = (one: Task): boolean => ["waiting", "landed"].includes(taskState(one));
+  const records = await outbox?.list({ candidate }) ?? [];
+  const isUnrecorded = task.shared && taskState(task) === "waiting" &&
+    !records.some((one) => isForQueue(one, place));
+  const isFollowed = alternativesIn(task.tickets).length > 1 && isGoing(before) || isUnrecorded ||
+    lastTicket(task).isForeign && (task.shared || task.isOvertaken) && isGoing(task);
+  return isFollowed ? await decidingTicket(context, { session, outbox }, task) : null;
 }
 
 async function decidingTicket(

@@ -5,27 +5,9 @@ import { repositoryMergeOptions } from "../../../merge/repository-options.ts";
 import { byNameAt } from "../../integrate/by-name.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import type { Replay } from "../../integrate/provenance/replay.ts";
-import { type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { commitSteps } from "../rebuild/rebuild.ts";
 import { replayOwnCommits, type Restacking, withMergedBranch } from "../rebuild/restack.ts";
 import { backupCommit } from "./switch.ts";
-
-/** Whether work on the commit `base` of a task holds something that will not land in that form. */
-export function isOutdated(tasks: readonly Task[], name: string | null, base: Oid | null): boolean {
-  const task = tasks.find((one) => one.name === name);
-  if (task === undefined || base === null) return false;
-  if (task.head !== base || taskState(task) === "given-up") return true;
-  const others = tasks.filter((one) => one !== task);
-  return taskState(task) !== "landed" && isOutdated(others, task.parent, task.base);
-}
-
-/** The open task that work on the named one belongs on now. Null if it belongs on the branch. */
-export function successorOf(tasks: readonly Task[], name: string | null): Task | null {
-  const task = tasks.find((one) => one.name === name);
-  const kept = task &&
-    [task, ...tasksBelow(tasks, task)].find((one) => taskState(one) !== "given-up");
-  return kept && taskState(kept) !== "landed" ? kept : null;
-}
 
 export interface Work {
   /** The commit of the task below. */

@@ -7,7 +7,8 @@ import { AgentqError } from "../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { positionSchema } from "./notes.ts";
+import { positionSchema } from "../../tasks/position.ts";
+import { withLiveWorktree, withWorktreeId } from "../../tasks/worktree-id.ts";
 import { backupCommit } from "./switch.ts";
 
 export const DRAFT_NAME = /^d[1-9]\d{0,14}$/;
@@ -15,7 +16,11 @@ export const DRAFT_NAME = /^d[1-9]\d{0,14}$/;
 const REFS = "refs/agentq-drafts/";
 const SUBJECT = "Draft\n\n";
 
-const recordSchema = z.object({ worktree: z.nullable(z.string()), position: positionSchema });
+const recordSchema = z.object({
+  worktree: z.nullable(z.string()),
+  worktreeId: z.optional(z.string()),
+  position: positionSchema,
+});
 type DraftRecord = z.infer<typeof recordSchema>;
 
 export interface Draft extends DraftRecord {
@@ -26,13 +31,13 @@ export interface Draft extends DraftRecord {
 }
 
 /** The drafts of all worktrees. A ref that agentq did not write is passed over. */
-export function listDrafts({ refs, objects }: Repository): Draft[] {
+export function listDrafts({ refs, objects, commonDir }: Repository): Draft[] {
   return refs.list(REFS).flatMap(({ name: ref, oid: commit }) => {
     const name = ref.slice(REFS.length);
     const parsed = parseCommit(objects.read(commit).data, commit);
     const record = parseRecord(commitMessage(parsed).slice(SUBJECT.length));
     return record && DRAFT_NAME.test(name)
-      ? { ...record, name, ref, commit, files: parsed.tree }
+      ? { ...withLiveWorktree(commonDir, record), name, ref, commit, files: parsed.tree }
       : [];
   });
 }
@@ -51,7 +56,7 @@ export function newDraft(repository: Repository, files: Oid, record: DraftRecord
     Number(name.slice(REFS.length + 1)) || 0
   );
   const name = `d${Math.max(0, ...taken) + 1}`;
-  const message = `${SUBJECT}${JSON.stringify(record)}\n`;
+  const message = `${SUBJECT}${JSON.stringify(withWorktreeId(repository.commonDir, record))}\n`;
   const commit = backupCommit(repository, files, [record.position.head], message);
   return { ...record, name, ref: REFS + name, commit, files };
 }

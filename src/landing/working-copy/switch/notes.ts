@@ -6,6 +6,7 @@ import { AgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { errnoOf, ioError, replaceFileDurable } from "../../../platform/fs/durable.ts";
 import { afterSchema, oid } from "../../chain/message-schemas.ts";
+import { positionSchema } from "../../tasks/position.ts";
 
 /** A line of commits and the branch that it is meant for. */
 const lineSchema = z.object({
@@ -19,17 +20,6 @@ const lineSchema = z.object({
   usual: z.string(),
   /** Seconds since 1970. */
   since: z.number(),
-});
-
-/** Where a worktree was. */
-export const positionSchema = z.object({
-  head: oid,
-  local: z.nullable(z.string()),
-  /** The branch that its work was for. */
-  branch: z.string(),
-  /** The topmost task in `head`, and the commit of that task. */
-  task: z.nullable(z.string()),
-  base: z.nullable(oid),
 });
 
 /** The merge with a ticket ahead that `reopen --with` has started, and the fields of its ticket. */
@@ -68,7 +58,6 @@ export const notesSchema = z.object({
 
 export type Line = z.infer<typeof lineSchema>;
 export type Resolving = z.infer<typeof resolvingSchema>;
-export type Position = z.infer<typeof positionSchema>;
 export type WorktreeNotes = z.infer<typeof notesSchema>;
 
 const NOTES = "agentq-worktree";

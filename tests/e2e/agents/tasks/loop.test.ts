@@ -56,7 +56,10 @@ scenario("a hotfix has its own branch, and one wait lands both", async () => {
   await queue(ada, "Hotfix", { fix: "fix\n" });
   assert.equal(git(ada.dir, "rev-parse", "main"), candidate);
   assert.equal((await runJson(ada, ["sync"])).upstream, "origin/release");
-  assert.match((await runJson(ada, ["reopen", "0"], 64)).error.hint, /t1 "Feature" or t2 "Hotfix"/);
+  assert.match(
+    (await runJson(ada, ["reopen", "0"], 64)).error.hint,
+    /--branch main for "Feature", or --branch release for "Hotfix"/,
+  );
 
   await obey(ada, drafts[0].command);
   assert.equal(git(ada.dir, "branch", "--show-current"), "main");

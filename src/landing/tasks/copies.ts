@@ -2,20 +2,19 @@
  * Finds the copies of queued tasks that an amend, a rebase or a rebuild has left in HEAD. They are not unfinished work:
  * if they came back after a repair, the next `submit` would queue them in its place.
  */
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
-import { recordedIn } from "../../integrate/provenance/headers.ts";
-import { lineagesOf } from "../../integrate/provenance/originals.ts";
-import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import { ownChange, taskHistory } from "../../tasks/change.ts";
-import { endOf, type Holding, holdingsAt, holds, orElse } from "../../tasks/holdings.ts";
-import { subjectsOf } from "../../tasks/new-work.ts";
-import { isWhole } from "../../tasks/relate.ts";
-import { isOpen, type Task } from "../../tasks/task.ts";
-import { isOutdated } from "../../working-copy/switch/carry.ts";
-import type { Position } from "../../working-copy/switch/notes.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { mergeTrees } from "../../merge/merge-trees.ts";
+import { mergeOptionsAt } from "../integrate/provenance/commits.ts";
+import { recordedIn } from "../integrate/provenance/headers.ts";
+import { lineagesOf } from "../integrate/provenance/originals.ts";
+import { cloneHistory } from "../integrate/provenance/reflog.ts";
+import { ownChange, taskHistory } from "./change.ts";
+import { endOf, type Holding, holdingsAt, holds, orElse } from "./holdings.ts";
+import { subjectsOf } from "./new-work.ts";
+import { isOutdated, type Position } from "./position.ts";
+import { isWhole } from "./relate.ts";
+import { isOpen, type Task } from "./task.ts";
 
 export interface Copy {
   readonly task: Task;

@@ -1,14 +1,8 @@
 /** Decides what `wait` does about an open task, without I/O. */
-import type { Oid } from "../../../git/types.ts";
-import type { Result } from "../../chain/messages.ts";
-import {
-  awaitsApproval,
-  isOpen,
-  lastTicket,
-  type Task,
-  tasksBelow,
-  taskState,
-} from "../../tasks/task.ts";
+import type { Oid } from "../../git/types.ts";
+import type { Result } from "../chain/messages.ts";
+import { labelOf } from "./naming.ts";
+import { awaitsApproval, isOpen, lastTicket, type Task, tasksBelow, taskState } from "./task.ts";
 
 export type Step =
   /** Its ticket waits. */
@@ -16,7 +10,12 @@ export type Step =
   /** What it was refused for has gone. */
   | { readonly do: "requeue" }
   /** Somebody else has to act. The agent's own turn comes at `until`. */
-  | { readonly do: "park"; readonly waitsFor: string; readonly until?: number }
+  | {
+    readonly do: "park";
+    readonly waitsFor: string;
+    readonly until?: number;
+    readonly isTaken?: boolean;
+  }
   /** The agent has to act. `inTurn`: it is to repair the branch, because the one who was asked has not. */
   | { readonly do: "tell"; readonly inTurn?: boolean };
 
@@ -25,6 +24,8 @@ export interface QueueFacts {
   readonly tasks: readonly Task[];
   /** The last results of the worktree's refused tasks, by name. */
   readonly refusals: ReadonlyMap<string, Result>;
+  /** The tasks that another worktree or clone is repairing, by name. */
+  readonly taken?: ReadonlyMap<string, { readonly by: string; readonly until: number }>;
   readonly tip: Oid | null;
   readonly now: number;
   /** An urgent ticket that waits, which may be the repair of a broken branch. */
@@ -34,6 +35,10 @@ export interface QueueFacts {
 export function nextStep(task: Task, facts: QueueFacts): Step {
   const state = taskState(task);
   if (state === "waiting") return { do: "follow" };
+  const taken = facts.taken?.get(task.name);
+  if (taken) {
+    return { do: "park", waitsFor: `a repair by ${taken.by}`, until: taken.until, isTaken: true };
+  }
   if (state === "reopened" || state === "unqueued" || lastTicket(task).closed) {
     return { do: "tell" };
   }
@@ -55,8 +60,8 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
   }
   const blocker = below.findLast((one) => isOpen(one) && taskState(one) !== "waiting");
   if (blocker) {
-    return blocker.worktree === task.worktree
-      ? { do: "park", waitsFor: blocker.name }
+    return blocker.worktree === task.worktree || facts.taken?.has(blocker.name)
+      ? { do: "park", waitsFor: labelOf(blocker) }
       : { do: "tell" };
   }
   if (broken) return { do: "requeue" };
@@ -65,5 +70,5 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
   // A new ticket would be refused as this one was, until something changes below it.
   const parent = below.find(isOpen);
   const isRepairedBelow = below.some((one) => lastTicket(one).ticket! > lastTicket(task).ticket!);
-  return parent && !isRepairedBelow ? { do: "park", waitsFor: parent.name } : { do: "requeue" };
+  return parent && !isRepairedBelow ? { do: "park", waitsFor: labelOf(parent) } : { do: "requeue" };
 }

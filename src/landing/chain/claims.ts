@@ -1,0 +1,95 @@
+/**
+ * Who is repairing which task. A claim only saves effort: submit/fence.ts keeps a second repair out of the queue.
+ * It also tells a ticket that was withdrawn for a repair from one that was cancelled.
+ *
+ * Each entry repeats the claims that still matter, so a reader needs only the head. They have a ref of their own,
+ * because version 0.6 takes an unknown kind of decision for corruption.
+ */
+import * as z from "zod/mini";
+import { AgentqError } from "../../errors.ts";
+import type { Oid } from "../../git/types.ts";
+import { systemClock } from "../../platform/clock.ts";
+import { chainCommit, parseChainCommit } from "./chain-commit.ts";
+import { count } from "./message-schemas.ts";
+import { claimsRef } from "./names.ts";
+import { createRetry, PATIENCE_MS } from "./push-retry.ts";
+import { pushOnce } from "./push.ts";
+import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
+
+/** With the limits of their texts, this keeps an entry below the size limit of a message. */
+const MAX_CLAIMS = 1000;
+
+const claimSchema = z.looseObject({
+  /** The id of the task. */
+  task: z.string(),
+  /** The task's newest ticket at the time. A later one ends the claim. */
+  ticket: count,
+  /** The id of the worktree, and the name of its user. */
+  holder: z.string(),
+  by: z.string(),
+  /** The wall time at which it ends. */
+  until: z.number(),
+  /** How often other clones have taken the task over. */
+  takeovers: count,
+  /** The tickets that were cancelled only to be replaced. */
+  withdrawn: z.array(count),
+});
+
+const entrySchema = z.object({ kind: z.literal("claims"), claims: z.array(claimSchema) });
+
+export type RepairClaim = z.infer<typeof claimSchema>;
+
+let lastRead: { readonly head: Oid; readonly claims: readonly RepairClaim[] } | null = null;
+
+/** @throws `corrupt-chain` */
+export async function readClaims(
+  { origin, names }: Queue,
+  { claimsHead: head }: Snapshot,
+  signal?: AbortSignal,
+): Promise<readonly RepairClaim[]> {
+  if (head === undefined) return [];
+  if (lastRead?.head === head) return lastRead.claims;
+  const content = (await origin.readCommits([head], signal)).get(head) ?? new Uint8Array();
+  try {
+    const { message } = await parseChainCommit("lock", head, content);
+    lastRead = { head, claims: entrySchema.parse(JSON.parse(message)).claims };
+    return lastRead.claims;
+  } catch (cause) {
+    throw new AgentqError("corrupt-chain", `commit ${head} in ${claimsRef(names)} is not valid`, {
+      cause,
+      hint:
+        "Restore or delete that ref. Without it, a task that was withdrawn for a repair counts as cancelled in other clones.",
+      details: { oid: head },
+    });
+  }
+}
+
+/**
+ * Replaces the claims with what `change` makes of them, and asks again after a lost race.
+ * @throws `push-refused`, `push-unknown`, and what `change` throws
+ */
+export async function changeClaims(
+  queue: Queue,
+  snapshot: Snapshot,
+  change: (claims: readonly RepairClaim[], snapshot: Snapshot) => Promise<readonly RepairClaim[]>,
+  signal?: AbortSignal,
+): Promise<void> {
+  const start = snapshot.claimsHead ?? null;
+  const retry = createRetry(systemClock, { what: "the claim", start, patience: PATIENCE_MS });
+  for (;;) {
+    const before = await readClaims(queue, snapshot, signal);
+    const claims = (await change(before, snapshot)).slice(-MAX_CLAIMS);
+    if (JSON.stringify(claims) === JSON.stringify(before)) return;
+    const old = snapshot.claimsHead ?? null;
+    const entry = { kind: "claims", claims };
+    const commit = await chainCommit(old ? [old] : [], entry, Date.now() / 1000, queue.format);
+    const updates = [{ ref: claimsRef(queue.names), old, new: commit.oid }];
+    const pushed = await pushOnce(queue, { updates, commits: [commit], signal });
+    if (pushed.status === "won") {
+      lastRead = { head: commit.oid, claims };
+      return;
+    }
+    snapshot = await readSnapshot(queue, signal);
+    await retry.again(snapshot.claimsHead ?? null, pushed, signal);
+  }
+}

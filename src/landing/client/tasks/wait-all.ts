@@ -1,0 +1,133 @@
+/** `wait --all`: lands until the queue is empty, and says from one snapshot whether any task of the branch is open. */
+import type * as z from "zod/mini";
+import { spell } from "../../../advice/spell.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import type { Context } from "../../call/context.ts";
+import { landerOptionsOf } from "../../call/lander-setup.ts";
+import type { Call, waitOptions } from "../../call/options.ts";
+import { openSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { hasResult } from "../../chain/early.ts";
+import { documentOfResult } from "../../documents.ts";
+import { waitForTicket } from "../../lander/wait-for-ticket.ts";
+import type { ResultDocument } from "../../result-schema.ts";
+import { assertNotRewound } from "../../submission/admit/rewound.ts";
+import { flagsForNumbers, ledgerFrom, withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { requeueReady } from "../../submission/sharing/ready.ts";
+import { describeWindow, type OpenTask, openTasksIn } from "../../tasks/ledger/open.ts";
+import type { Ledger } from "../../tasks/ledger/read.ts";
+import { describeTask } from "../../tasks/naming.ts";
+import { refreshTasks, sharedTaskOf } from "../../tasks/refresh.ts";
+import { isCalledOff, isOpen, type Task, taskState } from "../../tasks/task.ts";
+import { openTasksOf, ownDrafts } from "./document.ts";
+import { ANY_BRANCH, worktreeName } from "./find.ts";
+import type { WaitDocument } from "./schemas.ts";
+import { isFreeToTake } from "./take-over.ts";
+import { untilChange } from "./watch.ts";
+import { openTaskQueue } from "./withdraw.ts";
+
+type Options = z.output<typeof waitOptions>;
+type Verdict = Pick<WaitDocument, "outcome" | "hint" | "command">;
+
+export async function waitForAll(
+  context: Call<WaitDocument>,
+  options: Options,
+  warnings: string[],
+): Promise<WaitDocument> {
+  const { signal, progress } = context;
+  const deadline = systemClock.monotonic() + options.waitTimeout * 1000;
+  const msLeft = (): number => Math.max(0, deadline - systemClock.monotonic());
+  context.rateLimitWaitMs = msLeft();
+  const hasClone = context.repositoryOrNull() !== null;
+  let session = hasClone
+    ? await openTaskQueue(context)
+    : await openSession(context, { cached: true });
+  const lander = landerOptionsOf(context, options, session);
+  const results: ResultDocument[] = [];
+
+  for (let isFirst = true;; isFirst = false, session = await withNewSnapshot(context, session)) {
+    if (await requeueReady(context, session) > 0) session = await withNewSnapshot(context, session);
+    const { queue, snapshot } = session;
+    let last = numberOf(snapshot.queue);
+    while (last >= snapshot.next && hasResult(snapshot, last)) last--;
+    const isEmpty = last < snapshot.next;
+    if (!isEmpty && (isFirst || msLeft() > 0)) {
+      await waitForTicket(queue, snapshot, last, {
+        ...lander,
+        timeout: msLeft(),
+        onResult: (entry) => void (entry.message.landed && results.push(documentOfResult(entry))),
+      });
+      continue;
+    }
+
+    const ledger = await ledgerFrom(context, session);
+    const own = hasClone ? await refreshTasks(tasksOf(context), session, signal) : [];
+    const { tasks } = openTasksIn(ledger, flagsForNumbers(context, queue), Date.now());
+    const verdict = isEmpty ? verdictOn(context, ledger, tasks, own) : null;
+    if (verdict === null && msLeft() > 0) {
+      const until = Math.min(...tasks.map(({ reservedUntil }) => reservedUntil ?? Infinity));
+      progress.update("waiting for other agents' repairs");
+      await untilChange(
+        { session },
+        { ...options, waitTimeout: msLeft() / 1000 },
+        signal,
+        (now) =>
+          now.claimsHead !== snapshot.claimsHead || now.decisionsHead !== snapshot.decisionsHead ||
+          Date.now() >= until,
+      );
+      signal.throwIfAborted();
+      continue;
+    }
+    if (verdict?.outcome === "done") await assertNotRewound(context, session);
+    if (ledger.from > 0) progress.warn(describeWindow(ledger.from));
+    const command = spell("wait", { all: true });
+    const document: WaitDocument = {
+      schema: "agentq.wait/1",
+      ...verdict ?? { outcome: "queued", hint: `To keep waiting, run ${command}`, command },
+      results,
+      open: hasClone ? openTasksOf(context) : [],
+      all: tasks,
+      drafts: hasClone ? ownDrafts(context) : [],
+      warnings,
+    };
+    await context.report(document);
+    return document;
+  }
+}
+
+/** Null if every open task is somebody else's to repair for now. */
+function verdictOn(
+  context: Context,
+  ledger: Ledger,
+  tasks: readonly OpenTask[],
+  known: readonly Task[],
+): Verdict | null {
+  const refuse = (text: string, command: string): Verdict => ({
+    outcome: "refused",
+    hint: `${text}, run ${command}`,
+    command,
+  });
+  const own = known.filter((task) => task.worktree === worktreeName(context) && isOpen(task));
+  // The origin does not show these as open, or as this worktree's.
+  const local = own.find((task) =>
+    task.mark === "reopened" || taskState(task) === "unqueued" ||
+    !isCalledOff(task) && !sharedTaskOf(ledger, task)?.needs
+  );
+  if (local) {
+    return refuse(
+      `${describeTask(local)} is ${taskState(local)}. To see what it needs`,
+      spell("wait", ANY_BRANCH),
+    );
+  }
+  if (tasks.length === 0) return { outcome: "done", hint: null, command: null };
+  if (ledger.tasks.some((task) => isFreeToTake(context, task, own))) {
+    return refuse("To take the next task over", spell("reopen", { next: true }));
+  }
+  if (tasks.some(({ reservedUntil }) => reservedUntil !== null)) return null;
+  const first = tasks.find(({ needs }) => needs !== "parent") ?? tasks[0]!;
+  return refuse(
+    `Tell the user that these tasks need a decision. To read about task ${first.number}`,
+    spell("show", first.ticket),
+  );
+}

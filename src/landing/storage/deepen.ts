@@ -1,0 +1,82 @@
+/** Finds where a shallow clone's history ends, and moves that end back. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { isAgentqError } from "../../errors.ts";
+import { enumerate } from "../../git/history/enumerate.ts";
+import { commitsBetween } from "../../git/history/history.ts";
+import { parseCommitLinks } from "../../git/objects/commit.ts";
+import { peel } from "../../git/objects/tag.ts";
+import { storePack } from "../../git/pack/pack-store.ts";
+import { pacer } from "../../git/repository/pacer.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
+import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
+
+const FIRST_DEPTH = 8;
+const GROWTH = 4;
+
+/** The commits whose parents are beyond `depth`, or are missing because the origin is shallow itself. */
+export async function findBoundary(
+  objects: ObjectReader,
+  tips: readonly Oid[],
+  depth: number,
+  signal: AbortSignal | undefined,
+): Promise<Set<Oid>> {
+  const pause = pacer(signal);
+  const commits = tips.map((oid) => peel(objects, oid)).filter(({ type }) => type === "commit");
+  // A map visits the entries that are added while it is iterated, so this is a breadth-first walk.
+  const levels = new Map(commits.map(({ oid }) => [oid, 1]));
+  const boundary = new Set<Oid>();
+  for (const [oid, level] of levels) {
+    const { parents } = parseCommitLinks(objects.read(oid).data, oid);
+    const unseen = parents.filter((parent) => !levels.has(parent));
+    if (unseen.some((parent) => level >= depth || !objects.has(parent))) boundary.add(oid);
+    else for (const parent of unseen) levels.set(parent, level + 1);
+    await pause();
+  }
+  return boundary;
+}
+
+/** Fetches commits into a shallow clone, with about as much history as reaches their forks from the branch. */
+export async function deepenToForks(
+  clone: Repository,
+  origin: Origin,
+  { tip, commits }: { readonly tip: Oid; readonly commits: readonly Oid[] },
+  signal: AbortSignal,
+): Promise<void> {
+  const { objects } = clone;
+  const wants = [tip, ...commits];
+  function reachesFork(commit: Oid): boolean {
+    try {
+      return commitsBetween(objects, tip, commit).every((oid) =>
+        objects.commitInfo(oid).parents.length > 0
+      );
+    } catch (error) {
+      if (!isAgentqError(error, "object-missing")) throw error;
+      return false;
+    }
+  }
+  for (
+    let depth = FIRST_DEPTH;
+    clone.shallow.size > 0 && !commits.every(reachesFork);
+    depth *= GROWTH
+  ) {
+    const source = origin.objects();
+    if (source === null) await origin.fetch(wants, objects, { depth, refetch: true, signal });
+    else {
+      const ends = await findBoundary(source, wants, depth, signal);
+      const all = [...enumerate(source, wants, [], undefined, ends)];
+      storePack(objects.packDirectory, source, all.filter(({ oid }) => !objects.has(oid)));
+    }
+    objects.refresh();
+    const present = wants.filter((oid) => objects.has(oid));
+    const boundary = await findBoundary(objects, [...clone.shallow, ...present], Infinity, signal);
+    const path = join(clone.commonDir, "shallow");
+    if (boundary.size === 0) writingTo(path, () => fs.rmSync(path, { force: true }));
+    else replaceFileDurable(path, `${[...boundary].sort().join("\n")}\n`, { mode: 0o644 });
+    objects.refresh();
+    // If the history ends before this depth, the origin has no more of it.
+    const nearer = await findBoundary(objects, present, depth - 1, signal);
+    if ([...nearer].every((oid) => boundary.has(oid))) return;
+  }
+}

@@ -1,0 +1,137 @@
+/** Tells other clones that a task is being repaired here, or that its tickets were only withdrawn. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { formatDuration } from "../../../platform/format.ts";
+import type { Context } from "../../call/context.ts";
+import { stateOrNull, worktreeOf } from "../../call/session.ts";
+import { changeClaims, type RepairClaim } from "../../chain/claims.ts";
+import { union } from "../../tasks/inherit.ts";
+import type { QueueView } from "../../tasks/ledger/read.ts";
+import { describeTask, labelOf, ticketNumbers } from "../../tasks/naming.ts";
+import type { Task } from "../../tasks/task.ts";
+import { ELSEWHERE, isOrphaned, worktreeId } from "../../tasks/worktree-id.ts";
+import { nameOfUser } from "../../working-copy/identity.ts";
+
+const CLAIM_MS = 30 * 60_000;
+/** Each time the claims have grown by this many, those of finished tasks are dropped. */
+const PRUNE_EVERY = 32;
+
+/** Identifies this worktree in a claim. */
+export function claimantOf(context: Context): string {
+  const clone = context.repositoryOrNull();
+  return (clone && worktreeId(clone.commonDir, worktreeOf(context).worktree ?? null)) ?? "";
+}
+
+const newestOf = (task: Task): number => Math.max(-1, ...ticketNumbers(task));
+
+/** The claim of another worktree that is repairing the task now. */
+export const rivalClaim = (
+  context: Context,
+  claims: readonly RepairClaim[],
+  task: Task,
+): RepairClaim | undefined =>
+  claims.find(({ task: id, ticket, until, holder }) =>
+    id === task.id && ticket >= newestOf(task) && until > Date.now() &&
+    holder !== claimantOf(context)
+  );
+
+/** A claim only saves effort, so an origin that does not take it stops nothing. */
+async function changeClaim(
+  context: Context,
+  { queue, snapshot }: QueueView,
+  task: Task,
+  change: (claim: RepairClaim) => RepairClaim,
+): Promise<void> {
+  const { signal } = context;
+  const ticket = newestOf(task);
+  if (ticket < 0) return;
+  const none = { task: task.id, ticket, holder: "", by: "", until: 0, takeovers: 0, withdrawn: [] };
+  try {
+    await changeClaims(queue, snapshot, async (claims, now) => {
+      const old = claims.find((one) => one.task === task.id) ?? none;
+      const changed = change(old);
+      if (changed === old) return claims;
+      let others = claims.filter((one) => one !== old);
+      if (old === none && others.length % PRUNE_EVERY === PRUNE_EVERY - 1) {
+        const { readLedger } = await import("../../tasks/ledger/read.ts");
+        const ledger = await readLedger({ queue, snapshot: now }, {
+          state: stateOrNull(context),
+          signal,
+        });
+        others = others.filter((one) =>
+          !["landed", "closed"].includes(ledger.taskOf(one.ticket)?.state ?? "")
+        );
+      }
+      return [...others, changed];
+    }, signal);
+  } catch (error) {
+    if (!isAgentqError(error, "push-refused", "forbidden", "auth-required")) throw error;
+    context.progress.warn(
+      `other clones cannot see that ${labelOf(task)} is being repaired: ${error.message}`,
+    );
+  }
+}
+
+const waitingOf = ({ tickets }: Task): number[] =>
+  ticketNumbers({ tickets: tickets.filter(({ reason }) => reason === null) });
+
+/** Claims the repair, before the task's waiting tickets are withdrawn. @throws `task-taken` */
+export function claimRepair(
+  context: Context,
+  view: QueueView,
+  task: Task,
+  mayTakeFromWorktree: boolean,
+): Promise<void> {
+  const holder = claimantOf(context);
+  return changeClaim(context, view, task, (old) => {
+    const rival = rivalClaim(context, [old], task);
+    if (
+      rival &&
+      !(mayTakeFromWorktree && task.mark === "reopened" && isOfThisClone(context, task, rival))
+    ) {
+      const command = spell("wait", task.worktree === ELSEWHERE ? { all: true } : { branch: null });
+      throw new AgentqError(
+        "task-taken",
+        `${rival.by} is repairing ${describeTask(task)}, and has ${
+          formatDuration(rival.until - Date.now())
+        } left`,
+        {
+          hint: `Leave it to that agent. To wait for the outcome, run ${command}`,
+          details: { command },
+        },
+      );
+    }
+    const isRepeated = old.holder === holder && old.ticket === newestOf(task) &&
+      old.until > Date.now();
+    return {
+      ...old,
+      ticket: newestOf(task),
+      holder,
+      by: nameOfUser(context.repository()),
+      until: Date.now() + CLAIM_MS,
+      takeovers: old.takeovers + Number(task.imported !== undefined && !isRepeated),
+      withdrawn: union(old.withdrawn, waitingOf(task)),
+    };
+  });
+}
+
+/** Whether the claim is that of the worktree which has reopened the task here. */
+function isOfThisClone(context: Context, task: Task, { holder }: RepairClaim): boolean {
+  const { commonDir } = context.repository();
+  return isOrphaned(commonDir, task) || holder === worktreeId(commonDir, task.worktree, false);
+}
+
+export const releaseRepair = (context: Context, view: QueueView, task: Task): Promise<void> =>
+  changeClaim(
+    context,
+    view,
+    task,
+    (old) => old.holder === claimantOf(context) && old.until > 0 ? { ...old, until: 0 } : old,
+  );
+
+/** Call it before cancelling tickets that a later one replaces. The task then stays open if this clone dies in between. */
+export const noteWithdrawal = (context: Context, view: QueueView, task: Task): Promise<void> =>
+  changeClaim(context, view, task, (old) => {
+    const withdrawn = union(old.withdrawn, waitingOf(task));
+    return withdrawn.length > old.withdrawn.length ? { ...old, withdrawn } : old;
+  });

@@ -1,0 +1,78 @@
+/** Brings another clone's task into this one, with its stack. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Context } from "../../call/context.ts";
+import { type LandingSession, printableRemote } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { unknownTicket } from "../../chain/snapshot.ts";
+import { importTask, recordOfShared, stackAround } from "../../tasks/import.ts";
+import { union } from "../../tasks/inherit.ts";
+import type { SharedTask } from "../../tasks/ledger/derive.ts";
+import { type Ledger, type QueueView, windowStart } from "../../tasks/ledger/read.ts";
+import { refreshTasks } from "../../tasks/refresh.ts";
+import type { Task } from "../../tasks/task.ts";
+import { deepenToForks } from "../../storage/deepen.ts";
+import { ledgerFrom, mayBeShared } from "./lookup.ts";
+
+/** The whole ledger, and the task of a ticket in it. @throws `ticket-unknown` */
+export async function findInLedger(
+  context: Context,
+  view: QueueView,
+  ticket: number,
+): Promise<{ ledger: Ledger; task: SharedTask }> {
+  const { queue, snapshot } = view;
+  if (ticket > numberOf(snapshot.queue)) throw unknownTicket(ticket, snapshot);
+  const { message } = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
+  const below = message.agentq?.after?.map((one) => one.ticket) ?? [];
+  const ledger = await ledgerFrom(context, view, Math.min(windowStart(snapshot), ticket, ...below));
+  const task = ledger.taskOf(ticket);
+  if (task === undefined) throw unknownTicket(ticket, snapshot);
+  return { ledger, task };
+}
+
+/** Returns the record of the task. @throws `object-missing` if its commit was purged */
+export async function importStack(
+  context: Context,
+  session: LandingSession,
+  ledger: Ledger,
+  task: SharedTask,
+): Promise<Task> {
+  const { signal } = context;
+  const { origin, queue, snapshot: { tip } } = session;
+  const store = tasksOf(context);
+  const isPurged = ({ row, last }: SharedTask): boolean => row.candidate !== last.candidate;
+  if (isPurged(task) && !recordOfShared(store, queue, task)) {
+    throw new AgentqError(
+      "object-missing",
+      `the commits of task ${task.number} were purged from the origin`,
+      {
+        hint: `Only the clone that made them can submit them again. To give the task up, run ${
+          spell("cancel", task.number, { reason: "Purged" })
+        }`,
+      },
+    );
+  }
+  const stack = stackAround(ledger, task).filter((one) => !isPurged(one));
+  const commits = union(...stack.map(({ rows }) => rows.map(({ candidate }) => candidate)));
+  if (tip !== null) await deepenToForks(store.clone, origin, { tip, commits }, signal);
+  const view = { ...session, remote: printableRemote(context) };
+  const names: string[] = [];
+  for (const one of stack) names.push((await importTask(store, view, one, signal)).name);
+  await refreshTasks(store, session, signal, ({ name }) => names.includes(name));
+  return recordOfShared(store, queue, task)!;
+}
+
+/** Lets `submit --replace N` continue a task that has stopped. A ticket that still waits is only cancelled. */
+export async function importReplaced(
+  context: Context,
+  session: LandingSession,
+  ticket: number,
+): Promise<void> {
+  if (!mayBeShared(session.snapshot)) return;
+  const { ledger, task } = await findInLedger(context, session, ticket);
+  const isGoing = task.state === "waiting" || task.state === "landed";
+  if (task.row.shared && !(isGoing && task.last.ticket === ticket)) {
+    await importStack(context, session, ledger, task);
+  }
+}

@@ -1,0 +1,74 @@
+/** Finds a task by any of its ticket numbers, with the origin alone. */
+import type { Flags } from "../../../advice/command.ts";
+import type { Context } from "../../call/context.ts";
+import { stateOrNull } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { findResult } from "../../chain/early.ts";
+import { nullIfGap } from "../../chain/messages.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
+import { readControl } from "../../lease/control.ts";
+import { originalOf } from "../../tasks/alternatives.ts";
+import type { SharedTask } from "../../tasks/ledger/derive.ts";
+import type { Ledger, QueueView } from "../../tasks/ledger/read.ts";
+
+/** The ledger from a ticket on. */
+export async function ledgerFrom(
+  context: Context,
+  view: QueueView,
+  from?: number,
+): Promise<Ledger> {
+  const { readLedger } = await import("../../tasks/ledger/read.ts");
+  return await readLedger(view, { from, state: stateOrNull(context), signal: context.signal });
+}
+
+export async function withNewSnapshot<View extends QueueView>(
+  context: Context,
+  view: View,
+): Promise<View> {
+  return { ...view, snapshot: await readSnapshot(view.queue, context.signal) };
+}
+
+/** The task of a ticket, with its tickets from that one on. Its `needs` may lack what is known of its parent. */
+export async function taskOfTicket(
+  context: Context,
+  view: QueueView,
+  ticket: number,
+): Promise<SharedTask | undefined> {
+  const { queue, snapshot } = view;
+  if (ticket > numberOf(snapshot.queue)) return undefined;
+  const entry = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal).catch(
+    nullIfGap,
+  );
+  const from = originalOf({ ticket, after: entry?.message.agentq?.after })!;
+  return (await ledgerFrom(context, view, from)).taskOf(ticket);
+}
+
+/** The ticket that says what has become of a ticket's task. Below `requires` 0.7, a number stands for its own ticket. */
+export async function currentTicket(
+  context: Context,
+  view: QueueView,
+  ticket: number,
+): Promise<number> {
+  const { queue, snapshot } = view;
+  const { signal } = context;
+  if (ticket >= numberOf(snapshot.queue)) return ticket;
+  const result = await findResult(queue, snapshot, ticket, signal);
+  const hasStopped = result
+    ? !result.message.landed
+    : (await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket);
+  const task = hasStopped && mayBeShared(snapshot) && await taskOfTicket(context, view, ticket);
+  return task && task.row.shared ? task.last.ticket : ticket;
+}
+
+/** False if the newest ticket shows that the branch does not require 0.7. That spares such a queue the ledger. */
+export function mayBeShared({ queue: newest }: Snapshot): boolean {
+  const { task, shared = false } = newest?.message.agentq ?? {};
+  return newest !== null && (shared || task === undefined);
+}
+
+/** The flags of a command that names one of this queue's tasks by its number. */
+export function flagsForNumbers(context: Context, { names, isDefault }: Queue): Flags {
+  const tasks = context.repositoryOrNull() ? tasksOf(context).list() : [];
+  return isDefault && tasks.every((task) => task.isDefault) ? {} : { branch: names.branchName };
+}

@@ -1,0 +1,76 @@
+/** Stops work on a task that somebody else has ended, or has repaired first. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { holds } from "../../tasks/holdings.ts";
+import { describeTask, fieldsFor, wordsFor } from "../../tasks/naming.ts";
+import { isHeld } from "../../tasks/relate.ts";
+import { isVetoed, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import type { Stack } from "../admit/stack.ts";
+
+export const whyClosed = (task: Task): string =>
+  lastTicket(task).closed ?? `Somebody cancelled ticket ${lastTicket(task).ticket}.`;
+
+export function vetoOf(task: Task): AgentqError {
+  const command = task.worktree === ELSEWHERE
+    ? spell("status")
+    : spell("abandon", { keepAbove: true, branch: null }, ...wordsFor(task));
+  const revive = spell("reopen", { revive: true, branch: null }, ...wordsFor(task));
+  return new AgentqError(
+    "task-cancelled",
+    `${describeTask(task)} must not land. ${whyClosed(task)}`,
+    {
+      hint:
+        `To go on without it, run ${command}\nOnly if the user asks you to land it after all, run ${revive}`,
+      details: { ...fieldsFor(task), command, revive },
+    },
+  );
+}
+
+export function overtakingOf(task: Task): AgentqError {
+  const { ticket, by = "another clone" } = lastTicket(task);
+  let [purpose, command] = [
+    "To keep your version as a draft, and go on from the branch",
+    spell("start"),
+  ];
+  if (task.mark === "reopened") {
+    [purpose, command] = [
+      "To leave your repair, which a backup ref keeps",
+      spell("reopen", { abort: true, branch: null }),
+    ];
+  } else if (taskState(task) === "refused") {
+    [purpose, command] = [
+      "That was refused too. To repair it, and keep your version as a draft",
+      spell("reopen", ...wordsFor(task)),
+    ];
+  }
+  return new AgentqError(
+    "task-taken",
+    `${by} has queued another version of ${describeTask(task)}, as ticket ${ticket}`,
+    {
+      hint: `${purpose}, run ${command}`,
+      details: { ...fieldsFor(task), ticket, command },
+    },
+  );
+}
+
+/** Null if the candidate carries neither a task that somebody has ended, nor a version that another has replaced. */
+export function objectionOfOthers(
+  clone: Repository,
+  { related }: Stack,
+  candidate: Oid,
+): AgentqError | null {
+  for (const one of related) {
+    const { task, relation, state, isNamed, isIncluded } = one;
+    const staysOut = relation === "after" || relation === "ask" ||
+      relation === "unrelated" && !isHeld(one);
+    if (isIncluded || staysOut && !isNamed) continue;
+    if (isVetoed(task)) return vetoOf(task);
+    const isGoing = state === "waiting" || state === "landed";
+    const isOthers = task.isOvertaken || task.worktree === ELSEWHERE && isGoing;
+    if (isOthers && !holds(clone, candidate, task.head)) return overtakingOf(task);
+  }
+  return null;
+}

@@ -1,0 +1,59 @@
+/**
+ * Lets only one repair of a ticket into the queue. A ticket is pushed only if its task has none that its submitter has
+ * not seen. The check reads the snapshot that the push compares and swaps, so it is atomic.
+ */
+import { AgentqError, isAgentqError } from "../../errors.ts";
+import { numberOf } from "../chain/chain.ts";
+import { describeClosing } from "../chain/decision-text.ts";
+import { type Closing, isClosing, readDecisions } from "../chain/decisions.ts";
+import type { Follows } from "../chain/message-schemas.ts";
+import { ticketsFrom } from "../chain/read-ahead.ts";
+import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import type { Draft } from "../outbox/request.ts";
+
+const PAGE = 250;
+
+/** Whether another clone has repaired the task or given it up, so that this one's ticket was not queued. */
+export const isFenced = (error: unknown): boolean =>
+  isAgentqError(error, "task-taken", "task-cancelled");
+
+export async function objectionOfFence(
+  queue: Queue,
+  snapshot: Snapshot,
+  { task, follows }: Draft,
+  signal?: AbortSignal,
+): Promise<AgentqError | null> {
+  if (follows === undefined) return null;
+  for (let first = follows.last + 1; first <= numberOf(snapshot.queue); first += PAGE) {
+    const later = (await ticketsFrom(queue, snapshot, first, PAGE, signal))
+      .find(({ message: { agentq } }) =>
+        agentq?.task === task || agentq?.follows?.first === follows.first
+      );
+    if (later === undefined) continue;
+    return new AgentqError(
+      "task-taken",
+      `nothing was queued: task ${follows.first} has just been queued again from elsewhere, as ticket ${
+        numberOf(later)
+      }`,
+      { details: { ticket: numberOf(later) } },
+    );
+  }
+  const closing = await closingOf(queue, snapshot, follows, signal);
+  return closing &&
+    new AgentqError("task-cancelled", `nothing was queued: ${describeClosing(closing)}`);
+}
+
+/** The decision that has ended the task, unless the new ticket revives it. */
+export async function closingOf(
+  queue: Queue,
+  snapshot: Snapshot,
+  { unlessClosed: ticket }: Follows,
+  signal?: AbortSignal,
+): Promise<Closing | null> {
+  if (ticket === undefined || ticket > numberOf(snapshot.queue)) return null;
+  const { decisions } = await readDecisions(queue, snapshot, signal);
+  const closing = decisions.filter(isClosing).find((one) => one.ticket === ticket);
+  if (closing === undefined) return null;
+  const { message } = await queue.chains.find("queue", snapshot.queue!, ticket, signal);
+  return message.candidate === closing.candidate ? closing : null;
+}

@@ -1,0 +1,116 @@
+/** Makes a clone's records of tasks from the origin, so that `reopen` and `submit` work on them as on its own. */
+import type { Queue } from "../chain/snapshot.ts";
+import { marksOf } from "../integrate/provenance/commits.ts";
+import { requestOf } from "../outbox/request.ts";
+import { alternativesIn, originalOf } from "./alternatives.ts";
+import { taskQueueOf } from "./events.ts";
+import { holds, orElse, unlandedCommits } from "./holdings.ts";
+import { taskFlagsOf, union } from "./inherit.ts";
+import { parentLink, type SharedTask } from "./ledger/derive.ts";
+import { isUnfinished } from "./ledger/open.ts";
+import type { Ledger, QueueView } from "./ledger/read.ts";
+import { subjectsOf, titleOf } from "./new-work.ts";
+import { sharedTaskOf } from "./refresh.ts";
+import type { TaskStore } from "./store.ts";
+import { findTasks, isInQueue, type Task } from "./task.ts";
+import { ELSEWHERE } from "./worktree-id.ts";
+
+type Version = Pick<
+  Task,
+  "title" | "flags" | "head" | "base" | "parent" | "commits" | "marks" | "shared" | "unattended"
+>;
+
+/** The fields of a record that describe the task's newest version. It fetches the commits that the origin still has. */
+export async function versionOf(
+  store: TaskStore,
+  { queue, snapshot }: QueueView,
+  task: SharedTask,
+  signal: AbortSignal | undefined,
+): Promise<Version> {
+  const { clone } = store;
+  const { tip } = snapshot;
+  const [original] = alternativesIn(task.tickets);
+  const { message } = await queue.chains.find("queue", snapshot.queue!, original!.ticket!, signal);
+  const request = requestOf(message);
+  const missing = union(tip ? [tip] : [], task.rows.map(({ candidate }) => candidate))
+    .filter((oid) => !clone.objects.has(oid));
+  if (missing.length > 0 && !store.isCopy) {
+    await queue.origin.fetch(missing, clone.objects, { signal });
+  }
+
+  const commits = union(
+    ...task.rows.filter((row) => originalOf(row) === row.ticket).map(({ candidate, after = [] }) =>
+      unlandedCommits(clone, [], candidate, tip)
+        .filter((oid) => !after.some(({ commit }) => holds(clone, commit, oid)))
+    ),
+  );
+  const link = parentLink(request.after);
+  const parent = link &&
+    findTasks(store.list(), link.ticket).find((one) => isInQueue(one, taskQueueOf(queue)));
+  return {
+    title: message.agentq?.title ??
+      titleOf(clone, commits, request.subject ?? subjectsOf(clone, [request.candidate])[0]!),
+    flags: taskFlagsOf(request),
+    head: original!.candidate,
+    base: link?.commit ?? null,
+    parent: parent?.name ?? null,
+    commits,
+    marks: commits.flatMap((oid) => orElse([], () => marksOf(clone.objects, oid))),
+    shared: request.shared,
+    unattended: request.unattended,
+  };
+}
+
+/** The task, the unfinished ones above it, and all that those were built on, parents first. */
+export function stackAround(ledger: Ledger, task: SharedTask): SharedTask[] {
+  const above = new Set([task]);
+  for (const { id } of above) {
+    for (const one of ledger.tasks) if (one.parent === id && isUnfinished(one)) above.add(one);
+  }
+  const [visited, ordered] = [new Set<SharedTask>(), [] as SharedTask[]];
+  function visit(one: SharedTask | undefined): void {
+    if (one === undefined || visited.has(one)) return;
+    visited.add(one);
+    for (const { ticket, original } of one.state === "landed" ? [] : one.row.after ?? []) {
+      if (original === undefined) visit(ledger.taskOf(ticket));
+    }
+    ordered.push(one);
+  }
+  above.forEach(visit);
+  return ordered;
+}
+
+/** The clone's record of a task of the ledger. */
+export const recordOfShared = (
+  store: TaskStore,
+  queue: Queue,
+  task: SharedTask,
+): Task | undefined =>
+  store.list().find((one) =>
+    isInQueue(one, taskQueueOf(queue)) && sharedTaskOf({ tasks: [task] }, one)
+  );
+
+/**
+ * Records a task under its id, unless the clone has it. It belongs to no worktree until one reopens it.
+ * @param own overrides that, for a task of this clone whose record was lost
+ */
+export async function importTask(
+  store: TaskStore,
+  view: QueueView & { readonly remote: string },
+  task: SharedTask,
+  signal: AbortSignal | undefined,
+  own?: Pick<Task, "name" | "worktree">,
+): Promise<Task> {
+  const known = recordOfShared(store, view.queue, task);
+  if (known) return known;
+  const { url, namespace, branch, isDefault = false } = taskQueueOf(view.queue);
+  const id = task.row.task ?? task.id;
+  const imported = { number: task.number, author: task.rows[0]!.author };
+  return await store.create({
+    ...{ id, url, namespace, branch, isDefault, remote: view.remote },
+    ...await versionOf(store, view, task, signal),
+    ...own ?? { worktree: ELSEWHERE, imported },
+    ...(task.state === "landed" && !task.last.landed && { mark: "included" }),
+    tickets: task.tickets.map((one) => ({ ...one, seen: !own && one.reason !== null })),
+  }, (other) => other.id === id);
+}

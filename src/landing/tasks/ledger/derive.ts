@@ -1,0 +1,184 @@
+/** Derives every task of a queue from its tickets, results, decisions and claims. It does no I/O. */
+import type { Oid } from "../../../git/types.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import type { RepairClaim } from "../../chain/claims.ts";
+import { describeClosing } from "../../chain/decision-text.ts";
+import { type Decision, isClosing, isWithdrawal } from "../../chain/decisions.ts";
+import type { After } from "../../chain/message-schemas.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { alternativesIn, decidingAmong, originalOf } from "../alternatives.ts";
+import { type Attempt, type Fate, fateOf } from "../task.ts";
+import type { ResultRow, TicketRow } from "./rows.ts";
+
+/** After this many take-overs, a task is left to a person. */
+export const MAX_TAKEOVERS = 3;
+
+export interface Records {
+  /** Oldest first. */
+  readonly tickets: readonly TicketRow[];
+  readonly results: readonly ResultRow[];
+  /** The tickets that are cancelled, and may have no result yet. */
+  readonly cancelled: readonly number[];
+  readonly decisions: readonly Decision[];
+  readonly claims: readonly RepairClaim[];
+  readonly tip: Oid | null;
+}
+
+export const NEEDS = ["repair", "requeue", "parent", "approval", "branch", "person"] as const;
+export type Need = (typeof NEEDS)[number];
+
+export interface SharedTask {
+  readonly id: string;
+  /** Its first ticket. */
+  readonly number: number;
+  readonly rows: readonly TicketRow[];
+  readonly tickets: Attempt[];
+  /** The ticket that says what has become of it, with its row and its result. */
+  readonly last: Attempt & { readonly ticket: number };
+  readonly row: TicketRow;
+  readonly result: ResultRow | undefined;
+  /** Its latest claim, which may have ended. */
+  readonly claim: RepairClaim | undefined;
+  /** `included`: another task, which has not landed yet, carries its commits. */
+  state: Fate | "included";
+  /** The ticket of the other task that carries its commits. */
+  carrier?: number;
+  /** The id of the task that it is stacked on. */
+  readonly parent: string | undefined;
+  /** Set if it is open, and has no waiting ticket. */
+  needs?: Need | undefined;
+}
+
+/** The nearest ticket below. One that a resolution merges is not its parent. */
+export const parentLink = (after: readonly After[] = []): After | undefined =>
+  after.findLast(({ original }) => original === undefined);
+
+export const newestTicket = ({ rows }: SharedTask): number => rows.at(-1)!.ticket;
+
+export function liveClaim(task: SharedTask, now: number): RepairClaim | undefined {
+  const { claim } = task;
+  return claim?.ticket === newestTicket(task) && claim.until > now ? claim : undefined;
+}
+
+/** Returns the tasks in the order of their first tickets. */
+export function deriveTasks(records: Records): SharedTask[] {
+  const results = new Map(records.results.map((row) => [row.ticket, row]));
+  const decisions = new Map(records.decisions.map((one) => [one.ticket, one]));
+  const claims = new Map(records.claims.map((one) => [one.task, one]));
+  // `purge` gives all tickets the same empty candidate, but leaves the real one in the result.
+  const candidateOf = (row: TicketRow): Oid => (results.get(row.ticket) ?? row).candidate;
+
+  const ids = new Map<number, string>();
+  for (const row of records.tickets) {
+    // Weave and version 0.5 name no task, so every clone makes up the same id for such a ticket.
+    const madeUp = `t0-${row.pr ?? candidateOf(row).slice(0, 16)}`;
+    ids.set(row.ticket, ids.get(row.follows?.first ?? -1) ?? row.task ?? madeUp);
+  }
+
+  function mergedBy(after: readonly After[]): Attempt["merged"] {
+    const others = after.filter(({ original }) => original !== undefined);
+    const landings = others.flatMap(({ ticket, commit }) => {
+      const landed = results.get(ticket)?.landed;
+      return landed ? { candidate: commit, landed } : [];
+    });
+    return landings.length === others.length ? landings : undefined;
+  }
+
+  function attemptOf(row: TicketRow, claim: RepairClaim | undefined): SharedTask["last"] {
+    const { ticket, after = [] } = row;
+    const [result, candidate] = [results.get(ticket), candidateOf(row)];
+    const reason = result?.reason ??
+      (records.cancelled.includes(ticket) ? REASONS.cancelled : null);
+    const decision = decisions.get(ticket)?.candidate === candidate
+      ? decisions.get(ticket)
+      : undefined;
+    const isWithdrawn = decision
+      ? isWithdrawal(decision)
+      : reason === REASONS.cancelled && claim?.withdrawn.includes(ticket);
+    return {
+      ticket,
+      candidate,
+      reason,
+      base: parentLink(after)?.commit,
+      landed: result?.landed,
+      by: row.follows?.by,
+      ...(originalOf(row) !== ticket && { after, merged: mergedBy(after) }),
+      ...(result?.brokenTip && { branchWasBroken: true }),
+      ...(decision && isClosing(decision) && { closed: describeClosing(decision) }),
+      ...(isWithdrawn && { withdrawn: true }),
+    };
+  }
+
+  const grouped = groupBy(records.tickets, ({ ticket }) => ids.get(ticket)!);
+  const tasks = [...grouped].map(([id, rows]): SharedTask => {
+    const claim = claims.get(rows.at(-1)!.task ?? id) ?? claims.get(id);
+    const tickets = rows.map((row) => attemptOf(row, claim));
+    const last = decidingAmong(alternativesIn(tickets));
+    const row = rows[tickets.indexOf(last)]!;
+    return {
+      ...{ id, rows, tickets, last, row, claim },
+      number: rows[0]!.follows?.first ?? rows[0]!.ticket,
+      result: results.get(last.ticket),
+      state: fateOf(last),
+      parent: ids.get(parentLink(row.after)?.ticket ?? -1),
+    };
+  });
+  const carriers = settleIncluded(tasks);
+  const byId = new Map(tasks.map((task) => [task.id, task]));
+  for (const task of tasks) {
+    const parent = byId.get(task.parent ?? "");
+    task.needs = needOf(task, parent && (carriers.get(parent) ?? parent).state, records.tip);
+  }
+  return tasks;
+}
+
+/** A task that has stopped shares the fate of a later one that carries its commit. Returns those later ones. */
+function settleIncluded(tasks: readonly SharedTask[]): Map<SharedTask, SharedTask> {
+  const carrying = new Map<Oid, SharedTask>();
+  const carriers = new Map<SharedTask, SharedTask>();
+  for (const task of tasks.toSorted((a, b) => b.last.ticket - a.last.ticket)) {
+    const carrier = carrying.get(task.last.candidate);
+    const hasStopped = task.state !== "landed" && task.state !== "waiting";
+    if (carrier && hasStopped && (carrier.state === "landed" || task.state !== "closed")) {
+      task.state = carrier.state === "landed" ? "landed" : "included";
+      task.carrier = carrier.last.ticket;
+      carriers.set(task, carrier);
+    } else if (task.state !== "closed" && (!hasStopped || isTracked(task))) {
+      for (const commit of [task.last.candidate, ...task.row.includes ?? []]) {
+        if (carrying.get(commit)?.state !== "landed") carrying.set(commit, task);
+      }
+    }
+  }
+  return carriers;
+}
+
+/** Without an id, nothing shows whether a refusal was repaired. An approval is always recorded. */
+const isTracked = ({ row, last }: SharedTask): boolean =>
+  row.task !== undefined || last.reason === REASONS.approval;
+
+/** The refusals that no edit by a stranger should get around. */
+const FOR_A_PERSON: readonly string[] = [
+  "protected path changed",
+  REASONS.nothing,
+  REASONS.lost,
+  REASONS.removed,
+  REASONS.command,
+];
+
+function needOf(
+  task: SharedTask,
+  parent: SharedTask["state"] | undefined,
+  tip: Oid | null,
+): Need | undefined {
+  const { state, last, row, result, claim } = task;
+  if (state !== "refused" && state !== "blocked" || !isTracked(task)) return undefined;
+  if (last.reason === REASONS.approval && !last.withdrawn) return "approval";
+  const isPurged = row.candidate !== last.candidate;
+  if (parent === "closed" || isPurged || FOR_A_PERSON.includes(last.reason!)) return "person";
+  if (result?.brokenTip === tip) return "branch";
+  const needsNoEdit = state === "blocked" || last.branchWasBroken;
+  if (parent && parent !== "landed" && (parent !== "waiting" || needsNoEdit)) return "parent";
+  if ((claim?.takeovers ?? 0) >= MAX_TAKEOVERS) return "person";
+  if (state === "blocked" && parent === undefined) return "person";
+  return needsNoEdit ? "requeue" : "repair";
+}

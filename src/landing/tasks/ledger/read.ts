@@ -1,0 +1,152 @@
+/** Reads the ledger of a queue: all tasks that have a ticket in a window of its chains. */
+import type { Oid, Origin } from "../../../git/types.ts";
+import { expectMuchWork } from "../../../platform/jit.ts";
+import { createChainReader, type Entry, type NumberedChain, numberOf } from "../../chain/chain.ts";
+import { readClaims } from "../../chain/claims.ts";
+import { readDecisions } from "../../chain/decisions.ts";
+import { nullIfGap } from "../../chain/messages.ts";
+import { standingResult } from "../../chain/overwritten.ts";
+import { readAhead } from "../../chain/read-ahead.ts";
+import type { Queue, Snapshot } from "../../chain/snapshot.ts";
+import { readControl } from "../../lease/control.ts";
+import { ticketNumbers } from "../naming.ts";
+import { ledgerFile } from "./cache.ts";
+import { deriveTasks, type SharedTask } from "./derive.ts";
+import { type ChainRange, prefetchRanges } from "./prefetch.ts";
+import { type ResultRow, resultRow, type Row, type TicketRow, ticketRow } from "./rows.ts";
+
+/** How many results the ledger covers by default, beside all waiting tickets. */
+export const LEDGER_WINDOW = 1000;
+/** A shorter range is read through the queue's own caches, and is not worth a file. */
+const SHORT = 32;
+
+export interface QueueView {
+  readonly queue: Queue;
+  readonly snapshot: Snapshot;
+}
+
+export interface Ledger {
+  readonly tasks: readonly SharedTask[];
+  /** The oldest ticket that it covers. */
+  readonly from: number;
+  taskOf(ticket: number): SharedTask | undefined;
+}
+
+export interface LedgerOptions {
+  /** Default: see {@link windowStart}. */
+  readonly from?: number | undefined;
+  /** The state directory, for the cache. */
+  readonly state: string | null;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Each list is a part of its chain without gaps, oldest first. */
+interface Cached {
+  readonly queue: readonly TicketRow[];
+  readonly done: readonly ResultRow[];
+}
+
+export const windowStart = ({ next }: Snapshot): number => Math.max(0, next - LEDGER_WINDOW);
+
+/** @throws `corrupt-chain` */
+export async function readLedger(view: QueueView, options: LedgerOptions): Promise<Ledger> {
+  const { snapshot } = view;
+  const { from = windowStart(snapshot), state, signal } = options;
+  const isLong = numberOf(snapshot.queue) - from > SHORT;
+  const file = ledgerFile<Cached>(isLong ? state : null, view.queue, "rows");
+  const stored = file.read();
+  const cached = stored?.queue[0] && stored.queue[0].ticket <= from
+    ? stored
+    : { queue: [], done: [] };
+  const ranges = (["queue", "done"] as const).map((chain) => ({
+    chain,
+    top: snapshot[chain],
+    lowest: Math.max(from, cached[chain].at(-1)?.ticket ?? 0),
+  }));
+  const queue = await withPrefetched(view, ranges, signal);
+  const { chains } = queue;
+
+  /** Walks down to the first entry that the cache has. Its id vouches for all the older ones. */
+  async function rowsOf<C extends NumberedChain, R extends Row>(
+    chain: C,
+    known: readonly R[],
+    toRow: (entry: Entry<C>) => R | Promise<R>,
+  ): Promise<R[]> {
+    const rows: R[] = [];
+    let at = snapshot[chain] as Entry<C> | null;
+    while (at !== null && numberOf(at) >= from) {
+      const index = numberOf(at) - (known[0]?.ticket ?? 0);
+      if (known[index]?.oid === at.oid) return [...known.slice(0, index + 1), ...rows.reverse()];
+      rows.push({ ...await toRow(at), oid: at.oid });
+      at = numberOf(at) === from ? null : await chains.before(chain, at, signal).catch(nullIfGap);
+    }
+    return rows.reverse();
+  }
+
+  const [tickets, results, decided, claims, { cancelled }] = await Promise.all([
+    rowsOf("queue", cached.queue, ticketRow),
+    rowsOf(
+      "done",
+      cached.done,
+      async (entry) => resultRow(await standingResult(chains, snapshot.earlyHead, entry, signal)),
+    ),
+    readDecisions(queue, snapshot, signal),
+    readClaims(queue, snapshot, signal),
+    readControl(view.queue, snapshot.lock, signal),
+  ]);
+  const since = <R extends Row>(rows: readonly R[], first: number): R[] =>
+    rows.filter(({ ticket }) => ticket >= first);
+  const covered = Math.max(
+    tickets[0]?.ticket ?? from,
+    results[0]?.ticket ?? Math.min(from, snapshot.next),
+  );
+  if (tickets.at(-1) !== cached.queue.at(-1) || results.at(-1) !== cached.done.at(-1)) {
+    const kept = Math.max(covered, Math.min(from, windowStart(snapshot)));
+    file.write({ queue: since(tickets, kept), done: since(results, kept) });
+  }
+
+  const first = Math.max(from, covered);
+  const tasks = deriveTasks({
+    tickets: since(tickets, first),
+    results: [...results, ...(snapshot.early ?? []).map(resultRow)],
+    ...{ cancelled, claims, decisions: decided.decisions, tip: snapshot.tip },
+  });
+  // Nothing says any more whether such a task was given up.
+  for (const task of tasks) if (task.last.ticket < decided.from) task.needs = undefined;
+  const byTicket = new Map(
+    tasks.flatMap((task) => [task.number, ...ticketNumbers(task)].map((one) => [one, task])),
+  );
+  return { tasks, from: Math.max(first, decided.from), taskOf: (ticket) => byTicket.get(ticket) };
+}
+
+/** The queue, with the ranges at hand. They may not fit into the memory cache of its own reader. */
+async function withPrefetched(
+  { queue, snapshot }: QueueView,
+  ranges: readonly ChainRange[],
+  signal: AbortSignal | undefined,
+): Promise<Queue> {
+  const { origin, chains } = queue;
+  if (!chains.isRemote()) return queue;
+  if (ranges.every(({ top, lowest }) => numberOf(top) - lowest <= SHORT)) {
+    await Promise.all(
+      ranges.map(({ chain, top, lowest }) =>
+        top && readAhead(chains, chain, top, lowest, signal).catch(nullIfGap)
+      ),
+    );
+    return queue;
+  }
+  expectMuchWork();
+  const heads = [snapshot.decisionsHead, snapshot.claimsHead].filter((oid) => oid !== undefined);
+  const fetched = await prefetchRanges(queue, ranges, heads, signal).catch(nullIfGap);
+  if (fetched === null) return queue;
+  const get = (oid: Oid): Uint8Array | undefined => fetched.get(oid) ?? chains.commits.get(oid);
+  const readCommits: Origin["readCommits"] = (oids, ...rest) =>
+    oids.every((oid) => fetched.has(oid))
+      ? Promise.resolve(fetched)
+      : origin.readCommits(oids, ...rest);
+  return {
+    ...queue,
+    origin: { ...origin, readCommits },
+    chains: createChainReader(origin, { get, put() {}, save() {} }),
+  };
+}

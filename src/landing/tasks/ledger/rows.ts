@@ -1,0 +1,62 @@
+/** What the derivation of tasks needs from a ticket and from a result. A thousand of each are cheap to cache. */
+import type { Oid } from "../../../git/types.ts";
+import type { ResultEntry, TicketEntry } from "../../chain/chain-entry.ts";
+import type { Ticket } from "../../chain/message-schemas.ts";
+import { REASONS } from "../../chain/reasons.ts";
+
+const MAX_TEXT = 200;
+
+export interface Row {
+  /** The commit of the chain's entry. */
+  readonly oid: Oid;
+  readonly ticket: number;
+  readonly candidate: Oid;
+}
+
+type Terms = NonNullable<Ticket["agentq"]>;
+
+export interface TicketRow extends
+  Row,
+  Pick<
+    Terms,
+    | "task"
+    | "follows"
+    | "after"
+    | "includes"
+    | "pr"
+    | "author"
+    | "worktree"
+    | "shared"
+    | "unattended"
+  > {
+  readonly title: string;
+}
+
+export interface ResultRow extends Row {
+  readonly reason: string;
+  readonly landed?: Oid | undefined;
+  /** The tip that failed the check by itself. */
+  readonly brokenTip?: Oid | undefined;
+  readonly endedAt: number;
+}
+
+export function ticketRow({ oid, message: { ticket, candidate, agentq } }: TicketEntry): TicketRow {
+  const { task, follows, after, includes, pr, shared, unattended } = agentq ?? {};
+  return {
+    ...{ oid, ticket, candidate, task, follows, after, includes, pr, shared, unattended },
+    title: (agentq?.title || agentq?.subject || "").slice(0, MAX_TEXT),
+    author: agentq?.author?.slice(0, MAX_TEXT),
+    worktree: agentq?.worktree?.slice(0, MAX_TEXT),
+  };
+}
+
+export function resultRow({ oid, seconds, message }: ResultEntry): ResultRow {
+  const { ticket, candidate, landed, reason, tip, agentq } = message;
+  return {
+    ...{ oid, ticket, candidate },
+    reason: landed ? REASONS.landed : reason.slice(0, MAX_TEXT),
+    landed: landed ?? undefined,
+    brokenTip: agentq?.broken && tip,
+    endedAt: agentq?.endedAt ?? seconds * 1000,
+  };
+}

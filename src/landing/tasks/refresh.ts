@@ -1,0 +1,252 @@
+/** Brings a clone's records up to date with the ledger. The origin wins wherever the two differ. */
+import { numberOf } from "../chain/chain.ts";
+import { findResult, hasResult } from "../chain/early.ts";
+import { nullIfGap } from "../chain/messages.ts";
+import { REASONS } from "../chain/reasons.ts";
+import { readControl } from "../lease/control.ts";
+import { isSameOrigin } from "../storage/same-origin.ts";
+import { alternativesIn } from "./alternatives.ts";
+import { noteIncluded, noteOutcome, outcomeOf, taskQueueOf } from "./events.ts";
+import { union } from "./inherit.ts";
+import type { SharedTask } from "./ledger/derive.ts";
+import type { Ledger, QueueView } from "./ledger/read.ts";
+import type { TicketRow } from "./ledger/rows.ts";
+import { ticketNumbers } from "./naming.ts";
+import type { TaskStore } from "./store.ts";
+import {
+  type Attempt,
+  isForBranchOf,
+  isInQueue,
+  isOnBranch,
+  isOpen,
+  lastTicket,
+  type Task,
+  tasksBelow,
+  taskState,
+  withDueResolution,
+} from "./task.ts";
+
+/**
+ * Returns the tasks of the queue. The origin is asked only about those that may have changed.
+ * @param isWanted selects the tasks to ask about. By default, those that are known to be over are left out.
+ */
+export async function refreshTasks(
+  store: TaskStore,
+  view: QueueView,
+  signal?: AbortSignal,
+  isWanted: (task: Task) => boolean = mayChange,
+): Promise<Task[]> {
+  const { queue, snapshot } = view;
+  const place = taskQueueOf(queue);
+  const list = (): Task[] => store.list().filter((task) => isInQueue(task, place));
+  const tasks = await withMovedTasks(store, view, signal);
+  const unsettled = tasks.filter((task) =>
+    isWanted(task) && (taskState(task) !== "landed" || hasWaitingTicket(task))
+  );
+  if (unsettled.length === 0) return tasks;
+
+  const { cancelled } = await readControl(queue, snapshot.lock, signal);
+  const stillWaits = ({ ticket, after }: Attempt): boolean =>
+    ticket !== null && !after && !hasResult(snapshot, ticket) && !cancelled.includes(ticket);
+  const stale: Task[] = [];
+  let hasNews = false;
+  for (const task of unsettled) {
+    if (
+      currentTickets(task).every(stillWaits) || oldestOpenQuestion(task) > numberOf(snapshot.queue)
+    ) continue;
+    hasNews = true;
+    if (!await noteLanding(store, view, task, signal)) stale.push(task);
+  }
+  if (stale.length > 0) {
+    const { readLedger } = await import("./ledger/read.ts");
+    const from = Math.min(...stale.map(oldestOpenQuestion));
+    const ledger = await readLedger(view, { from, state: store.state, signal });
+    for (const task of stale) await copyFromLedger(store, view, ledger, task, signal);
+  }
+  return hasNews ? list() : tasks;
+}
+
+const hasWaitingTicket = ({ tickets }: Task): boolean =>
+  tickets.some(({ reason }) => reason === null);
+
+/** A person can still approve a ticket that only this clone knows to be given up. */
+export function mayChange(task: Task): boolean {
+  const { reason, closed } = lastTicket(task);
+  return isOpen(task) || hasWaitingTicket(task) || reason === REASONS.approval && !closed;
+}
+
+/** The newest alternatives that were queued, and whatever has no result. */
+function currentTickets({ tickets }: Task): Attempt[] {
+  const queued = tickets.filter(({ ticket }) => ticket !== null);
+  const newest = queued.length > 0 ? alternativesIn(queued) : [];
+  return tickets.filter((one) => one.reason === null || newest.includes(one));
+}
+
+/** The lowest ticket that can change what the record says. */
+const oldestOpenQuestion = (task: Task): number =>
+  Math.min(
+    ...currentTickets(task).flatMap(({ ticket, since = Infinity, after = [] }) => [
+      ticket ?? since,
+      ...after.map((one) => one.ticket),
+    ]),
+  );
+
+/** Most tasks land with the ticket that the clone knows, which one result shows. */
+async function noteLanding(
+  store: TaskStore,
+  { queue, snapshot }: QueueView,
+  task: Task,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  const [only, other] = currentTickets(task);
+  if (other || only!.ticket === null || only!.reason !== null) return false;
+  const result = await findResult(queue, snapshot, only!.ticket, signal).catch(nullIfGap);
+  if (!result?.message.landed || result.message.candidate !== only!.candidate) return false;
+  await noteOutcome(store, task, only!, outcomeOf(result));
+  return true;
+}
+
+/** The tasks of the queue, after those that were submitted to it under another URL have got the new one. */
+async function withMovedTasks(
+  store: TaskStore,
+  { queue, snapshot }: QueueView,
+  signal: AbortSignal | undefined,
+): Promise<Task[]> {
+  const place = taskQueueOf(queue);
+  async function hasTicket({ ticket, candidate }: Attempt, { id }: Task): Promise<boolean> {
+    if (ticket === null || ticket > numberOf(snapshot.queue)) return false;
+    const entry = await queue.chains.find("queue", snapshot.queue!, ticket, signal).catch(
+      nullIfGap,
+    );
+    const task = entry?.message.agentq?.task;
+    return task === undefined ? entry?.message.candidate === candidate : task === id;
+  }
+
+  const tasks: Task[] = [];
+  for (const task of store.list().filter((one) => isForBranchOf(one, place))) {
+    const isKnown = isInQueue(task, place);
+    if (isSameOrigin(task.url, place.url) || taskState(task) === "landed") {
+      if (isKnown) tasks.push(task);
+      continue;
+    }
+    const last = task.tickets.findLast(({ ticket }) => ticket !== null);
+    const isHere = last !== undefined && await hasTicket(last, task);
+    if (!isHere && !isKnown) continue;
+    const moved = await store.update(task.name, (now) => ({
+      ...now,
+      url: place.url,
+      remote: place.remote ?? now.remote,
+      // The project has moved without its queue.
+      ...(!isHere && { tickets: now.tickets.map(withoutNumber), imported: undefined }),
+    }));
+    if (moved) tasks.push(moved);
+  }
+  return tasks;
+}
+
+const withoutNumber = (attempt: Attempt): Attempt => ({
+  ...attempt,
+  ticket: null,
+  since: undefined,
+});
+
+async function copyFromLedger(
+  store: TaskStore,
+  view: QueueView,
+  ledger: Ledger,
+  task: Task,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { queue, snapshot } = view;
+  const shared = sharedTaskOf(ledger, task);
+  const derived = shared?.tickets ?? [];
+  const refused = shared?.result && !shared.result.landed &&
+    !task.tickets.some(({ ticket, files }) => ticket === shared.last.ticket && files) &&
+    await findResult(queue, snapshot, shared.last.ticket, signal).catch(nullIfGap);
+  const isNewVersion = shared &&
+    matchTickets(task, derived).unseen.some(({ candidate }) =>
+      !task.tickets.some((one) => one.candidate === candidate)
+    );
+  const version = isNewVersion &&
+    await (await import("./import.ts")).versionOf(store, view, shared, signal);
+
+  const updated = await store.update(task.name, (now) => {
+    const { matched, unseen } = matchTickets(now, derived);
+    const tickets = [
+      ...now.tickets.map((own) => {
+        const theirs = matched.get(own);
+        if (theirs) return withDerived(own, theirs);
+        // A queue that was restored from a backup gives the number to another ticket.
+        const other = own.reason === null && own.ticket !== null && ledger.taskOf(own.ticket);
+        const holder = other && other.tickets.find(({ ticket }) => ticket === own.ticket);
+        if (!holder) return own;
+        return holder.candidate === own.candidate ? withDerived(own, holder) : withoutNumber(own);
+      }),
+      ...unseen.map((one) => ({ ...one, isForeign: true })),
+    ].map((one) =>
+      refused && one.ticket === numberOf(refused)
+        ? { ...one, files: refused.message.files ?? [] }
+        : one
+    );
+    let changed: Task = { ...now, tickets };
+    if (unseen.length > 0 && now.mark === "given-up") changed = { ...changed, mark: undefined };
+    if (unseen.length > 0 && version) {
+      const [commits, marks] = [
+        union(now.commits, version.commits),
+        union(now.marks, version.marks),
+      ];
+      changed = { ...changed, ...version, commits, marks, isOvertaken: true };
+    }
+    const isIncluded = shared?.state === "landed" && !isOnBranch(shared.last) &&
+      lastTicket(changed).ticket === shared.last.ticket;
+    if (isIncluded) changed = { ...changed, mark: "included" };
+    return taskState(changed) === "refused" ? withDueResolution(changed) : changed;
+  });
+  if (updated && lastTicket(updated).landed) {
+    await noteIncluded(store, tasksBelow(store.list(), updated), lastTicket(updated).candidate);
+  }
+}
+
+/** A task that was adopted from an earlier version has tickets without its id. */
+export function sharedTaskOf({ tasks }: Pick<Ledger, "tasks">, task: Task): SharedTask | undefined {
+  const isOwn = ({ ticket, candidate, task: id }: TicketRow): boolean =>
+    id === undefined
+      ? task.tickets.some((one) => one.ticket === ticket && one.candidate === candidate)
+      : id === task.id;
+  return tasks.findLast(({ rows }) => rows.some(isOwn));
+}
+
+/** Pairs the record's tickets with the ledger's. A submit that was killed during its push has not noted the number. */
+function matchTickets(
+  task: Task,
+  derived: readonly Attempt[],
+): { matched: Map<Attempt, Attempt>; unseen: Attempt[] } {
+  const matched = new Map<Attempt, Attempt>();
+  const newest = Math.max(-1, ...ticketNumbers(task));
+  const unseen = derived.filter((theirs) => {
+    const same = task.tickets.filter((own) =>
+      own.candidate === theirs.candidate && !matched.has(own)
+    );
+    const own = same.find(({ ticket }) => ticket === theirs.ticket) ??
+      same.find(({ ticket, since = Infinity }) => ticket === null && since <= theirs.ticket!);
+    if (own) matched.set(own, theirs);
+    return !own && theirs.ticket! > newest;
+  });
+  return { matched, unseen };
+}
+
+/** Another process may have noted something from a newer snapshot, so nothing is taken back. */
+function withDerived(own: Attempt, theirs: Attempt): Attempt {
+  const { base: _, ...facts } = theirs;
+  const known = Object.entries(facts).filter(([, value]) => value !== undefined && value !== null);
+  const merged: Attempt = { ...own, ...Object.fromEntries(known) };
+  if (merged.closed === undefined) return merged;
+  if (own.closed !== undefined) return { ...merged, withdrawn: own.withdrawn };
+  return {
+    ...merged,
+    withdrawn: undefined,
+    replaced: undefined,
+    isRevivable: undefined,
+    seen: false,
+  };
+}

@@ -1,0 +1,15 @@
+/** Steps that the tests of shared tasks have in common. The branch's check compiles every C file. */
+import assert from "node:assert/strict";
+
+export const SUBMIT = "agentq submit --no-wait";
+export const FIX = "echo 'int one;' > one.c";
+/** Task 0 does not compile, and task 1 is stacked on it. */
+export const BROKEN_STACK = `save One one.c; ${SUBMIT}; save Two two; ${SUBMIT}`;
+
+/** The command that follows a phrase, as it is printed. */
+export const hintAfter = (phrase: string, text: string): string =>
+  new RegExp(`${phrase}.*?(agentq .*)`).exec(text)?.[1] ??
+    assert.fail(`No "${phrase}" in:\n${text}`);
+
+export const needsIn = async (agent): Promise<string[]> =>
+  (await agent.json("status")).open.map(({ number, needs }) => `${number} ${needs}`);

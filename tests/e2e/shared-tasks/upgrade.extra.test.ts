@@ -1,0 +1,43 @@
+/** What version 0.6 has begun, and a queue that both versions use. */
+import assert from "node:assert/strict";
+import { releasedBinary } from "../../helpers/released.ts";
+import { scenario } from "../harness/scenario.ts";
+import { withWorld } from "../submit/world.ts";
+import { BROKEN_STACK, FIX, needsIn, SUBMIT } from "./steps.ts";
+
+const requiring = (version: string): string =>
+  `git pull -q; sed -i 's/"requires": "[^"]*"/"requires": "${version}"/' agentq.json; git commit -qam ${version}; git push -q`;
+const withOld = (script: string): string =>
+  script.replaceAll("agentq ", `${releasedBinary("0.6.0")} `);
+
+scenario(
+  "open tasks, a draft and a half-finished repair go on after an upgrade",
+  () =>
+    withWorld(async ({ ada, ben, titles }) => {
+      await ada(requiring("0.6"));
+      await ada(withOld(`${BROKEN_STACK}; agentq land; touch draft; agentq reopen t1; ${FIX}`));
+      await ben(requiring("0.7"));
+      assert.deepEqual(await needsIn(ben), ["0 repair", "1 parent"]);
+      await ben("agentq reopen --next", 1);
+      await ada(`${SUBMIT}; agentq submit -m Draft; agentq wait --all`);
+      assert.deepEqual(titles(), ["0.6", "0.7", "One", "Two", "Draft"]);
+    }),
+);
+
+scenario(
+  "both versions share a queue and a clone that require 0.6",
+  () =>
+    withWorld(async ({ ada, ben, titles }) => {
+      await ada(requiring("0.6"));
+      await ada(`${BROKEN_STACK}; agentq reopen t1; ${FIX}`);
+      await ben(
+        withOld("git pull -q; save Three three; agentq submit; agentq status; agentq log --open"),
+      );
+      await ada(withOld(SUBMIT));
+      await ada(`agentq reopen t2; touch more; ${SUBMIT}`);
+      await ben(withOld("agentq land"));
+      await ada(`${withOld("agentq wait")}; agentq wait --all`);
+      assert.deepEqual(titles(), ["0.6", "Three", "One", "Two"]);
+      assert.equal((await ada.json("wait 0")).reason, "cancelled");
+    }),
+);
