@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 const ALTERNATIVES = [
   /To abandon .*/g,
   /To give .*/g,
+  /Only if the user .*/g,
   /To go back without .*/g,
   /otherwise restore the branch .*/g,
   /For the whole output, .*/g,
@@ -14,7 +15,7 @@ const ALTERNATIVES = [
 
 /** The words of a command end where the sentence goes on. */
 const COMMAND =
-  /\b(?:agentq (?:sync|commit|submit|wait|revert|resume|cancel|flush|reopen|abandon)|git (?:revert|cherry-pick))(?: (?:--branch \w+|--?[a-z-]+|[0-9a-f]{7,40}|[td]?\d+)\b)*|\bsubmit again\b|\bundo the change by hand and submit that\b/g;
+  /\b(?:agentq (?:sync|commit|submit|wait|revert|resume|cancel|flush|reopen|abandon|start)|git (?:revert|cherry-pick))(?: (?:--branch \w+|--?[a-z-]+|[0-9a-f]{7,40}|[td]?\d+)\b)*|\bsubmit again\b|\bundo the change by hand and submit that\b/g;
 
 export const AGAIN = "submit again";
 export const BY_HAND = "undo the change by hand and submit that";

@@ -31,7 +31,7 @@ export class Clone {
   readonly dir: string;
   private readonly env: Record<string, string>;
 
-  constructor(readonly name: string, private readonly world: World) {
+  constructor(readonly name: string, readonly world: World) {
     const [home, email] = [join(world.dir, name), `${name}@example.com`];
     this.dir = join(home, "clone");
     this.env = gitEnv({
@@ -87,6 +87,13 @@ export class Clone {
     }
     this.world.afterCommand(this);
     return output;
+  }
+
+  /** The document of a command that changes nothing. It stays out of the transcript. */
+  async read(...args: string[]) {
+    const options = { cwd: this.dir, env: { ...this.env, PATH: toolPath() } };
+    const { text } = await runInProcess([...args, "--json"], options);
+    return JSON.parse(text.trimEnd().split("\n").at(-1));
   }
 
   /** Like {@link run}, for a command that must succeed. */
@@ -159,6 +166,8 @@ export const linesIn = (dir: string, revision: string): string[] =>
 export class World {
   readonly transcript: string[] = [];
   readonly origin: string;
+  /** Where the server has the directory of the world. */
+  url = "";
   /** The server hangs up on every request. */
   isOffline = false;
   afterCommand = (_: Clone): void => {};
@@ -169,6 +178,19 @@ export class World {
 
   tip(branch = "main"): string {
     return fs.readFileSync(join(this.origin, "refs/heads", branch), "utf8").trim();
+  }
+
+  /** A new machine. A shallow clone is made without git, as in a container. */
+  async newClone(name: string, isShallow: boolean): Promise<Clone> {
+    const clone = new Clone(name, this);
+    fs.mkdirSync(clone.dir, { recursive: true });
+    const url = `${this.url}/origin.git`;
+    await clone.must(
+      ...isShallow
+        ? ["agentq", "clone", url, ".", "--depth", "1"]
+        : ["git", "clone", "-q", url, "."],
+    );
+    return clone;
   }
 
   private readonly known = new Map<string, string[]>();
@@ -219,6 +241,7 @@ export async function withWorld<T>(
   const source = await template(binary, method, files);
   const world = new World(tempDir(), binary);
   const server = await serveGit(world.dir, { env: gitEnv() });
+  world.url = server.url;
   server.intercept = (_, response) => {
     if (world.isOffline) response.destroy();
     return world.isOffline;

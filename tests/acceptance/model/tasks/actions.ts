@@ -5,7 +5,7 @@ import { commandAfter } from "../hints.ts";
 import { choose } from "../turn.ts";
 import type { Clone } from "../world.ts";
 import { CHANGELOG, LISTS } from "./costs.ts";
-import type { Ledger, Task } from "./ledger.ts";
+import { type Ledger, type Task, wordsFor } from "./ledger.ts";
 import type { Worker } from "./worker.ts";
 
 /** Every task adds a file and a changelog entry. It may also append to a shared list, delete a landed file, or fail the check. */
@@ -80,7 +80,8 @@ export const ACTIONS = {
   async reopen({ worker, edit, pick }: Turn) {
     const task = await worker.named(pick);
     if (!task) return;
-    const { status, text } = await worker.run(["agentq", "reopen", task.name]);
+    const { status, text } = await worker.run(["agentq", "reopen", ...wordsFor(task)]);
+    if (status !== 0 && task.isTaken && /another clone has queued/.test(text)) return;
     if (status !== 0) {
       const first = commandAfter("To repair that task first", text);
       assert.ok(first, "A task cannot be reopened.");
@@ -96,7 +97,7 @@ export const ACTIONS = {
     const task = await worker.named(pick);
     if (!task) return;
     task.state = "given up";
-    const text = await worker.must("agentq", "abandon", task.name, "--keep-above");
+    const text = await worker.must("agentq", "abandon", ...wordsFor(task), "--keep-above");
     const repair = commandAfter("To repair that task", text);
     if (repair) await worker.pursue(...repair);
   },

@@ -19,6 +19,7 @@ export const SHARED_FILES = {
 };
 
 interface Agent {
+  readonly tasks: readonly Task[];
   wanted(): Task[];
   /** It has merged or rewritten commits with git, which does not know of squashes. */
   readonly hasUsedGit: boolean;
@@ -28,6 +29,8 @@ interface Agent {
 const CAUSES: readonly [RegExp, (agent: Agent) => boolean][] = [
   [/: verify command failed$/m, (agent) => agent.wanted().some(({ isBroken }) => isBroken)],
   [/repeats landed commits|rebuilds your own commits/, ({ hasUsedGit }) => hasUsedGit],
+  [/must not land|gave up ticket/, ({ tasks }) => tasks.some(({ isCancelled }) => isCancelled)],
+  [/another version of|is repairing/, ({ tasks }) => tasks.some(({ isTaken }) => isTaken)],
   // The agents keep both sides of every conflict.
   [/the (?:conflict resolution|merge) (?:drops|keeps|deletes|brings)|conflict marker/, () => false],
   [/land failed|contains removed commits|cannot land without/, () => false],

@@ -23,7 +23,14 @@ export interface Task {
   isBroken: boolean;
   /** What agentq calls it, once it has said so. */
   name?: string;
+  /** Somebody other than its author has cancelled it, or has had it checked out. */
+  isCancelled?: boolean;
+  isTaken?: boolean;
 }
+
+/** The words by which a command names a task. */
+export const wordsFor = ({ name, branch }: Task): string[] =>
+  name.startsWith("t") ? [name] : [name, "--branch", branch];
 
 interface Landing {
   readonly ticket: number;

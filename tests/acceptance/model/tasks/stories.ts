@@ -1,23 +1,27 @@
 /** Generates and plays stories of agents that have several tasks at once. ledger.ts has their law. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import fc from "fast-check";
 import { type Counts, countsOf } from "../stories.ts";
 import { type Method, withWorld } from "../world.ts";
 import { ACTIONS, EDITS } from "./actions.ts";
 import { SHARED_FILES } from "./costs.ts";
 import { Ledger } from "./ledger.ts";
+import { assertSameEverywhere, STRANGERS } from "./strangers.ts";
 import { Worker } from "./worker.ts";
 
+const ALL = { ...ACTIONS, ...STRANGERS };
 const AGENTS = ["ada", "ben"];
 
 export interface TaskAction {
-  readonly name: keyof typeof ACTIONS;
+  readonly name: keyof typeof ALL;
   readonly agent?: number;
   readonly edit?: (typeof EDITS)[number];
   readonly pick?: number;
   /** See {@link Worker.offers}. */
   readonly offers?: number;
   /** What the colleague or the owner does in the middle of the action's first repair. */
-  readonly meanwhile?: "land" | "landOne" | "submit";
+  readonly meanwhile?: "land" | "landOne" | "submit" | "cancel";
   /** See {@link Worker.kills}. */
   readonly kills?: readonly number[];
 }
@@ -35,11 +39,16 @@ const WEIGHTS: Record<TaskAction["name"], number> = {
   amend: 1,
   sync: 1,
   pull: 2,
+  discard: 2,
+  moveOrigin: 1,
+  cancel: 2,
+  rescue: 4,
+  finish: 0,
 };
 
 const HABITS = {
   offers: fc.constantFrom(0, 0, 1, 3),
-  meanwhile: fc.constantFrom(undefined, "land", "landOne", "landOne", "submit"),
+  meanwhile: fc.constantFrom(undefined, "land", "landOne", "landOne", "submit", "submit", "cancel"),
 };
 
 /** Every story begins with a stack of two, and a colleague's task. */
@@ -128,11 +137,17 @@ export function playTasks(
       worker.offers = action.offers ?? 0;
       worker.meanwhile = meanwhile &&
         (() => act({ name: meanwhile, agent: 1 - agent, edit }, 100 + id));
-      await ACTIONS[name]({ ledger, owner, worker, edit, pick, id });
+      await ALL[name]({ ledger, owner, workers, worker, edit, pick, id });
       worker.meanwhile = undefined;
       await worker.returnToDraft();
     }
-    for (const [index, action] of [...story, ...ENDING].entries()) await act(action, index + 1);
+    // Version 0.6 knows a task only in its own clone.
+    const isShared = !readFileSync(join(owner.dir, "agentq.json"), "utf8").includes('"0.6"');
+    for (const [index, action] of [...story, ...ENDING].entries()) {
+      await act(action, index + 1);
+      if (isShared) await assertSameEverywhere(ledger, owner, workers);
+    }
+    if (isShared) await act({ name: "finish" }, 0);
     const questions = world.transcript.filter((text) => text.includes("nothing was queued"));
     const { total: conflicts, repeated } = ledger.conflicts;
     return { ...countsOf(world, questions.length), conflicts, repeated };

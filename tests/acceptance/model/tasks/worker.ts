@@ -13,7 +13,6 @@ import type { Branch, Ledger, Task } from "./ledger.ts";
 const ALREADY_DONE = /unfinished work is back|has no draft|No task is reopened/;
 
 export class Worker {
-  readonly tasks: Task[] = [];
   /** The task that it is editing, and has not submitted. */
   draft?: Task;
   branch: Branch = "main";
@@ -29,8 +28,14 @@ export class Worker {
   /** Its answer to the gate, which it gives once it has reopened the task. */
   private accept?: string[];
   private fixes = 0;
+  /** Takes its last fix out of the ledger, if agentq has turned that down. */
+  private forgetFix = () => {};
 
-  constructor(readonly clone: Clone, private readonly ledger: Ledger) {}
+  constructor(
+    readonly clone: Clone,
+    private readonly ledger: Ledger,
+    readonly tasks: Task[] = [],
+  ) {}
 
   wanted(): Task[] {
     return this.tasks.filter(({ state }) => state === "wanted");
@@ -40,8 +45,9 @@ export class Worker {
   async named(pick: number): Promise<Task | undefined> {
     const task = choose(this.wanted(), pick);
     if (task && !task.name) {
-      const { text } = await this.clone.run("agentq", "status");
-      task.name = new RegExp(`^  (t\\d+) .*: ${task.title}\\b`, "m").exec(text)[1];
+      const { tasks } = await this.clone.read("status");
+      const { name, number = name } = tasks.find(({ title }) => title === task.title);
+      task.name = String(number);
     }
     return task;
   }
@@ -60,6 +66,8 @@ export class Worker {
 
   /** Adds a file to a task that is checked out, and removes its bug. */
   improve(task: Task): void {
+    const { change, isBroken } = task;
+    this.forgetFix = () => void Object.assign(task, { change, isBroken });
     const name = `${this.clone.name}${++this.fixes}`;
     const added = [`src/${name}:fix of ${task.title}`];
     this.clone.edit({ added, removed: [] });
@@ -83,8 +91,12 @@ export class Worker {
       output = await this.clone.run(program, ...args);
     }
     for (const task of this.tasks) {
-      if (command.includes(task.title)) task.name ??= /This is task (t\d+)/.exec(output.text)?.[1];
-      const name = new RegExp(`\\b(t\\d+) "${task.title}"`).exec(output.text)?.[1] ?? task.name;
+      if (command.includes(task.title)) task.name ??= /This is task (t?\d+)/.exec(output.text)?.[1];
+      const name =
+        new RegExp(`\\b(t\\d+|(?<=task )\\d+)(?: of release)? "${task.title}"`).exec(output.text)
+          ?.[1] ?? task.name;
+      // A task has a name only until its first ticket.
+      if (task.name?.startsWith("t") && !name.startsWith("t")) task.name = name;
       assert.ok(
         name === (task.name ??= name),
         `${task.title} was ${task.name}, and is now ${name}.`,
@@ -121,8 +133,11 @@ export class Worker {
       if (command[1] === "submit") submit = command;
       if (command[1] === "sync" && isMerging || command[1] === "commit" && !isMerging) continue;
       if (command[1] === "commit") await this.resolve();
-      const next = await this.stepsAfter(command, await this.run(command));
-      const state = JSON.stringify([command, next, this.clone.lines(), this.ledger.tips]);
+      const output = await this.run(command);
+      const next = await this.stepsAfter(command, output);
+      // Each cancellation is news, although all have the same hint.
+      const news = /gave up ticket \d+/.exec(output.text);
+      const state = JSON.stringify([command, next, news, this.clone.lines(), this.ledger.tips]);
       assert.ok(next.length === 0 || !visited.has(state), "A hint leads back to the same state.");
       visited.add(state);
       steps = [...next, ...steps];
@@ -130,9 +145,10 @@ export class Worker {
   }
 
   private async stepsAfter(command: string[], { status, text }: Output): Promise<string[][]> {
-    const [, name, argument] = command;
-    if (name === "reopen" && status === 0) {
-      const task = this.tasks.find((one) => one.name === argument);
+    const [, name] = command;
+    const title = /^reopened .*"(.*)" for/m.exec(text)?.[1];
+    if (title) {
+      const task = this.tasks.find((one) => one.title === title);
       await this.resolve(task);
       if (task.isBroken && !text.includes("Add no other work")) this.improve(task);
       const submit = this.accept ?? commandAfter("Then run", text);
@@ -141,6 +157,8 @@ export class Worker {
     }
     const offer = commandAfter("To resolve the conflict while", text);
     if (status === 0) return offer && this.offers-- > 0 ? [offer] : [];
+    if (command.includes("--next") && /no task needs/.test(text)) return [];
+    if (name === "submit" && /another version of/.test(text)) this.forgetFix();
     if (status === 3) return [commandAfter("To keep waiting", text)];
     assert.ok(status === 1, `agentq ${name} has failed.`);
     assertHasCause(this, text);
@@ -151,14 +169,19 @@ export class Worker {
     );
     assert.ok(hints.length > 0, "The output names no command.");
     assert.ok(name !== "wait" || hints[0][1] !== "wait", "wait has failed only to advise wait.");
+    const isAboutCancelled = this.tasks.some((one) =>
+      one.isCancelled && text.includes(`"${one.title}"`)
+    );
     assert.doesNotMatch(
       hints[0].join(" "),
-      /abandon|--set-aside|--discard|--include/,
-      "The first hint removes or combines tasks.",
+      isAboutCancelled
+        ? /--discard|--include|--revive/
+        : /abandon|--set-aside|--discard|--include|--revive/,
+      "The first hint removes, combines or revives tasks.",
     );
     const deleted = this.wanted().flatMap(({ change }) => change.removed.map(pathOf));
     const accept = answerToGate(text, deleted);
-    let steps = accept ? [accept] : hints;
+    let steps = accept ? [accept] : hints.filter((hint) => !hint.includes("--include"));
     if (hints[0][1] === "reopen") [steps, this.accept] = [[hints[0]], accept];
     return name === "wait" ? [...steps, command] : steps;
   }
