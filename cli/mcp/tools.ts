@@ -33,7 +33,7 @@ const ticket = z.union([z.int().nonnegative(), z.templateLiteral(["t", z.int()])
   "The ticket's number, or a task such as t3.",
 );
 const task = z.union([z.int().nonnegative(), z.string()]).describe(
-  "A task such as t3, any of its ticket numbers, or a draft such as d1.",
+  "A task's number, a name such as t3, or a draft such as d1.",
 );
 const ticketOrCommit = z.union([z.int().nonnegative(), z.string()]).describe(
   "The ticket's number, a task such as t3, or a commit id as a string.",

@@ -51,7 +51,7 @@ export async function shell(place: Place, options: StartOptions = {}): Promise<C
   async function waitForTasks(): Promise<string | undefined> {
     const { status, stdout, stderr } = await run(place, ["wait", "--wait-timeout", "60"], options);
     if (status === 3) return await waitForTasks();
-    const task = /agentq reopen (t\d+)/.exec(stdout)?.[1];
+    const task = /agentq reopen (\d+)/.exec(stdout)?.[1];
     assert.equal(status, task ? 1 : 0, stderr + stdout);
     return task;
   }
@@ -99,7 +99,7 @@ export async function mcp({ dir, clone, env }: Place): Promise<Caller> {
     async waitForTasks() {
       let document = await call("wait", {});
       while (document.outcome === "queued") document = await call("wait", {});
-      return document.outcome === "done" ? undefined : document.results.at(-1).task;
+      return document.outcome === "done" ? undefined : `${document.results.at(-1).number}`;
     },
     reopen: (task) => call("reopen", { task }),
     abandon: (task) => call("abandon", { task, keepAbove: true }),

@@ -12,8 +12,11 @@ import { describeTask, quoteTitle } from "../../tasks/naming.ts";
 import { findTasks, lastTicket, type Task } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 
-/** A task's name, or the number of any of its tickets. */
-export const taskOrTicket = z.union([integer(0), text]);
+/** A task's name, or the number of any of its tickets. Models often pass a number as a string. */
+export const taskOrTicket = z.union([
+  integer(0),
+  z.pipe(text, z.transform((name) => /^\d{1,15}$/.test(name) ? Number(name) : name)),
+]);
 
 /** A name says which branch is meant, and `wait` follows all branches. */
 export const ANY_BRANCH = { branch: null } as const;
