@@ -28,9 +28,9 @@ scenario(
     withWorld(async ({ ada, ben, titles }) => {
       await ada(BROKEN_STACK);
       await ben("agentq land; agentq cancel 1 --reason 'Not needed'");
-      const told = await ada(`agentq reopen 0; ${FIX}; ${SUBMIT}; agentq wait`, 1);
-      assert.match(told, /Not needed/);
-      await ada(`${hintAfter("To begin other work", told)}; agentq wait`);
+      const output = await ada(`agentq reopen 0; ${FIX}; ${SUBMIT}; agentq wait`, 1);
+      assert.match(output, /Not needed/);
+      await ada(`${hintAfter("To begin other work", output)}; agentq wait`);
       assert.deepEqual(titles(), ["One"]);
     }),
 );
@@ -71,9 +71,9 @@ scenario(
       await ada("save One one.c; agentq submit", 1);
       await ben("agentq reopen 0; rm one.c; agentq submit", 1);
       assert.deepEqual(await needsIn(ben), ["0 person"]);
-      const told = await ada("agentq wait", 1);
-      await ada(`${hintAfter("To read its first", told)} | grep one.c`);
-      await ada(`${hintAfter("If the branch has it", told)}; agentq wait --all`);
+      const output = await ada("agentq wait", 1);
+      await ada(`${hintAfter("To read its first", output)} | grep one.c`);
+      await ada(`${hintAfter("If the branch has it", output)}; agentq wait --all`);
     }),
 );
 
@@ -163,3 +163,14 @@ scenario("MCP takes a task over", () =>
     const { outcome, number, refusal } = JSON.parse(result.content[0].text);
     assert.deepEqual([outcome, number, refusal.reason], ["reopened", 0, "verify command failed"]);
   }));
+
+scenario(
+  "wait --all offers a repair when its time is up",
+  () =>
+    withWorld(async ({ ada, ben }) => {
+      await ada(`save One one.c; ${SUBMIT}; agentq land; agentq pause`);
+      await ben(`save Two two; ${SUBMIT}`);
+      const output = await ben("agentq wait --all --wait-timeout 0", 3);
+      assert.match(await ben(hintAfter("To repair a task meanwhile", output)), /reopened task 0/);
+    }),
+);

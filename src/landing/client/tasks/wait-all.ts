@@ -81,10 +81,9 @@ export async function waitForAll(
     }
     if (verdict?.outcome === "done") await assertNotRewound(context, session);
     if (ledger.from > 0) progress.warn(describeWindow(ledger.from));
-    const command = spell("wait", { all: true });
     const document: WaitDocument = {
       schema: "agentq.wait/1",
-      ...verdict ?? { outcome: "queued", hint: `To keep waiting, run ${command}`, command },
+      ...verdict ?? timeIsUp(context, ledger),
       results,
       open: hasClone ? openTasksOf(context) : [],
       all: tasks,
@@ -94,6 +93,14 @@ export async function waitForAll(
     await context.report(document);
     return document;
   }
+}
+
+function timeIsUp(context: Context, { tasks }: Ledger): Verdict {
+  const [wait, next] = [spell("wait", { all: true }), spell("reopen", { next: true })];
+  const hint = `To keep waiting, run ${wait}`;
+  return tasks.some((task) => isFreeToTake(context, task, []))
+    ? { outcome: "queued", hint: `To repair a task meanwhile, run ${next}\n${hint}`, command: next }
+    : { outcome: "queued", hint, command: wait };
 }
 
 /** Null if every open task is somebody else's to repair for now. */
