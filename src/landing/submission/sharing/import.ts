@@ -71,8 +71,10 @@ export async function importReplaced(
 ): Promise<void> {
   if (!mayBeShared(session.snapshot)) return;
   const { ledger, task } = await findInLedger(context, session, ticket);
-  const isGoing = task.state === "waiting" || task.state === "landed";
-  if (task.row.shared && !(isGoing && task.last.ticket === ticket)) {
+  // `cancel` records a decision. A cancellation without one is that of `--replace`, which admits its request twice.
+  const isReplaced = task.state === "closed" && task.last.closed === undefined;
+  const needsNoRepair = isReplaced || task.state === "waiting" || task.state === "landed";
+  if (task.row.shared && !(needsNoRepair && task.last.ticket === ticket)) {
     await importStack(context, session, ledger, task);
   }
 }
