@@ -42,7 +42,7 @@ scenario(
         );
         assert.deepEqual((await texts("#approvals span")).slice(0, 3), [
           "<img src=x> table",
-          "ada · t5",
+          "ada · task 4",
           "db/new",
         ]);
         assert.deepEqual(await texts(".task code"), [

@@ -79,11 +79,11 @@ scenario(
       await assertHeld(ada, "submit", ["db/new"]);
       await ada("echo amended > db/new; git commit -qa --amend --no-edit");
       const { candidate } = await assertHeld(ada, "submit", ["db/new"]);
-      for (const words of ["approve 0 --yes", "cancel 0"]) {
-        assert.equal((await ben.json(words)).error.message, "ticket 0 was replaced by ticket 1");
-      }
+      const { error } = await ben.json("approve 0 --yes");
+      assert.equal(error.message, "ticket 0 was replaced by ticket 1");
       await ada("save Use use");
       await assertHeld(ada, `submit --include ${candidate}`, ["db/new"]);
+      assert.equal((await ben.json("cancel 0")).error.message, "ticket 1 was replaced by ticket 2");
       assert.deepEqual(titles(), ["Review"]);
       await ben("agentq approve 2 --yes");
       assert.equal(git(origin, "show", "main:db/new"), "amended");

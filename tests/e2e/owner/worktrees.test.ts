@@ -25,14 +25,14 @@ WORKTREE   STATE        AGE  TASK
 (main)     finished     1s   -
 committed  unsubmitted  1s   1 commit: Search the orders by customer…
 editing    editing      1s   2 uncommitted files
-failing    refused      1s   t4 refused, ticket 4: Add cart
-merging    mid-merge    1s   t3 refused, ticket 3: Other notes
+failing    refused      1s   task 4 refused: Add cart
+merging    mid-merge    1s   task 3 refused: Other notes
                              3 uncommitted files
-queued     queued       1s   t6 waiting, ticket 6: Add search
-                             t7 waiting, ticket 7: Add help
+queued     queued       1s   task 6 waiting: Add search
+                             task 7 waiting: Add help
 repaired   editing      1s   1 uncommitted file
-risky      refused      1s   t5 needs approval, ticket 5: Add a table
-squashed   finished     1s   t1 landed, ticket 0: Add notes
+risky      refused      1s   task 5 needs approval: Add a table
+squashed   finished     1s   task 0 landed: Add notes
 
 Changed in more than one worktree:
   main.c: committed, editing
@@ -44,13 +44,14 @@ To remove the finished ones, with their ignored files, run:
 
 const OPEN = `\
 TICKET  TASK  WHERE    AGE  RESULT                 SUBJECT
-5       t5    risky    1s   needs approval         Add a table
-4       t4    failing  1s   verify command failed  Add cart
-3       t3    merging  1s   merge refused          Other notes
+5       5     risky    1s   needs approval         Add a table
+4       4     failing  1s   verify command failed  Add cart
+3       3     merging  1s   merge refused          Other notes
 `;
 
 const task = (name, title, state, ticket, reason = null) => ({
   name,
+  number: ticket,
   title,
   branch: "main",
   state,
@@ -124,7 +125,7 @@ scenario(
       assert.equal(await ada(listing), before);
 
       assert.equal(withoutAges(await ben("agentq log --open")), OPEN);
-      assert.match(await ben("agentq show 4"), /^task: t4\nworktree: failing$/m);
+      assert.match(await ben("agentq show 4"), /^task: 4\nworktree: failing$/m);
       assert.match(await ben("agentq log --since 12h --long"), /^4 .* failing +Add cart$/m);
       assert.match(
         await ben("agentq stats"),
@@ -133,14 +134,14 @@ scenario(
       const statusIn = (name) => ada(`cd '${trees}/${name}'; agentq status`);
       assert.equal(
         (await statusIn("queued")).split("\n\n").at(-1),
-        "tasks of this worktree:\n  t6 waiting, ticket 6: Add search\n  t7 waiting, ticket 7: Add help\n",
+        "tasks of this worktree:\n  task 6 waiting: Add search\n  task 7 waiting: Add help\n",
       );
       assert.doesNotMatch(await statusIn("repaired"), /refused|tasks of|from this machine/);
 
       await ada(`${worktrees.at(-1).remove}; git worktree remove '${trees}/failing'`);
       assert.match(
         await ada("agentq status --worktrees"),
-        /removed worktrees:\n {2}t4 refused, ticket 4: Add cart\n/,
+        /removed worktrees:\n {2}task 4 refused: Add cart\n/,
       );
       await ben("agentq cancel 4 --reason 'No longer needed'");
       assert.doesNotMatch(
