@@ -4,7 +4,7 @@ import { resolveCommit } from "../../src/git/refs/revision.ts";
 import { sharedRepositoryMode } from "../../src/git/repository/shared-repository.ts";
 import { workTreeSettings } from "../../src/git/worktree/work-tree-settings.ts";
 import { type FoundClone, toAgentqError } from "../../src/landing/call/context.ts";
-import { checkRequest, queueNames } from "../../src/landing/client/doctor.ts";
+import { checkRequest, queueNames } from "../../src/landing/client/diagnosis.ts";
 import type { DoctorDocument } from "../../src/landing/client/schemas.ts";
 import { closest } from "../../src/platform/closest.ts";
 import { LANDING_COMMANDS } from "../specs/landing.ts";

@@ -1,5 +1,5 @@
 /** Everybody's tasks that have stopped, for `status` and `wait --all`. */
-import type { OpenTask } from "../../src/landing/tasks/ledger/open.ts";
+import type { OpenTask } from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { table, truncate } from "./table.ts";
 

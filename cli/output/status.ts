@@ -1,8 +1,7 @@
 /** The text output of `status`. Times come from other machines' clocks, so they only inform people. */
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
-import { describeAsked, timeLeft } from "../../src/landing/client/presentation.ts";
-import { describeWindow } from "../../src/landing/tasks/ledger/open.ts";
+import { describeAsked, describeWindow, timeLeft } from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short, unconfirmedLines } from "./landing.ts";

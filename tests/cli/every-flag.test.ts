@@ -68,14 +68,18 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "queue requeue --lease",
     "queue work --fail-status",
     "reopen --abort",
+    "reopen --next",
+    "reopen --revive",
     "reopen --with",
     "resume --accept-tip",
     "revert --accept",
     "revert --allow-protected",
     "revert --message",
     "revert --replace",
+    "revert --revive",
     "revert --urgent",
     "scrub --accept",
+    "self-test --origin",
     "status --watch",
     "status --worktrees",
     "store init --resume-after-inspection",
@@ -98,6 +102,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "sync --set-aside",
     "try --accept",
     "try --allow-protected",
+    "wait --all",
   ]);
   const enqueue = COMMANDS.find(({ path }) => path.join(" ") === "queue enqueue")!;
   assert.match(commandHelp(enqueue), /only on the command line: --id, --delay\.\n/);

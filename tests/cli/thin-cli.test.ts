@@ -32,8 +32,8 @@ test("each flag is an option of its method, with the same default and minimum", 
     for (const { name, kind, multiple, min } of flags) {
       const schema = OPTIONS.shape[name.replace(/-(.)/g, (_, next) => next.toUpperCase())];
       const where = `${method} --${name}`;
-      // This flag chooses the method `worktrees`, which returns another document.
-      if (where === "status --worktrees") continue;
+      // These flags choose another method, which returns another document.
+      if (where === "status --worktrees" || where === "wait --all") continue;
       assert.ok(schema, where);
       const unset = kind === "boolean" ? false : multiple ? [] : undefined;
       assert.deepEqual(schema.parse(undefined), defaults[name] ?? unset, where);

@@ -6,4 +6,6 @@ export { describeAsked } from "../reports/activity.ts";
 export { timeLeft } from "../reports/estimate.ts";
 export { shortenLog } from "../runs/excerpt.ts";
 export { describeUnconfirmed, type UnconfirmedFailure } from "../runs/labels.ts";
+export type { OpenTask } from "../tasks/ledger/open.ts";
+export { describeWindow } from "../tasks/ledger/window-text.ts";
 export { addedAndDeleted } from "../working-copy/summary.ts";

@@ -14,7 +14,7 @@ import { unknownTicket } from "../chain/snapshot.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { describeRevert, isOwnTicket } from "../submission/conclude/standing.ts";
 import { prepareRequest } from "../submission/prepare/candidate.ts";
-import type { Call } from "../call/options.ts";
+import { type Call, flag } from "../call/options.ts";
 import { type LandingSession, openSession, reaches, warnInto } from "../call/session.ts";
 import { currentTicket } from "../submission/sharing/lookup.ts";
 import { OPTIONS as SUBMIT_OPTIONS } from "./submit.ts";
@@ -34,12 +34,15 @@ export const OPTIONS = z.extend(
     include: true,
     after: true,
   }),
-  { revive: z.optional(z.boolean()) },
+  { revive: flag },
 );
+
+/** `revive` is optional for callers of {@link run}. */
+type Options = Omit<z.output<typeof OPTIONS>, "revive"> & { readonly revive?: boolean };
 
 export async function run(
   context: Call<ResultDocument>,
-  { message, revive, ...given }: z.output<typeof OPTIONS>,
+  { message, revive, ...given }: Options,
   target: number | string,
 ): Promise<ResultDocument> {
   context.repository();

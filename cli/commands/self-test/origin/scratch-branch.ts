@@ -8,9 +8,11 @@ import { initRepository } from "../../../../src/git/repository/init.ts";
 import { openRepository } from "../../../../src/git/repository/repository.ts";
 import { openOrigin } from "../../../../src/git/transport/origin.ts";
 import type { Oid, Origin, PushOutcome, RefUpdate } from "../../../../src/git/types.ts";
-import { queueNames } from "../../../../src/landing/chain/names.ts";
-import { initialSettings } from "../../../../src/landing/setup/initial-settings.ts";
-import { identityLine } from "../../../../src/landing/working-copy/identity.ts";
+import {
+  identityLine,
+  initialSettings,
+  queueNames,
+} from "../../../../src/landing/client/diagnosis.ts";
 import { randomBytes } from "../../../../src/platform/hash.ts";
 import type { Context } from "../../../context.ts";
 import { writeFirstCommit } from "../../scratch-agents.ts";
@@ -70,7 +72,7 @@ export async function planScratchBranch(
   const settings = initialSettings({ verify: [{ run: CHECK }] }, null, true);
   const files = { "agentq.json": `${JSON.stringify(settings, null, 2)}\n` };
 
-  /** Connects anew each time, because Ctrl-C also ends an ssh program that this process has started. */
+  /** Reconnects each time, because Ctrl-C also ends an ssh program that this process has started. */
   async function connected<T>(work: (origin: Origin) => Promise<T>): Promise<T> {
     const opened = await openOrigin(remote, {
       config,

@@ -118,8 +118,3 @@ export async function readUnfinished(
   file.write({ key, tasks, from: ledger.from });
   return { tasks, from: ledger.from };
 }
-
-export const describeWindow = (from: number): string =>
-  `Tasks whose last ticket is below ${from} were not searched. To reach further, run ${
-    spell("log", { open: true, since: "52w" })
-  }`;
