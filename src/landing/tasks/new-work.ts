@@ -13,6 +13,7 @@ import {
   summaryOf,
   treeBefore,
 } from "../integrate/provenance/commits.ts";
+import { splitParts } from "../integrate/provenance/parts.ts";
 import { chooseTitle, isPlaceholder } from "../integrate/title.ts";
 import { taskHistory } from "./change.ts";
 import { endOf, type Holding, isMerge, orElse } from "./holdings.ts";
@@ -64,7 +65,12 @@ export function hasSameMessage(
   fresh: readonly Oid[],
 ): boolean {
   const known = [task.title, ...subjectsOf(clone, [task.tickets[0]!.candidate])];
-  const given = subjectsOf(clone, fresh).filter((subject) => !isPlaceholder(subject));
+  // A commit that a rebuild made of the task and later work has the task's subject, whatever that work is.
+  const isOfTask = (part: Oid): boolean => task.commits.includes(part);
+  const own = form === "combined"
+    ? fresh.flatMap((oid) => splitParts(clone.objects, [oid], isOfTask)?.kept ?? oid)
+    : fresh;
+  const given = subjectsOf(clone, own).filter((subject) => !isPlaceholder(subject));
   if (given.length === 0 || !given.every((subject) => known.includes(subject))) return false;
   if (form !== "absent") return true;
   const paths = new Set(pathsOf(clone, task.commits));

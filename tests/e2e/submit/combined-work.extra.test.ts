@@ -125,3 +125,13 @@ test("setting a later part aside keeps the earlier part's version of their line"
     await ada("agentq sync --set-aside later");
     assert.equal(await ada("head -2 list; cat version"), "Release\n2\nTheirs\nRelease\n");
   }));
+
+test("later work is not taken for the repair of a refused task that it was combined with", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(`save Draft draft; git tag draft; save Release version; agentq submit --no-wait
+      save Grammar docs`);
+    await ben("save Theirs version; git push; agentq land");
+    await ada("agentq sync --set-aside draft", 1);
+    await ada("printf 'Theirs\\nRelease\\n' > version; agentq commit");
+    assert.equal((await ada.json("submit")).error.code, "earlier-work");
+  }));
