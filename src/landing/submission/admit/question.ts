@@ -11,7 +11,9 @@ import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { markSeen } from "../../tasks/events.ts";
 import { endOf, isMerge } from "../../tasks/holdings.ts";
 import { argumentFor, describeTask, fieldsFor, labelOf, wordsFor } from "../../tasks/naming.ts";
+import { isHeld } from "../../tasks/relate.ts";
 import { awaitsApproval, isVetoed, lastTicket, type Task } from "../../tasks/task.ts";
+import { vetoOf } from "../sharing/objections.ts";
 import type { Stack } from "./stack.ts";
 import type { Admission } from "./types.ts";
 
@@ -35,6 +37,10 @@ export async function askAbout(
     return null;
   }
 
+  const vetoed = asked.find(({ task }) => isVetoed(task));
+  if (vetoed && vetoed === related.findLast(isHeld) && newWork !== "commits") {
+    return vetoOf(vetoed.task);
+  }
   const head = clone.head().oid;
   const submit = (flags: Flags): string =>
     spell("submit", submitFlags(request, head), { replace, after }, flags);
@@ -63,6 +69,13 @@ export async function askAbout(
     if (
       asked.every(({ state }) => state === "given-up") || asked.some(({ task }) => isVetoed(task))
     ) ways.reverse();
+    // `sync` would also set a refused task aside, and after a conflict it makes one commit of the tasks that stay.
+    const atRisk = newWork === "commits" ? related.filter(isHeld) : asked;
+    if (vetoed && atRisk.some(({ state }) => state !== "given-up" && state !== "landed")) {
+      const abandon = spell("abandon", { keepAbove: true }, ...wordsFor(vetoed.task));
+      ways[0] =
+        `To go on with your other tasks without it, run ${abandon}\nFollow its advice, and then repeat this command.`;
+    }
     return new AgentqError("earlier-work", message.join("\n  "), {
       hint: ways.join("\n"),
       details: { work, setAside, include },
