@@ -30,7 +30,9 @@ export interface QueueState {
 }
 
 const isUrgent = ({ message }: TicketEntry): boolean => message.agentq?.urgent === true;
-const isBlocked = ({ reason }: Refusal): boolean => reason === REASONS.blocked;
+/** Until a repair has landed, the tickets above it also hold the cancelled ticket that it replaces. */
+const isBlocked = ({ reason }: Refusal): boolean =>
+  reason === REASONS.blocked || reason === REASONS.holdsCancelled;
 
 /** The doomed tickets among those that fit into the longest train, oldest first. It changes nothing. */
 export async function findDoomed(session: Session, state: QueueState): Promise<Doomed[]> {

@@ -117,7 +117,9 @@ export function withTask(
   const step = (given.command === undefined || needsSync(given.reason)) &&
     policyOf(view, given.candidate) === "separate" &&
     nextStep(context, task, given);
-  return { ...step ? withStep(document, step) : document, giveUp };
+  if (!step) return { ...document, giveUp };
+  const report = isBlocked(given.reason) ? given.report.replace(WAYS_OUT, "") : given.report;
+  return { ...withStep({ ...document, report }, step), giveUp };
 }
 
 /** The steps in a report are for the clone that has the commit. */
@@ -133,6 +135,8 @@ function withTakeOver(document: ResultDocument): ResultDocument {
 const MERGE_STEPS =
   /^Run `.*`, unless the merge is already in progress in your clone\.\n(.*?), then run `.*?` and `.*?`\./m;
 
+/** A lander offers to drop or include the work below, which this clone knows to be a wanted task. */
+const WAYS_OUT = /\n(?:To land only your new work|If the earlier work should land too),.*/g;
 const SYNC_STEP = /\nRun .*, which rebuilds your own commits on the branch\. Then submit again\./;
 
 /** Makes a command the one way forward from a refusal. */
