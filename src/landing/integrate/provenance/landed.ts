@@ -179,8 +179,8 @@ function sinceFork(history: CommitReader, tip: Oid, head: Oid): SinceFork {
 }
 
 /**
- * Adds the older `claims` that one side of an unlanded merge has as a landing, and the other as a candidate. The gate
- * makes that merge again, and needs the base that it had then.
+ * Adds the older `claims` that one side of an unlanded merge has as a landing, and the other as a candidate or a part
+ * of one. The gate makes that merge again, and needs the base that it had then.
  */
 function withinMerges(
   history: CommitReader,
@@ -199,9 +199,11 @@ function withinMerges(
     const theirs = new Set(commitsBetween(history, first, second));
     for (const [landed, candidate] of older) {
       const [branch, own] = theirs.has(landed) ? [theirs, ours] : [ours, theirs];
-      if (!branch.has(landed) || !own.has(candidate)) continue;
+      if (!branch.has(landed)) continue;
+      const commits = [...own].map((oid) => summaryOf(history, oid));
+      if (own.has(candidate)) all.ahead.add(candidate);
+      else if (!commits.some(mayInclude(history, landed))) continue;
       all.claims.set(landed, candidate);
-      all.ahead.add(candidate);
       for (const oid of branch) all.behind.add(oid);
     }
   }
