@@ -9,6 +9,7 @@ import { serveGit } from "../../git/transport-http/server.ts";
 import { commit, git, gitEnv, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
 import { runInProcess } from "./in-process.ts";
 import { apply, type Change, LIST, pathOf, pathsOf } from "./model.ts";
+import { cacheReads } from "./read-cache.ts";
 
 export type Method = "squash" | "rebase" | "merge";
 
@@ -246,6 +247,7 @@ export async function withWorld<T>(
     if (world.isOffline) response.destroy();
     return world.isOffline;
   };
+  cacheReads(server);
   git(world.dir, "init", "-q", "--bare", "--template=", "-b", "main", world.origin);
   fs.appendFileSync(join(world.origin, "config"), "[receive]\nautogc = false\n");
   git(source, "push", "-q", world.origin, "main", "main:release");

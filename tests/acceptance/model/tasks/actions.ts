@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { git } from "../../../helpers/git.ts";
 import { commandAfter } from "../hints.ts";
 import { choose } from "../turn.ts";
-import type { Clone } from "../world.ts";
+import { BUG, type Clone } from "../world.ts";
 import { CHANGELOG, LISTS } from "./costs.ts";
 import { type Ledger, type Task, wordsFor } from "./ledger.ts";
 import type { Worker } from "./worker.ts";
@@ -38,7 +38,9 @@ function edit({ ledger: { tasks }, worker, edit, pick, id }: Turn): Task {
     landed.includes(line) && !tasks.some(({ change }) => change.removed.includes(line))
   );
   const removed = edit === "delete" && old.length > 0 ? [choose(old, pick)] : [];
-  const isBroken = edit === "bug" && !worker.wanted().some((task) => task.isBroken);
+  // A cancelled task may have left its bug in the worktree, and writing that again would change nothing.
+  const hasBug = worker.clone.has(BUG) || worker.wanted().some((task) => task.isBroken);
+  const isBroken = edit === "bug" && !hasBug;
   return worker.begin(`Task ${id}`, { added, removed }, isBroken);
 }
 

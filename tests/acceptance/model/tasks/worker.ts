@@ -156,6 +156,8 @@ export class Worker {
       return [submit];
     }
     const offer = commandAfter("To resolve the conflict while", text);
+    const stuck = name === "abandon" && commandAfter("To repair that task", text);
+    if (stuck) return [stuck];
     if (status === 0) return offer && this.offers-- > 0 ? [offer] : [];
     if (command.includes("--next") && /no task needs/.test(text)) return [];
     if (name === "submit" && /another version of/.test(text)) this.forgetFix();
@@ -164,6 +166,12 @@ export class Worker {
     assertHasCause(this, text);
     const answer = commandAfter("If it is a new task", text);
     if (answer) return [answer];
+    const abandon = commandAfter("To go on with your other tasks", text);
+    if (abandon) {
+      // Its next submit is the repetition that the hint asks for.
+      this.draft = Object.assign(this.tasks.at(-1), { state: "draft" });
+      return [abandon];
+    }
     const hints = hintsIn(text.replace(/^.*warning: .*/gm, "")).map((hint) =>
       hint === AGAIN ? [hint] : hint.split(" ")
     );
