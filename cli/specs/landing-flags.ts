@@ -56,6 +56,7 @@ export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
     "accept",
     "drop",
     "allow-protected",
+    "revive",
     "include",
     "restore",
     "merge",
