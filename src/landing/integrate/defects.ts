@@ -32,7 +32,8 @@ export async function refusingOnDefect<T>(
   try {
     return await step();
   } catch (error) {
-    if (isAgentqError(error, "object-missing")) {
+    // An origin that withholds an object says nothing about the ticket.
+    if (isAgentqError(error, "object-missing") && !error.details?.isWithheld) {
       const { code, message, hint, details } = error;
       throw new AgentqError(code, message, {
         cause: error,

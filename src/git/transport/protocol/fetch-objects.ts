@@ -155,7 +155,7 @@ export async function fetchObjects(
     ...(refusal && { cause: refusal }),
     details: {
       ...(refusal ? { ...refusal.details, wants: missing } : { oid }),
-      ...(denied && { absent: denied }),
+      ...(denied ? { absent: denied } : { isWithheld: true }),
     },
   });
 }
