@@ -51,9 +51,14 @@ scenario(
       assert.equal((await cy.wait(waiting.ticket)).outcome, "landed");
       assert.deepEqual(await onBranch(), [false, true, true]);
 
-      const { reason, command } = await runJson(ada, ["submit", "-m", "Add a test by mistake"], 1);
+      const { reason, command, undone } = await runJson(ada, [
+        "submit",
+        "-m",
+        "Add a test by mistake",
+      ], 1);
       assert.equal(reason, "reverted");
-      await runJson(ada, command.split(" ").slice(1));
+      assert.match(command, /^agentq sync/);
+      await runJson(ada, undone.command.split(" ").slice(1));
       assert.deepEqual(await onBranch(), [true, true, true]);
     }),
 );

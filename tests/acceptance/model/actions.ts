@@ -51,7 +51,7 @@ export const ACTIONS = {
     const isWanted = landing.isReverted && team.world.isOnBranch(landing.commit);
     if (isWanted && !canUndo(team, inverse(landing.change))) return;
     await team.resume();
-    await team.pursue(agent, command, { undo: landing.change });
+    await team.pursue(agent, command, { undo: landing.change, insists: true });
     if (!isWanted) return;
     assert.ok(canUndo(team, landing.change), "Reverted work was reported as landed.");
     landing.isReverted = false;

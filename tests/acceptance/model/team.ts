@@ -49,6 +49,8 @@ export interface Goal {
   isUrgent?: boolean;
   /** What a `revert` is meant to change. */
   readonly undo?: Change;
+  /** The user wants the work back, although somebody else has reverted it. */
+  readonly insists?: boolean;
   /** The clone holds a cancelled task, which must not land. */
   readonly hasGivenUp?: boolean;
   /** The agent is about to cancel or redo the ticket, so it stops once that is queued. */
@@ -223,6 +225,8 @@ export class Team {
       return [submit];
     }
     if (agent.isRepairing && status === 0 && isLanding(command)) return [];
+    const revive = goal.insists && commandAfter("Only if the user asks you to land it again", text);
+    if (revive) return [revive];
     const asNewTask = commandAfter("If it is a new task", text);
     if (asNewTask) {
       this.questions++;

@@ -150,6 +150,17 @@ scenario("every command in the instructions does what they say", async () => {
   await follow(ada, "agentq start");
   await follow(ada, "agentq doctor");
 
+  // Another agent's refused task.
+  await follow(ben, "agentq start");
+  write(ben.dir, "broken", "orphan\n");
+  await runJson(ben, ["submit", "-m", "Add an orphan", "--no-wait"]);
+  await follow(ada, "agentq wait --all", 1);
+  await follow(ada, "agentq reopen --next");
+  fs.renameSync(join(ada.dir, "broken"), join(ada.dir, "orphan"));
+  await follow(ada, REPAIR);
+  await follow(ada, "agentq wait --all");
+  assert.equal(onBranch("orphan"), "orphan");
+
   // The tests of hosts land pull requests. This origin has none.
   ticket = 1;
   const { error } = await follow(ada, "agentq submit --pr N --wait-timeout 60", 2);
