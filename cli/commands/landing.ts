@@ -31,7 +31,10 @@ function waiting(
 export const submit: CommandModule = waiting((client, options) => client.submit(options));
 
 const waitForTicket: CommandModule = waiting((client, options, ticket) => {
-  const { all: _, ...rest }: typeof options & { all?: boolean } = options;
+  const { all: _all, leaveUnsubmitted: _leave, ...rest }: typeof options & {
+    all?: boolean;
+    leaveUnsubmitted?: boolean;
+  } = options;
   return client.wait(ticketOrTask(ticket), rest);
 });
 

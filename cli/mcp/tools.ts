@@ -153,12 +153,13 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       inputSchema: z.strictObject({
         ticket: ticket.optional(),
         all: optionalFlag("Wait for everybody's tasks instead."),
+        leaveUnsubmitted: optionalFlag("Only if the unsubmitted work should not land."),
       }),
       annotations: { idempotentHint: true },
-      async run({ ticket, all: isForAll }, waitTimeout, options) {
+      async run({ ticket, ...scope }, waitTimeout, options) {
         const all = { ...lander, waitTimeout, ...options };
         if (ticket !== undefined) return forAgent(await client.wait(ticket, all), options);
-        const document = await client.wait({ ...all, all: isForAll });
+        const document = await client.wait({ ...all, ...scope });
         return { ...document, results: document.results.map(withShortLog) };
       },
     }),
@@ -171,6 +172,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         task: task.optional(),
         next: optionalFlag("Take over the oldest task that needs a repair."),
         revive: optionalFlag("Only if the user wants a cancelled task after all."),
+        carry: optionalFlag("Bring a draft's changes into the current task."),
         abort: optionalFlag("Go back without a repair instead."),
         with: z.int().nonnegative().optional().describe(
           "The ticket ahead to merge, if a warning offers it.",

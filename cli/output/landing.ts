@@ -44,7 +44,11 @@ export function describeResult(
   { room = Infinity, isListed = false }: Layout = {},
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
+  const target = result.branch
+    ? [`This ticket is for ${result.branch}, not for the default branch.`]
+    : [];
   const notes = [
+    ...target,
     ...result.repairedBy ? [`${result.repairedBy} has repaired this task.`] : [],
     ...warnings.map((text) => `warning: ${text}`),
     ...flaky.map((command) => `flaky check (failed, then passed): ${command}`),
@@ -63,6 +67,7 @@ export function describeResult(
     case "queued":
       return `ticket ${ticket}: ${short(candidate)} is ${result.reason}` +
         (result.report === "" ? "" : ` (${escapeLine(result.report)})`) +
+        target.map((line) => `\n  ${escapeLine(line)}`).join("") +
         (result.unconfirmedFailure
           ? `\n${indent(unconfirmedLines(result.unconfirmedFailure)).trimEnd()}`
           : "") +

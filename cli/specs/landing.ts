@@ -58,6 +58,13 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
         argvOnly: true,
         description: "land until the queue is empty, and exit 0 only if nobody's task is open",
       },
+      {
+        name: "leave-unsubmitted",
+        kind: "boolean",
+        argvOnly: true,
+        description:
+          "exit 0 although this worktree has commits, edits or drafts that are in no task",
+      },
       ...WAIT_FLAGS,
       ...LANDER_FLAGS,
     ],

@@ -40,6 +40,11 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
       description:
         "take over the oldest task that needs a repair; exit 1 if there is none, 3 if none yet",
     }, {
+      name: "carry",
+      kind: "boolean",
+      argvOnly: true,
+      description: "bring a draft's changes here, instead of going back to it",
+    }, {
       name: "revive",
       kind: "boolean",
       argvOnly: true,

@@ -60,6 +60,8 @@ export const resultDocument = z.object({
   undone: z.optional(undone),
   /** After some refusals: the command to run next. */
   command: z.optional(z.string()),
+  /** `submit`, `wait` and `revert` add the branch, unless it is the default one. */
+  branch: z.optional(z.string()),
   /** The name of the task in the clone that submitted it, such as `t3`. */
   task: z.optional(z.string()),
   /** With `requires` 0.7, and in `log --open`: the number of the task, which is the same in every clone. */

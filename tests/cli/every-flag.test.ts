@@ -68,6 +68,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "queue requeue --lease",
     "queue work --fail-status",
     "reopen --abort",
+    "reopen --carry",
     "reopen --next",
     "reopen --revive",
     "reopen --with",
@@ -103,6 +104,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "try --accept",
     "try --allow-protected",
     "wait --all",
+    "wait --leave-unsubmitted",
   ]);
   const enqueue = COMMANDS.find(({ path }) => path.join(" ") === "queue enqueue")!;
   assert.match(commandHelp(enqueue), /only on the command line: --id, --delay\.\n/);

@@ -1,18 +1,22 @@
 /** Tells a branch that somebody else has published, such as a release branch, from this clone's own feature branch. */
 import { isAgentqError } from "../../errors.ts";
 import { isAncestor } from "../../git/history/history.ts";
-import { readReflog } from "../../git/refs/reflog.ts";
+import { readReflog, type ReflogEntry } from "../../git/refs/reflog.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { trackingRefOf } from "../working-copy/tracking.ts";
 import type { Context } from "./context.ts";
+
+/** Whether the reflog of a tracking ref begins with the push that made the branch. A clone writes no entry. */
+export const wasCreatedByPush = (log: readonly ReflogEntry[]): boolean =>
+  log.at(-1)?.message === "update by push" && log.at(-1)!.old === null;
 
 /** Whether the clone got `upstream` by a fetch, with commits that `target` lacks. Always false below `requires` 0.5. */
 export function holdsOthersWork(context: Context, upstream: string, target: string): boolean {
   const clone = context.repository();
   const [from, to] = [upstream, target].map((name) => trackingRefOf(clone, context.remote, name));
   const [theirs, tip] = [from, to].map((ref) => ref && clone.refs.get(ref));
-  if (!theirs || readReflog(clone, from!).at(-1)?.message === "update by push") return false;
+  if (!theirs || wasCreatedByPush(readReflog(clone, from!))) return false;
   try {
     if (tip && isAncestor(clone.objects, theirs, tip)) return false;
     return isEnabled(branchConfigAt(clone.objects, tip || theirs), "foreignBranch");

@@ -59,6 +59,8 @@ const FEATURES = {
   uniqueKeys: "0.7",
   /** Tasks go by their numbers, other clones may finish them unasked, and somebody else's cancel or revert holds. */
   sharedTasks: "0.7",
+  /** `wait` fails while the worktree has unsubmitted work, and no switch resets a branch that has some. */
+  finishedWork: "0.7",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -74,7 +74,7 @@ const TRAILER = /^(?:[A-Za-z0-9-]+:\s|BREAKING CHANGE: |\(cherry picked from com
 const STALE_TRAILER = /^Agentq-(?:Ticket|Candidate|Drop|Accept|Approved-By): /;
 
 /** Splits off the last paragraph of a message if it has only trailers, which may be folded. */
-function splitTrailers(message: string): { text: string; trailers: string[] } {
+export function splitTrailers(message: string): { text: string; trailers: string[] } {
   const lines = message.trim().split(/\r?\n/);
   const blank = lines.findLastIndex((line) => line.trim() === "");
   const last = lines.slice(blank + 1).join("\n").split(/\n(?![ \t])/);

@@ -15,7 +15,7 @@ import { readClaims } from "../chain/claims.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { isFenced } from "../submit/fence.ts";
-import { holdingsAt, holds, orElse } from "../tasks/holdings.ts";
+import { holds, orElse } from "../tasks/holdings.ts";
 import { plainRequest, withFlags } from "../tasks/inherit.ts";
 import { describeTask, labelOf, wordsFor } from "../tasks/naming.ts";
 import { isOutdated } from "../tasks/position.ts";
@@ -31,6 +31,7 @@ import {
   taskState,
   withDueResolution,
 } from "../tasks/task.ts";
+import { holdsNewerVersion } from "../tasks/version.ts";
 import { ELSEWHERE } from "../tasks/worktree-id.ts";
 import { moveHead } from "../working-copy/rebuild/rebuild.ts";
 import { replayTask, standsOnBranch } from "../working-copy/rebuild/restack.ts";
@@ -46,7 +47,6 @@ import { describeCandidate } from "./prepare/candidate.ts";
 import { openTarget } from "./prepare/target.ts";
 import { rivalClaim } from "./sharing/claims.ts";
 import type { Pipeline, Queued } from "./types.ts";
-import { rewrittenCommits } from "../integrate/provenance/reflog.ts";
 
 export interface Requeued {
   /** The tasks that have a new ticket, as they are now, and those tickets. */
@@ -89,13 +89,8 @@ export async function requeue(
 
     if (!clone.objects.has(tip)) await session.origin.fetch([tip], clone.objects, { signal });
     const head = ignoresHead ? null : clone.head().oid;
-    // The reflog alone misses a version that has come back from a draft.
-    const hasNewer = (commit: Oid): boolean =>
-      rewrittenCommits(clone, commit, tip).has(task.head) ||
-      readNotes(clone).restored !== undefined &&
-        holdingsAt(clone, tasks, commit, tip)
-          .some((one) => one.task === task && ["amended", "rebased"].includes(one.form));
-    if (head && orElse(false, () => hasNewer(head))) {
+
+    if (head && orElse(false, () => holdsNewerVersion(clone, tasks, task, head, tip))) {
       progress.warn(
         `HEAD has a newer version of ${describeTask(task)}. To queue it, run ${spell("submit")}`,
       );

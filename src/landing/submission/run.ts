@@ -20,7 +20,7 @@ import { awaitResult, namingTicket, type Waiter, withWaiter } from "./await.ts";
 import { conclude, reportRepeat } from "./conclude/mod.ts";
 import { deliver, saveForLater } from "./deliver/mod.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
-import { openTarget } from "./prepare/target.ts";
+import { openTarget, type Target } from "./prepare/target.ts";
 import { withNewSnapshot } from "./sharing/lookup.ts";
 import type { Pipeline, Prepared, Queued } from "./types.ts";
 import type { Admitted } from "./admit/types.ts";
@@ -44,7 +44,22 @@ export async function runSubmit(pipeline: Pipeline, prepared: Prepared): Promise
 }
 
 async function takeSteps(pipeline: Pipeline, prepared: Prepared): Promise<ResultDocument> {
-  const { admission, unreachable } = await openTarget(pipeline, prepared);
+  let target: Target | undefined;
+  try {
+    target = await openTarget(pipeline, prepared);
+    return await submitTo(pipeline, prepared, target);
+  } catch (error) {
+    const { keepUnsent } = await import("./deliver/unsent.ts");
+    await keepUnsent(pipeline, prepared, target?.admission.place, error);
+    throw error;
+  }
+}
+
+async function submitTo(
+  pipeline: Pipeline,
+  prepared: Prepared,
+  { admission, unreachable }: Target,
+): Promise<ResultDocument> {
   const approved = admission.session?.snapshot.decisionsHead &&
     await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
   const current = approved || await repeatedAlternative(admission, prepared);

@@ -3,7 +3,8 @@ import { type CommitReader, commitsBetween, mergeBases } from "../../git/history
 import type { Oid } from "../../git/types.ts";
 import { mergeCommits } from "../../merge/merge-commits.ts";
 import { type Overlay, overlay } from "../../merge/overlay.ts";
-import { mergeOptionsAt, summaryOf } from "../integrate/provenance/commits.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
+import { mergeOptionsAt, parentsOf, summaryOf } from "../integrate/provenance/commits.ts";
 import { newCommits, type Rewrites, withRewrites } from "../integrate/provenance/landed.ts";
 import type { Task } from "./task.ts";
 
@@ -47,4 +48,21 @@ export function ownChange(
   const { tree, clean } = mergeCommits(history, base ?? fork, fork, mergeOptionsAt(history, tip));
   const commits = newCommits(history, tip, head).filter((oid) => !below.has(oid));
   return { from: tree, to: summaryOf(history, head).tree, clean, commits };
+}
+
+/** The tree that a merge would have by itself, and the paths without a conflict in which its author changed that. */
+export function editsInMerge(history: Overlay, merge: Oid): { automatic: Oid; paths: string[] } {
+  const [ours, theirs] = parentsOf(history, merge);
+  const { tree, conflicts, stages } = mergeCommits(
+    history,
+    ours!,
+    theirs!,
+    mergeOptionsAt(history, theirs!),
+  );
+  const conflicted = new Set([...conflicts, ...stages].map(({ path }) => path));
+  const changed = treePaths(history).differences(tree, summaryOf(history, merge).tree);
+  return {
+    automatic: tree,
+    paths: changed.map(({ path }) => path).filter((path) => !conflicted.has(path)),
+  };
 }

@@ -92,9 +92,14 @@ export async function recordClaim(
   }));
   const isSame = (other: Task): boolean => other.head === head && isInQueue(other, place);
   if (continued) return continued;
-  // After an origin has refused one namespace, the same work is submitted to another.
+  // A failed submit may have had a namespace that the origin refuses, or no chance to ask for the branch.
   const isMisdirected = (other: Task): boolean =>
-    other.namespace !== namespace && isInQueue({ ...other, namespace }, place) &&
+    !isInQueue(other, place) &&
+    isInQueue({
+      ...other,
+      namespace,
+      branch: other.branch ?? (lastTicket(other).failure ? branch : null),
+    }, place) &&
     ticketNumbers(other).length === 0 && commits.includes(other.head);
   const made = await store.create({ ...fields, tickets: [pending] }, isSame);
   for (const other of store.list().filter(isMisdirected)) await store.remove(other.name);
@@ -110,7 +115,7 @@ function withPending(task: Task, pending: Attempt, again: boolean): Attempt[] {
   const earlier = task.tickets.find((one) => one.ticket === null && isSame(one));
   // An earlier push may have succeeded unnoticed.
   const since = earlier?.since ?? pending.since;
-  return [...task.tickets.filter((one) => one !== earlier), { ...pending, since }];
+  return [...task.tickets.filter((one) => one !== earlier && !one.failure), { ...pending, since }];
 }
 
 /** Notes the ticket of a claim. A repeated submit may have found one that the task had already. */

@@ -4,17 +4,15 @@
  */
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
-import { mergeTrees } from "../../merge/merge-trees.ts";
-import { mergeOptionsAt } from "../integrate/provenance/commits.ts";
 import { recordedIn } from "../integrate/provenance/headers.ts";
 import { lineagesOf } from "../integrate/provenance/originals.ts";
 import { cloneHistory } from "../integrate/provenance/reflog.ts";
-import { ownChange, taskHistory } from "./change.ts";
 import { endOf, type Holding, holdingsAt, holds, orElse } from "./holdings.ts";
 import { subjectsOf } from "./new-work.ts";
 import { isOutdated, type Position } from "./position.ts";
 import { isWhole } from "./relate.ts";
 import { isOpen, type Task } from "./task.ts";
+import { heldVersion, placeOfHolding } from "./version.ts";
 
 export interface Copy {
   readonly task: Task;
@@ -44,9 +42,9 @@ export function findCopies(
     if (base !== null && !holds(clone, head, base)) break;
     if (task.branch !== position.branch) break;
     if (!orElse(false, () => isMadeFromTasks(clone, tasks, holding))) break;
-    const isEdited = form === "amended" || isReworded(clone, holding) ||
-      !orElse(false, () => wasSubmitted(clone, tasks, task, { base, head }, tip));
-    const isCurrent: boolean = isBelowCurrent && isWhole(holding);
+    const { kind, isUnsubmitted } = heldVersion(clone, tasks, task, { base, head }, tip);
+    const isEdited = form === "amended" || isReworded(clone, holding) || isUnsubmitted;
+    const isCurrent: boolean = isBelowCurrent && isWhole(holding) && kind !== "earlier";
     copies.push({ task, head, isEdited, isCurrent });
     isBelowCurrent = isCurrent && isOpen(task);
   }
@@ -74,24 +72,6 @@ function isMadeFromTasks(clone: Repository, tasks: readonly Task[], holding: Hol
 function isReworded(clone: Repository, { task, commits }: Holding): boolean {
   const known = subjectsOf(clone, task.commits);
   return subjectsOf(clone, commits).some((subject) => !known.includes(subject));
-}
-
-/** Whether a submitted version of the task gives the copy's files when it is applied in the copy's place. */
-function wasSubmitted(
-  { objects }: Repository,
-  tasks: readonly Task[],
-  task: Task,
-  copy: Pick<Task, "base" | "head">,
-  tip: Oid,
-): boolean {
-  const history = taskHistory(objects, tasks);
-  const { from: place, to: files } = ownChange(history, copy, tip);
-  const queued = task.tickets.map(({ base = null, candidate }) => ({ base, head: candidate }));
-  return [task, ...queued].some((version) => {
-    const { from, to } = ownChange(history, version, tip);
-    const { clean, tree } = mergeTrees(history, from, place, to, mergeOptionsAt(history, tip));
-    return clean && tree === files;
-  });
 }
 
 /**
@@ -126,9 +106,12 @@ export function outdatedCommits(
   head: Oid,
   tip: Oid,
 ): Oid[] {
-  return holdingsAt(clone, tasks, head, tip).flatMap((holding) => {
+  const holdings = holdingsAt(clone, tasks, head, tip);
+  return holdings.flatMap((holding) => {
     const { task, commits } = holding;
-    if (isWhole(holding) || commits.some((oid) => holds(clone, task.head, oid))) return [];
+    if (commits.some((oid) => holds(clone, task.head, oid))) return [];
+    const { kind } = heldVersion(clone, tasks, task, placeOfHolding(holdings, holding, head), tip);
+    if (isWhole(holding) && kind !== "earlier") return [];
     const known = subjectsOf(clone, task.commits);
     return commits.filter((oid) => known.includes(subjectsOf(clone, [oid])[0]!));
   });

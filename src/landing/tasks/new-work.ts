@@ -2,20 +2,12 @@
 import { isTreeBomb } from "../../git/objects/tree-bomb.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
-import { mergeCommits } from "../../merge/merge-commits.ts";
 import { pathText } from "../../merge/state.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
 import { isMergeRefusal } from "../chain/reasons.ts";
-import {
-  listedPathsOf,
-  mergeOptionsAt,
-  parentsOf,
-  summaryOf,
-  treeBefore,
-} from "../integrate/provenance/commits.ts";
+import { listedPathsOf, summaryOf, treeBefore } from "../integrate/provenance/commits.ts";
 import { splitParts } from "../integrate/provenance/parts.ts";
 import { chooseTitle, isPlaceholder } from "../integrate/title.ts";
-import { taskHistory } from "./change.ts";
+import { editsInMerge, taskHistory } from "./change.ts";
 import { endOf, type Holding, isMerge, orElse } from "./holdings.ts";
 import type { Situation } from "./relate.ts";
 import { lastTicket, type Task } from "./task.ts";
@@ -44,21 +36,11 @@ export function kindOfWork(
 
 /** Whether a merge has no message of its own, or edits only its conflicted files. */
 function onlyMerges({ objects }: Repository, tasks: readonly Task[], merge: Oid): boolean {
-  const { subject, tree } = summaryOf(objects, merge);
-  if (isPlaceholder(subject)) return true;
-  const history = taskHistory(objects, tasks);
-  const [ours, theirs] = parentsOf(objects, merge);
-  const merged = mergeCommits(history, ours!, theirs!, mergeOptionsAt(objects, theirs!));
-  const conflicted = new Set(merged.conflicts.map(({ path }) => path));
-  return treePaths(history).differences(merged.tree, tree).every(({ path }) =>
-    conflicted.has(path)
-  );
+  return isPlaceholder(summaryOf(objects, merge).subject) ||
+    editsInMerge(taskHistory(objects, tasks), merge).paths.length === 0;
 }
 
-/**
- * Whether the new commits have the task's message, and no other. Scripts reuse messages, so that is not enough
- * for a task that the candidate does not hold: they must also change one of its files.
- */
+/** Whether the commits on top of a task have its message, and no other. */
 export function hasSameMessage(
   clone: Repository,
   { task, form }: Holding,
@@ -71,10 +53,7 @@ export function hasSameMessage(
     ? fresh.flatMap((oid) => splitParts(clone.objects, [oid], isOfTask)?.kept ?? oid)
     : fresh;
   const given = subjectsOf(clone, own).filter((subject) => !isPlaceholder(subject));
-  if (given.length === 0 || !given.every((subject) => known.includes(subject))) return false;
-  if (form !== "absent") return true;
-  const paths = new Set(pathsOf(clone, task.commits));
-  return pathsOf(clone, fresh).some((path) => paths.has(path));
+  return given.length > 0 && given.every((subject) => known.includes(subject));
 }
 
 /** The guess of 0.5, which a branch keeps until it requires 0.6. @param unlanded all of the candidate's commits */

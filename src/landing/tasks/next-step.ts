@@ -50,7 +50,10 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
   const below = tasksBelow(facts.tasks, task);
   // Only the agent can say whether a task should land without one that was given up.
   if (below[0] && taskState(below[0]) === "given-up") return { do: "tell" };
-  if (broken && refusal.tip === facts.tip) {
+  // An agent that was asked for a repair, and comes back without one, may have found that an outage has ended.
+  const { seen, wasAsked = broken?.asked.ticket === refusal?.ticket } = lastTicket(task);
+  const triesAgain = task.shared && seen && wasAsked && facts.urgent === undefined;
+  if (broken && refusal.tip === facts.tip && !triesAgain) {
     const waitsFor = "a repair of the branch";
     if (facts.urgent !== undefined) return { do: "park", waitsFor };
     if (broken.asked.ticket === refusal.ticket) return { do: "tell" };

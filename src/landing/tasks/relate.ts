@@ -120,7 +120,6 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   // Tasks whose commits are not here.
   [(c) => !isHeld(c) && c.state === "given-up", "unrelated"],
   [(c) => c.form === "dissolved" && !(isLive(c) && c.keepsTickets), "repair"],
-  [(c) => !isHeld(c) && c.hasSameMessage && isSeparate(c) && c.state === "refused", "repair"],
   [(c) => !isHeld(c), "unrelated"],
 
   // Tasks that are on their way.

@@ -52,6 +52,10 @@ const attemptSchema = z.object({
   replaced: z.optional(z.boolean()),
   /** `reopen` cancelled it for a repair that was not finished. The task is still wanted. */
   withdrawn: z.optional(z.boolean()),
+  /** Why its submit failed, if that left nothing in the outbox. */
+  failure: z.optional(z.string()),
+  /** The agent was asked in its turn to repair the broken branch. */
+  wasAsked: z.optional(z.boolean()),
   /** `wait` has ended early to show its unconfirmed failure. */
   forewarned: z.optional(z.boolean()),
 });
@@ -126,7 +130,7 @@ export type Attempt = Readonly<z.infer<typeof attemptSchema>>;
 export type TaskFlags = Task["flags"];
 
 export type TaskState =
-  /** It is saved in the outbox, or its submit was interrupted. */
+  /** It is saved in the outbox, or its submit failed. */
   | "unqueued"
   | "waiting"
   | "landed"

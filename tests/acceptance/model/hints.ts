@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 const ALTERNATIVES = [
   /To abandon .*/g,
   /To give .*/g,
-  /Only if the user .*/g,
+  /Only if (?:the user|those changes) .*/g,
   /To go back without .*/g,
   /otherwise restore the branch .*/g,
   /For the whole output, .*/g,

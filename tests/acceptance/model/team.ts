@@ -152,7 +152,7 @@ export class Team {
     [, name]: string[],
     { text }: Output,
   ): Promise<string[][]> {
-    if (name !== "wait") return [["agentq", "wait"]];
+    if (name !== "wait") return [["agentq", "wait", "--leave-unsubmitted"]];
     const back = commandAfter("When you want it back", text);
     if (back) {
       await agent.clone.must("agentq", ...back.slice(1));

@@ -171,6 +171,8 @@ export class World {
   url = "";
   /** The server hangs up on every request. */
   isOffline = false;
+  /** The server forbids the requests whose URL matches. */
+  forbidden?: RegExp;
   afterCommand = (_: Clone): void => {};
 
   constructor(readonly dir: string, readonly binary: string) {
@@ -243,7 +245,8 @@ export async function withWorld<T>(
   const world = new World(tempDir(), binary);
   const server = await serveGit(world.dir, { env: gitEnv() });
   world.url = server.url;
-  server.intercept = (_, response) => {
+  server.intercept = ({ url }, response) => {
+    if (world.forbidden?.test(url)) return Boolean(response.writeHead(403).end());
     if (world.isOffline) response.destroy();
     return world.isOffline;
   };

@@ -65,7 +65,7 @@ test("the first refusal names the commits that bypassed the queue, and the other
     "To begin the repair, run agentq start",
     "Fix the failure, then run agentq submit -m 'Repair the branch' --urgent",
     `To undo that commit instead, run agentq revert ${bad} --urgent`,
-    "Afterwards, to queue this task again, run agentq wait",
+    "Afterwards, or if the cause was an outage that has ended, run agentq wait",
   ]);
   assert.deepEqual(second.broken.advice, [
     "The submitter of ticket 2 (a) was asked to repair the branch, so carry on with your work.",

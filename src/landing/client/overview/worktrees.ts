@@ -3,14 +3,13 @@ import * as z from "zod/mini";
 import { spell } from "../../../advice/spell.ts";
 import { operationInProgress } from "../../../git/merge-state/operation.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
 import { findEditsInParallel } from "../../../git/worktree/edits-parallel.ts";
 import { type Edits, findEdits } from "../../../git/worktree/edits.ts";
 import { pathText } from "../../../merge/state.ts";
 import { groupBy } from "../../../platform/group-by.ts";
 import { expectMuchWork } from "../../../platform/jit.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
-import { type Context, toAgentqError } from "../../call/context.ts";
+import { toAgentqError } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession, warnInto } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -27,19 +26,14 @@ import type {
   WorktreesDocument,
   WorktreeSummary,
 } from "../../reports/worktrees/schemas.ts";
-import {
-  currentTasks,
-  type Queues,
-  queuesBeside,
-  summarizeTask,
-} from "../../reports/worktrees/tasks.ts";
-import { createWorkingObjects, type WorkingObjects } from "../../storage/working-objects.ts";
+import { currentTasks, queuesBeside, summarizeTask } from "../../reports/worktrees/tasks.ts";
+import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { isCalledOff, isOpen, type Task, taskState } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
-import { currentLine } from "../../working-copy/switch/lines.ts";
 import { recoverTasks } from "../tasks/recover.ts";
 import { findUnlanded, type Unlanded } from "./commits.ts";
+import { type CloneView, outsideTasks, unlandedInHead } from "./unsubmitted.ts";
 
 export const OPTIONS = z.object({});
 
@@ -47,10 +41,7 @@ const MAIN = "(main)";
 const MAX_SUBJECTS = 100;
 
 /** What the worktrees share. */
-interface Clone {
-  readonly context: Context;
-  readonly objects: WorkingObjects;
-  readonly queues: Queues;
+interface Clone extends CloneView {
   readonly tasks: readonly Task[];
   readonly drafts: readonly Draft[];
 }
@@ -116,6 +107,8 @@ export async function run(context: Call<WorktreesDocument>): Promise<WorktreesDo
 const isWanted = (task: Task): boolean =>
   isOpen(task) && !isCalledOff(task) && task.worktree !== ELSEWHERE;
 
+const isLanded = (task: Task): boolean => taskState(task) === "landed";
+
 function unexamined({ name, path }: Worktree, tasks: readonly Task[]): WorktreeSummary {
   return {
     name: name ?? MAIN,
@@ -139,13 +132,7 @@ async function examine(
   const { context: { signal }, objects, queues } = clone;
   const head = repository.head().oid;
   const tasks = clone.tasks.filter((task) => task.worktree === worktree.name);
-  const line = currentLine(repository, clone.context.remote);
-  const checkedOut = await unlandedInHead(
-    clone,
-    head,
-    line?.branch ?? queues.first.queue.names.branchName,
-    tasks,
-  );
+  const checkedOut = await unlandedInHead(clone, repository, tasks);
   const submitted: Unlanded[] = [];
   for (const task of tasks.filter((one) => isWanted(one) && queues.has(one))) {
     submitted.push(await findUnlanded(objects, await queues.of(task.branch), task.head, signal));
@@ -159,12 +146,14 @@ async function examine(
     drafts: clone.drafts.filter((draft) => draft.worktree === worktree.name).map(({ name }) =>
       name
     ),
-    unsubmitted: checkedOut.commits.filter((commit) => !inTasks.has(commit)).slice(0, MAX_SUBJECTS)
+    unsubmitted: outsideTasks(repository, checkedOut.commits, clone.tasks.filter(isLanded)).filter((
+      commit,
+    ) => !inTasks.has(commit)).slice(0, MAX_SUBJECTS)
       .map((commit) => summaryOf(objects, commit).subject),
   };
   summary.state = operationInProgress(repository) ? "mid-merge" : stateOf(summary);
   if (summary.state === "finished") {
-    summary.tasks = tasks.filter((task) => taskState(task) === "landed").slice(-1).map(
+    summary.tasks = tasks.filter(isLanded).slice(-1).map(
       summarizeTask,
     );
     // Git refuses to remove the others.
@@ -176,21 +165,6 @@ async function examine(
     summary,
     changes: [{ branch: checkedOut.branch, paths: edits.paths }, checkedOut, ...submitted],
   };
-}
-
-/** A worktree may have worked for several branches. HEAD is taken to be for the one that lacks the least of it. */
-async function unlandedInHead(
-  { context: { signal }, objects, queues }: Clone,
-  head: Oid | null,
-  usual: string,
-  tasks: readonly Task[],
-): Promise<Unlanded> {
-  if (head === null) return { branch: usual, commits: [], paths: [] };
-  const found: Unlanded[] = [];
-  for (const branch of new Set([usual, ...tasks.filter(queues.has).map((task) => task.branch)])) {
-    found.push(await findUnlanded(objects, await queues.of(branch), head, signal));
-  }
-  return found.sort((a, b) => a.commits.length - b.commits.length)[0]!;
 }
 
 function stateOf(

@@ -8,11 +8,15 @@
 import * as z from "zod/mini";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
-import { updateRef } from "../../../git/refs/ref-update.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 import { type Call, flag } from "../../call/options.ts";
+import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { requeue } from "../../submission/requeue.ts";
 import { describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
+import { refreshTasks } from "../../tasks/refresh.ts";
 import {
   isInQueue,
   isOpen,
@@ -21,15 +25,15 @@ import {
   tasksBelow,
   taskState,
 } from "../../tasks/task.ts";
-import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
+import { backupOf } from "../../working-copy/discard.ts";
 import { isManagedByJj } from "../../working-copy/state.ts";
-import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
+import { DRAFT_NAME, findDraft, retireDraft } from "../../working-copy/switch/drafts.ts";
 import { isBeingRepaired, isOnDetour, leaveRepair } from "./detour.ts";
 import { about, type Outcome, reporting, RESOLVE_MOVED } from "./document.ts";
 import { ANY_BRANCH, findTask, inQueueOf, taskOrTicket } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";
-import { giveUp, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
+import { dropUnsent, giveUp, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
 import {
   editedFiles,
   editsOutsideMerge,
@@ -59,10 +63,8 @@ export function run(context: Context, options: Options): Promise<TaskDocument> {
 
 function abandonDraft(context: Context, name: string): Outcome {
   const repository = context.repository();
-  const { ref, commit, position: { branch } } = findDraft(repository, name);
-  const saved = BACKUP_REFS + commit.slice(0, 12);
-  updateRef(repository, { ref: saved, new: commit });
-  updateRef(repository, { ref, old: commit, new: null });
+  const draft = findDraft(repository, name);
+  const [saved, { branch }] = [retireDraft(repository, draft), draft.position];
   return { outcome: "abandoned", branch, abandoned: [name], hint: `Its work is saved as ${saved}` };
 }
 
@@ -71,11 +73,16 @@ async function abandonTask(
   task: Task,
   { keepAbove, withAbove }: Options,
 ): Promise<Outcome> {
-  const session = await openTaskQueue(context);
+  let session = await openSession(context, { cached: true });
+  await refreshTasks(tasksOf(context), session, context.signal);
   const subject = { ...about(task), branch: session.queue.names.branchName };
   const above = stillAbove(context, task);
   const hasLanded = taskState(tasksOf(context).get(task.name)!) === "landed";
   if (!hasLanded && above.length > 0 && !keepAbove && !withAbove) throw whatAboutAbove(task, above);
+
+  // The saved tasks above it hold its commits too. They are queued from their records.
+  if (!hasLanded) await dropUnsent(context, session, [task, ...above]);
+  session = await openTaskQueue(context);
 
   const abandoned: Task[] = [];
   for (const one of withAbove ? [task, ...above] : [task]) {
@@ -152,11 +159,35 @@ async function takeOut(
   const worktree = await openWorktree(context);
   const { position, notes: { detour } } = worktree;
   for (const task of abandoned) {
-    const isResolving = isBeingRepaired(worktree, task) && editsOutsideMerge(worktree) === null;
-    if (isResolving || await isOnDetour(worktree, task)) return await leaveRepair(worktree, task);
+    if (await isOnDetour(worktree, task)) return await leaveRepair(worktree, task);
   }
   if (!abandoned.some((task) => isAtOrAbove(worktree, task))) return [];
-  const plan = await planRestore(worktree, { position, files: editedFiles(worktree) });
+  const { repository, copy, stored } = worktree;
+  const isResolving = editsOutsideMerge(worktree) === null &&
+    abandoned.some((task) => isBeingRepaired(worktree, task));
+  const files = isResolving
+    ? editsOutsideMerge(worktree, { dropsResolutions: true }) ?? headTree(repository)
+    : editedFiles(worktree);
+  const keep = isResolving ? backupOf(repository, copy, stored, position.head) : undefined;
+  const edited = treePaths(repository.objects).differences(headTree(repository), files).map((
+    { path },
+  ) => path);
+  const plan = await planRestore(worktree, { position, files });
   if (plan.waitsFor !== null) return [];
-  return await restore(worktree, plan, { label: `the work without ${abandoned[0]!.name}`, detour });
+  const conflicts = await restore(worktree, plan, {
+    label: `the work without ${abandoned[0]!.name}`,
+    detour,
+    keep,
+  });
+  if (keep) {
+    context.progress.warn(`your changes to ${labelOf(abandoned[0]!)} are saved as ${keep.ref}`);
+  }
+  if (edited.length > 0) {
+    context.progress.warn(
+      `your edits to ${
+        listPaths(edited)
+      } stay here. Undo them unless they belong to your next task.`,
+    );
+  }
+  return conflicts;
 }

@@ -30,6 +30,7 @@ interface SubmitOptions {
   readonly message?: string | undefined;
   readonly candidate?: string | undefined;
   readonly pr?: number | undefined;
+  readonly replace?: number | string | undefined;
   readonly noWait: boolean;
 }
 
@@ -48,6 +49,10 @@ export async function aroundSubmit(
   if (options.pr === undefined) await followLine(context, options.candidate);
   if (isOfHead && readNotes(repository).restored) {
     (await import("./detour.ts")).refuseRepeatedRepair(tasksOf(context), message);
+  }
+
+  if (isOfHead && options.replace === undefined && readNotes(repository).detour?.draft) {
+    await (await import("./carry.ts")).assertFixIsHere(context);
   }
 
   let reminders: string[] = [];

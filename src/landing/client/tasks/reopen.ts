@@ -17,7 +17,7 @@ import { shortIds } from "../../integrate/earlier-work.ts";
 import { claimRepair } from "../../submission/sharing/claims.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
 import { updateTicket } from "../../tasks/events.ts";
-import { describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
+import { describeTask, labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
 import { successorOf } from "../../tasks/position.ts";
 import {
   isOpen,
@@ -33,10 +33,12 @@ import { identityLine } from "../../working-copy/identity.ts";
 import { previewConflicts } from "../../working-copy/preview.ts";
 import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
 import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
+import { readNotes } from "../../working-copy/switch/notes.ts";
 import { sync } from "../../working-copy/sync.ts";
 import { aboveCopies, editedCopyOf, outdatedCommits } from "../../tasks/copies.ts";
 import { abortRepair } from "./abort.ts";
-import { detourFor, isBeingRepaired, isUntouched, leftBehind } from "./detour.ts";
+import { carryDraft, offerToCarry } from "./carry.ts";
+import { detourFor, draftOf, isBeingRepaired, isUntouched, leftBehind } from "./detour.ts";
 import { about, nextSubmit, type Outcome, reporting, RESOLVE, RESOLVE_MOVED } from "./document.ts";
 import {
   ANY_BRANCH,
@@ -58,6 +60,7 @@ export const OPTIONS = z.object({
   abort: flag,
   next: flag,
   revive: flag,
+  carry: flag,
   with: z.optional(integer(0)),
 });
 
@@ -65,11 +68,17 @@ type Context = Call<TaskDocument>;
 
 export function run(
   context: Context,
-  { task: wanted, abort, next, revive, with: other }: z.output<typeof OPTIONS>,
+  { task: wanted, abort, next, revive, carry, with: other }: z.output<typeof OPTIONS>,
 ): Promise<TaskDocument> {
   if ([abort, next, wanted !== undefined].filter(Boolean).length !== 1) {
     throw new AgentqError("usage", "reopen needs either a task, --next or --abort", {
       hint: `To list the tasks, run ${spell("status")}`,
+    });
+  }
+  const draft = typeof wanted === "string" && DRAFT_NAME.test(wanted) ? wanted : undefined;
+  if (carry && draft === undefined) {
+    throw new AgentqError("usage", "--carry needs a draft, such as d1", {
+      hint: "Reopen the task first. That names the draft with your edits.",
     });
   }
   return reporting(context, async () => {
@@ -80,7 +89,7 @@ export function run(
       );
     }
     if (wanted === undefined) return abortRepair(context);
-    if (typeof wanted === "string" && DRAFT_NAME.test(wanted)) return reopenDraft(context, wanted);
+    if (draft) return carry ? carryDraft(context, draft) : reopenDraft(context, draft);
     const isOthers = typeof wanted === "number" && matchingTasks(context, wanted).length === 0;
     const task = isOthers ? await takeNamed(context, wanted) : findTask(context, wanted);
     return inQueueOf(context, task, async (call) => {
@@ -144,9 +153,13 @@ async function reopenTask(
   const isMoved = moved.length > 0 ||
     isResumed && worktree.copy.merging.some((oid) => isRebuilding(repository, oid));
   const fix = conflicts.length === 0 ? "Make your fix." : isMoved ? RESOLVE_MOVED : RESOLVE;
-  const hint = `${fix} Then run ${nextSubmit()}\nTo go back without a repair, run ${
-    spell("reopen", { abort: true }, ANY_BRANCH)
-  }`;
+  const { detour } = readNotes(repository);
+  const hint = [
+    ...offerToCarry(context, detour && draftOf(repository, detour)),
+    `${fix} Then run ${nextSubmit()}`,
+    `It will land as ${quoteTitle(task.title)}. If that no longer fits, add --title TITLE.`,
+    `To go back without a repair, run ${spell("reopen", { abort: true }, ANY_BRANCH)}`,
+  ].join("\n");
   const outcome: Outcome = { outcome: "reopened", ...about(task), branch, conflicts, hint };
   return isOthers || isNext ? await withBriefing(context, session, task, outcome) : outcome;
 }

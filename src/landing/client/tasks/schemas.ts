@@ -45,7 +45,7 @@ const taskDocument = z.object({
 
 const waitDocument = z.object({
   schema: z.literal("agentq.wait/1"),
-  /** `done`: no task is left. `refused`: one needs the agent. `queued`: some still wait. */
+  /** `done`: no task is left. `refused`: one needs the agent, or work is unsubmitted. `queued`: some still wait. */
   outcome: z.enum(["done", "refused", "queued"]),
   /** The landings that had not been reported, and then the refusal or the tickets that are being waited for. */
   results: z.array(resultDocument),
@@ -61,6 +61,15 @@ const waitDocument = z.object({
   })),
   /** With `all`: everybody's open tasks, as in `status`. */
   all: z.optional(z.array(openTaskSchema)),
+  /** With `requires` 0.7: the work that is in no task, beside `drafts`, and the commands that submit it or leave it. */
+  unsubmitted: z.optional(
+    z.object({
+      commits: z.array(z.string()),
+      files: z.array(z.string()),
+      submit: z.string(),
+      leave: z.string(),
+    }),
+  ),
   drafts,
   /** What to do next, unless the last result says so. */
   hint: z.nullable(z.string()),

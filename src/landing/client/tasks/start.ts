@@ -3,6 +3,7 @@ import * as z from "zod/mini";
 import type { Call } from "../../call/options.ts";
 import { labelOf } from "../../tasks/naming.ts";
 import { taskState } from "../../tasks/task.ts";
+import { offerToCarry } from "./carry.ts";
 import { leftBehind } from "./detour.ts";
 import { nextSubmit, reporting } from "./document.ts";
 import { ownTasks } from "./find.ts";
@@ -19,7 +20,11 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
     const keep = await leftBehind(worktree);
     await endRepairs(context);
     await moveTo(worktree, { head: tip, branch, tip, label: branch, keep });
-    const hint = [`When it is ready, run ${nextSubmit("MSG")}`, ...absentTasks(context, branch)];
+    const hint = [
+      ...offerToCarry(context, keep),
+      `When it is ready, run ${nextSubmit("MSG")}`,
+      ...absentTasks(context, branch),
+    ];
     return { outcome: "started", branch, hint: hint.join("\n") };
   });
 }

@@ -1,47 +1,110 @@
-/** A `submit` that stops to ask makes no task. When `wait` has no task left, the agent may take that work for landed. */
+/** The last step of `wait`: all tasks have landed, but the worktree may have work that is in none. */
+import { spell } from "../../../advice/spell.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
 import type { Context } from "../../call/context.ts";
+import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import { findHoldings, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
-import { labelIn } from "../../tasks/naming.ts";
+import { queuesBeside } from "../../reports/worktrees/tasks.ts";
+import { createWorkingObjects } from "../../storage/working-objects.ts";
+import { isMerge, orElse, unlandedCommits } from "../../tasks/holdings.ts";
+import { labelIn, quoteTitle } from "../../tasks/naming.ts";
+import { listDrafts } from "../../working-copy/switch/drafts.ts";
 import { currentLine, lastSeenTip, trackedBy } from "../../working-copy/switch/lines.ts";
 import { readNotes } from "../../working-copy/switch/notes.ts";
+import { outsideTasks, unlandedInHead } from "../overview/unsubmitted.ts";
+import { describeDraft } from "./carry.ts";
 import { nextSubmit } from "./document.ts";
-import { ownTasks } from "./find.ts";
+import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
+import type { WaitDocument } from "./schemas.ts";
+import { diff } from "../../working-copy/diff.ts";
+import { lazily } from "./worktree.ts";
 
-const MAX_SUBJECT = 80;
+type Verdict = Pick<WaitDocument, "outcome" | "hint" | "command" | "unsubmitted">;
 
-export function warnOfUnsubmitted(context: Context): void {
+export const DONE: Verdict = { outcome: "done", hint: null, command: null };
+const MAX_LISTED = 100;
+const MAX_NAMED = 5;
+
+/** Below `requires` 0.7, it only warns of a commit. */
+export async function verdictOnWorktree(context: Context): Promise<Verdict> {
+  const clone = context.repository();
+  const { oid: head, branch: local } = clone.head();
+  if (clone.workTree === null || head === null) return DONE;
+  const { remote } = context;
+  const branch = currentLine(clone, remote)?.branch ?? ownTasks(context).at(-1)?.branch ??
+    context.branch ?? "HEAD";
+  const tip = lastSeenTip(clone, remote, branch) ??
+    lastSeenTip(clone, remote, trackedBy(clone, remote, local) ?? "HEAD");
+  const tasks = tasksOf(context).list();
+  const ahead = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
+  if (!orElse(false, () => isEnabled(branchConfigAt(clone.objects, tip ?? head), "finishedWork"))) {
+    warnOfUnsubmitted(context, tip ? ahead : []);
+    return DONE;
+  }
+
+  const commits = ahead.length === 0 ? [] : await askOrigin(context);
+  const { files } = await lazily(
+    context,
+    () => diff(clone, { signal: context.signal, cautious: true }),
+  );
+  const drafts = listDrafts(clone).filter(({ worktree }) => worktree === worktreeName(context));
+  if (commits.length + files.length + drafts.length === 0) return DONE;
+
+  const paths = files.map(({ path }) => path);
+  const leave = spell("wait", { leaveUnsubmitted: true }, ANY_BRANCH);
+  const isHere = commits.length + files.length > 0;
+  const submit = isHere
+    ? nextSubmit(files.length > 0 ? "MSG" : undefined)
+    : spell("reopen", drafts[0]!.name, ANY_BRANCH);
+  const hint = [
+    "No task is left to land, but this work has not been submitted:",
+    ...commits.slice(0, MAX_NAMED).map((oid) => `  ${describeCommit(clone, oid)}`),
+    ...commits.length > MAX_NAMED ? [`  and ${commits.length - MAX_NAMED} more commits`] : [],
+    ...paths.length > 0 ? [`  edits to ${listPaths(paths.map((path) => byteString(path)))}`] : [],
+    ...drafts.map((draft) => `  ${describeDraft(context, draft)}`),
+    `If it should land, ${files.length > 0 ? "delete any scratch files and " : ""}run ${submit}`,
+    `If none of it should land, run ${leave}`,
+  ].join("\n");
+  const unsubmitted = {
+    commits: commits.slice(0, MAX_LISTED),
+    files: paths.slice(0, MAX_LISTED),
+    submit,
+    leave,
+  };
+  // Only the agent knows which of the two is right, so a script gets no command to obey.
+  return { outcome: "refused", hint, command: null, unsubmitted };
+}
+
+/** The clone may not know that its commits have landed, as through a pull request or on another branch. */
+async function askOrigin(context: Context): Promise<Oid[]> {
+  const clone = context.repository();
+  const session = await openSession(context, { cached: true });
+  const objects = createWorkingObjects(session.origin, clone.objects);
+  const view = { context, objects, queues: queuesBeside(session, context.signal) };
+  const { commits } = await unlandedInHead(view, clone, ownTasks(context));
+  return outsideTasks(clone, commits, tasksOf(context).list());
+}
+
+const describeCommit = ({ objects }: Repository, oid: Oid): string =>
+  `commit ${oid.slice(0, 12)} ${quoteTitle(summaryOf(objects, oid).subject)}`;
+
+function warnOfUnsubmitted(context: Context, commits: readonly Oid[]): void {
   const clone = context.repository();
   const { restored } = readNotes(clone);
   const warn = (work: string, command: string): void =>
     context.progress.warn(`${work} has not been submitted. When it is ready, run ${command}`);
   if (restored?.head === clone.head().oid) {
-    return warn(
-      `the work that came back after the repair of ${labelIn(tasksOf(context), restored.task)}`,
-      nextSubmit("MSG"),
-    );
+    const task = labelIn(tasksOf(context), restored.task);
+    return warn(`the work that came back after the repair of ${task}`, nextSubmit("MSG"));
   }
-  const commit = lastUnsubmitted(context);
-  if (commit === undefined) return;
-  const subject = summaryOf(clone.objects, commit).subject.slice(0, MAX_SUBJECT);
-  warn(`commit ${commit.slice(0, 12)} ${JSON.stringify(subject)}`, nextSubmit());
-}
-
-/** The newest commit of HEAD that was made in this clone and belongs to no task. The origin is not asked. */
-function lastUnsubmitted(context: Context): Oid | undefined {
-  const { remote } = context;
-  const clone = context.repository();
-  const { oid: head, branch: local } = clone.head();
-  const branch = currentLine(clone, remote)?.branch ?? trackedBy(clone, remote, local) ??
-    ownTasks(context).at(-1)?.branch ?? "HEAD";
-  const tip = lastSeenTip(clone, remote, branch);
-  if (!head || !tip) return undefined;
-  const tasks = tasksOf(context).list();
-  const commits = unlandedCommits(clone, tasks, head, tip);
-  const history = cloneHistory(clone, null);
-  const { fresh } = findHoldings(clone, tasks, { commits, history, rewritten: new Set() });
-  return fresh.findLast((oid) => history.committed.has(oid) && !isMerge(clone, oid));
+  const { committed } = cloneHistory(clone, null);
+  const commit = commits.findLast((oid) => committed.has(oid) && !isMerge(clone, oid));
+  if (commit) warn(describeCommit(clone, commit), nextSubmit());
 }

@@ -15,11 +15,13 @@ import { formatDuration } from "../../../platform/format.ts";
 import { type Call, flag, waitOptions } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { submitFlags } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
 import { recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
+import { plainRequest, withFlags } from "../../tasks/inherit.ts";
 import { describeTask, firstTicket, labelOf, wordsFor } from "../../tasks/naming.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
 import { isOpen, isVetoed, lastTicket, taskState } from "../../tasks/task.ts";
@@ -31,10 +33,10 @@ import { ANY_BRANCH, withQueueFlags, worktreeName } from "./find.ts";
 import { recoverTasks } from "./recover.ts";
 import type { WaitDocument } from "./schemas.ts";
 import { createSurveyor, type Item, type Survey } from "./survey.ts";
-import { warnOfUnsubmitted } from "./unsubmitted.ts";
+import { DONE, verdictOnWorktree } from "./unsubmitted.ts";
 import { untilNews, type Waiting, waitOn } from "./watch.ts";
 
-export const OPTIONS = z.extend(waitOptions, { all: flag });
+export const OPTIONS = z.extend(waitOptions, { all: flag, leaveUnsubmitted: flag });
 
 type Options = z.output<typeof OPTIONS>;
 type Advice = Pick<WaitDocument, "hint" | "command">;
@@ -100,6 +102,11 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
         }
         const isReceived = document === null || await context.report(document);
         if (isReceived && item.task) await markSeen(tasksOf(context), item.task);
+        if (isReceived && item.task && item.step.do === "tell" && item.step.inTurn) {
+          await updateTicket(tasksOf(context), item.task, lastTicket(item.task), {
+            wasAsked: true,
+          });
+        }
         return isReceived;
       },
     );
@@ -110,28 +117,26 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
     const surveys = await surveyAll();
     const all = surveys.flatMap((survey) => survey.items.map((item) => ({ survey, item })));
     const news = all.filter(({ item: { step } }) => step.do === "tell" || step.do === "requeue");
-    // A cancellation asks for no repair, so it does not keep the other tasks from landing.
-    const isCancellation = ({ task }: Item): boolean =>
-      task !== null && !task.mark && isVetoed(task);
+
     const landsFirst = timeLeft().waitTimeout > 0 && all.some(({ item }) =>
       item.step.do === "follow"
     ) &&
-      news.every(({ item }) => isCancellation(item) || item.task && !isOpen(item.task));
+      news.every(({ item }) => canWait(item) || item.task && !isOpen(item.task));
     for (const { survey, item } of news.sort((a, b) => urgencyOf(a.item) - urgencyOf(b.item))) {
-      if (landsFirst && isCancellation(item)) continue;
+      if (landsFirst && canWait(item)) continue;
       const document = await tell(survey, item);
       if (document) return document;
     }
     if (all.length === news.length && openTasksOf(context).length === 0) {
-      warnOfUnsubmitted(context);
-      return await finish("done", [], { hint: null, command: null });
+      const verdict = options.leaveUnsubmitted ? DONE : await verdictOnWorktree(context);
+      return await finish(verdict.outcome, [], verdict);
     }
     const followed = waiting.filter(({ result }) =>
       all.some(({ item }) => item.step.do === "follow" && item.ticket === result.ticket)
     );
     const failing = followed.flatMap(({ failing }) => failing ?? []);
     if (failing.length > 0 || !isFirst && timeLeft().waitTimeout === 0) {
-      const command = spell("wait", ANY_BRANCH);
+      const command = spell("wait", { leaveUnsubmitted: options.leaveUnsubmitted }, ANY_BRANCH);
       const hint = [
         ...all.flatMap(({ item }) => describeParked(item)),
         `To keep waiting, run ${command}`,
@@ -154,6 +159,12 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
       options.waitTimeout !== DEFAULTS.waitTimeout,
     );
   }
+}
+
+/** A cancellation, or a refusal that the agent has seen, does not keep the other tasks from landing. */
+function canWait({ task }: Item): boolean {
+  if (task === null || task.mark) return false;
+  return isVetoed(task) || task.shared === true && isOpen(task) && lastTicket(task).seen === true;
 }
 
 /** Landings come first, then the repair that is under way, and then the oldest task, on which others may depend. */
@@ -262,7 +273,16 @@ function adviceWithoutResult(
       : advise(`${name} is reopened, but this worktree has left it. To go back to it`, reopen);
   }
   if (step.do === "requeue") return advise(`${name} no longer applies. To repair it`, reopen);
-  if (ticket === null) return advise(`${name} was never queued. To go on with it`, reopen);
+  if (ticket === null) {
+    const { failure } = lastTicket(task);
+    if (failure === undefined) return advise(`${name} was never queued. To go on with it`, reopen);
+    const flags = submitFlags(withFlags(plainRequest(task.head), task.flags), null);
+    const command = spell("submit", flags, { background: true });
+    const giveUp = spell("abandon", { keepAbove: true }, ANY_BRANCH, ...wordsFor(task));
+    const hint =
+      `${name} was never queued: ${failure}\nTo try again, run ${command}\nTo give it up, run ${giveUp}`;
+    return { hint, command };
+  }
   if (!lastTicket(task).withdrawn) return null;
   return advise(`${name} was withdrawn for a repair. To go on with it`, reopen);
 }

@@ -1,5 +1,5 @@
 /** Takes tasks out of the queue, for a repair or for good. */
-import { isAgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import {
@@ -17,6 +17,8 @@ import { cancelIn, closeTask } from "../../submission/deliver/cancel.ts";
 import { deliverOutbox } from "../../submission/deliver/saved.ts";
 import { noteWithdrawal, releaseRepair } from "../../submission/sharing/claims.ts";
 import { withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { unnotedTicket } from "../../submit/find-ticket.ts";
+import { withdraw as withdrawRecord } from "../../submit/resume.ts";
 import { markTask, updateTicket } from "../../tasks/events.ts";
 import { describeTask } from "../../tasks/naming.ts";
 import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
@@ -36,6 +38,38 @@ export async function openTaskQueue(context: Context, named?: string): Promise<L
     (task) => task.name === named || mayChange(task),
   );
   return session;
+}
+
+/** Takes the tasks' submissions out of the outbox, unless the queue has them. */
+export async function dropUnsent(
+  context: Context,
+  { queue, snapshot }: LandingSession,
+  tasks: readonly Task[],
+): Promise<void> {
+  const submissions = await outboxOrNull(context);
+  const records = await submissions?.list({ undelivered: true }) ?? [];
+  for (const task of tasks) {
+    for (const record of records.filter((one) => one.task === task.id)) {
+      if (
+        !await withdrawRecord(queue, record, { submissions: submissions!, signal: context.signal })
+      ) {
+        if (await unnotedTicket(queue, snapshot, record, context.signal)) continue;
+        throw new AgentqError(
+          "submission-busy",
+          `another process is delivering ${describeTask(task)}`,
+          {
+            hint: "Run the same command again.",
+          },
+        );
+      }
+      if (record.since !== snapshot.queueHead) continue;
+      context.progress.warn(
+        `the origin may still finish an interrupted push of ${
+          describeTask(task)
+        }. If status lists it, repeat this command.`,
+      );
+    }
+  }
 }
 
 async function reread(context: Context, session: LandingSession): Promise<LandingSession> {
@@ -85,7 +119,10 @@ async function close(
   task: Task,
   why: string | null,
 ): Promise<void> {
-  const { ticket, candidate, reason, closed, withdrawn } = lastTicket(task);
+  // The origin knows the task by its last ticket, even if a repair of that was never sent.
+  const tickets = task.tickets.filter(({ ticket }) => ticket !== null);
+  if (tickets.length === 0) return;
+  const { ticket, candidate, reason, closed, withdrawn } = lastTicket({ tickets });
   // Below `requires` 0.7, a cancellation is all that is recorded.
   const isOver = reason === REASONS.cancelled && !withdrawn && !task.shared;
   if (ticket === null || reason === null || isOver || closed) return;

@@ -12,8 +12,12 @@ import { overlay } from "../../../merge/overlay.ts";
 import type { Context } from "../../call/context.ts";
 import { usualBranch } from "../../call/line.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { newCommits } from "../../integrate/provenance/landed.ts";
+import { withStage } from "../../integrate/provenance/tree-edit.ts";
 import { ownChange, taskHistory } from "../../tasks/change.ts";
+import { orElse } from "../../tasks/holdings.ts";
 import type { Position } from "../../tasks/position.ts";
 import type { Task } from "../../tasks/task.ts";
 import { finishRebuild } from "../../working-copy/rebuild/conflict.ts";
@@ -166,16 +170,20 @@ export function isAtOrAbove({ repository, position, copies }: Worktree, task: Ta
  * The tree of HEAD with the agent's edits. A merge in progress is no part of it, because it can be started again.
  * Null if the agent has begun to resolve that merge.
  */
-export function editsOutsideMerge({ repository, copy, stored }: Worktree): Oid | null {
+export function editsOutsideMerge(
+  { repository, copy, stored }: Worktree,
+  { dropsResolutions = false } = {},
+): Oid | null {
   if (copy.merging.length === 0) return stored.files;
   const { objects, refs } = repository;
   const merged = refs.get("AUTO_MERGE");
   const scratch = overlay(objects);
   const edits = merged && objects.has(merged) &&
     mergeTrees(scratch, merged, stored.files, headTree(repository), {});
-  if (!edits || !edits.clean) return null;
-  objects.batch(() => storeTree(objects, scratch, edits.tree));
-  return edits.tree;
+  if (!edits || !edits.clean && !dropsResolutions) return null;
+  const tree = withStage(scratch, edits.tree, edits.stages, 3);
+  objects.batch(() => storeTree(objects, scratch, tree));
+  return tree;
 }
 
 /** Like {@link editsOutsideMerge}. @throws `operation-in-progress` */
@@ -193,19 +201,20 @@ export function editedFiles(worktree: Worktree): Oid {
   );
 }
 
+/** Whether HEAD has changes that belong to no task. */
+function hasOwnCommits({ context, repository: { objects }, position, tip }: Worktree): boolean {
+  if (position.head === position.base) return false;
+  if (mergeBases(objects, tip, position.head).length === 0) return true;
+  const { from, to } = ownChange(taskHistory(objects, tasksOf(context).list()), position, tip);
+  return from !== to;
+}
+
 /** The edits and commits that belong to no task, as a draft that has no ref yet. @throws `operation-in-progress` */
 export function unfinishedWork(worktree: Worktree): Promise<Draft | undefined> {
-  const { context, repository, position, tip } = worktree;
-  const { objects } = repository;
-  function hasOwnCommits(): boolean {
-    if (position.head === position.base) return false;
-    if (mergeBases(objects, tip, position.head).length === 0) return true;
-    const { from, to } = ownChange(taskHistory(objects, tasksOf(context).list()), position, tip);
-    return from !== to;
-  }
+  const { context, repository, position } = worktree;
   return lazily(context, () => {
     const files = editedFiles(worktree);
-    if (files === headTree(repository) && !hasOwnCommits()) return undefined;
+    if (files === headTree(repository) && !hasOwnCommits(worktree)) return undefined;
     return newDraft(repository, files, { worktree: worktreeName(context), position });
   });
 }
@@ -224,13 +233,15 @@ export async function moveTo(worktree: Worktree, move: Move): Promise<void> {
   const { context, repository, stored, position, usual } = worktree;
   const { branch, tip, head, detour, restored } = move;
   const { remote } = context;
-  const local = localBranchFor(worktree, move);
+  const stays = await lazily(context, () => mustKeepBranch(worktree, move));
+  const chosen = localBranchFor(worktree, move);
+  const local = stays && chosen === position.local ? null : chosen;
   const left = position.local === null
     ? worktree.notes.home
     : { local: position.local, head: position.head };
   let notes: WorktreeNotes = {
     ...worktree.notes,
-    home: local === null ? left : undefined,
+    home: local === null && !stays ? left : undefined,
     detour,
     restored,
   };
@@ -240,6 +251,17 @@ export async function moveTo(worktree: Worktree, move: Move): Promise<void> {
     notes = withLine(notes, { local, remote, branch, usual, fork });
   }
   await lazily(context, () => switchWorktree(repository, stored, { ...move, local, notes }));
+}
+
+/** Whether the local branch has commits that the move sets aside as a draft. */
+function mustKeepBranch(worktree: Worktree, { keep }: Move): boolean {
+  const { repository, position, tip } = worktree;
+  if (position.local === null || !keep || !("position" in keep) || !hasOwnCommits(worktree)) {
+    return false;
+  }
+  // Below `requires` 0.7, scripts expect to stay on the branch that follows the origin's.
+  return position.local !== `refs/heads/${position.branch}` ||
+    orElse(true, () => isEnabled(branchConfigAt(repository.objects, tip), "finishedWork"));
 }
 
 /** The branch of the remote that a local branch stands for, if any. */

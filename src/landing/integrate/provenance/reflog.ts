@@ -26,6 +26,7 @@ export interface Rewrite {
   readonly subjects: readonly string[];
   /** A reset took HEAD from `old` to this commit, and `new` was committed next. See recommits.ts. */
   readonly resetTo?: Oid;
+  readonly isScrub?: boolean;
 }
 
 /**
@@ -71,7 +72,12 @@ function* rewritesIn(repository: Repository, log: readonly ReflogEntry[]): Gener
     if (message === SCRUB) {
       if (!repository.objects.has(old) || !repository.objects.has(made)) continue;
       const replaced = commitsBetween(repository.objects, made, old);
-      yield { old, new: made, subjects: replaced.map((oid) => subjectOf(repository, oid)) };
+      yield {
+        old,
+        new: made,
+        isScrub: true,
+        subjects: replaced.map((oid) => subjectOf(repository, oid)),
+      };
     } else if (step === undefined) {
       if (!message.startsWith(AMEND)) continue;
       yield { old, new: made, subjects: [] };

@@ -24,6 +24,7 @@ import { isOnBranch, isVetoed, lastTicket } from "../../tasks/task.ts";
 import { describeCandidate } from "../prepare/candidate.ts";
 import { objectionOfOthers, overtakingOf, vetoOf } from "../sharing/objections.ts";
 import { repeatedRefusal } from "./dissolved.ts";
+import { assertForward } from "./forward.ts";
 import { othersTickets } from "./others-tickets.ts";
 import { examineStack, type Related, type Stack } from "./stack.ts";
 import type { Admission, Claimed, Superseded } from "./types.ts";
@@ -75,6 +76,7 @@ export async function examineEarlierWork(
     const question = async () => (await import("./question.ts")).askAbout(admission, asked, stack);
     return { ...nothing, question };
   }
+  if (command !== "try") assertForward(clone, stack, asked);
   const [repaired] = having("repair");
   const above = stack.related.slice(repaired ? stack.related.indexOf(repaired) + 1 : Infinity)
     .filter(isApart);

@@ -7,6 +7,7 @@ import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { commitInfo, commitsBetween } from "../../../git/history/history.ts";
 import { readReflog } from "../../../git/refs/reflog.ts";
 import type { Oid } from "../../../git/types.ts";
+import { wasCreatedByPush } from "../../call/foreign-branch.ts";
 import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
@@ -130,7 +131,7 @@ async function sharedAmong(
   const { refs, head } = await session!.origin.refs(wanted, context.signal);
   function isPushedOnlyFromHere({ ref }: Branch): boolean {
     const log = readReflog(context.repository(), ref);
-    return log.length > 0 && log.every(({ message }) => message === "update by push");
+    return wasCreatedByPush(log) && log.every(({ message }) => message === "update by push");
   }
   const shared = branches.filter((branch) => {
     if (!refs.has(headOf(branch))) return false;

@@ -1,7 +1,7 @@
 /**
  * Recognizes a submission that was committed again after `git reset --soft`. The reflog records the reset but not its
  * mode, and an agent may also reset in order to start its next task. So the new commit must repeat the old one's
- * changes too. It then replaces the old one if it has the same subject or all of its files. Otherwise `submit` asks,
+ * changes too. It then replaces the old one if it has all of its files or, below `requires` 0.7, its subject. Otherwise `submit` asks,
  * as it does about other changes to the same file under the same subject.
  */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
@@ -16,7 +16,7 @@ import { isPlaceholder } from "../../integrate/title.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import type { SubmissionRecord } from "../../outbox/submissions.ts";
 import { dropCommand } from "../deliver/record-clone.ts";
-import { contains, policyOf } from "./clone-view.ts";
+import { contains, isEnabledFor, policyOf } from "./clone-view.ts";
 import type { Reset } from "./dissolved.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { readControl } from "../../lease/control.ts";
@@ -36,12 +36,15 @@ export async function isRedone(
   if (comparison === null) return false;
   const { repeats, differing, hasSameSubject, sharesPath } = comparison;
   if (!repeats && !(hasSameSubject && sharesPath)) return false;
-  const isCertain = repeats && hasSameSubject || differing.length === 0 ||
+  const isLikely = repeats && hasSameSubject;
+  const isCertain = isLikely && !isEnabledFor(admission, request.candidate, "finishedWork") ||
+    differing.length === 0 ||
     record.ticket === replace;
   let objection: AgentqError | null = null;
-  if (isCertain) {
-    if (differing.length > 0) objection = await ifLanded(admission, request, record, differing);
-  } else if (!hasWithdrawn && await isWaiting(session, record, context.signal)) {
+  if ((isCertain || isLikely) && differing.length > 0) {
+    objection = await ifLanded(admission, request, record, differing);
+  }
+  if (!isCertain && !hasWithdrawn && await isWaiting(session, record, context.signal)) {
     objection = question(admission, request, record, differing);
   }
   if (objection && policyOf(admission, request.candidate) !== "combine") throw objection;

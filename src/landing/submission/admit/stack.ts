@@ -153,7 +153,8 @@ export async function examineStack(
       branchWasBroken: last.branchWasBroken,
       hasConflict: isRefused && isMergeRefusal(last.reason!),
       needsSync: isRefused && needsSync(last.reason!),
-      hasSameMessage: isRefused && (isHeld(one) || isHere(task)) &&
+      // Agents reuse titles, and one that does not know of a refusal is not repairing it.
+      hasSameMessage: isRefused && isHeld(one) && (last.seen || !task.shared) &&
         hasSameMessage(clone, one, fresh),
       looksRepaired: policy === "ask" && isHeld(one) && looksRepaired(clone, one, commits),
     };

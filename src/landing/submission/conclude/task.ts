@@ -101,21 +101,28 @@ export async function noteSeen(
 const isBlocked = (reason: string): boolean =>
   reason === REASONS.blocked || reason === REASONS.holdsCancelled;
 
-/** Adds the task's name and, after a refusal, the commands that repair it and give it up. */
+/** Adds the branch, the task's name and, after a refusal, the commands that repair it and give it up. */
 export function withTask(
   context: Context,
   session: LandingSession,
   given: ResultDocument,
 ): ResultDocument {
+  const { isDefault, names } = session.queue;
+  if (isDefault === false) given = { ...given, branch: names.branchName };
   const task = taskOf(context, session, given);
   if (task === undefined || task.worktree === ELSEWHERE) return withTakeOver(given);
   const { by, isForeign } = task.tickets.findLast(({ ticket }) => ticket === given.ticket)!;
   const document = { ...given, ...fieldsFor(task), ...(by && isForeign && { repairedBy: by }) };
   if (given.outcome !== "refused" || taskState(task) === "landed") return document;
-  const giveUp = spell("abandon", { keepAbove: true }, ...wordsFor(task));
   const view = { context, session, place: placeOfQueue(context, session.queue) };
+  const isSeparate = policyOf(view, given.candidate) === "separate";
+  const clone = context.repository();
+  // Scripts for older settings rely on this to discard an attempted fix too.
+  const giveUp = !isSeparate && clone.workTree !== null && clone.head().oid === given.candidate
+    ? spell("sync", { discard: true })
+    : spell("abandon", { keepAbove: true }, ...wordsFor(task));
   const step = (given.command === undefined || needsSync(given.reason)) &&
-    policyOf(view, given.candidate) === "separate" &&
+    isSeparate &&
     nextStep(context, task, given);
   if (!step) return { ...document, giveUp };
   const report = isBlocked(given.reason) ? given.report.replace(WAYS_OUT, "") : given.report;

@@ -116,7 +116,10 @@ function ticketsBelow(
       `nothing was queued, because this change is built on ${
         describeTask(task)
       }, which has no ticket yet`,
-      { hint: `To deliver it, or to learn why that fails, run ${spell("flush")}` },
+      {
+        hint: `To deliver it, or to learn why that fails, run ${spell("flush")}`,
+        details: { unsent: task.name },
+      },
     );
   });
   const others = (request.after ?? []).filter((one) =>

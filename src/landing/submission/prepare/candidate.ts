@@ -27,7 +27,7 @@ import { noteGivenSubject, wasGivenSubject } from "./given-subject.ts";
 import { spell } from "../../../advice/spell.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { withFlags } from "../../tasks/inherit.ts";
-import { reopenedTask } from "./task.ts";
+import { isRepairOf, reopenedTask } from "./task.ts";
 import { resolvingTask } from "../resolution/admit.ts";
 
 /** The default of `--verify-timeout`, in seconds. */
@@ -94,7 +94,9 @@ export async function prepareRequest(
         isRebuilding(repository, oid)
       );
       await commitChanges(context, {
-        message: isRebuild ? undefined : `Repair "${reopened.title}"`,
+        message: isRebuild
+          ? undefined
+          : (await import("./repair-commit.ts")).repairMessage(repository, reopened),
         noVerify,
         drops,
         accepts: accepts!,
@@ -157,6 +159,11 @@ async function commitChanges(
   const { commitInClone } = await import("./commit.ts");
   try {
     const made = await commitInClone(context, { ...options, onWarning: warn, cautious: true });
+    if (
+      made.parents.length === 2 && !resolvingTask(context) && isRepairOf(context, made.parents[0]!)
+    ) {
+      made.commit = await (await import("./repair-commit.ts")).splitMerge(context, made.commit);
+    }
     progress.line(`committed ${made.commit.slice(0, 12)}: ${made.subject}`);
     // A merge's list would name the branch's files.
     for (const line of made.parents.length < 2 ? addedAndDeleted(made) : []) progress.line(line);

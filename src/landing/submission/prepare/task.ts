@@ -7,7 +7,7 @@ import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import { holds, orElse } from "../../tasks/holdings.ts";
 import { labelOf } from "../../tasks/naming.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
-import { isOpen, lastTicket, type Task } from "../../tasks/task.ts";
+import { isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
 
 /** The task that this worktree is repairing. */
 export function reopenedTask(context: Context): Task | undefined {
@@ -18,6 +18,13 @@ export function reopenedTask(context: Context): Task | undefined {
     continuesReopened(clone, task, head, null)
   );
 }
+
+/** Whether a merge into this commit repairs a task. After a conflict, `submit` starts one without `reopen`. */
+export const isRepairOf = (context: Context, commit: Oid): boolean =>
+  reopenedTask(context) !== undefined ||
+  tasksOf(context).list().some((task) =>
+    task.shared && task.head === commit && taskState(task) === "refused"
+  );
 
 /** If the call names no branch, and the candidate continues a task of another one, the call goes to that branch. */
 export function inheritBranch(context: Context, candidate: Oid, named: unknown): void {

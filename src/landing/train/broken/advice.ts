@@ -50,7 +50,7 @@ function askToRepair(broken: Breakage, request: string): BrokenAdvice {
   } else if (broken.count > 0) {
     advice.push(`To undo one of those commits instead, run ${spell("revert", "COMMIT", flags)}`);
   }
-  advice.push(`Afterwards, to queue this task again, run ${spell("wait")}`);
+  advice.push(`Afterwards, or if the cause was an outage that has ended, run ${spell("wait")}`);
   return { broken: { ...broken, advice }, command };
 }
 

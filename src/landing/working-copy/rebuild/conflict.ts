@@ -38,7 +38,7 @@ interface Unfinished {
 /** Writes the conflict into the working copy, and returns warnings. @throws `work-tree-dirty` */
 export async function leaveConflict(
   repository: Repository,
-  { objects, tree, stages }: Replay,
+  { objects, tree, stages }: Pick<Replay, "objects" | "tree" | "stages">,
   { head, onto, author, message, sources }: Unfinished,
 ): Promise<string[]> {
   const { withStage } = await import("../../integrate/provenance/tree-edit.ts");

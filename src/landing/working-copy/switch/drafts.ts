@@ -5,10 +5,12 @@
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { positionSchema } from "../../tasks/position.ts";
 import { withLiveWorktree, withWorktreeId } from "../../tasks/worktree-id.ts";
+import { BACKUP_REFS } from "../rebuild/rebuild.ts";
 import { backupCommit } from "./switch.ts";
 
 export const DRAFT_NAME = /^d[1-9]\d{0,14}$/;
@@ -72,4 +74,12 @@ export function findDraft(repository: Repository, name: string): Draft {
   throw new AgentqError("ticket-unknown", `this clone has no draft ${name}`, {
     hint: `A draft ends when its work comes back.${others}`,
   });
+}
+
+/** Ends a draft, and returns the backup ref that keeps it. */
+export function retireDraft(repository: Repository, { ref, commit }: Draft): string {
+  const saved = BACKUP_REFS + commit.slice(0, 12);
+  updateRef(repository, { ref: saved, new: commit });
+  updateRef(repository, { ref, old: commit, new: null });
+  return saved;
 }

@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { git } from "../../../helpers/git.ts";
 import { commandAfter } from "../hints.ts";
+import { pathOf } from "../model.ts";
+import { keepBothSides } from "../team.ts";
 import { choose } from "../turn.ts";
 import { BUG, type Clone } from "../world.ts";
 import { CHANGELOG, LISTS } from "./costs.ts";
@@ -23,9 +25,10 @@ export interface Turn {
   readonly edit: (typeof EDITS)[number];
   readonly pick: number;
   readonly id: number;
+  readonly title?: string;
 }
 
-function edit({ ledger: { tasks }, worker, edit, pick, id }: Turn): Task {
+function edit({ ledger: { tasks }, worker, edit, pick, id, title = `Task ${id}` }: Turn): Task {
   if (worker.draft) return worker.draft;
   const list = { append: LISTS[0], route: LISTS[1] }[edit];
   // Merges order entries by their text, which must not follow the order of the tasks.
@@ -41,7 +44,7 @@ function edit({ ledger: { tasks }, worker, edit, pick, id }: Turn): Task {
   // A cancelled task may have left its bug in the worktree, and writing that again would change nothing.
   const hasBug = worker.clone.has(BUG) || worker.wanted().some((task) => task.isBroken);
   const isBroken = edit === "bug" && !hasBug;
-  return worker.begin(`Task ${id}`, { added, removed }, isBroken);
+  return worker.begin(title, { added, removed }, isBroken);
 }
 
 async function submit(turn: Turn): Promise<void> {
@@ -119,7 +122,9 @@ export const ACTIONS = {
   async amend({ worker, worker: { clone }, pick }: Turn) {
     const subject = git(clone.dir, "log", "-1", "--format=%s");
     const task = worker.wanted().find(({ title }) => title === subject);
-    if (!task || worker.draft) return;
+    if (!task || worker.draft || worker.tasks.filter(({ title }) => title === subject).length > 1) {
+      return;
+    }
     worker.improve(task);
     worker.hasUsedGit = true;
     await commit(clone, "--amend", "--no-edit");
@@ -130,15 +135,25 @@ export const ACTIONS = {
     if (isClean(worker.clone)) await worker.pursue("agentq", "sync");
   },
 
-  /** The agent pulls with git, and backs out of a conflict. */
+  /** The agent pulls with git. It backs out of a conflict, unless a rebase repeats the one of its repair. */
   async pull({ worker, worker: { clone }, pick }: Turn) {
     if (!isClean(clone)) return;
     worker.hasUsedGit = true;
-    // A rebase leaves merges out, so git itself would lose a fix that was made in one.
-    const rebases = pick % 2 === 0 &&
-      git(clone.dir, "rev-list", "--merges", "origin/main..") === "";
+    const rebases = pick !== 1;
     const flags = rebases ? ["--rebase"] : ["--no-rebase", "--no-edit"];
-    const { status } = await clone.run("git", "pull", "-q", ...flags, "origin", "main");
+    const hasMerged = git(clone.dir, "rev-list", "--merges", "origin/main..") !== "";
+    let { status } = await clone.run("git", "pull", "-q", ...flags, "origin", "main");
+    const isOfWantedTask = () =>
+      worker.wanted().some(({ change }) =>
+        git(clone.dir, "show", "--name-only", "REBASE_HEAD").split("\n").includes(
+          pathOf(change.added[0]),
+        )
+      );
+    while (status !== 0 && rebases && hasMerged && isOfWantedTask()) {
+      keepBothSides(clone);
+      git(clone.dir, "add", "-A");
+      ({ status } = await clone.run("git", "rebase", "--continue"));
+    }
     if (status !== 0) await clone.must("git", rebases ? "rebase" : "merge", "--abort");
   },
 };

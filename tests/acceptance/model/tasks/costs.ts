@@ -28,7 +28,10 @@ interface Agent {
 /** For each kind of stop, whether the agent has given cause for it. */
 const CAUSES: readonly [RegExp, (agent: Agent) => boolean][] = [
   [/: verify command failed$/m, (agent) => agent.wanted().some(({ isBroken }) => isBroken)],
-  [/repeats landed commits|rebuilds your own commits/, ({ hasUsedGit }) => hasUsedGit],
+  [
+    /repeats landed commits|rebuilds your own commits|would undo the changes/,
+    ({ hasUsedGit }) => hasUsedGit,
+  ],
   [/must not land|gave up ticket/, ({ tasks }) => tasks.some(({ isCancelled }) => isCancelled)],
   [/another version of|is repairing/, ({ tasks }) => tasks.some(({ isTaken }) => isTaken)],
   // The agents keep both sides of every conflict.

@@ -45,8 +45,18 @@ export class Ledger {
   /** How far each branch has been checked. */
   readonly tips: Record<Branch, string>;
 
-  constructor(private readonly world: World, private readonly method: Method) {
+  constructor(
+    private readonly world: World,
+    private readonly method: Method,
+    readonly isShared = true,
+  ) {
     this.tips = { main: world.tip(), release: world.tip("release") };
+  }
+
+  /** The task that some output names. Of two with one title, the first has its number before the second is made. */
+  identify(title: string, name: string | number): Task {
+    const same = this.tasks.filter((task) => task.title === title);
+    return same.find((task) => task.name === String(name)) ?? same.at(-1);
   }
 
   check(): void {

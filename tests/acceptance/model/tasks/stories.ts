@@ -7,10 +7,11 @@ import { type Method, withWorld } from "../world.ts";
 import { ACTIONS, EDITS } from "./actions.ts";
 import { SHARED_FILES } from "./costs.ts";
 import { Ledger } from "./ledger.ts";
+import { SLIPS } from "./slips.ts";
 import { assertSameEverywhere, STRANGERS } from "./strangers.ts";
 import { Worker } from "./worker.ts";
 
-const ALL = { ...ACTIONS, ...STRANGERS };
+const ALL = { ...ACTIONS, ...SLIPS, ...STRANGERS };
 const AGENTS = ["ada", "ben"];
 
 export interface TaskAction {
@@ -38,7 +39,12 @@ const WEIGHTS: Record<TaskAction["name"], number> = {
   start: 2,
   amend: 1,
   sync: 1,
-  pull: 2,
+  pull: 3,
+  fixFirst: 2,
+  editFirst: 1,
+  skipReopen: 2,
+  repeatTitle: 2,
+  loseOrigin: 3,
   discard: 2,
   moveOrigin: 1,
   cancel: 2,
@@ -125,7 +131,9 @@ export function playTasks(
   story: readonly TaskAction[],
 ): Promise<Counts> {
   return withWorld(binary, method, ["owner", ...AGENTS], async (world, [owner, ...clones]) => {
-    const ledger = new Ledger(world, method);
+    // Version 0.6 knows a task only in its own clone.
+    const isShared = !readFileSync(join(owner.dir, "agentq.json"), "utf8").includes('"0.6"');
+    const ledger = new Ledger(world, method, isShared);
     const workers = clones.map((clone) => new Worker(clone, ledger));
     world.afterCommand = () => ledger.check();
     world.transcript.push(`story: ${spellStory(story)}`);
@@ -141,8 +149,6 @@ export function playTasks(
       worker.meanwhile = undefined;
       await worker.returnToDraft();
     }
-    // Version 0.6 knows a task only in its own clone.
-    const isShared = !readFileSync(join(owner.dir, "agentq.json"), "utf8").includes('"0.6"');
     for (const [index, action] of [...story, ...ENDING].entries()) {
       await act(action, index + 1);
       if (isShared) await assertSameEverywhere(ledger, owner, workers);

@@ -42,7 +42,7 @@ export const STRANGERS = {
     const open = choose(await openOn(owner, "main"), pick);
     if (!open) return;
     await owner.must("agentq", "cancel", String(open.number), "--reason", "Not wanted");
-    Object.assign(ledger.tasks.find(({ title }) => title === open.title), {
+    Object.assign(ledger.identify(open.title, open.number), {
       state: "given up",
       isCancelled: true,
     });

@@ -46,7 +46,9 @@ export class Worker {
     const task = choose(this.wanted(), pick);
     if (task && !task.name) {
       const { tasks } = await this.clone.read("status");
-      const { name, number = name } = tasks.find(({ title }) => title === task.title);
+      const { name, number = name } = tasks.find((one) =>
+        this.ledger.identify(one.title, one.number) === task
+      );
       task.name = String(number);
     }
     return task;
@@ -91,6 +93,7 @@ export class Worker {
       output = await this.clone.run(program, ...args);
     }
     for (const task of this.tasks) {
+      if (this.tasks.some((one) => one !== task && one.title === task.title)) continue;
       if (command.includes(task.title)) task.name ??= /This is task (t?\d+)/.exec(output.text)?.[1];
       const name =
         new RegExp(`\\b(t\\d+|(?<=task )\\d+)(?: of release)? "${task.title}"`).exec(output.text)
@@ -146,9 +149,9 @@ export class Worker {
 
   private async stepsAfter(command: string[], { status, text }: Output): Promise<string[][]> {
     const [, name] = command;
-    const title = /^reopened .*"(.*)" for/m.exec(text)?.[1];
+    const [, number, title] = /^reopened (?:task )?(\w+).* "(.*)" for/m.exec(text) ?? [];
     if (title) {
-      const task = this.tasks.find((one) => one.title === title);
+      const task = this.ledger.identify(title, number);
       await this.resolve(task);
       if (task.isBroken && !text.includes("Add no other work")) this.improve(task);
       const submit = this.accept ?? commandAfter("Then run", text);
@@ -158,13 +161,26 @@ export class Worker {
     const offer = commandAfter("To resolve the conflict while", text);
     const stuck = name === "abandon" && commandAfter("To repair that task", text);
     if (stuck) return [stuck];
+    assert.ok(
+      name !== "wait" || status !== 0 || !this.draft || command.includes("--leave-unsubmitted") ||
+        !this.ledger.isShared,
+      "wait has exited with 0 although work is unsubmitted.",
+    );
     if (status === 0) return offer && this.offers-- > 0 ? [offer] : [];
     if (command.includes("--next") && /no task needs/.test(text)) return [];
     if (name === "submit" && /another version of/.test(text)) this.forgetFix();
     if (status === 3) return [commandAfter("To keep waiting", text)];
     assert.ok(status === 1, `agentq ${name} has failed.`);
     assertHasCause(this, text);
-    const answer = commandAfter("If it is a new task", text);
+    const leave = commandAfter("If none of it should land", text);
+    if (leave) {
+      assert.ok(this.draft, "wait names unsubmitted work, but the agent has none.");
+      return [leave];
+    }
+    const retry = /To try again, run (.*)/.exec(text)?.[1].split(" ");
+    if (retry) return [retry, command];
+    const answer = commandAfter("If it is a new task", text) ??
+      commandAfter("To check the task again", text);
     if (answer) return [answer];
     const abandon = commandAfter("To go on with your other tasks", text);
     if (abandon) {
@@ -180,9 +196,11 @@ export class Worker {
     const isAboutCancelled = this.tasks.some((one) =>
       one.isCancelled && text.includes(`"${one.title}"`)
     );
+    // Setting an outdated copy aside removes no task.
+    const mayLeaveOut = isAboutCancelled || text.includes("as you last submitted it");
     assert.doesNotMatch(
       hints[0].join(" "),
-      isAboutCancelled
+      mayLeaveOut
         ? /--discard|--include|--revive/
         : /abandon|--set-aside|--discard|--include|--revive/,
       "The first hint removes, combines or revives tasks.",

@@ -213,7 +213,7 @@ scenario("a repair keeps a message that a rebase has reworded", async () => {
   git(ada.dir, ...editors.flatMap((one) => ["-c", one]), "rebase", "-qi", "origin/main");
   await repair(ada, { a: "good\n" });
   await runJson(ada, ["wait"]);
-  assert.deepEqual(history(), ["Other: z", "First: a", 'Repair "One": a']);
+  assert.deepEqual(history(), ["Other: z", "First: a", "One: a"]);
 });
 
 scenario("start keeps a draft only of a copy that differs from its task", async () => {

@@ -1,0 +1,66 @@
+/** The test by which `status --worktrees` and `wait` find the commits that a worktree has not submitted. */
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Context } from "../../call/context.ts";
+import { amendsSince, lineagesOf } from "../../integrate/provenance/originals.ts";
+import { cloneHistory } from "../../integrate/provenance/reflog.ts";
+import type { Queues } from "../../reports/worktrees/tasks.ts";
+import type { WorkingObjects } from "../../storage/working-objects.ts";
+import { editsInMerge, taskHistory } from "../../tasks/change.ts";
+import { isMerge, orElse } from "../../tasks/holdings.ts";
+import type { Task } from "../../tasks/task.ts";
+import { currentLine } from "../../working-copy/switch/lines.ts";
+import { findUnlanded, type Unlanded } from "./commits.ts";
+
+export interface CloneView {
+  readonly context: Context;
+  readonly objects: WorkingObjects;
+  readonly queues: Queues;
+}
+
+/** A worktree may have worked for several branches. HEAD is taken to be for the one that lacks the least of it. */
+export async function unlandedInHead(
+  { context: { signal, remote }, objects, queues }: CloneView,
+  repository: Repository,
+  ownTasks: readonly Task[],
+): Promise<Unlanded> {
+  const head = repository.head().oid;
+  const usual = currentLine(repository, remote)?.branch ?? queues.first.queue.names.branchName;
+  if (head === null) return { branch: usual, commits: [], paths: [] };
+  const found: Unlanded[] = [];
+  for (
+    const branch of new Set([
+      usual,
+      ...ownTasks.filter(queues.has).map((task) => task.branch),
+    ])
+  ) {
+    found.push(await findUnlanded(objects, await queues.of(branch), head, signal));
+  }
+  return found.sort((a, b) => a.commits.length - b.commits.length)[0]!;
+}
+
+/** Leaves out the commits of these tasks, their unamended copies, and merges that only resolve conflicts. */
+export function outsideTasks(
+  repository: Repository,
+  commits: readonly Oid[],
+  tasks: readonly Task[],
+): Oid[] {
+  if (commits.length === 0) return [];
+  const { objects } = repository;
+  const submitted = new Set(tasks.flatMap((task) => task.commits));
+  const lineages = orElse(null, () => lineagesOf(objects, commits, cloneHistory(repository, null)));
+  function isSubmitted(commit: Oid): boolean {
+    if (submitted.has(commit)) return true;
+    if (isMerge(repository, commit)) {
+      return orElse(
+        false,
+        () => editsInMerge(taskHistory(objects, tasks), commit).paths.length === 0,
+      );
+    }
+    const lineage = lineages?.get(commit);
+    const source = lineage?.versions.find((version) => submitted.has(version));
+    if (!lineage || source === undefined || amendsSince(lineage, source).length > 0) return false;
+    return !lineage.parts.has(source) || [...lineage.parts].every((part) => submitted.has(part));
+  }
+  return commits.filter((commit) => !isSubmitted(commit));
+}

@@ -1,0 +1,69 @@
+/** A task never goes backwards: unless the agent names or amends it, no ticket takes its files to an earlier state. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { shortIds } from "../../integrate/earlier-work.ts";
+import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
+import { outdatedCommits } from "../../tasks/copies.ts";
+import { endOf, isMerge } from "../../tasks/holdings.ts";
+import { union } from "../../tasks/inherit.ts";
+import { argumentFor, describeTask, fieldsFor, wordsFor } from "../../tasks/naming.ts";
+import { isHeld } from "../../tasks/relate.ts";
+import { heldVersion, placeOfHolding } from "../../tasks/version.ts";
+import type { Related, Stack } from "./stack.ts";
+
+/** @throws `earlier-work` */
+export function assertForward(clone: Repository, stack: Stack, request: SubmitRequest): void {
+  const { related, tasks, upstream } = stack;
+  if (upstream === null) return;
+  for (const one of related) {
+    const { task, relation, form, state, isNamed, isOwn } = one;
+    if (!["repair", "requeue", "replace"].includes(relation) || isNamed || state === "landed") {
+      continue;
+    }
+    if (request.task === task.id || form === "combined" || isOwn && !task.shared) continue;
+    const { undone, dropped } = heldVersion(
+      clone,
+      tasks,
+      task,
+      placeOfHolding(related, one, request.candidate),
+      upstream,
+    );
+    // A rebuild drops only what the agent has set aside, or what was removed from the branch.
+    const lost = union(undone, task.shared && form !== "rebuilt" ? dropped : []);
+    if (lost.length > 0) throw wouldUndo(clone, stack, one, request, lost);
+  }
+}
+
+function wouldUndo(
+  clone: Repository,
+  stack: Stack,
+  one: Related,
+  request: SubmitRequest,
+  paths: readonly string[],
+): AgentqError {
+  const { task } = one;
+  const flags = submitFlags(request, clone.head().oid);
+  const copies = outdatedCommits(clone, stack.tasks, request.candidate, stack.upstream!);
+  const hasOtherWork = stack.commits.some((oid) => !copies.includes(oid) && !isMerge(clone, oid));
+  const command = copies.length > 0 && hasOtherWork
+    ? `${spell("sync", { setAside: shortIds(copies) })} && ${
+      spell("submit", flags, { candidate: null })
+    }`
+    : spell("reopen", ...wordsFor(task));
+  const accept = isHeld(one)
+    ? spell("submit", flags, { replace: argumentFor(task) }, { candidate: endOf(one).slice(0, 12) })
+    : spell("abandon", { keepAbove: true }, ...wordsFor(task));
+  return new AgentqError(
+    "earlier-work",
+    `nothing was queued, because this would undo the changes of ${describeTask(task)} to ${
+      listPaths(paths)
+    }`,
+    {
+      hint:
+        `To keep that task as you last submitted it, run ${command}\nTo give those changes up, run ${accept}`,
+      details: { ...fieldsFor(task), command },
+    },
+  );
+}

@@ -1,0 +1,75 @@
+/** Keeps a task open whose submit has failed at the origin, so that neither `wait` nor the next task passes over it. */
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { outboxOrNull } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import type { SubmitPlace } from "../../outbox/matching.ts";
+import { recordClaim } from "../../tasks/claim.ts";
+import { updateTicket } from "../../tasks/events.ts";
+import { isInQueue } from "../../tasks/task.ts";
+import { isEnabledFor, upstreamOf } from "../admit/clone-view.ts";
+import { admit } from "../admit/mod.ts";
+import type { Admission } from "../admit/types.ts";
+import type { Pipeline, Prepared } from "../types.ts";
+import { ORIGIN_ERRORS } from "../../../errors/origin.ts";
+import { placeAsSet } from "./offline.ts";
+
+const MAX_FAILURE = 300;
+
+const isOfOrigin = (error: unknown): error is AgentqError =>
+  isAgentqError(error) && error.details?.ticket === undefined &&
+  (error.code in ORIGIN_ERRORS || error.details?.unsent !== undefined ||
+    ["push-refused", "lfs-upload-failed"].includes(error.code));
+
+/**
+ * Records the task as the clone alone can admit it. Nothing goes to the outbox, so only a later submit sends it.
+ * @param reached the queue, if the submit got that far
+ * @throws `earlier-work` if only the agent can say which task this is
+ */
+export async function keepUnsent(
+  { context, options }: Pipeline,
+  { request, conflictAdvice, namesOtherWork }: Prepared,
+  reached: SubmitPlace | undefined,
+  error: unknown,
+): Promise<void> {
+  // A revert or a pull request does not come from the worktree.
+  if (!isOfOrigin(error) || conflictAdvice !== undefined) return;
+  const { candidate } = request;
+  let shared: true | undefined;
+  try {
+    const store = tasksOf(context);
+    const place = reached ?? await placeAsSet(context);
+    const { replace, after, again = false } = options;
+    const outbox = await outboxOrNull(context);
+    const admission: Admission = {
+      context,
+      session: null,
+      place,
+      outbox,
+      again,
+      replace,
+      after,
+      namesOtherWork,
+      hasWithdrawn: true,
+      warn() {},
+    };
+    const isMistyped = !reached && upstreamOf(admission) === null &&
+      !store.clone.config.subsections("remote").includes(context.remote);
+    const isRecorded = store.list().some((task) =>
+      task.head === candidate && isInQueue(task, place)
+    );
+    if (isMistyped || isRecorded) return;
+    shared = isEnabledFor(admission, candidate, "sharedTasks") || undefined;
+    const admitted = await admit(admission, request);
+    if ("superseded" in admitted || !admitted.task?.commits.length || admitted.task.isResolution) {
+      return;
+    }
+    const task = await recordClaim(store, admitted.task, { ...admitted.request, shared }, place, {
+      since: undefined,
+      again,
+    });
+    const failure = error.message.replace(/\s+/g, " ").slice(0, MAX_FAILURE);
+    await updateTicket(store, task, { ticket: null, candidate }, { failure });
+  } catch (objection) {
+    if (!isAgentqError(objection) || shared && objection.code === "earlier-work") throw objection;
+  }
+}
