@@ -59,7 +59,7 @@ scenario("a refusal takes 60 lines and names the command that has the rest", asy
       "It ran on MACHINE, on commit ID. To reproduce it: agentq try --candidate ID",
       "… shortened; agentq show 0 prints more",
       "For the whole output, run agentq show 0 --log",
-      "To give this task up instead, run agentq abandon t1 --keep-above",
+      "To give this task up instead, run agentq sync --discard",
     ].map((line) => `  ${line}`),
   ]);
   assert.ok((await output(ada, "show", "0", "--log")).includes("failure 1500"));

@@ -165,6 +165,7 @@ test("a repair neither brings back a task that somebody cancelled, nor drops it 
   withWorld(async ({ ada, ben, titles }) => {
     await ada(`${queue("One", "one.c")}; ${queue("Two", "two")}; ${queue("Three", "three")}`);
     await ben("agentq cancel 1; agentq land");
+    await ada("agentq wait 0", 1);
     await ada(`git checkout HEAD~2; ${FIX}; agentq submit -m One; agentq land`);
     assert.deepEqual(titles(), ["One"]);
   }));
@@ -182,7 +183,7 @@ test("an urgent task and a task with its own check keep their flags when they ar
     await ada(
       `${queue("One", "one.c", "--urgent")}; ${
         queue("Two", "two", "--verify-cmd false")
-      }; agentq land; ${FIX}`,
+      }; agentq land; agentq wait 0 || ${FIX}`,
     );
     const { task, reason } = await ada.json("submit -m One");
     assert.deepEqual([task, reason, titles()], ["t2", "verify command failed", ["One"]]);

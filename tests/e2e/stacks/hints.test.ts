@@ -37,8 +37,8 @@ test("a conflicted revert that is made by hand can be closed", () =>
 
 test("wait names a commit that was never submitted", () =>
   withWorld(async ({ ada, titles }) => {
-    const text = await ada(`${queue("One", "one")}; save Two two; agentq wait`);
-    const [, submit] = /"Two" has not been submitted. When it is ready, run (.*)/.exec(text);
+    const text = await ada(`${queue("One", "one")}; save Two two; agentq wait`, 1);
+    const [, submit] = /"Two"\nIf it should land, run (.*)/.exec(text);
     assert.doesNotMatch(await ada(`${submit}; agentq wait`), /warning/);
     assert.deepEqual(titles(), ["One", "Two"]);
   }));

@@ -101,7 +101,8 @@ async function* script(prompt) {
   assert.ifError((yield* call("reopen", { task: refusal.task })).error);
   yield run("sed -i s/typo/2/ two.c");
   yield* submit();
-  assert.equal((yield* waitForAll()).outcome, "done");
+  assert.deepEqual((yield* waitForAll()).unsubmitted.files, ["draft.txt"]);
+  assert.equal((yield* call("wait", { leaveUnsubmitted: true })).outcome, "done");
   assert.match(yield run("cat draft.txt"), /unfinished/);
   assert.equal(fs.existsSync(join(repo, ".bashrc")), program.hasPlaceholders === true);
   write(repo, "finished", "");

@@ -2,6 +2,7 @@
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
+import { changedPaths } from "../../integrate/provenance/commits.ts";
 import { amendsSince, lineagesOf } from "../../integrate/provenance/originals.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import type { Queues } from "../../reports/worktrees/tasks.ts";
@@ -60,7 +61,12 @@ export function outsideTasks(
     const lineage = lineages?.get(commit);
     const source = lineage?.versions.find((version) => submitted.has(version));
     if (!lineage || source === undefined || amendsSince(lineage, source).length > 0) return false;
-    return !lineage.parts.has(source) || [...lineage.parts].every((part) => submitted.has(part));
+    if (lineage.parts.has(source)) return [...lineage.parts].every((part) => submitted.has(part));
+    // A rebase that has stopped for a conflict commits other edits too.
+    return orElse(true, () => {
+      const paths = new Set(changedPaths(objects, source));
+      return changedPaths(objects, commit).every((path) => paths.has(path));
+    });
   }
   return commits.filter((commit) => !isSubmitted(commit));
 }

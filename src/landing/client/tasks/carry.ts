@@ -55,7 +55,7 @@ export function offerToCarry(context: Context, draft: Draft | undefined): string
   if (draft === undefined) return [];
   return [
     `This has set aside ${describeDraft(context, draft)}.`,
-    `Only if those changes belong to this task, first run ${carryCommand(draft)}`,
+    `Only if those changes belong to this task, bring them here with ${carryCommand(draft)}`,
   ];
 }
 
@@ -95,14 +95,11 @@ export async function carryDraft(context: Context, name: string): Promise<Outcom
   }
   const task = reopenedTask(context);
   const history = taskHistory(objects, tasksOf(context).list());
-  const applyTo = (files: Oid) =>
-    lazily(context, () =>
-      mergeTrees(history, baseOf(context, history, draft), files, draft.files, {
-        ...mergeOptionsAt(history, tip),
-        labels: { ours: "HEAD", theirs: name },
-      }));
-
-  let merged = await applyTo(stored.files);
+  const options = { ...mergeOptionsAt(history, tip), labels: { ours: "HEAD", theirs: name } };
+  const merged = await lazily(
+    context,
+    () => mergeTrees(history, baseOf(context, history, draft), stored.files, draft.files, options),
+  );
   if (merged.clean) {
     objects.batch(() => storeTree(objects, history, merged.tree));
     await lazily(
@@ -110,7 +107,15 @@ export async function carryDraft(context: Context, name: string): Promise<Outcom
       () => switchWorktree(repository, stored, { head, files: merged.tree, label: name }),
     );
   } else {
-    merged = await applyTo(headTree(repository));
+    if (stored.files !== headTree(repository)) {
+      throw new AgentqError(
+        "work-tree-dirty",
+        `${name} has conflicts here, and there are uncommitted changes.`,
+        {
+          hint: `Run ${spell("commit", { message: "wip" })} && ${carryCommand(draft)}`,
+        },
+      );
+    }
     const message = task ? repairMessage(repository, task) : "wip\n";
     const unfinished = {
       head,

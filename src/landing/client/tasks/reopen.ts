@@ -155,9 +155,9 @@ async function reopenTask(
   const fix = conflicts.length === 0 ? "Make your fix." : isMoved ? RESOLVE_MOVED : RESOLVE;
   const { detour } = readNotes(repository);
   const hint = [
-    ...offerToCarry(context, detour && draftOf(repository, detour)),
     `${fix} Then run ${nextSubmit()}`,
     `It will land as ${quoteTitle(task.title)}. If that no longer fits, add --title TITLE.`,
+    ...offerToCarry(context, detour && draftOf(repository, detour)),
     `To go back without a repair, run ${spell("reopen", { abort: true }, ANY_BRANCH)}`,
   ].join("\n");
   const outcome: Outcome = { outcome: "reopened", ...about(task), branch, conflicts, hint };

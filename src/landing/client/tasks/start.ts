@@ -21,8 +21,8 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
     await endRepairs(context);
     await moveTo(worktree, { head: tip, branch, tip, label: branch, keep });
     const hint = [
-      ...offerToCarry(context, keep),
       `When it is ready, run ${nextSubmit("MSG")}`,
+      ...offerToCarry(context, keep),
       ...absentTasks(context, branch),
     ];
     return { outcome: "started", branch, hint: hint.join("\n") };

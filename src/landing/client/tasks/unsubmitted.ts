@@ -15,7 +15,7 @@ import { queuesBeside } from "../../reports/worktrees/tasks.ts";
 import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { isMerge, orElse, unlandedCommits } from "../../tasks/holdings.ts";
 import { labelIn, quoteTitle } from "../../tasks/naming.ts";
-import { listDrafts } from "../../working-copy/switch/drafts.ts";
+import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
 import { currentLine, lastSeenTip, trackedBy } from "../../working-copy/switch/lines.ts";
 import { readNotes } from "../../working-copy/switch/notes.ts";
 import { outsideTasks, unlandedInHead } from "../overview/unsubmitted.ts";
@@ -54,7 +54,9 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     context,
     () => diff(clone, { signal: context.signal, cautious: true }),
   );
-  const drafts = listDrafts(clone).filter(({ worktree }) => worktree === worktreeName(context));
+  const drafts = listDrafts(clone).filter((draft) =>
+    draft.worktree === worktreeName(context) && hasOwnWork(context, draft)
+  );
   if (commits.length + files.length + drafts.length === 0) return DONE;
 
   const paths = files.map(({ path }) => path);
@@ -80,6 +82,14 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   };
   // Only the agent knows which of the two is right, so a script gets no command to obey.
   return { outcome: "refused", hint, command: null, unsubmitted };
+}
+
+/** A draft may be only a task's copy whose conflict was resolved in a rebase. */
+function hasOwnWork(context: Context, { files, position: { head, branch } }: Draft): boolean {
+  const [clone, tasks] = [context.repository(), tasksOf(context).list()];
+  const commits = unlandedCommits(clone, tasks, head, lastSeenTip(clone, context.remote, branch));
+  return files !== summaryOf(clone.objects, head).tree ||
+    outsideTasks(clone, commits, tasks).length > 0;
 }
 
 /** The clone may not know that its commits have landed, as through a pull request or on another branch. */

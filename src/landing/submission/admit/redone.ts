@@ -1,7 +1,7 @@
 /**
  * Recognizes a submission that was committed again after `git reset --soft`. The reflog records the reset but not its
  * mode, and an agent may also reset in order to start its next task. So the new commit must repeat the old one's
- * changes too. It then replaces the old one if it has all of its files or, below `requires` 0.7, its subject. Otherwise `submit` asks,
+ * changes too. It then replaces the old one if it has all of its files, or its subject and no other file. Otherwise `submit` asks,
  * as it does about other changes to the same file under the same subject.
  */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
@@ -34,10 +34,11 @@ export async function isRedone(
   const comparison = await compare(admission, record.candidate, reset)
     .catch((error) => isAgentqError(error, "object-missing") ? null : Promise.reject(error));
   if (comparison === null) return false;
-  const { repeats, differing, hasSameSubject, sharesPath } = comparison;
+  const { repeats, differing, hasSameSubject, sharesPath, addsPath } = comparison;
   if (!repeats && !(hasSameSubject && sharesPath)) return false;
   const isLikely = repeats && hasSameSubject;
-  const isCertain = isLikely && !isEnabledFor(admission, request.candidate, "finishedWork") ||
+  const isCertain =
+    isLikely && !(addsPath && isEnabledFor(admission, request.candidate, "finishedWork")) ||
     differing.length === 0 ||
     record.ticket === replace;
   let objection: AgentqError | null = null;
@@ -69,6 +70,7 @@ async function isWaiting(
 interface Comparison {
   readonly repeats: boolean;
   readonly sharesPath: boolean;
+  readonly addsPath: boolean;
   readonly hasSameSubject: boolean;
   /** The paths that the old commit changed, and that the new one does not have in that state. */
   readonly differing: readonly string[];
@@ -86,6 +88,7 @@ async function compare({ context }: Admission, old: Oid, { to, made }: Reset): P
     repeats: differing.length < changed.length || await repeatsChanges(clone, made, old, to),
     hasSameSubject: before!.subject === after!.subject && !isPlaceholder(after!.subject),
     sharesPath: pathsBetween(base!.tree, after!.tree).some((path) => changed.includes(path)),
+    addsPath: pathsBetween(base!.tree, after!.tree).some((path) => !changed.includes(path)),
     differing,
   };
 }

@@ -33,6 +33,7 @@ import {
   isInQueue,
   lastTicket,
   type Task,
+  tasksAbove,
   taskState,
 } from "../../tasks/task.ts";
 import { ownRecords, policyOf, upstreamOf } from "./clone-view.ts";
@@ -154,7 +155,8 @@ export async function examineStack(
       hasConflict: isRefused && isMergeRefusal(last.reason!),
       needsSync: isRefused && needsSync(last.reason!),
       // Agents reuse titles, and one that does not know of a refusal is not repairing it.
-      hasSameMessage: isRefused && isHeld(one) && (last.seen || !task.shared) &&
+      hasSameMessage: isRefused && isHeld(one) &&
+        (!task.shared || [task, ...tasksAbove(tasks, task)].some((one) => lastTicket(one).seen)) &&
         hasSameMessage(clone, one, fresh),
       looksRepaired: policy === "ask" && isHeld(one) && looksRepaired(clone, one, commits),
     };

@@ -15,7 +15,7 @@ async function failedTask(turn: Turn): Promise<Task | undefined> {
   [task.state, worker.draft] = ["wanted", undefined];
   await worker.must("agentq", "submit", "-m", task.title, "--no-wait");
   await owner.must("agentq", "land");
-  return await worker.named(worker.wanted().indexOf(task));
+  return await worker.lookUp(task);
 }
 
 export const SLIPS = {

@@ -42,8 +42,11 @@ export class Worker {
   }
 
   /** Chooses one of its wanted tasks, and looks its name up if no output has had it. */
-  async named(pick: number): Promise<Task | undefined> {
-    const task = choose(this.wanted(), pick);
+  named(pick: number): Promise<Task | undefined> {
+    return this.lookUp(choose(this.wanted(), pick));
+  }
+
+  async lookUp(task: Task | undefined): Promise<Task | undefined> {
     if (task && !task.name) {
       const { tasks } = await this.clone.read("status");
       const { name, number = name } = tasks.find((one) =>

@@ -17,6 +17,9 @@ scenario("a repair queues the stack again, and brings the unfinished work back",
     stdout,
     `reopened t1 "One" for main
 Make your fix. Then run agentq submit --background
+It will land as "One". If that no longer fits, add --title TITLE.
+This has set aside draft d1, which changes b, c.
+Only if those changes belong to this task, bring them here with agentq reopen d1 --carry
 To go back without a repair, run agentq reopen --abort
 Your unfinished work is kept as draft d1, and comes back after the repair.
 `,
