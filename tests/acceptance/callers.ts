@@ -26,7 +26,7 @@ export interface Caller {
   /** Submits in the background. A repair needs no message. */
   queue(message?: string): Promise<void>;
   /** Waits for all tasks, and returns the one that needs a repair, if any. */
-  waitForTasks(): Promise<string | undefined>;
+  waitForTasks(input?: { leaveUnsubmitted: boolean }): Promise<string | undefined>;
   reopen(task: string): Promise<void>;
   abandon(ticket: number): Promise<void>;
   sync(): Promise<void>;
@@ -48,9 +48,14 @@ export async function shell(place: Place, options: StartOptions = {}): Promise<C
     const { status, stdout, stderr } = await run(place, args, options);
     assert.equal(status, 0, stderr + stdout);
   }
-  async function waitForTasks(): Promise<string | undefined> {
-    const { status, stdout, stderr } = await run(place, ["wait", "--wait-timeout", "60"], options);
-    if (status === 3) return await waitForTasks();
+  async function waitForTasks(input = {}): Promise<string | undefined> {
+    const { status, stdout, stderr } = await run(place, [
+      "wait",
+      "--wait-timeout",
+      "60",
+      ...input.leaveUnsubmitted ? ["--leave-unsubmitted"] : [],
+    ], options);
+    if (status === 3) return await waitForTasks(input);
     const task = /agentq reopen (\d+)/.exec(stdout)?.[1];
     assert.equal(status, task ? 1 : 0, stderr + stdout);
     return task;
@@ -96,9 +101,9 @@ export async function mcp({ dir, clone, env }: Place): Promise<Caller> {
     submit: (message) => call("submit", { message }),
     wait: (ticket) => call("wait", { ticket }),
     queue: (message) => call("submit", { message, background: true }),
-    async waitForTasks() {
-      let document = await call("wait", {});
-      while (document.outcome === "queued") document = await call("wait", {});
+    async waitForTasks(input = {}) {
+      let document = await call("wait", input);
+      while (document.outcome === "queued") document = await call("wait", input);
       return document.outcome === "done" ? undefined : `${document.results.at(-1).number}`;
     },
     reopen: (task) => call("reopen", { task }),

@@ -65,7 +65,7 @@ async function repairInStack({ agents: [ada, , cy] }: Team): Promise<void> {
   await cy.reopen(await cy.waitForTasks());
   cy.addTest("five");
   await cy.queue();
-  assert.equal(await cy.waitForTasks(), undefined);
+  assert.equal(await cy.waitForTasks({ leaveUnsubmitted: true }), undefined);
   assert.ok(existsSync(join(cy.dir, unfinished)));
 }
 
