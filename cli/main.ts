@@ -3,7 +3,12 @@
  * They avoid `process.stdout` and importing `node:process`, which each take as long to load as the runtime
  * takes to start.
  */
-import { declareCommand, RUN_ARGUMENT, SELF_TEST_ARGUMENT } from "../src/platform/process/self.ts";
+import {
+  declareCommand,
+  RUN_ARGUMENT,
+  SELF_TEST_ARGUMENT,
+  WAITER_ARGUMENT,
+} from "../src/platform/process/self.ts";
 import { statusCache } from "./status-cache.ts";
 import { codeAfterOutput, endRun, settleStderr, writeOut } from "./output/write.ts";
 import { VERSION } from "./version.ts";
@@ -17,6 +22,9 @@ if (
   settleStderr();
 } else if (argv.length === 1 && argv[0] === RUN_ARGUMENT) {
   process.exit(await (await import("../src/landing/runs/run-process.ts")).runDetached());
+} else if (argv.length === 1 && argv[0] === WAITER_ARGUMENT) {
+  declareCommand();
+  process.exit(await (await import("../src/landing/submission/background/process.ts")).runWaiter());
 } else if (argv.length === 3 && argv[0] === SELF_TEST_ARGUMENT) {
   await (await import("./commands/self-test/store.ts")).enqueueUpTo(argv[1]!, argv[2]!);
 } else {

@@ -129,7 +129,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         "After a refusal, call reopen with its task, fix it, and submit again.",
       inputSchema: z.strictObject({
         message: optionalText("First commit all changes in the work tree with this message."),
-        background: optionalFlag("Return once the check has started, so that you can work on."),
+        background: optionalFlag("Return once it is queued, so that you can work on."),
         candidate: optionalText("The commit to land. Default: HEAD."),
         pr: z.int().positive().optional().describe("Land the head of this pull request instead."),
         include: optionalList("Commits of cancelled or refused tickets that should land too."),

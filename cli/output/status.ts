@@ -22,6 +22,7 @@ export function describeStatus(status: StatusDocument, now = Date.now()): string
     describeTickets(status, now),
     ...(status.unconfirmedFailures ?? []).map(unconfirmedLines),
     describeOpenTasks(status.open ?? [], now),
+    (status.waiters ?? []).flatMap(describeWaiter),
     status.openFrom ? [describeWindow(status.openFrom)] : [],
     ...describeOwnWork(status, (ticket) => stageNow(status, ticket, now)),
   ]).join("\n");
@@ -261,5 +262,17 @@ export function describeTickets(
       without,
     ),
     ...unlisted > 0 ? [`… and ${unlisted} more`] : [],
+  ];
+}
+
+function describeWaiter(
+  { pid, running, tickets, error }: NonNullable<StatusDocument["waiters"]>[number],
+): string[] {
+  const which = tickets.length === 1 ? `ticket ${tickets[0]}` : `${tickets.length} tickets`;
+  return [
+    running
+      ? `A background process${pid === null ? "" : ` (pid ${pid})`} is landing ${which}.`
+      : `No background process is landing ${which}. Run ${spell("wait")}`,
+    ...error === null ? [] : [`  Its last error: ${escapeLine(error)}`],
   ];
 }

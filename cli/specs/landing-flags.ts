@@ -62,7 +62,7 @@ export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
     "merge",
     "flatten",
   ],
-  "Submitting again": ["again", "replace", "after", "idempotent"],
+  "Submitting again": ["again", "replace", "after", "idempotent", "key"],
   "Landing on this machine": ["jobs", "no-ticket-commands", "attempts", "lease-ttl", "poll"],
 };
 
@@ -180,9 +180,15 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     description: 'allow changes to the paths that "protect" lists in agentq.json',
   },
   {
+    name: "key",
+    kind: "text",
+    value: "JOB",
+    description: "tie the task to a job, so that a repeat from any clone lands it only once",
+  },
+  {
     name: "background",
     kind: "boolean",
-    description: "queue the commit, start its check, and exit; agentq wait gets the result",
+    description: "queue the commit, and land it in the background; agentq wait gets the result",
   },
   {
     name: "no-wait",

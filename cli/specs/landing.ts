@@ -104,6 +104,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
           "pr",
           "offline",
           "background",
+          "key",
           "create-branch",
           "include",
           "after",

@@ -10,7 +10,7 @@ const PLACE = ["repo", "state"] as const;
 
 /** The flags that each command keeps from the call that suggests it. */
 export const KEPT_FLAGS = {
-  submit: [...CHECK, ...QUEUE, "noWait", "background", "offline", ...WAIT],
+  submit: [...CHECK, ...QUEUE, "noWait", "background", "offline", "key", ...WAIT],
   revert: [...CHECK, ...QUEUE, "noWait", ...WAIT],
   try: [...CHECK, ...QUEUE],
   wait: [...QUEUE, ...WAIT],

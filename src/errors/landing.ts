@@ -141,6 +141,10 @@ export const LANDING_ERRORS = {
   "ticket-unknown": {
     ...hintOf(advice`Run ${command("status")} or ${command("log")} to list the tickets.`),
   },
+  "key-conflict": {
+    hint: "Another change has this key. Give different work a key of its own.",
+    exit: 1,
+  },
   "task-taken": {
     ...hintOf(
       advice`Another agent has the task. Your edits are kept. To go on, run ${command("wait")}`,

@@ -31,6 +31,7 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     lander: message.lander,
     drops: message.agentq?.drops ?? [],
     ...(message.agentq?.number !== undefined && { number: message.agentq.number }),
+    ...(message.agentq?.key && { key: message.agentq.key }),
     ...(warnings && { warnings }),
     ...(accepts && { accepts }),
     ...(blame && { blame }),

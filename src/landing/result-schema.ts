@@ -66,6 +66,8 @@ export const resultDocument = z.object({
   task: z.optional(z.string()),
   /** With `requires` 0.7, and in `log --open`: the number of the task, which is the same in every clone. */
   number: z.optional(count),
+  /** The job of `submit --key`. */
+  key: z.optional(z.string()),
   /** Who has made this ticket for a task of this clone. */
   repairedBy: z.optional(z.string()),
   /** In `log --open`: what the task needs, as in `status`. */

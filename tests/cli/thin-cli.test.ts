@@ -33,7 +33,9 @@ test("each flag is an option of its method, with the same default and minimum", 
       const schema = OPTIONS.shape[name.replace(/-(.)/g, (_, next) => next.toUpperCase())];
       const where = `${method} --${name}`;
       // These flags choose another method, which returns another document.
-      if (where === "status --worktrees" || where === "wait --all") continue;
+      if (["status --worktrees", "wait --all", "wait --leave-unsubmitted"].includes(where)) {
+        continue;
+      }
       assert.ok(schema, where);
       const unset = kind === "boolean" ? false : multiple ? [] : undefined;
       assert.deepEqual(schema.parse(undefined), defaults[name] ?? unset, where);

@@ -81,6 +81,8 @@ export const ticketSchema = z.looseObject({
     copies: z.optional(z.array(copySchema)),
     /** The id of the task, which all its tickets share and no other clone uses. */
     task: z.optional(text),
+    /** The job of `submit --key`. */
+    key: z.optional(text),
     follows: z.optional(followsSchema),
     /** It was submitted under `requires` 0.7, so other clones may finish its task unasked. */
     shared: z.optional(z.boolean()),
@@ -170,6 +172,7 @@ export const resultSchema = z.looseObject({
     /** Git's name for the linked worktree that the ticket came from. */
     worktree: z.optional(text),
     task: z.optional(text),
+    key: z.optional(text),
     /** The number of the task, if the ticket is `shared`. */
     number: z.optional(count),
     submittedAt: z.optional(number),

@@ -61,6 +61,8 @@ const FEATURES = {
   sharedTasks: "0.7",
   /** `wait` fails while the worktree has unsubmitted work, and no switch resets a branch that has some. */
   finishedWork: "0.7",
+  /** `submit --background` leaves a detached waiter, and starts no check itself. */
+  detachedWaiter: "0.7",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -30,6 +30,7 @@ export const OPTIONS = z.extend(
     noVerify: true,
     offline: true,
     background: true,
+    key: true,
     createBranch: true,
     include: true,
     after: true,

@@ -202,6 +202,11 @@ export function statusReader(
       if (!isAgentqError(error, "corrupt-chain", "chain-unsupported")) throw error;
       warn(`the open tasks could not be read: ${error.message}`);
     }
+    if (state !== null && existsSync(join(state, "waiters"))) {
+      const { listWaiters } = await import("../submission/background/registry.ts");
+      const waiters = listWaiters(state, queue, snapshot);
+      if (waiters.length > 0) [document.waiters, repeatable] = [waiters, false];
+    }
     if (tasksIn(context).some((directory) => existsSync(directory))) {
       const { addOwnTasks } = await import("./overview/own-tasks.ts");
       if (await addOwnTasks(context, { queue, snapshot }, document)) repeatable = false;

@@ -18,6 +18,8 @@ const taskOrTicket = z.optional(
   ),
 );
 
+const KEY_RULE = "must have 1 to 200 characters, and no control character";
+
 export const OPTIONS = z.object({
   ...waitOptions.shape,
   ...requestOptions.shape,
@@ -29,6 +31,7 @@ export const OPTIONS = z.object({
   replace: taskOrTicket,
   after: taskOrTicket,
   idempotent: flag,
+  key: z.optional(z.string().check(z.regex(/^[^\p{Cc}]+$/u, KEY_RULE), z.maxLength(200, KEY_RULE))),
   urgent: flag,
   allowProtected: flag,
   restore: flag,

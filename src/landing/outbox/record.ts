@@ -87,6 +87,8 @@ const recordSchema = z.object({
   follows: z.optional(followsSchema),
   shared: flag,
   unattended: flag,
+  key: z.optional(z.string()),
+  keyFreeBelow: z.optional(z.int()),
   after: z.optional(z.array(afterSchema)),
   deferred: z.optional(z.object({
     supersedes: z.boolean(),

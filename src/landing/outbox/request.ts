@@ -18,6 +18,8 @@ export interface TicketFlags {
   readonly flatten?: boolean | undefined;
   /** The number of the pull request whose head is the candidate. */
   readonly pr?: number | undefined;
+  /** The job that the task belongs to. See submission/sharing/key.ts. */
+  readonly key?: string | undefined;
 }
 
 export interface SubmitRequest extends TicketFlags {
@@ -54,6 +56,8 @@ export interface SubmitRequest extends TicketFlags {
   readonly unattended?: boolean | undefined;
   /** The unlanded tickets below the candidate, whose commits it must not land. */
   readonly after?: readonly After[] | undefined;
+  /** No ticket below this number has the key. It is not part of the ticket. */
+  readonly keyFreeBelow?: number | undefined;
   readonly deferred?: Deferred;
   /** Create the branch if the origin does not have it. */
   readonly createBranch?: boolean;
@@ -84,7 +88,7 @@ export interface Draft extends Omit<SubmitRequest, "createBranch"> {
 
 /** The flags that are set, without any other field. */
 export function flagsOf(
-  { urgent, allowProtected, restore, merge, flatten, pr }: TicketFlags = {},
+  { urgent, allowProtected, restore, merge, flatten, pr, key }: TicketFlags = {},
 ): TicketFlags {
   return {
     ...(urgent && { urgent }),
@@ -93,6 +97,7 @@ export function flagsOf(
     ...(merge && { merge }),
     ...(flatten && { flatten }),
     ...(pr !== undefined && { pr }),
+    ...(key !== undefined && { key }),
   };
 }
 
@@ -139,6 +144,7 @@ export function termsOf(request: SubmitRequest) {
     ...(request.task && { task: request.task }),
     ...sharingOf(request),
     ...(request.after?.length && { after: [...request.after] }),
+    ...(request.keyFreeBelow !== undefined && { keyFreeBelow: request.keyFreeBelow }),
     ...(request.deferred && { deferred: request.deferred }),
     ...flagsOf(request),
   };

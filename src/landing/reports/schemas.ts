@@ -165,6 +165,17 @@ export const statusDocument = z.object({
   open: z.optional(z.array(openTaskSchema)),
   /** Set if the tasks whose last ticket is below this number were not searched. */
   openFrom: z.optional(count),
+  /** The detached waiters that `submit --background` has left on this machine, while their tickets wait. */
+  waiters: z.optional(
+    z.array(
+      z.object({
+        pid: z.nullable(z.int()),
+        running: z.boolean(),
+        tickets: z.array(count),
+        error: z.nullable(z.string()),
+      }),
+    ),
+  ),
   /** This worktree's open tasks on all branches, and those that have landed without being reported. */
   tasks: z.optional(z.array(taskSummary)),
   /** With `--watch`: the newest results, as `log --long` returns them. */
@@ -202,6 +213,7 @@ export const showDocument = z.object({
   merge: z.optional(z.boolean()),
   /** The ticket may squash or rebase the commits of another branch. */
   flatten: z.optional(z.boolean()),
+  key: z.optional(z.string()),
   pr: z.optional(count),
   verifyCmd: z.nullable(z.string()),
   verifyTimeout: z.nullable(z.number()),

@@ -10,7 +10,7 @@ const SECRET_NAME =
   /(?:TOKEN|SECRET|PASSWORD|PASSWD|PASSPHRASE|CREDENTIAL|APIKEY|SSHPASS|WEBHOOK)S?\d*(?:_|$)|(?:^|_)(?:PASS|PSW|PW|PAT|KEYS?|CREDS|AUTH|AUTHORIZATION|BEARER|JWT|COOKIE|DSN)\d*(?:_|$)|_PWD(?:_|$)/;
 /** A name that describes a secret, such as where it is stored, and does not hold one. */
 const DESCRIBES_SECRET =
-  /_(?:FILE|PATH|DIR|SOCK|NAME|USER|USERNAME|EMAIL|HOST|PORT|DOMAIN|REGION|TYPE|MODE|METHOD|PROVIDER|BACKEND|HELPER|STORE|PREFIX|ALGORITHM|ISSUER|AUDIENCE|ENDPOINT|TTL|TIMEOUT|LIMIT|LENGTH|ENABLED)$|(?<!WEBHOOK)_UR[LI]$|(?:^|_)(?:PUBLIC|CACHE|MAX)_|^GIT_CONFIG_KEY_/;
+  /_(?:FILE|PATH|DIR|SOCK|NAME|USER|USERNAME|EMAIL|HOST|PORT|DOMAIN|REGION|TYPE|MODE|METHOD|PROVIDER|BACKEND|HELPER|STORE|PREFIX|ALGORITHM|ISSUER|AUDIENCE|ENDPOINT|TTL|TIMEOUT|LIMIT|LENGTH|ENABLED)$|(?<!WEBHOOK)_UR[LI]$|(?:^|_)(?:PUBLIC|CACHE|MAX)_|^GIT_CONFIG_KEY_|^AGENTQ_KEY$/;
 /** Values that development setups use as passwords. Hiding them would hide ordinary words. */
 const COMMON_VALUE =
   /^(?:password|secret|postgres|changeme|example|testing|default|development|enabled|disabled|required|optional|placeholder|undefined)$/i;

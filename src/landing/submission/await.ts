@@ -2,12 +2,13 @@
 import { AgentqError } from "../../errors.ts";
 import { toAgentqError } from "../call/context.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
-import { afterInterruptedRun, type LandingSession } from "../call/session.ts";
+import { afterInterruptedRun, type LandingSession, placeOfQueue } from "../call/session.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import { findResult } from "../chain/early.ts";
 import type { DutyOptions } from "../lander/lander-options.ts";
 import { createLockReservation, type LockReservation } from "../lease/reservation.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
+import { isEnabledFor } from "./admit/clone-view.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
 import type { UnconfirmedFailure } from "../runs/labels.ts";
 import type { Pipeline, Queued } from "./types.ts";
@@ -66,7 +67,7 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
   }
   let waitsFor = "";
   const { background, stopsAt } = options;
-  if (options.noWait && (!background || options.noDetach)) {
+  if (options.noWait && (!background || options.noDetach || await leftToWaiter(pipeline, queued))) {
     // A commit that was submitted before may have its result already.
     return { result: await findResult(queue, snapshot, ticket, context.signal), waitsFor };
   }
@@ -90,6 +91,19 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
       }),
   );
   return { result, waitsFor, unconfirmedFailure: result ? undefined : await failure.current() };
+}
+
+/** Whether a detached waiter takes the ticket of a background submit. Otherwise the submit starts the checks itself. */
+export async function leftToWaiter(
+  pipeline: Pipeline,
+  { session, ticket }: Queued,
+): Promise<boolean> {
+  const { context, options: { background, noDetach } } = pipeline;
+  if (!background || noDetach) return false;
+  const view = { context, session, place: placeOfQueue(context, session.queue) };
+  const head = context.repository().head().oid;
+  return head !== null && isEnabledFor(view, head, "detachedWaiter") &&
+    (await import("./background/launch.ts")).leaveToWaiter(pipeline, session.queue, ticket);
 }
 
 /** A handler for the errors that come after a submit has its ticket. */

@@ -16,7 +16,7 @@ import type { ResultDocument } from "../schemas.ts";
 import { isFenced } from "../submit/fence.ts";
 import { tasksAbove } from "../tasks/task.ts";
 import { admit } from "./admit/mod.ts";
-import { awaitResult, namingTicket, type Waiter, withWaiter } from "./await.ts";
+import { awaitResult, leftToWaiter, namingTicket, type Waiter, withWaiter } from "./await.ts";
 import { conclude, reportRepeat } from "./conclude/mod.ts";
 import { deliver, saveForLater } from "./deliver/mod.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
@@ -60,6 +60,14 @@ async function submitTo(
   prepared: Prepared,
   { admission, unreachable }: Target,
 ): Promise<ResultDocument> {
+  if (prepared.request.key !== undefined && !prepared.isRepair) {
+    const found = await (await import("./sharing/key.ts")).lookUpKey(admission, prepared.request);
+    if ("queued" in found) {
+      const waiter = landerOptionsOf(pipeline.context, pipeline.options, found.queued.session);
+      return await followTicket(pipeline, found.queued, waiter);
+    }
+    [admission, prepared] = [found.admission, { ...prepared, request: found.request }];
+  }
   const approved = admission.session?.snapshot.decisionsHead &&
     await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
   const current = approved || await repeatedAlternative(admission, prepared);
@@ -122,6 +130,7 @@ export async function followTicket(
     ? { result: null, waitsFor: "waiting for a person's approval" }
     : await awaitResult(pipeline, next, waiter);
   const { result } = awaited;
+  if (top && result === null) await leftToWaiter(pipeline, top);
   const alternative = result &&
     (await nextAlternative(pipeline, next!, result) ?? await nextOfTask(pipeline, next!, result));
   if (alternative) return await followTicket(pipeline, alternative, waiter, top);

@@ -13,7 +13,7 @@ import type { Doubt } from "../train/watch-failure.ts";
 export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly attempts: number;
   readonly noWait?: boolean;
-  /** With `noWait`: first publish what is ready, and start the checks that can start. */
+  /** With `noWait`: have the ticket checked and landed after the call. */
   readonly background?: boolean | undefined;
   /** The caller says how to resolve a conflict. */
   readonly offersReopen?: boolean;

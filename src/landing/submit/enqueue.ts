@@ -153,7 +153,7 @@ export async function findSubmission(
   return null;
 }
 
-/** Leaves out the submissions that have a ticket already, and repairs, each of which must pass the fence by itself. */
+/** Leaves out the submissions that have a ticket already, and those that must pass the fence by themselves. */
 async function withoutTickets(
   queue: Queue,
   snapshot: Snapshot,
@@ -162,8 +162,8 @@ async function withoutTickets(
 ): Promise<OtherSubmission[]> {
   const left: OtherSubmission[] = [];
   for (const other of others) {
-    const { draft: { submission, follows }, since } = other;
-    if (follows) continue;
+    const { draft: { submission, follows, key }, since } = other;
+    if (follows || key) continue;
     if (!await findSubmission(queue, snapshot, submission, since, signal)) left.push(other);
   }
   return left;

@@ -12,6 +12,8 @@ import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Draft } from "../outbox/request.ts";
 
 const PAGE = 250;
+/** How many finished tickets are searched for the key of a submission that was saved offline. */
+const KEY_WINDOW = 1000;
 
 /** Whether another clone has repaired the task or given it up, so that this one's ticket was not queued. */
 export const isFenced = (error: unknown): boolean =>
@@ -20,10 +22,11 @@ export const isFenced = (error: unknown): boolean =>
 export async function objectionOfFence(
   queue: Queue,
   snapshot: Snapshot,
-  { task, follows }: Draft,
+  draft: Draft,
   signal?: AbortSignal,
 ): Promise<AgentqError | null> {
-  if (follows === undefined) return null;
+  const { task, follows } = draft;
+  if (follows === undefined) return await objectionToKey(queue, snapshot, draft, signal);
   for (let first = follows.last + 1; first <= numberOf(snapshot.queue); first += PAGE) {
     const later = (await ticketsFrom(queue, snapshot, first, PAGE, signal))
       .find(({ message: { agentq } }) =>
@@ -41,6 +44,29 @@ export async function objectionOfFence(
   const closing = await closingOf(queue, snapshot, follows, signal);
   return closing &&
     new AgentqError("task-cancelled", `nothing was queued: ${describeClosing(closing)}`);
+}
+
+/** A key starts only one task. */
+async function objectionToKey(
+  queue: Queue,
+  snapshot: Snapshot,
+  { task, key, keyFreeBelow = Math.max(0, snapshot.next - KEY_WINDOW) }: Draft,
+  signal?: AbortSignal,
+): Promise<AgentqError | null> {
+  if (key === undefined) return null;
+  for (let first = keyFreeBelow; first <= numberOf(snapshot.queue); first += PAGE) {
+    const tickets = await ticketsFrom(queue, snapshot, first, PAGE, signal);
+    const ticket = tickets.find(({ message }) =>
+      message.agentq?.key === key && message.agentq.task !== task
+    )?.message.ticket;
+    if (ticket === undefined) continue;
+    return new AgentqError(
+      "task-taken",
+      `nothing was queued: ticket ${ticket} has the key ${JSON.stringify(key)}`,
+      { details: { ticket } },
+    );
+  }
+  return null;
 }
 
 /** The decision that has ended the task, unless the new ticket revives it. */

@@ -53,17 +53,23 @@ export interface TaskStore {
 
 const numberIn = (name: string): number => Number(name.slice(1));
 
+/** The records that a call has read, by path. A file is never changed in place, so its status shows whether it is new. */
+type Parsed = Map<string, { readonly stamp: string; readonly task: Task | null }>;
+const parsedByClone = new WeakMap<Repository, Parsed>();
+
 /** Touches no file until a method is called. @param state the state directory, if there is one */
 export function openTasks(clone: Repository, state: string | null): TaskStore {
   const directories = taskDirectories(clone.commonDir, state);
   const [shared, fallback] = directories;
+  const parsed: Parsed = parsedByClone.get(clone) ?? new Map();
+  parsedByClone.set(clone, parsed);
   const names = (): string[] =>
     [...new Set(directories.flatMap(namesIn))].sort((a, b) => numberIn(a) - numberIn(b));
   const list = (): Task[] => names().flatMap((name) => get(name) ?? []);
 
   function get(name: string): Task | null {
     if (!TASK_NAME.test(name)) return null;
-    const [task] = directories.flatMap((directory) => readTask(directory, name) ?? [])
+    const [task] = directories.flatMap((directory) => readTask(directory, name, parsed) ?? [])
       .sort((a, b) => b.updatedAt - a.updatedAt);
     return task ? withWorktrees(task, withLiveWorktree) : null;
   }
@@ -93,6 +99,7 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
   function write(directory: string, changed: Task): Task {
     const task = { ...changed, updatedAt: Math.max(Date.now(), changed.updatedAt + 1) };
     setRef(directory, task.name, taskState(task) === "landed" ? null : task.head);
+    parsed.delete(pathOf(directory, task.name));
     replaceFileDurable(
       pathOf(directory, task.name),
       JSON.stringify(withWorktrees(task, withWorktreeId)),
@@ -142,6 +149,8 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
       }),
     update: (name, change) =>
       locked((directory) => {
+        // A change must not rest on the precision of file times.
+        parsed.delete(pathOf(directory, name));
         const old = get(name);
         if (old === null) return null;
         const task = change(old);
@@ -191,14 +200,19 @@ function namesIn(directory: string): string[] {
   }
 }
 
-function readTask(directory: string, name: string): Task | null {
+function readTask(directory: string, name: string, parsed: Parsed): Task | null {
   const path = pathOf(directory, name);
-  if (!fs.existsSync(path)) return null;
   try {
-    const task = taskSchema.parse(JSON.parse(fs.readFileSync(path, "utf8")));
-    return task.name === name ? task : null;
+    const status = fs.statSync(path, { throwIfNoEntry: false });
+    if (status === undefined) return null;
+    const stamp = `${status.ino} ${status.size} ${status.ctimeMs}`;
+    if (parsed.get(path)?.stamp !== stamp) {
+      const task = taskSchema.parse(JSON.parse(fs.readFileSync(path, "utf8")));
+      parsed.set(path, { stamp, task: task.name === name ? task : null });
+    }
+    return parsed.get(path)!.task;
   } catch (error) {
-    if ([null, "ENOENT"].includes(errnoOf(error))) return null;
+    if (errnoOf(error) === null || !fs.existsSync(path)) return null;
     throw ioError("read", path, error);
   }
 }

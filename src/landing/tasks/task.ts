@@ -73,6 +73,7 @@ const flagsSchema = z.partial(z.object({
   restore: z.boolean(),
   merge: z.boolean(),
   flatten: z.boolean(),
+  key: z.string(),
 }));
 
 export const taskSchema = z.object({

@@ -2,6 +2,9 @@
 
 /** The hidden argument with which the agentq command becomes the process of a detached run. */
 export const RUN_ARGUMENT = "--internal-run";
+/** The hidden argument of the waiter that `submit --background` leaves. */
+export const WAITER_ARGUMENT = "--internal-waiter";
+
 /** The hidden argument of the process that `self-test` kills. */
 export const SELF_TEST_ARGUMENT = "--internal-self-test";
 

@@ -22,9 +22,10 @@ mock.module("../../../cli/output/write.ts", () => ({
   isOutputComplete: () => stdout !== "",
 }));
 // Checks run in detached processes, and the binary starts sooner than the source does.
+// Only the stories that run through the binary have detached waiters, each of which costs a second.
 mock.module("../../../src/platform/process/self.ts", () => ({
   ...self,
-  helperCommand: (argument) => [binary(), argument],
+  helperCommand: (argument) => argument === self.WAITER_ARGUMENT ? null : [binary(), argument],
 }));
 // Bun reads HOME only once.
 os.homedir = () => process.env.HOME;

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { binary, toolPath } from "../../e2e/harness/agent.ts";
+import { untilWaitersEnd } from "../../e2e/harness/waiters.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { commit, git, gitEnv, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
 import { runInProcess } from "./in-process.ts";
@@ -86,6 +87,8 @@ export class Clone {
     if (program === "agentq") {
       this.world.transcript.push(output.text.trimEnd().replace(/^/gm, "    "));
     }
+    // The laws are checked between steps, so the detached waiter's work counts as part of this one.
+    if (args.includes("--background")) await untilWaitersEnd(this.env.HOME);
     this.world.afterCommand(this);
     return output;
   }

@@ -59,7 +59,11 @@ scenario(
       };
       const lost = await ada(`${FIX}; touch adas; ${SUBMIT} -m Fix --replace 0`, 1);
       assert.match(lost, /ben .* has queued another version of task 0 "One", as ticket 1/);
-      await ada(`${hintAfter("hint:", lost)}; agentq wait; agentq reopen d1; test -e adas`);
+      await ada(
+        `${
+          hintAfter("hint:", lost)
+        }; agentq wait --leave-unsubmitted; agentq reopen d1; test -e adas`,
+      );
       assert.deepEqual(files(), ["bens", "one.c"]);
     }),
 );

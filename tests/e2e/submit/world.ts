@@ -49,7 +49,7 @@ function agentIn(dir, name, program) {
     return text;
   }
   const json = async (words) => JSON.parse((await start(`agentq ${words} --json`).done).stdout);
-  return Object.assign(sh, { start, json, dir });
+  return Object.assign(sh, { start, json, dir, home });
 }
 
 /** For each binary, copies of the repositories of its first world. `init` writes nothing outside the clone. */

@@ -112,7 +112,12 @@ export function withTask(
   const task = taskOf(context, session, given);
   if (task === undefined || task.worktree === ELSEWHERE) return withTakeOver(given);
   const { by, isForeign } = task.tickets.findLast(({ ticket }) => ticket === given.ticket)!;
-  const document = { ...given, ...fieldsFor(task), ...(by && isForeign && { repairedBy: by }) };
+  const document = {
+    ...given,
+    ...fieldsFor(task),
+    ...(task.flags.key && { key: task.flags.key }),
+    ...(by && isForeign && { repairedBy: by }),
+  };
   if (given.outcome !== "refused" || taskState(task) === "landed") return document;
   const view = { context, session, place: placeOfQueue(context, session.queue) };
   const isSeparate = policyOf(view, given.candidate) === "separate";

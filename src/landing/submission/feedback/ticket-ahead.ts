@@ -3,6 +3,10 @@ import { spell } from "../../../advice/spell.ts";
 import { mergeBases } from "../../../git/history/history.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../git/types.ts";
+import { isRegular } from "../../../merge/entry.ts";
+import { isChangelog } from "../../../merge/names/changelog.ts";
+import { mergeTexts } from "../../../merge/text/merge3.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -10,6 +14,7 @@ import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import { hasResult } from "../../chain/early.ts";
 import { ticketsFrom } from "../../chain/read-ahead.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
 import { generatorLookup } from "../../integrate/generators.ts";
 import { listedPaths } from "../../../merge/listed-paths.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
@@ -25,6 +30,7 @@ import type { Pipeline } from "../types.ts";
 
 /** A ticket with more than this many ahead is not examined. */
 const MAX_AHEAD = 128;
+const MAX_COMPARED_BYTES = 2 ** 20;
 
 interface Conflict {
   readonly other: TicketEntry;
@@ -74,7 +80,7 @@ async function findConflict(
   const waiting = (await ticketsFrom(queue, snapshot, snapshot.next, snapshot.unacked, signal))
     .filter((one) => !hasResult(snapshot, numberOf(one)));
   const others = waiting.filter(({ message }) => !holds(clone, candidate, message.candidate));
-  const near = others.length === 0 ? [] : await sharingPaths(context, session, own, others);
+  const near = others.length === 0 ? [] : await colliding(context, session, own, others);
   if (near.length === 0) return null;
 
   const workspace = await lander.workshop();
@@ -95,8 +101,11 @@ async function findConflict(
   return null;
 }
 
-/** Compares trees only, which spares most submits the merges of a whole train. */
-async function sharingPaths(
+/**
+ * The tickets whose lines collide with ours in a plain merge of single files, which spares most submits the merges of
+ * a whole train. A changelog that merges by name is left to the lander.
+ */
+async function colliding(
   context: Context,
   { origin, snapshot: { tip } }: LandingSession,
   own: TicketEntry,
@@ -110,7 +119,25 @@ async function sharingPaths(
         listedPaths(objects, summaryOf(objects, base).tree, summaryOf(objects, candidate).tree)
       );
   return await objects.withLazyFetch(() => {
-    const paths = new Set(pathsOf(own));
-    return others.filter((other) => pathsOf(other).some((path) => paths.has(path)));
+    const { mergeByName } = branchConfigAt(objects, tip);
+    const paths = new Set(pathsOf(own).filter((path) => !(mergeByName && isChangelog(path))));
+    const trees = treePaths(objects);
+    function collides({ message: { candidate } }: TicketEntry, path: string): boolean {
+      const ours = own.message.candidate;
+      const versions = [mergeBases(objects, ours, candidate)[0] ?? tip!, ours, candidate]
+        .map((commit) => trees.at(summaryOf(objects, commit).tree, path));
+      if (
+        versions.some(({ mode, oid }) =>
+          !isRegular(mode) || objects.stat(oid).size > MAX_COMPARED_BYTES
+        )
+      ) return true;
+      const [base, left, right] = versions.map(({ oid }) => objects.read(oid).data);
+      if (base!.includes(0)) return true;
+      return mergeTexts(base!, left!, right!, { labels: { ours: "", base: "", theirs: "" } })
+        .conflicts > 0;
+    }
+    return others.filter((other) =>
+      pathsOf(other).some((path) => paths.has(path) && collides(other, path))
+    );
   }, context.signal);
 }

@@ -59,7 +59,10 @@ type Command = "submit" | "try";
 /** Commits first if there is a message. `isRepeat` is true if an earlier call has made that commit. */
 export async function prepareRequest(
   context: Context,
-  options: z.output<typeof requestOptions> & { readonly noWait?: boolean },
+  options: z.output<typeof requestOptions> & {
+    readonly noWait?: boolean;
+    readonly key?: string | undefined;
+  },
   warn: (text: string) => void,
   command: Command = "submit",
 ): Promise<{ request: SubmitRequest; isRepeat: boolean; namesOtherWork?: boolean }> {

@@ -20,6 +20,7 @@ export interface TicketRow extends
   Pick<
     Terms,
     | "task"
+    | "key"
     | "follows"
     | "after"
     | "includes"
@@ -41,9 +42,9 @@ export interface ResultRow extends Row {
 }
 
 export function ticketRow({ oid, message: { ticket, candidate, agentq } }: TicketEntry): TicketRow {
-  const { task, follows, after, includes, pr, shared, unattended } = agentq ?? {};
+  const { task, key, follows, after, includes, pr, shared, unattended } = agentq ?? {};
   return {
-    ...{ oid, ticket, candidate, task, follows, after, includes, pr, shared, unattended },
+    ...{ oid, ticket, candidate, task, key, follows, after, includes, pr, shared, unattended },
     title: (agentq?.title || agentq?.subject || "").slice(0, MAX_TEXT),
     author: agentq?.author?.slice(0, MAX_TEXT),
     worktree: agentq?.worktree?.slice(0, MAX_TEXT),

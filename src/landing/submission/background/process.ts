@@ -1,0 +1,123 @@
+/**
+ * The detached waiter of `submit --background`. It lands as any waiter does, but concludes nothing: it leaves the
+ * worktrees, the tasks' records and the outbox alone, so the agent's own `wait` still reports every result.
+ */
+import fs from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { errnoOf } from "../../../platform/fs/durable.ts";
+import { lockOpen } from "../../../platform/fs/flock.ts";
+import { createContext, repositoryOpener, toAgentqError } from "../../call/context.ts";
+import { landerOptionsOf } from "../../call/lander-setup.ts";
+import { openSession } from "../../call/session.ts";
+import { withoutSecrets } from "../../secrets/redactor.ts";
+import { ASSIGNMENT_VARIABLE, type WaiterAssignment } from "./launch.ts";
+import { ticketsIn, writeNote } from "./registry.ts";
+import { waitForTicket } from "../../lander/wait-for-ticket.ts";
+
+/** A sandbox or container that ends with the call has done so by then, before anything is claimed. */
+const START_DELAY_MS = 1000;
+/** The waiter ends this long after it last gained or finished a ticket. */
+const TIME_LIMIT_MS = 3600_000;
+const WATCH_MS = 500;
+const MAX_ERROR = 500;
+
+/** @returns the exit code */
+export async function runWaiter(): Promise<number> {
+  const text = process.env[ASSIGNMENT_VARIABLE];
+  delete process.env[ASSIGNMENT_VARIABLE];
+  if (text === undefined) return 64;
+  const assignment: WaiterAssignment = JSON.parse(text);
+  const { directory } = assignment;
+  if (!await lockForLife(directory)) return 0;
+
+  const stop = new AbortController();
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) {
+    process.on(
+      signal,
+      () =>
+        stop.abort(
+          new AgentqError("interrupted", `it was stopped by ${signal}`, { details: { signal } }),
+        ),
+    );
+  }
+  setInterval(() => {
+    const changedAt = fs.statSync(directory, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    if (Date.now() - changedAt > TIME_LIMIT_MS) {
+      stop.abort(new AgentqError("wait-timeout", "its time limit has passed"));
+    }
+  }, WATCH_MS).unref();
+  const note = (error: string | null): void =>
+    writeNote(directory, {
+      pid: process.pid,
+      error: error && withoutSecrets(error, process.env, []).slice(0, MAX_ERROR),
+    });
+
+  note(null);
+  try {
+    await systemClock.sleep(START_DELAY_MS, stop.signal);
+    await landAll(assignment, stop.signal, note);
+    fs.rmSync(`${directory}.json`, { force: true });
+    return 0;
+  } catch (error) {
+    note(toAgentqError(error).message);
+    return 2;
+  }
+}
+
+/** A submit or `status` holds the lock for a moment when it tests it. */
+async function lockForLife(directory: string): Promise<boolean> {
+  if (!fs.existsSync(directory)) return false;
+  const fd = fs.openSync(directory, "r");
+  for (let tries = 0; tries < 10; tries++) {
+    if (lockOpen(fd, "exclusive")) return fs.fstatSync(fd).nlink > 0;
+    await systemClock.sleep(20);
+  }
+  return false;
+}
+
+async function landAll(
+  { directory, settings, options }: WaiterAssignment,
+  signal: AbortSignal,
+  warn: (text: string) => void,
+): Promise<void> {
+  const progress = { update() {}, line() {}, remedy() {}, stream() {}, warn };
+  const context = createContext(settings, repositoryOpener(settings.repo), signal, progress);
+  context.rateLimitWaitMs = TIME_LIMIT_MS;
+  try {
+    const session = await openSession(context, { cached: true });
+    const lander = landerOptionsOf(context, { ...options, noDetach: false }, session);
+    for (;;) {
+      // A waiter starts no run behind its ticket, so this one waits for its newest.
+      const ticket = ticketsIn(directory).at(-1);
+      if (ticket === undefined) {
+        if (removeIfEmpty(directory)) return;
+        await systemClock.sleep(WATCH_MS, signal);
+        continue;
+      }
+      const stopsAt = (): boolean => ticketsIn(directory).at(-1) !== ticket;
+      const result = await waitForTicket(session.queue, null, ticket, {
+        ...lander,
+        timeout: TIME_LIMIT_MS,
+        stopsAt,
+      })
+        .catch((error) => isAgentqError(error, "ticket-unknown") ? "lost" : Promise.reject(error));
+      if (result) fs.rmSync(join(directory, String(ticket)), { force: true });
+    }
+  } finally {
+    context.close();
+  }
+}
+
+function removeIfEmpty(directory: string): boolean {
+  try {
+    fs.rmdirSync(directory);
+    return true;
+  } catch (error) {
+    return errnoOf(error) !== "ENOTEMPTY";
+  }
+}
+
+if (import.meta.main) process.exit(await runWaiter());

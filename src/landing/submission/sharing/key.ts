@@ -1,0 +1,144 @@
+/**
+ * `submit --key`: ties a task to an orchestrator's job, so that the job can run again in any clone.
+ *
+ *     the key's task       a repeat
+ *     none                 starts it; submit/fence.ts lets only one of two such tickets in
+ *     refused              repairs it
+ *     waiting or landed    follows its ticket if the change is the same, and fails otherwise
+ *     given up             fails
+ */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { worktreeOf } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import type { SubmitRequest } from "../../outbox/request.ts";
+import { originalOf } from "../../tasks/alternatives.ts";
+import { ownChange, taskHistory } from "../../tasks/change.ts";
+import { endOf, holdingsAt } from "../../tasks/holdings.ts";
+import { union } from "../../tasks/inherit.ts";
+import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
+import { describeTask } from "../../tasks/naming.ts";
+import { findTasks } from "../../tasks/task.ts";
+import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import { isEnabledFor } from "../admit/clone-view.ts";
+import type { Admission } from "../admit/types.ts";
+import { reopenedTask } from "../prepare/task.ts";
+import { fetchingInto, moveWorktree } from "../requeue.ts";
+import { resolvingTask } from "../resolution/admit.ts";
+import type { Queued } from "../types.ts";
+import { editsOf } from "./edits.ts";
+import { importStack } from "./import.ts";
+import { ledgerFrom } from "./lookup.ts";
+import { vetoOf } from "./objections.ts";
+
+type Found = { readonly queued: Queued } | {
+  readonly admission: Admission;
+  readonly request: SubmitRequest;
+};
+
+/** @throws `key-conflict`, `task-cancelled`, `config-invalid` */
+export async function lookUpKey(admission: Admission, request: SubmitRequest): Promise<Found> {
+  const { context, session, outbox } = admission;
+  const { key, candidate } = request;
+  if (!isEnabledFor(admission, candidate, "sharedTasks")) {
+    throw new AgentqError("config-invalid", '--key needs "requires": "0.7" in agentq.json', {
+      hint: `To see how to upgrade, run ${spell("init", { upgrade: true })}`,
+    });
+  }
+  if (request.pr !== undefined) {
+    throw new AgentqError("usage", "--key cannot be combined with --pr");
+  }
+  if (!session?.snapshot.tip || reopenedTask(context) || resolvingTask(context)) {
+    return { admission, request };
+  }
+  const { tip, queue: newest } = session.snapshot;
+  const ledger = await ledgerFrom(context, session);
+  // An attempt that changed nothing does not use the key up.
+  const shared = ledger.tasks.findLast(({ rows, last }) =>
+    rows.some((row) => row.key === key) && (last.reason !== REASONS.nothing || rows.length > 1)
+  );
+  if (shared === undefined) {
+    return { admission, request: { ...request, keyFreeBelow: numberOf(newest) + 1 } };
+  }
+
+  const task = await importStack(context, session, ledger, shared);
+  const isOwnRepeat = task.worktree !== ELSEWHERE && task.head === candidate &&
+    shared.state !== "landed";
+  const isNamed = admission.replace !== undefined &&
+    findTasks([task], admission.replace).length > 0;
+  if (isOwnRepeat || isNamed && shared.state !== "landed") return { admission, request };
+  if (shared.state === "closed") throw vetoOf(task);
+
+  const store = tasksOf(context);
+  const { clone } = store;
+  const below = holdingsAt(clone, store.list(), candidate, tip).findLast((one) =>
+    one.task.id !== task.id
+  );
+  const base = below ? endOf(below) : null;
+  const { ticket } = shared.last;
+  const original = originalOf(shared.row)!;
+  const { message } = await session.queue.chains.find("queue", newest!, original, context.signal);
+  const queued = {
+    base: parentLink(message.agentq?.after)?.commit ?? null,
+    head: message.candidate,
+  };
+  const [ours, theirs] = await fetchingInto(context, session, () => {
+    const others = taskHistory(clone.objects, store.list().filter(({ id }) => id !== task.id));
+    return Promise.resolve(
+      [
+        editsOf(others, ownChange(others, { base, head: candidate }, tip)),
+        editsOf(
+          others,
+          ownChange(others, queued, message.agentq?.base ?? message.agentq?.tip ?? tip),
+        ),
+      ] as const,
+    );
+  });
+  // On top of its own landing, a job finds some or all of its edits made.
+  const paths = shared.state === "landed" || ours.size === 0
+    ? [...ours.keys()]
+    : union([...ours.keys()], [...theirs.keys()]);
+  const differing = paths.filter((path) => ours.get(path) !== theirs.get(path));
+  const isRefused = shared.state === "refused" || shared.state === "blocked";
+  if (isRefused && ours.size > 0 && (shared.needs !== "approval" || differing.length > 0)) {
+    return { admission: { ...admission, replace: task.name }, request };
+  }
+  if (differing.length > 0) throw conflictWith(shared, key!, differing);
+
+  context.progress.line(`${describeTask(task)} has this key, so nothing new was queued`);
+  const { worktree = null } = worktreeOf(context);
+  await store.update(task.name, (now) => now.worktree === ELSEWHERE ? { ...now, worktree } : now);
+  // The second copy must not land with this worktree's next task.
+  if (ours.size > 0) {
+    await moveWorktree(
+      context,
+      session,
+      candidate,
+      shared.state === "landed" ? base ?? tip : task.head,
+    );
+  }
+  return { queued: { session, ticket: shared.carrier ?? ticket, outbox, records: [] } };
+}
+
+function conflictWith(
+  { number, state, last }: SharedTask,
+  key: string,
+  paths: readonly string[],
+): AgentqError {
+  const command = spell("show", last.ticket, { patch: true });
+  const fate = state === "landed" ? "has landed" : "is queued";
+  return new AgentqError(
+    "key-conflict",
+    `nothing was queued: task ${number} has the key ${
+      JSON.stringify(key)
+    }, and ${fate} with other changes to ${listPaths(paths)}`,
+    {
+      hint:
+        `To read that change, run ${command}\nIf yours is different work, submit it with another key.`,
+      details: { key, number, state, command },
+    },
+  );
+}

@@ -1,0 +1,107 @@
+/** Work lands while nobody calls agentq, and a job that runs again lands once. */
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { git } from "../../helpers/git.ts";
+import { scenario, until } from "../harness/scenario.ts";
+import { processesOf, untilWaitersEnd } from "../harness/waiters.ts";
+import { isPush, withWorld } from "../submit/world.ts";
+import { FIX, SUBMIT } from "./steps.ts";
+
+const story = (name, body) => scenario(name, () => withWorld(body));
+const BACKGROUND = "agentq submit --background";
+
+story(
+  "one waiter lands a clone's tickets, and leaves the results to wait",
+  async ({ ada, titles }) => {
+    await ada(`agentq pause; save One one; ${BACKGROUND}; save Two two.c; ${BACKGROUND}`);
+    await until(
+      "one waiter",
+      async () =>
+        processesOf(ada.home).length === 1 && (await ada.json("status")).waiters[0].pid !== null,
+    );
+    const [pid] = processesOf(ada.home);
+    assert.deepEqual((await ada.json("status")).waiters, [{
+      pid,
+      error: null,
+      running: true,
+      tickets: [0, 1],
+    }]);
+    const head = git(ada.dir, "rev-parse", "HEAD");
+    await ada("agentq resume");
+    await untilWaitersEnd(ada.home);
+    assert.deepEqual([titles(), git(ada.dir, "rev-parse", "HEAD")], [["One"], head]);
+    assert.match(await ada("agentq sync"), /"Two" .* did not land/);
+  },
+);
+
+story("each ticket is checked in its submitter's environment", async ({ ada, titles }) => {
+  const submit = (name) =>
+    `agentq start; save ${name} ${name}; WHO=${name} ${BACKGROUND} --verify-cmd 'test $WHO = ${name}'`;
+  await ada(`agentq pause; ${submit("one")}; ${submit("two")}; agentq resume`);
+  await untilWaitersEnd(ada.home);
+  assert.deepEqual(titles(), ["one", "two"]);
+});
+
+story("status says why a waiter has ended, and nothing depends on it", async ({ ada, titles }) => {
+  const waiter = async () => (await ada.json("status")).waiters[0];
+  await ada(`agentq pause; save One one; ${BACKGROUND}`);
+  process.kill(await until("its pid", async () => (await waiter()).pid ?? false), "SIGTERM");
+  await untilWaitersEnd(ada.home);
+  assert.match(await ada("agentq status"), /No background process.*\n.*stopped by SIGTERM/);
+
+  await ada(BACKGROUND);
+  await until("the next waiter", async () => (await waiter()).error === null);
+  const root = join(ada.home, ".local/state/agentq/waiters");
+  for (const name of fs.readdirSync(root)) fs.utimesSync(join(root, name), 1, 1);
+  await untilWaitersEnd(ada.home);
+  assert.match((await waiter()).error, /time limit/);
+  await ada("agentq resume; agentq wait");
+  assert.deepEqual(titles(), ["One"]);
+});
+
+story(
+  "a job's repeat waits for its ticket, reports its landing, or fails",
+  async ({ ada, ben, origin, server }) => {
+    const job = (line) =>
+      `cd $(mktemp -d ~/job.XXXX); agentq clone ${server.url}/origin.git . --depth 1; echo ${line} >> list`;
+    const submit = "AGENTQ_KEY=3f9a1c77e0b24d5a agentq submit -m 'Job 3f9a1c77e0b24d5a'";
+    await ada(`${job("entry")}; ${submit} --no-wait`);
+    assert.match(
+      await ben(`${job("other")}; ${submit}`, 1),
+      /is queued with other changes to list/,
+    );
+    await ben(`${job("entry")}; ${submit} --no-wait; agentq wait`);
+    assert.match(await ben(`${job("other")}; ${submit}`, 1), /has landed with other changes/);
+    const text = await ben(
+      `${job("entry")}; ${submit} --json; agentq wait; echo 2 > two; agentq submit -m Two`,
+    );
+    assert.match(text, /"ticket":0,"outcome":"landed".*"key":"3f9a1c77e0b24d5a"/);
+    assert.equal(git(origin, "show", "main:list"), "entry");
+  },
+);
+
+story(
+  "a job's repeat repairs its refused task, but not a cancelled one",
+  async ({ ada, ben, titles }) => {
+    await ada("save One one.c; agentq submit --key one", 1);
+    await ben(`${FIX}; agentq submit -m Retry --key one; agentq wait --all`);
+    await ben(`save Two two; ${SUBMIT} --key two; agentq cancel 2`);
+    assert.match(await ada(`agentq start; save Two two; ${SUBMIT} --key two`, 1), /must not land/);
+    assert.deepEqual(titles(), ["One"]);
+  },
+);
+
+story("two attempts at once get one ticket", async ({ ada, ben, server }) => {
+  const job = `save One one; ${SUBMIT} --key one`;
+  server.intercept = async (request) => {
+    if (!isPush(request)) return false;
+    server.intercept = null;
+    await ben(job);
+    return false;
+  };
+  assert.match(await ada(job), /ticket 0: /);
+  assert.equal((await ada.json("status")).open.length, 1);
+  await ada("agentq wait");
+});
