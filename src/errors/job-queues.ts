@@ -44,6 +44,13 @@ export const JOB_QUEUE_ERRORS = {
   "backend-error": {
     hint: "The backend refused the operation. The message above gives its reason.",
   },
+  "dead-letters": {
+    hint: "List them with `agentq queue failed ls NAME`, then retry or prune them.",
+    exit: 1,
+  },
+  "too-many-failures": {
+    hint: "Find out from the jobs' output why they fail on this worker, then start it again.",
+  },
   "wait-timeout": {
     hint: "The queue still has messages. Wait longer, or list them with `agentq queue messages " +
       "NAME`.",

@@ -4,16 +4,23 @@
  */
 import { Buffer } from "node:buffer";
 import { statSync } from "node:fs";
+import { join } from "node:path";
 import * as z from "zod/mini";
 import { AgentqError } from "../errors.ts";
-import { currentDirectory } from "../platform/fs/directory.ts";
-import { notStarted, type OnOutput, runCommand } from "../platform/process/process.ts";
+import { absolutePath, currentDirectory } from "../platform/fs/directory.ts";
+import {
+  type CommandResult,
+  notStarted,
+  type OnOutput,
+  runCommand,
+} from "../platform/process/process.ts";
 import { withoutRunSettings } from "../platform/process/run-settings.ts";
 import { shellWord } from "../platform/process/shell-word.ts";
 import { requireContent, requireProgram, whyNotRun } from "./command-program.ts";
-import { quoted } from "./names.ts";
+import { checkQueueName, quoted } from "./names.ts";
 import type { Handler } from "./worker.ts";
-import { excerpt, ProgramFailure } from "./worker/reason.ts";
+import { makeLogDirectory, openAttemptLog } from "./worker/attempt-log.ts";
+import { excerpt, failureReason, ProgramFailure } from "./worker/reason.ts";
 
 /** The signals that stop a worker, and the exit statuses with which a shell reports them. */
 const STOP_SIGNALS: readonly unknown[] = ["SIGHUP", "SIGINT", "SIGTERM", 129, 130, 143];
@@ -24,6 +31,8 @@ export interface CommandHandlerOptions {
   readonly timeoutMs?: number;
   /** The exit status that makes the message a dead letter at once, from 1 to 255. By default, none does. */
   readonly failStatus?: number | undefined;
+  /** Keeps the output and exit status of each attempt in `QUEUE/ID.TIME.ATTEMPT.log` below this directory. */
+  readonly logDir?: string | undefined;
   /** Receives the program's output. Returning a promise applies backpressure; see `runCommand`. */
   readonly onOutput?: OnOutput;
 }
@@ -32,6 +41,7 @@ export interface CommandHandlerOptions {
  * Creates a handler that runs `argv` with AGENTQ_QUEUE, AGENTQ_MESSAGE_ID and AGENTQ_ATTEMPT set.
  * @throws `command-not-started` if the program cannot be run, before any message is taken. If the program disappears
  * later, the handler throws the same error, which stops the worker.
+ * @throws `io-error` if `logDir` cannot be written
  */
 export function commandHandler(
   queue: string,
@@ -47,8 +57,11 @@ export function commandHandler(
     });
   }
   requireProgram(program, cwd);
+  const logs = options.logDir === undefined ? null : prepareLogs(options.logDir, queue);
+  const warn = (text: string): void => void onOutput?.(Buffer.from(`agentq: ${text}\n`), "stderr");
   return async ({ id, data }, { signal, attempt }) => {
     requireContent(program, cwd);
+    const log = logs === null ? null : openAttemptLog(logs, id, attempt, warn);
     const result = await runCommand(command, {
       cwd,
       env: {
@@ -60,12 +73,18 @@ export function commandHandler(
       timeoutMs,
       signal,
       input: data,
-      ...(onOutput ? { onOutput } : {}),
+      onOutput(chunk, from) {
+        log?.write(chunk);
+        return onOutput?.(chunk, from);
+      },
     }).catch((error) => {
+      log?.close(failureReason(error).replaceAll("\n", "; "));
       // Spawning also fails if the working directory has been deleted. Report that case separately.
       requireDirectory(cwd);
       throw error;
     });
+    const how = describeEnding(result, timeoutMs);
+    log?.close(how);
     if (result.exit === 0 && !result.timedOut) return;
     // The shell exits with 126 or 127 if it cannot run the program, but the program may also use these statuses.
     if (result.exit === 126 || result.exit === 127) {
@@ -74,11 +93,6 @@ export function commandHandler(
       const why = whyNotRun(program, cwd, lastLines(result.tail));
       if (why !== null) throw notStarted(quoted(program), why);
     }
-    const how = result.timedOut
-      ? `killed after ${timeoutMs / 1000} s`
-      : result.exit === null
-      ? `ended by ${result.killedBy}`
-      : `exit status ${result.exit}`;
     const output = Buffer.from(result.tail).toString("utf8").replace(/\r\n/g, "\n").trim();
     const reason = output === "" ? how : excerpt(`${how}: ${output}`);
     if (result.timedOut) throw new Error(reason);
@@ -88,6 +102,24 @@ export function commandHandler(
       result.exit === failStatus,
     );
   };
+}
+
+/** Creates the directory for the logs of a queue, and returns its path. */
+function prepareLogs(logDir: string, queue: string): string {
+  if (!z.string().check(z.minLength(1)).safeParse(logDir).success) {
+    throw new AgentqError("usage", "the log directory must be a path", {
+      hint: "Name a directory, such as logs.",
+    });
+  }
+  checkQueueName(queue);
+  const directory = join(absolutePath(logDir), queue);
+  makeLogDirectory(directory);
+  return directory;
+}
+
+function describeEnding({ timedOut, exit, killedBy }: CommandResult, timeoutMs: number): string {
+  if (timedOut) return `killed after ${timeoutMs / 1000} s`;
+  return exit === null ? `ended by ${killedBy}` : `exit status ${exit}`;
 }
 
 /** Throws `current-directory-gone`: no program can be run in a directory that was removed. */

@@ -81,6 +81,15 @@ export async function waitComplete(
   }
 }
 
+/** @throws `dead-letters` if the queue has any, however old they are */
+export async function assertNoDeadLetters(backend: QueueBackend, queue: string): Promise<void> {
+  const [oldest] = await backend.failed.list(queue, 1);
+  if (oldest === undefined) return;
+  throw new AgentqError("dead-letters", `${queue} is complete, but has dead letters`, {
+    details: { queue },
+  });
+}
+
 /** True for errors to wait out. A replica's refusal is retryable but excluded, since it may stay a replica. */
 function mayPass(error: unknown): error is AgentqError {
   return isAgentqError(error, "backend-unreachable", "backend-busy");

@@ -93,6 +93,7 @@ export function startWorker(
   const jobs = createJobRunner({
     handler: (delivery, context) => handler(toJob(delivery), context),
     maxAttempts,
+    maxFailures: options.maxFailures,
     backoff,
     metrics,
     endings,

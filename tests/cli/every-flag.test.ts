@@ -66,6 +66,8 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "queue failed retry --all",
     "queue requeue --delay",
     "queue requeue --lease",
+    "queue wait --fail-on-dead-letters",
+    "queue work --fail-on-dead-letters",
     "queue work --fail-status",
     "reopen --abort",
     "reopen --carry",

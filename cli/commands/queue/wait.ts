@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../../src/errors.ts";
 import { abortReason, systemClock } from "../../../src/platform/clock.ts";
 import { startWaiting } from "../../../src/platform/waiting.ts";
-import { timedOut, waitComplete } from "../../../src/queuefs/completion.ts";
+import { assertNoDeadLetters, timedOut, waitComplete } from "../../../src/queuefs/completion.ts";
 import { openBackend } from "../../../src/queuefs/open.ts";
 import type { CommandModule } from "../../args/spec.ts";
 import { milliseconds, withBackend } from "./common.ts";
@@ -24,6 +24,7 @@ export const wait: Run = (context, [name], flags) => {
       },
       onFault: ({ message }) => context.progress.update(`${name}: still waiting: ${message}`),
     });
+    if (flags["fail-on-dead-letters"]) await assertNoDeadLetters(backend, name!);
     context.print(statusDocument({ pending: 0, processing: 0 }), () => `${name} is complete`);
     return 0;
   }, { open: openWithin(timeoutMs, context.signal) });

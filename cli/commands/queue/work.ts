@@ -1,5 +1,6 @@
 /** `queue work`: runs a program for each message of a queue. */
 import { commandHandler } from "../../../src/queuefs/command-handler.ts";
+import { assertNoDeadLetters } from "../../../src/queuefs/completion.ts";
 import { openMetricsFile } from "../../../src/queuefs/metrics-files.ts";
 import { quoted } from "../../../src/queuefs/names.ts";
 import { type Handler, startWorker, type WorkerEvent } from "../../../src/queuefs/worker.ts";
@@ -20,11 +21,15 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
     if (command.length === 0) {
       throw new AgentqError("usage", "name the program to run: queue work NAME -- CMD…");
     }
+    if (flags["fail-on-dead-letters"] && !flags["until-empty"]) {
+      throw new AgentqError("usage", "--fail-on-dead-letters needs --until-empty");
+    }
     const queue = name!;
     const timeoutMs = milliseconds(flags, "job-timeout");
     const run = commandHandler(queue, command, {
       ...(timeoutMs === undefined ? {} : { timeoutMs }),
       failStatus: flags["fail-status"] as number | undefined,
+      logDir: flags["log-dir"] as string | undefined,
       onOutput: (chunk, from) => {
         // A chunk may end in the middle of a character, so stdout is forwarded as raw bytes.
         if (from === "stdout" && !context.json) return passOut(chunk);
@@ -45,6 +50,7 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
     const worker = startWorker(backend, queue, handler, {
       concurrency: Number(flags.concurrency),
       maxAttempts: Number(flags["max-attempts"]),
+      maxFailures: flags["max-failures"] as number | undefined,
       leaseMs: milliseconds(flags, "lease")!,
       backoff: backoffOf(flags),
       create: false,
@@ -67,6 +73,10 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
     if (context.signal.aborted) stop();
     try {
       await worker.done;
+    } catch (error) {
+      // The output of the last jobs says why they failed.
+      if (isAgentqError(error, "too-many-failures")) await settlePassed(context.signal);
+      throw error;
     } finally {
       clearInterval(tick);
       file?.save(worker.metrics);
@@ -78,13 +88,17 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
         `${unread} bytes of job output were dropped because nothing was reading them`,
       );
     }
-    if (context.json) {
-      context.print({ schema: "agentq.queue-work/1", queue, ...worker.metrics }, () => "");
-    } else {
+    if (!context.json) {
       const { processed, requeue_count, failed_count } = worker.metrics;
       context.progress.line(
         `${queue}: ${processed} done, ${requeue_count} retried, ${failed_count} failed`,
       );
+    }
+    if (flags["fail-on-dead-letters"] && !context.signal.aborted) {
+      await assertNoDeadLetters(backend, queue);
+    }
+    if (context.json) {
+      context.print({ schema: "agentq.queue-work/1", queue, ...worker.metrics }, () => "");
     }
     return context.signal.aborted ? STOPPED : 0;
   }, { long: true });

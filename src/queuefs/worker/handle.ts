@@ -6,6 +6,7 @@ import { systemClock } from "../../platform/clock.ts";
 import { isShortage } from "../../platform/process/process.ts";
 import { type Backoff, backoffMs } from "../backoff.ts";
 import type { Delivery, Ending, LeaseReceipt } from "../contract.ts";
+import { createFailureStreak } from "./failure-streak.ts";
 import type { OutcomeBuffer } from "./outcome-buffer.ts";
 import type { WorkerMetrics } from "../metrics.ts";
 import type { Handler, WorkerEvent } from "./types.ts";
@@ -38,6 +39,7 @@ export interface JobRunner {
 export interface JobRunnerOptions {
   readonly handler: Handler;
   readonly maxAttempts: number;
+  readonly maxFailures?: number | undefined;
   readonly backoff: Backoff;
   readonly metrics: WorkerMetrics;
   readonly endings: OutcomeBuffer;
@@ -77,6 +79,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
   } = options;
   const held = new Map<string, Held>();
   const tasks = new Set<Promise<void>>();
+  const streak = createFailureStreak(options.maxFailures, broken);
   let running = 0;
 
   /** Settles a delivery in the next step. If the backend keeps failing, the lease is left to expire. */
@@ -175,6 +178,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       return tell({ type: "lost", id: delivery.id });
     }
     if (reason === null) {
+      streak.succeeded();
       if (!await settle(delivery, { how: "ack" })) return;
       metrics.processed++;
       return tell({ type: "acked", id: delivery.id });
@@ -183,6 +187,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       return await release(delivery);
     }
     metrics.error_count++;
+    streak.failed(delivery.id);
     if (isLast) await giveUp(one, reason);
     else await tryAgain(one, reason, attempt);
   };

@@ -50,6 +50,11 @@ export interface WorkerOptions {
   readonly concurrency?: number;
   /** The number of attempts after which a message goes to the dead letters. Defaults to 5. */
   readonly maxAttempts?: number;
+  /**
+   * After this many different jobs have failed in a row, the worker lets its running jobs end, and `done` rejects with
+   * `too-many-failures`. There is no default limit.
+   */
+  readonly maxFailures?: number | undefined;
   /** The delay before a retry. Defaults to 200 ms, doubling up to 30 s. */
   readonly backoff?: Backoff;
   /** The length of a lease in milliseconds. Defaults to 30,000. */

@@ -1,9 +1,16 @@
 /** Specs of the commands that inspect, wait for and process a whole queue. */
-import type { CommandSpec } from "../../../args/spec.ts";
+import type { CommandSpec, FlagSpec } from "../../../args/spec.ts";
 import { argument, COMMON, from, NAME } from "./parts.ts";
 
 const queues = () => import("../queues.ts");
 const wait = () => import("../wait.ts");
+
+const FAIL_ON_DEAD_LETTERS: FlagSpec = {
+  name: "fail-on-dead-letters",
+  kind: "boolean",
+  argvOnly: true,
+  description: "exit 1 if the queue has dead letters once it is complete",
+};
 
 export const WAITING_SPECS: readonly CommandSpec[] = [
   {
@@ -37,7 +44,7 @@ export const WAITING_SPECS: readonly CommandSpec[] = [
       kind: "seconds",
       value: "S",
       description: "give up after S seconds (default: never)",
-    }],
+    }, FAIL_ON_DEAD_LETTERS],
     examples: ["agentq queue wait jobs --timeout 600"],
     load: from(wait, "wait"),
   },
@@ -106,10 +113,24 @@ export const WAITING_SPECS: readonly CommandSpec[] = [
         description: "move a message to the dead letters at once if the program exits with N",
       },
       {
+        name: "max-failures",
+        kind: "integer",
+        value: "N",
+        min: 1,
+        description: "stop and exit 2 after N different jobs have failed in a row",
+      },
+      {
+        name: "log-dir",
+        kind: "path",
+        value: "DIR",
+        description: "keep the output and exit status of each attempt in a file below DIR",
+      },
+      {
         name: "until-empty",
         kind: "boolean",
         description: "exit when no message is pending or processing",
       },
+      FAIL_ON_DEAD_LETTERS,
       {
         name: "backoff",
         kind: "seconds",

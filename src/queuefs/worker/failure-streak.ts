@@ -1,0 +1,24 @@
+/** Tells a broken worker from a bad job: only the former fails one different job after another. */
+import { AgentqError } from "../../errors.ts";
+
+export interface FailureStreak {
+  succeeded(): void;
+  failed(id: string): void;
+}
+
+/** Calls `stop` once `limit` different jobs have failed without a success between them. */
+export function createFailureStreak(
+  limit: number | undefined,
+  stop: (error: AgentqError) => void,
+): FailureStreak {
+  const ids = new Set<string>();
+  return {
+    succeeded: () => ids.clear(),
+    failed(id) {
+      if (limit === undefined || ids.add(id).size < limit) return;
+      const why = limit === 1 ? "a job failed" : `${limit} different jobs failed in a row`;
+      const details = { ids: [...ids] };
+      stop(new AgentqError("too-many-failures", `the worker stopped because ${why}`, { details }));
+    },
+  };
+}
