@@ -7,6 +7,7 @@
  *   half     the same, where half of them do
  *   broken   the time from a push that breaks the branch to its landed repair
  *   conflict how long conflicting tasks take, and how many tries they need
+ *   retries  the mean wait of 20 agents on one machine, and the good tickets refused, over all seeds
  *   plot     landings an hour against agents, also on one machine and with hosted CI; rewrites docs/fleet.svg
  *   fleet    one fleet in virtual time: --agents N --minutes V --bad PERCENT [--parallel N] [--batch N]
  *            [--layout "one machine" | "hosted CI"]
@@ -59,7 +60,7 @@ const SETTINGS = {
   ...parallel && { parallel },
   ...batch && { batch },
 };
-const COLUMN_KEYS = Object.keys(COLUMNS) as (keyof Figures)[];
+const COLUMN_KEYS = Object.keys(COLUMNS) as (keyof typeof COLUMNS)[];
 
 function workloadOf(minutes: number, agents: number, percent: number): Workload {
   return {
@@ -144,6 +145,19 @@ async function measureConflicts(name: string, conflicts: Conflicts): Promise<voi
   });
 }
 
+async function measureRetries(): Promise<void> {
+  const workload: Workload = { ...workloadOf(10, 20, flags.bad ?? 5), layout: "one machine" };
+  const samples = await forEachSeed(workload, (one) => simulate(one, SETTINGS));
+  const mean = (key: keyof Figures): number =>
+    samples.reduce((sum, one) => sum + one[key], 0) / seeds;
+  printRow({
+    "Mean wait (V)": mean("mean").toFixed(2),
+    "Of each seed": samples.map((one) => one.mean.toFixed(1)).join(" "),
+    [COLUMNS.runs]: mean("runs").toFixed(2),
+    [COLUMNS.refused]: mean("refused").toFixed(3),
+  });
+}
+
 async function measure(workload: Workload, note = ""): Promise<Figures> {
   const samples = await forEachSeed(workload, (one) => simulate(one, SETTINGS));
   const medians = COLUMN_KEYS.map((key) => [key, median(samples.map((one) => one[key]))]);
@@ -217,6 +231,7 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
     }
     writeFileSync(new URL("../docs/fleet.svg", import.meta.url), plotLandings(curves));
   },
+  retries: measureRetries,
   fleet: () =>
     measure({ ...workloadOf(flags.minutes ?? 10, flags.agents ?? 30, flags.bad ?? 5), layout }),
   real: () => compare(false),

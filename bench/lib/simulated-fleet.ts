@@ -21,6 +21,12 @@ const LEASE_TTL_MS = 120_000;
 const hasHiddenFault = (files: readonly string[]): boolean =>
   files.some((file) => file.startsWith("hidden"));
 
+/** Each bad ticket fails a test of its own. All random failures name one test, which is the worst case for retries. */
+function failingTests(files: readonly string[]): string[] {
+  const faults = files.filter((file) => /^(?:bad|hidden|broken)/.test(file));
+  return faults.length > 0 ? faults : ["flaky"];
+}
+
 function memoize<A extends unknown[], R>(
   compute: (...args: A) => R,
   keyOf: (...args: A) => unknown = (...args) => args[0],
@@ -114,6 +120,7 @@ export async function createSimulation(
         flaky: workload.flaky,
         hasCaches: true,
         fails: (files, { alone }) => !alone && hasHiddenFault(files),
+        names: failingTests,
         onStart({ subject }) {
           const same = machines.flatMap(({ runs }) => runs)
             .filter((run) => run.outcome === null && run.subject.key === subject.key);

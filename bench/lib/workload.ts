@@ -53,7 +53,7 @@ export const COLUMNS = {
   refused: "Good tickets refused (%)",
 } as const;
 
-export type Figures = Record<keyof typeof COLUMNS, number>;
+export type Figures = Record<keyof typeof COLUMNS | "mean", number>;
 
 /** Draws without replacement, so that each 200 tickets have exactly the workload's shares. */
 function* kindsOf({ bad, failAlone, seed }: Workload): Generator<Kind, never> {
@@ -82,6 +82,7 @@ export function play(workload: Workload, driver: Driver): Promise<Figures> {
     // Landings come in bursts, so a count within a window would depend on where the window ends.
     const hours = results.reduce((sum, { cycleMs }) => sum + cycleMs, 0) / agents / 3600_000;
     return {
+      mean: waits.reduce((sum, wait) => sum + wait, 0) / tickets,
       median: waits[tickets >> 1]!,
       p95: waits[Math.floor(tickets * 0.95)]!,
       landings: landed / hours,

@@ -63,6 +63,8 @@ const FEATURES = {
   finishedWork: "0.7",
   /** `submit --background` leaves a detached waiter, and starts no check itself. */
   detachedWaiter: "0.7",
+  /** A failure that repeats the failure of a longer batch counts as a retry. */
+  bisectionRetries: "0.7",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

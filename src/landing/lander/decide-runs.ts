@@ -13,6 +13,7 @@ import {
   isRunning,
   summaryOf,
 } from "../train/facts.ts";
+import { withInnerCars } from "../train/failed-batches.ts";
 import { obstaclesIn } from "../train/obstacles.ts";
 import { type Plan, planRuns } from "../train/plan.ts";
 import { stageOf } from "../train/states.ts";
@@ -122,7 +123,9 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
     if (!overtaken) return [{ do: "claim-slot" }, ...wait(view, work, front, true)];
     return [{ do: "claim-slot" }, { do: "stop", runs: [overtaken] }];
   }
-  const { span, fresh, isUncontested } = choice;
+  const { fresh, isUncontested } = choice;
+  const maySaveRetry = isEnabled(work.config, "bisectionRetries") && work.config.retries > 0;
+  const span = maySaveRetry ? withInnerCars(choice.span) : choice.span;
   const start: Action = { do: "start", span: fresh ? span : widened(work, span), fresh };
   if (mode !== "shared") return withLock(view, [start]) ?? waitForLock(view);
   // Among neighbours, the job slot settles who runs it, which is cheaper than a race for the claim.

@@ -28,6 +28,7 @@ import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked } from "./checkout-state.ts";
+import { failureDigest } from "./failure-names.ts";
 import { leaveCheckout } from "./handover.ts";
 import { openLog } from "./logs.ts";
 import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";
@@ -306,7 +307,9 @@ export async function execute(
         const report = excerpt.report(
           [summary, ...notes.map((text) => `agentq: ${text}`)].map(hide),
         );
-        return { ...verdict, failed: { check: step.id, exit, timedOut }, flaky: [], report };
+        const failed = { check: step.id, exit, timedOut };
+        const digest = timedOut ? undefined : failureDigest(excerpt.failureLines());
+        return { ...verdict, failed, flaky: [], report, ...(digest && { failureDigest: digest }) };
       }
       say(summary);
       if (reused) {

@@ -94,6 +94,8 @@ export interface Excerpt {
   passed(): void;
   /** The report, which ends with the `closing` lines. */
   report(closing?: readonly string[]): string;
+  /** After `report`, the lines around the marks of failure in the check that failed. */
+  failureLines(): string[];
 }
 
 /** Collects a report in bounded memory. Only what may be reported is redacted, since that is slow. */
@@ -130,6 +132,7 @@ export function createExcerpt(redact: Redact): Excerpt {
       recentSize += text.length;
       while (recentSize - recent[0]!.text.length > MAX_REPORT_SIZE) dropOldest();
     },
+    failureLines: () => finder.found.map(({ text }) => text),
     passed() {
       for (const block of recent) block.hasPassed = true;
       finder = createFailureFinder();

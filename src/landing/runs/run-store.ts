@@ -56,6 +56,7 @@ const outcomeSchema = z.union([
     verify: z.nullable(z.object({ cmd: z.string(), exit, ms: z.number() })),
     report: z.string(),
     warning: z.optional(z.string()),
+    failureDigest: z.optional(z.string()),
     usedCache: z.optional(z.boolean()),
     reused: z.optional(z.boolean()),
   }),

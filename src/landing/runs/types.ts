@@ -34,6 +34,8 @@ export interface RunSubject {
   readonly base?: Oid | null;
   /** A pass also counts for the tickets ahead, from this number on. See train/coverage.ts. */
   readonly coversFrom?: number;
+  /** Identifies the cars of a batch before the last one. See train/failed-batches.ts. */
+  readonly inner?: readonly string[];
   /** The control run checks the tip for all tickets of the failed runs. See train/tip.ts. */
   readonly ofTip?: boolean;
   /** The one of those tickets that the process which started it was waiting for. */
@@ -78,6 +80,8 @@ export interface RunVerdict {
   readonly warning?: string;
   /** The run began with caches or the setup of an earlier run. */
   readonly usedCache?: boolean;
+  /** The same for failures that name the same tests and files. See failure-names.ts. */
+  readonly failureDigest?: string;
   /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */
   readonly reused?: boolean;
 }

@@ -27,6 +27,7 @@ import {
   lacksProgram,
   siteOf,
 } from "./facts.ts";
+import { batchesFailedAlike } from "./failed-batches.ts";
 import type { CheckHistory } from "./past-results.ts";
 import { isControl, isWarmRetry } from "./run-kind.ts";
 
@@ -133,13 +134,17 @@ function isHealthy(car: Car, { failure, check }: Failure, { own, all }: Evidence
     isHere(fact) && !isRunning(fact)
   );
   if (control && hasFailed(control)) return false;
+  const batches = batchesFailedAlike(car, failure, all);
+  const repeatsWithCaches = usedCache && (isWarmRetry(failure) || batches.length > 0);
   // The caches may have been damaged since that pass, and would then fail the retry too.
-  if (bySubmitter && passedBefore && !(isWarmRetry(failure) && usedCache)) return true;
-  if (!isRetry(failure)) return runsSince({ failure, check }, all).some(isRealPass);
+  if (bySubmitter && passedBefore && !repeatsWithCaches) return true;
+  const hasPassedSince = (fact: Fact) => runsSince({ failure: fact, check }, all).some(isRealPass);
+  if (batches.filter(isHere).some(hasPassedSince)) return true;
+  if (!isRetry(failure)) return hasPassedSince(failure);
   // A retry may come after the pass: that of a ticket behind, or one that followed the first failure.
   const first = failuresOf(car, own).find((one) => isHere(one.failure))!;
   return hasPassedBehind(failure.machine, car, check.id, all) ||
-    runsSince({ failure: first.failure, check }, all).some(isRealPass);
+    hasPassedSince(first.failure);
 }
 
 const isRealPass = (fact: Fact): boolean => hasPassed(fact) && !fact.verdict!.reused;

@@ -94,6 +94,7 @@ export function createBoard(
       usedCache,
       reused,
       warning,
+      failureDigest: outcome.failureDigest,
       bySubmitter,
       passedBefore,
     };

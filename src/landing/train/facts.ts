@@ -26,6 +26,7 @@ export const factSchema = z.object({
     alone: z.optional(z.boolean()),
     base: z.optional(z.nullable(oid)),
     coversFrom: z.optional(count),
+    inner: z.optional(z.readonly(z.array(name))),
     ofTip: z.optional(z.boolean()),
     waiter: z.optional(count),
   }),
@@ -49,6 +50,7 @@ export const factSchema = z.object({
     passedBefore: z.boolean(),
     /** See `RunVerdict`. */
     warning: z.optional(z.string()),
+    failureDigest: z.optional(name),
     usedCache: z.optional(z.boolean()),
     reused: z.optional(z.boolean()),
     /** The commit in the lane that holds the report. */

@@ -1,11 +1,12 @@
 /**
  * With `retries`, a ticket is refused only after its checks have failed that many more times.
  * A retry counts once its machine has shown that it is healthy. Otherwise one sick machine would confirm
- * every flaky failure of the others.
+ * every flaky failure of the others. A run of a bisection can count as a retry too (failed-batches.ts).
  */
 import { type Failure, failuresOf, type Finding, runsSince } from "./blame.ts";
 import type { Car } from "./cars.ts";
 import { type Fact, hasPassed, HOST, isRetry } from "./facts.ts";
+import { batchesFailedAlike } from "./failed-batches.ts";
 
 export interface Retried {
   /** The findings, with `retry` in place of a blame that lacks its retries. */
@@ -35,9 +36,12 @@ export function withRetries(
     failures.filter(({ failure }) =>
       findings.some((one) => one.failure.machine === failure.machine && select(one))
     );
+  const countBatches = (some: Failure[]): number =>
+    new Set(some.flatMap(({ failure }) => batchesFailedAlike(car, failure, all))).size;
   const hasEnough = (counted: Failure[], confirming: Failure[]) =>
-    counted.length > retries &&
-    confirming.filter(({ failure }) => isRetry(failure)).length >= retries;
+    counted.length + countBatches(counted) > retries &&
+    confirming.filter(({ failure }) => isRetry(failure)).length + countBatches(confirming) >=
+      retries;
   /** The machine has begun to show that it is healthy, and has not succeeded yet. */
   function isInDoubt(finding: Finding): boolean {
     const since = runsSince(finding, all);

@@ -49,6 +49,7 @@ export const ownCheck = (ticket) => ticket.message.verify_cmd;
  * @param options.fault "missing" (every check exits 127), "stray" (the required check fails), "cache" (it fails
  *   until the caches are dropped), "killed" (runs are interrupted) or null. A test may change it later.
  * @param options.fails receives the files and the subject of a run, and makes the required check fail by returning true
+ * @param options.names receives the same, and returns the tests that a failed run names
  * @param options.onRun receives every finished run
  */
 export function createMachine(name, world, objects, settings, options = {}) {
@@ -100,6 +101,8 @@ export function createMachine(name, world, objects, settings, options = {}) {
         kind: "verdict",
         endedAt: world.clock(name).wall(),
         failed,
+        failureDigest: failed && options.names?.(objects.files(subject.commit), subject).join() ||
+          undefined,
         usedCache: options.fault === "cache" || Boolean(options.hasCaches) && !fresh,
         flaky: attempt > 0 && !failed ? [REQUIRED] : [],
         verify: { cmd: REQUIRED, exit: failed?.exit ?? 0, ms: options.runMs ?? RUN_MS },
