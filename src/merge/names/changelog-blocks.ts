@@ -33,6 +33,19 @@ const indentOf = (line: string): number => line.search(/[^ \t]/);
 
 /** The last block is empty, and has the blank lines at the end. `text` must end with a line ending. */
 export function changelogBlocks(text: string): Block[] {
+  return parseChangelog(text).blocks;
+}
+
+export interface ParsedChangelog {
+  readonly blocks: Block[];
+  /**
+   * Null unless the text ends with a heading outside all unreleased sections. Whatever is appended to two texts
+   * with the same ending is cut into the same blocks.
+   */
+  readonly ending: string | null;
+}
+
+export function parseChangelog(text: string): ParsedChangelog {
   const lines = text.match(/[^\n]*\n/g) ?? [];
   const underlines = ["=", "-"];
 
@@ -90,5 +103,7 @@ export function changelogBlocks(text: string): Block[] {
     });
     from = end;
   }
-  return blocks;
+  const isReleased = blocks.at(-2)?.kind === "heading" &&
+    open.every(({ unreleased }) => unreleased === null);
+  return { blocks, ending: isReleased ? JSON.stringify([open, underlines]) : null };
 }

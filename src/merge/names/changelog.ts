@@ -4,13 +4,17 @@
  */
 import { groupBy } from "../../platform/group-by.ts";
 import { alignEntries, underHeadings } from "./changelog-align.ts";
-import { type Block, changelogBlocks } from "./changelog-blocks.ts";
+import { type Block, changelogBlocks, parseChangelog } from "./changelog-blocks.ts";
 import { pickChanged, type Three } from "./merge-blocks.ts";
 
 const FILE_NAME =
   /(?:^|\/)(?:change_?log|changes|history|news|release[-_]?notes)(?:\.(?:md|markdown|rst|txt))?$/i;
 
 export const isChangelog = (path: string): boolean => FILE_NAME.test(path);
+
+const RELEASE_HEADING = /^(?=.*(?:\d\.\d|\d{4}-\d\d))(?:#{1,6} .*|\S.*\r?\n[-=~^+*]{3,})\r?\n/gm;
+/** This many releases are always parsed, because they show how the file spaces its blocks. */
+const RECENT_RELEASES = 2;
 
 /** What a side has for one block of the base. */
 interface Step {
@@ -29,7 +33,53 @@ export function hasSameEntries(one: string, other: string): boolean {
 }
 
 /** Returns the merged text, or null if the conflict stays. The result is the same if the sides are swapped. */
-export function mergeChangelog([baseText, ...sideTexts]: Three<string>): string | null {
+export function mergeChangelog(texts: Three<string>): string | null {
+  return mergeRecent(texts) ?? mergeWhole(texts);
+}
+
+/**
+ * Merges insertions without parsing the old releases, which are most of a long changelog. Returns what
+ * {@link mergeWhole} would, or null if the old releases might affect that.
+ */
+export function mergeRecent([baseText, ...sideTexts]: Three<string>): string | null {
+  const old = oldReleases(baseText);
+  if (old === null || !sideTexts.every((text) => text.endsWith(old.heading + old.body))) {
+    return null;
+  }
+  const [base, left, right] = [baseText, ...sideTexts.sort()].map((text) =>
+    parseChangelog(text.slice(0, text.length - old.body.length))
+  );
+  if (!base?.ending || left?.ending !== base.ending || right?.ending !== base.ending) return null;
+  const merged = mergeInsertions([base.blocks, left.blocks, right.blocks]);
+  if (merged === null || mayContinueIn(old.heading + old.body, merged)) return null;
+
+  // The last block only marks the cut. After the others, the next example of a gap would be in the old releases.
+  const examples = left.blocks.slice(0, -1);
+  const hasGap = ({ kind, follows }: Block, i: number): boolean =>
+    follows === merged[i - 1]?.kind ||
+    examples.some((one) => one.kind === kind && one.follows === merged[i - 1]?.kind);
+  const top = merged.every(hasGap) ? renderFaithfully(merged, examples) : null;
+  return top !== null && parseChangelog(top).ending === base.ending ? top + old.body : null;
+}
+
+/** The likely heading of the first old release, and all text after it. */
+function oldReleases(text: string): { heading: string; body: string } | null {
+  let count = 0;
+  for (const { 0: heading, index } of text.matchAll(RELEASE_HEADING)) {
+    if (count++ === RECENT_RELEASES) return { heading, body: text.slice(index + heading.length) };
+  }
+  return null;
+}
+
+/** Whether `text` may repeat the heading of an unreleased section, and so have more of its entries. */
+function mayContinueIn(text: string, blocks: readonly Block[]): boolean {
+  const titles = new Set(blocks.flatMap(({ unreleased }) => unreleased?.split("\n").at(-2) ?? []));
+  return [...titles].some((title) =>
+    new RegExp(`${title.replace(/\W/g, "\\$&")}\\s*\\n`).test(text)
+  );
+}
+
+export function mergeWhole([baseText, ...sideTexts]: Three<string>): string | null {
   const [left, right] = sideTexts.sort().map(changelogBlocks);
   const versions = [changelogBlocks(baseText), left!, right!] as const;
   const examples = [...left!, ...right!];
