@@ -65,6 +65,8 @@ const FEATURES = {
   detachedWaiter: "0.7",
   /** A failure that repeats the failure of a longer batch counts as a retry. */
   bisectionRetries: "0.7",
+  /** A call that a signal stops gives up the claims of its runs. */
+  signalFreesClaims: "0.7",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -1,4 +1,5 @@
 /** What a call does last, so that nobody waits for it. */
+import { isAgentqError } from "../../errors.ts";
 import { hasResult } from "../chain/early.ts";
 import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import type { LocalRun } from "../runs/types.ts";
@@ -34,9 +35,13 @@ export async function leave(session: Session, last: Snapshot): Promise<void> {
   }
 }
 
+const isSignal = (reason: unknown): boolean =>
+  isAgentqError(reason, "interrupted") && reason.details?.signal !== undefined;
+
 /**
- * The runs whose verdicts nobody may post, because this waiter has its result and will not call again. They lose
- * their claims but go on, so another process in this state directory can still use them.
+ * The runs whose verdicts nobody may post: this waiter has its result and will not call again, or it got a signal
+ * and its container may be about to end. They lose their claims but go on, so another process in this state
+ * directory can still use them, and claims them again.
  */
 async function unattendedRuns(
   session: Session,
@@ -46,10 +51,15 @@ async function unattendedRuns(
 ): Promise<LocalRun[]> {
   const { until } = session.options;
   const { local, workspace: { runner } } = session.tools!;
-  if (until === undefined || !hasResult(snapshot, until)) return [];
   const running = runs.filter(({ outcome, machine }) =>
     outcome === null && machine === runner.machine
   );
+  if (session.seen?.signalFreesClaims && isSignal(session.options.signal.reason)) {
+    return running.filter(({ id, subject }) =>
+      local.hasStarted(id) || until === undefined || subject.first <= until && until <= subject.last
+    );
+  }
+  if (until === undefined || !hasResult(snapshot, until)) return [];
   const started = running.filter(({ id }) => local.hasStarted(id));
   if (started.length === running.length) return running;
   // The others are from an earlier call of this waiter, unless the clone has another ticket in the queue.

@@ -60,6 +60,7 @@ export async function observeWork(
   const { runMs } = recentAt(snapshot.done?.message);
   session.seen = {
     claimTtl: isEnabled(config, "longClaims") ? claimTtlFor(runMs, ttl) : undefined,
+    signalFreesClaims: isEnabled(config, "signalFreesClaims"),
     mode: isShared ? "shared" : usesHost ? "hosted" : "serial",
     isParallel: config.parallel > 1 && !usesHost,
     lanes: lanesOf(snapshot),

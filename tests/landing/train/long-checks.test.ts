@@ -1,6 +1,7 @@
 /** Claims and retries where a check takes longer than the lease, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { AgentqError } from "../../../src/errors.ts";
 import { recentAfter } from "../../../src/landing/train/recent.ts";
 import { createFleet, TTL } from "./fleet.ts";
 
@@ -54,6 +55,32 @@ test("the claim of a dead machine expires before its run is overdue", async () =
   await fleet.run(helper("b"));
   assert.deepEqual(runs(), ["a 1", "b 1"]);
   assert.ok(fleet.started[2].startedAt - fleet.started[1].startedAt < 1.7 * V);
+});
+
+/** The waiter of ticket 1 has got SIGTERM during its run. */
+async function afterSigterm(requires) {
+  const queue = await afterOneLanding({ requires });
+  const { fleet, clock, a } = queue;
+  const stop = new AbortController();
+  const reason = new AgentqError("interrupted", "stopped", { details: { signal: "SIGTERM" } });
+  await fleet.run(fleet.submit("a", "good"));
+  void clock.sleep(TTL).then(() => stop.abort(reason));
+  await fleet.run(assert.rejects(fleet.wait("a", a, 1, { signal: stop.signal }), reason));
+  return queue;
+}
+
+test("a waiter that gets SIGTERM gives up its claim, from requires 0.7 on", async () => {
+  for (const requires of ["0.6", "0.7"]) {
+    const { fleet, machine, elapsed } = await afterSigterm(requires);
+    await fleet.run(fleet.land("b", machine("b", { runMs: 10 })));
+    assert.equal(elapsed() < 2 * TTL, requires === "0.7");
+  }
+});
+
+test("a run that survives the SIGTERM of its waiter is claimed again and used", async () => {
+  const { fleet, a, helper, runs } = await afterSigterm("0.7");
+  const [{ message }] = await fleet.run(Promise.all([fleet.wait("a", a, 1), helper("b")]));
+  assert.deepEqual([message.reason, runs()], ["landed", ["a 1"]]);
 });
 
 test("a waiter that has its result gives up the run of another ticket", async () => {
