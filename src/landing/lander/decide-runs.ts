@@ -123,10 +123,10 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
     if (!overtaken) return [{ do: "claim-slot" }, ...wait(view, work, front, true)];
     return [{ do: "claim-slot" }, { do: "stop", runs: [overtaken] }];
   }
-  const { fresh, isUncontested } = choice;
+  const { span, fresh, isUncontested } = choice;
+  const whole = fresh ? span : widened(work, span);
   const maySaveRetry = isEnabled(work.config, "bisectionRetries") && work.config.retries > 0;
-  const span = maySaveRetry ? withInnerCars(choice.span) : choice.span;
-  const start: Action = { do: "start", span: fresh ? span : widened(work, span), fresh };
+  const start: Action = { do: "start", span: maySaveRetry ? withInnerCars(whole) : whole, fresh };
   if (mode !== "shared") return withLock(view, [start]) ?? waitForLock(view);
   // Among neighbours, the job slot settles who runs it, which is cheaper than a race for the claim.
   const actions: Action[] = isUncontested || machine.hasNeighbours

@@ -5,6 +5,7 @@ import { fit } from "../../../cli/mcp/size.ts";
 import { refusalDetails } from "../../../cli/output/landing.ts";
 import { REASONS } from "../../../src/landing/chain/reasons.ts";
 import { shortenLog } from "../../../src/landing/runs/excerpt.ts";
+import { failureDigest, failureNames } from "../../../src/landing/runs/failure-names.ts";
 import { createExcerpt } from "../../../src/landing/runs/output.ts";
 
 const MESSAGE = "the total is off by one";
@@ -36,6 +37,15 @@ function reportOf(log) {
   return excerpt.report([CLOSING]);
 }
 
+function digestOf(log) {
+  const excerpt = createExcerpt((text) => text);
+  excerpt.add("not ok 1 - printed by a check that passed");
+  excerpt.passed();
+  excerpt.add(log);
+  excerpt.report();
+  return failureDigest(excerpt.failureLines());
+}
+
 function printed(report) {
   const lines = refusalDetails(
     { reason: REASONS.verify, files: [], regions: [], report },
@@ -58,6 +68,13 @@ for (const [tool, parts] of Object.entries(FAILURES)) {
     assertShows(printed(reportOf(logOf(tool))), parts);
   });
 
+  test(`failures of ${tool} are alike if they name the same test or file`, () => {
+    const log = logOf(tool);
+    const later = log.replace(/\d(?= ?m?s\b)/g, "77").replace("not ok 101", "not ok 102");
+    assert.equal(digestOf(later), digestOf(log));
+    assert.notEqual(digestOf(log.replace(/(error.?)100/gi, "$1x")), digestOf(log));
+  });
+
   test(`the failure of ${tool} is found between logged errors and a coverage table`, () => {
     const before = repeat(
       300,
@@ -69,6 +86,18 @@ for (const [tool, parts] of Object.entries(FAILURES)) {
     assertShows(fit({ report }, 9000).report, parts);
   });
 }
+
+test("summaries name no failure", () => {
+  const lines = [
+    "FAIL",
+    "FAILED (failures=1)",
+    "1 failed",
+    "✖ 2 problems (2 errors)",
+    "make: *** Error 1",
+  ];
+  assert.deepEqual(failureNames(lines), []);
+  assert.equal(digestOf(lines.join("\n")), undefined);
+});
 
 test("a long list of failed tests leaves room for the first message", () => {
   const log = logOf("cargo").replaceAll("... ok", "... FAILED") +

@@ -33,7 +33,7 @@ function planOf(seed, isCrowded) {
       retries: pick(0, 1),
       method,
       sign,
-      requires: stopsOldLanders ? ["0.5", "0.6", null, "0.6"][seed % 4] : null,
+      requires: stopsOldLanders ? ["0.5", "0.6", null, "0.7"][seed % 4] : null,
       ...(isCrowded && { requires: seed % 3 === 0 ? "0.5" : "0.6", hosted: null, parallel: 8 }),
     },
     tickets: Array.from({ length: isCrowded ? 14 : pick(2, 4, 7) }, () => ({
@@ -116,7 +116,8 @@ async function live(plan, fleet, seen) {
     });
     actors.push({ who, machine, end: killed.resolve, done: Promise.race([lived, killed.promise]) });
   };
-  const machine = (name, fault = null) => fleet.machine(name, { fault, flaky: plan.flaky });
+  const machine = (name, fault = null) =>
+    fleet.machine(name, { fault, flaky: plan.flaky, names: () => ["one test"] });
   // Many short sleeps: the world may let one long sleep end before anything else has happened.
   const later = async (who) => {
     for (let naps = world.random() * 30; naps > 0; naps--) await world.clock(who).sleep(200);
