@@ -40,6 +40,21 @@ test("values of variables are hidden as programs print them", () => {
   assert.equal(withoutSecrets(code, env), code);
 });
 
+test("a secret is found at every position in every form of base64", () => {
+  for (const secret of ["~?>~?>", "ü?>~?>?~", dummy(20, 1)]) {
+    for (let offset = 40; offset < 60; offset++) {
+      const bytes = Buffer.from(`${"x".repeat(offset)}${secret} and more`);
+      const plain = bytes.toString("base64");
+      const wrapped = plain.replace(/.{64}(?=\w)/g, "$&\r\n");
+      for (
+        const form of [plain, wrapped, bytes.toString("base64url"), plain.replaceAll("/", "\\/")]
+      ) {
+        assert.equal(redactorFor([secret])(form), "…", form);
+      }
+    }
+  }
+});
+
 test("tokens are hidden although no variable holds them", () => {
   for (const token of Object.values(TOKENS)) {
     assert.equal(withoutSecrets(`a ${token} b ${token}`, {}), "a … b …");

@@ -47,30 +47,56 @@ const FILLER = /\x1b\[[0-9;:]{0,64}[mK]|\x00(?=.\x00)|(?<=\x00.)\x00/gu;
 /** Base64 that is wrapped into lines, as `base64`, `openssl` and Ruby print it. */
 const WRAPPED = /(?:[\w+/-]{60,76}\r?\n){1,4096}[\w+/-]{1,76}={0,2}/g;
 
-function hide(text: string, all: readonly string[]): string {
+/**
+ * False only if no base64 in `text` holds a secret. Wherever a secret starts, one of its first three bytes begins
+ * a group, and whole groups are always encoded alike. Looking for those is much cheaper than decoding every word.
+ */
+function mayHoldEncoded(text: string, all: readonly string[]): boolean {
+  const telling = all.filter((secret) => secret.length >= TELLING);
+  if (telling.length === 0) return false;
+  // Many sequences of bytes are decoded to the replacement character.
+  if (telling.some((secret) => secret.toWellFormed().includes("\ufffd"))) return true;
+  const patterns = telling.flatMap((secret) =>
+    [0, 1, 2].map((skip) => {
+      const bytes = Buffer.from(secret).subarray(skip, skip + TELLING);
+      const groups = bytes.toString("base64", 0, bytes.length - bytes.length % 3);
+      return [...groups].map((digit) => DIGIT_FORMS[digit] ?? digit).join("[\\\\\\r\\n]*");
+    })
+  );
+  return new RegExp(patterns.join("|")).test(text);
+}
+
+const DIGIT_FORMS: Readonly<Record<string, string>> = { "+": "[+-]", "/": "[/_]" };
+
+function hideBase64(text: string, all: readonly string[]): string {
+  const mayHold = mayHoldEncoded(text, all);
+  if (!mayHold && !/Basic /i.test(text)) return text;
   const decoded = (run: string, at: number) =>
     Buffer.from(run.replaceAll("\\", "").slice(at), "base64").toString();
   // The base64 text may directly follow other characters, so try all four alignments.
   const shortest = Math.min(...all.map((one) => one.length).filter((length) => length >= TELLING));
   const holdsSecret = (run: string) =>
-    run.length * 3 >= shortest * 4 &&
+    mayHold && run.length * 3 >= shortest * 4 &&
     [0, 1, 2, 3].map((at) => decoded(run, at)).some((plain) =>
       all.some((one) => one.length >= TELLING && plain.includes(one))
     );
-  const unpacked = text.replace(WRAPPED, (run) => holdsSecret(run) ? "…" : run).replace(
+  return text.replace(WRAPPED, (run) => holdsSecret(run) ? "…" : run).replace(
     /(Basic )?((?:[\w+/-]|\\\/){4,4096}={0,2})/gi,
     (whole, basic = "", run: string) => {
       const isLogin = basic !== "" && /^[^\p{C}\ufffd:]*:[^\p{C}\ufffd]*$/u.test(decoded(run, 0));
       return isLogin || holdsSecret(run) ? `${basic}…` : whole;
     },
   );
+}
+
+function hide(text: string, all: readonly string[]): string {
   // Replace longer secrets first, because one may contain another.
   return all.toSorted((a, b) => b.length - a.length).reduce((left, secret) => {
     const mask = secret.endsWith("@") ? "…@" : "…";
     const rest = spellings(secret).reduce((text, one) => text.replaceAll(one, mask), left);
     const isFit = secret.length >= TELLING && secret.length <= MAX_PATTERN;
     return isFit ? rest.replace(anyEscaping(secret), mask) : rest;
-  }, unpacked);
+  }, hideBase64(text, all));
 }
 
 /** The longest secret, in characters, that is turned into a pattern. */
@@ -104,14 +130,15 @@ function anyEscaping(secret: string): RegExp {
 function spellings(secret: string): string[] {
   const json = JSON.stringify(secret).slice(1, -1);
   // Servers convert the values of some headers to lower case before they echo them.
-  return [
+  const all = [
     secret,
     secret.toLowerCase(),
     encodeURIComponent(secret.toWellFormed()),
     json,
     json.toLowerCase(),
     json.replaceAll("/", "\\/"),
-  ].sort((a, b) => b.length - a.length);
+  ];
+  return [...new Set(all)].sort((a, b) => b.length - a.length);
 }
 
 /** The secrets that were sent, for a child process that redacts on behalf of this one. */

@@ -49,6 +49,10 @@ const MAX_LINE_BYTES = 2048;
 const NOTE_BYTES = 48;
 const OMITTED = /^\[agentq: (\d{1,15}) lines? omitted\]$/;
 
+const isPassing = (line: string): boolean => PASS.test(line.slice(0, MAX_LINE_BYTES));
+/** The part of a line in which marks count. */
+const markable = (line: string): string => line.slice(0, MAX_LINE_BYTES).replace(NO_FAILURES, "");
+
 export interface FailureFinder {
   /** The lines around the marks so far. A line may be listed more than once. */
   readonly found: readonly RankedLine[];
@@ -65,7 +69,7 @@ export function createFailureFinder(): FailureFinder {
   let following: { distance: number; left: number } | null = null;
 
   function distanceOfMark(text: string): number | null {
-    const plain = text.slice(0, MAX_LINE_BYTES).replace(NO_FAILURES, "");
+    const plain = markable(text);
     const [mark, ...others] = marks.filter(({ pattern }) => pattern.test(plain));
     if (mark === undefined || mark.count >= REACH.repetitions) {
       // A flood uses up all the marks that it has, so that `wants` lets the rest of it be skipped.
@@ -77,7 +81,7 @@ export function createFailureFinder(): FailureFinder {
   }
 
   function add(line: Line): void {
-    const isPass = PASS.test(line.text.slice(0, MAX_LINE_BYTES));
+    const isPass = isPassing(line.text);
     if (isPass || previous.at(-1)?.number !== line.number - 1) [previous, following] = [[], null];
     if (isPass) return;
     const distance = distanceOfMark(line.text);
@@ -98,9 +102,15 @@ export function createFailureFinder(): FailureFinder {
     if (previous.push(line) > REACH.before) previous.shift();
   }
 
-  const wants = (text: string): boolean =>
-    following !== null ||
-    marks.some(({ pattern, count }) => count < REACH.repetitions && pattern.test(text));
+  function wants(text: string): boolean {
+    if (following !== null) return true;
+    // A passing test uses up no mark, so a log full of them would otherwise be wanted to its end.
+    return marks.some(({ pattern, count }) =>
+      count < REACH.repetitions && pattern.test(text) &&
+      text.split("\n").some((line) => !isPassing(line) && pattern.test(markable(line)))
+    );
+  }
+
   return { found, add, wants };
 }
 

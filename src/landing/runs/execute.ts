@@ -112,11 +112,11 @@ export async function execute(
   let excerpt: Excerpt;
   /** The current step has mentioned a full disk. A test runner may print much more after it. */
   let hasComplained = false;
-  const blocks = splitBlocks(hide, job.secrets, (block) => {
+  const blocks = splitBlocks(hide, job.secrets, (block, isRedacted) => {
     log?.write(block);
     excerpt.add(block);
     hasComplained ||= mentionsFullDisk(block);
-    options.onOutput?.(new TextEncoder().encode(hide(block)));
+    options.onOutput?.(new TextEncoder().encode(isRedacted ? block : hide(block)));
   });
 
   const graceMs = job.stopTimeout ? job.stopTimeout * 1000 : GRACE_MS;

@@ -3,6 +3,7 @@
  * inside a secret, so no cut can leave a part of a secret that redaction would miss.
  */
 import { Buffer } from "node:buffer";
+import { expectMuchWork } from "../../platform/jit.ts";
 import { chooseLines, clip, createFailureFinder, isNearStart, type Line } from "./excerpt.ts";
 
 export type Redact = (text: string) => string;
@@ -25,7 +26,7 @@ export interface BlockSplitter {
 export function splitBlocks(
   redact: Redact,
   secrets: readonly string[],
-  emit: (block: string) => void,
+  emit: (block: string, isRedacted?: boolean) => void,
 ): BlockSplitter {
   const multiline = secrets.filter((one) => one.includes("\n"));
   const secretLines = Math.max(0, ...multiline.map((one) => one.split("\n").length - 1));
@@ -51,11 +52,13 @@ export function splitBlocks(
       let text = stripColour(stream.pending + stream.decoder.decode(chunk, { stream: true }));
       for (const secret of multiline) text = text.replaceAll(secret, "…");
       let end = safeEnd(text);
-      if (text.length - end > MAX_PENDING) {
+      const isTooLong = text.length - end > MAX_PENDING;
+      if (isTooLong) {
+        expectMuchWork();
         text = redact(text);
         end = Math.max(0, text.length - HELD_BACK);
       }
-      if (end > 0) emit(text.slice(0, end));
+      if (end > 0) emit(text.slice(0, end), isTooLong);
       stream.pending = text.slice(end);
     },
     flush() {
@@ -120,7 +123,7 @@ export function createExcerpt(redact: Redact): Excerpt {
     const isWanted = isNearStart(count) || finder.wants(block.text) ||
       finder.wants(recent[0]!.text.slice(0, MIN_BLOCK));
     if (isWanted) scan(block);
-    else count += linesOf(block.text).length;
+    else count += countLines(block.text);
   }
 
   return {
@@ -156,6 +159,12 @@ export function createExcerpt(redact: Redact): Excerpt {
       return [...chosen, ...tail].join("\n");
     },
   };
+}
+
+function countLines(block: string): number {
+  let count = 0;
+  for (let at = block.indexOf("\n"); at >= 0; at = block.indexOf("\n", at + 1)) count++;
+  return count;
 }
 
 const linesOf = (block: string): string[] => block.replace(/\n$/, "").split("\n");

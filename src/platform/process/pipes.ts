@@ -10,6 +10,7 @@
 import { closeSync, constants, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
+import { setImmediate } from "node:timers";
 import { nodeChildProcess, nodeOs, nodeStream } from "../builtins.ts";
 import { temporaryDirectory } from "../fs/temporary.ts";
 
@@ -143,7 +144,8 @@ export function readPipe(read: number): Readable {
     read() {
       source.read().then(({ done, value }) => {
         if (done) close();
-        this.push(done ? null : value);
+        // A full pipe resolves each read at once. Without a pause, signals and timers would never get a turn.
+        setImmediate(() => this.push(done ? null : value));
       }, (error) => this.destroy(error));
     },
     destroy(error, done) {

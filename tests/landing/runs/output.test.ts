@@ -74,6 +74,17 @@ test("noise from checks that passed leaves room for the failure", () => {
   assert.match(excerpt.report(), /^not ok totals$/m);
 });
 
+test("passing tests that mention errors are not redacted unless they are reported", () => {
+  let redacted = 0;
+  const excerpt = createExcerpt((text) => {
+    redacted += text.length;
+    return text;
+  });
+  feed(passing(0, 20_000), 4096, excerpt.add);
+  excerpt.report();
+  assert.ok(redacted < 2 * MAX_REPORT_SIZE, `${redacted} characters`);
+});
+
 test("random output stays within the limits, and every line is shown or counted", () => {
   let seed = 1;
   const random = (n) => (seed = seed * 48271 % 0x7fffffff) % n;

@@ -5,6 +5,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { AgentqError, isAgentqError } from "../../../src/errors.ts";
+import { failureDigest } from "../../../src/landing/runs/failure-names.ts";
 import { readRunLog } from "../../../src/landing/runs/logs.ts";
 import { MAX_RECORDS } from "../../../src/landing/runs/run-store.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
@@ -28,6 +29,23 @@ async function caller(given) {
 }
 
 describe("a detached run", () => {
+  test("obeys SIGTERM while its check prints without end", async () => {
+    const { machine, base, candidate, marks } = project();
+    const { request, start, finish } = await openRunner({ ...machine, detach: true });
+    const command = `yes | head -c 500000; echo $PPID >${marks}/p; yes`;
+    const id = await start(await request(base, [candidate()], command));
+    process.kill((await numbersIn(`${marks}/p`))[0], "SIGTERM");
+    assert.equal((await finish(id)).outcome.kind, "interrupted");
+  });
+
+  test("records what its failure names, at the end of a long output", async () => {
+    const { machine, base, candidate } = project();
+    const { request, run } = await openRunner({ ...machine, detach: true });
+    const command = "yes a line of output | head -n 100000; echo not ok 1 totals; false";
+    const { outcome } = await run(await request(base, [candidate()], command));
+    assert.equal(outcome.failureDigest, failureDigest(["not ok 7 totals"]));
+  });
+
   for (const ending of ["exit", "SIGKILL"]) {
     test(`survives its caller's ${ending}, and the next call attaches to it`, async () => {
       const { machine, base, candidate, marks } = project();
