@@ -6,9 +6,8 @@ import type {
   ShowCommitDocument,
   ShowDocument,
 } from "../../src/landing/client/schemas.ts";
-import { describeDecision, REASONS } from "../../src/landing/client/presentation.ts";
+import { describeDecision, HOST, REASONS } from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
-import { HOST } from "../../src/landing/train/facts.ts";
 import { escapeLine } from "./escape.ts";
 import { describeResult, flagsNote, short } from "./landing.ts";
 import { table } from "./table.ts";

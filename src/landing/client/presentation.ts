@@ -9,3 +9,4 @@ export { describeUnconfirmed, type UnconfirmedFailure } from "../runs/labels.ts"
 export type { OpenTask } from "../tasks/ledger/open.ts";
 export { describeWindow } from "../tasks/ledger/window-text.ts";
 export { addedAndDeleted } from "../working-copy/summary.ts";
+export { HOST } from "../train/facts.ts";
