@@ -29,7 +29,7 @@ fi`;
 const CONTAINER = `#!/bin/sh
 name=\${AGENTQ_MESSAGE_ID:-repair}
 dice=$(echo $name ${process.env.AGENTQ_TEST_SEED ?? 1} | cksum | cut -d' ' -f1)
-fate=$((dice % 4)); [ $name != repair ] || fate=0
+fate=0; [ $name = repair ] || fate=$((\${name#job-} % 4))
 mkdir ~/ran-$name 2>/dev/null || fate=3
 limit=600; [ $fate != 0 ] || limit=0.$((dice % 89 + 11))
 home=$(mktemp -d ~/container.XXXXXX); cp ~/.gitconfig $home
