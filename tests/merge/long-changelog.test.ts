@@ -14,10 +14,11 @@ test("the old releases of an ordinary changelog are skipped", () => {
     for (const ending of ["\n", "\r\n"]) {
       const releases = [4, 3, 2, 1].map((n) => `\n${heading(`${n}.0`)}\n- One\n- Two\n`).join("");
       const log = (items) =>
-        `${heading("Unreleased")}${items}${releases}\n[Unreleased]: link\n`.replaceAll(
-          "\n",
-          ending,
-        );
+        `# Changelog\n\n${heading("Unreleased")}${items}${releases}\n[Unreleased]: link\n`
+          .replaceAll(
+            "\n",
+            ending,
+          );
       assert.equal(mergeRecent(["", "\n- A\n", "\n- B\n"].map(log)), log("\n- A\n- B\n"));
     }
   }
@@ -33,6 +34,7 @@ test("generated changelogs merge as if all of them were parsed", () => {
     const piece = () => pick(below(6) > 0 ? ENTRIES : [...ODDITIES, heading("Unreleased")]);
     const base = ["Unreleased", "4.0", "3.0", "2.0", "1.0"]
       .flatMap((title) => [heading(title), ...Array.from({ length: below(4) }, piece)]);
+    if (below(2) === 0) base.unshift("# Changelog\n");
     const side = () => base.toSpliced(1 + below(pick([1, 2, 9])), pick([0, 0, 0, 1]), piece());
     const texts = [base, side(), side()].map((pieces) => pieces.join(""));
     const merged = mergeRecent(texts);

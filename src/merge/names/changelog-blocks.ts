@@ -39,7 +39,7 @@ export function changelogBlocks(text: string): Block[] {
 export interface ParsedChangelog {
   readonly blocks: Block[];
   /**
-   * Null unless the text ends with a heading outside all unreleased sections. Whatever is appended to two texts
+   * Null unless the text ends with a heading. Whatever is appended to two texts
    * with the same ending is cut into the same blocks.
    */
   readonly ending: string | null;
@@ -103,7 +103,6 @@ export function parseChangelog(text: string): ParsedChangelog {
     });
     from = end;
   }
-  const isReleased = blocks.at(-2)?.kind === "heading" &&
-    open.every(({ unreleased }) => unreleased === null);
-  return { blocks, ending: isReleased ? JSON.stringify([open, underlines]) : null };
+  const endsWithHeading = blocks.at(-2)?.kind === "heading";
+  return { blocks, ending: endsWithHeading ? JSON.stringify([open, underlines]) : null };
 }

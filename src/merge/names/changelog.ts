@@ -51,7 +51,10 @@ export function mergeRecent([baseText, ...sideTexts]: Three<string>): string | n
   );
   if (!base?.ending || left?.ending !== base.ending || right?.ending !== base.ending) return null;
   const merged = mergeInsertions([base.blocks, left.blocks, right.blocks]);
-  if (merged === null || mayContinueIn(old.heading + old.body, merged)) return null;
+  const section = [left, right].flatMap(({ blocks }) => stepsOf(base.blocks, blocks) ?? [])
+    .flatMap(({ inserted }) => inserted)[0]?.unreleased;
+  if (merged === null || !section) return null;
+  if (mayContinueIn(old.heading + old.body, base.blocks.at(-2)!.place, section)) return null;
 
   // The last block only marks the cut. After the others, the next example of a gap would be in the old releases.
   const examples = left.blocks.slice(0, -1);
@@ -71,12 +74,10 @@ function oldReleases(text: string): { heading: string; body: string } | null {
   return null;
 }
 
-/** Whether `text` may repeat the heading of an unreleased section, and so have more of its entries. */
-function mayContinueIn(text: string, blocks: readonly Block[]): boolean {
-  const titles = new Set(blocks.flatMap(({ unreleased }) => unreleased?.split("\n").at(-2) ?? []));
-  return [...titles].some((title) =>
-    new RegExp(`${title.replace(/\W/g, "\\$&")}\\s*\\n`).test(text)
-  );
+/** Whether `text`, which starts at `place`, may have more entries of the section: under its heading, or a second one. */
+function mayContinueIn(text: string, place: string, section: string): boolean {
+  const title = section.split("\n").at(-2)!.replace(/\W/g, "\\$&");
+  return place.startsWith(section) || new RegExp(`${title}\\s*\\n`).test(text);
 }
 
 export function mergeWhole([baseText, ...sideTexts]: Three<string>): string | null {
