@@ -29,7 +29,7 @@ function logName(id: string, attempt: number): string {
 }
 
 /**
- * @param warn is told once if writing fails later, which does not change the job's result
+ * @param warn is called once if writing fails later, which does not change the job's result
  * @throws `command-not-started`, so that the message returns without using an attempt
  */
 export function openAttemptLog(
