@@ -139,8 +139,16 @@ async function pushNew(
       await submissions.forget([record]);
       isRecorded = false;
     },
-  }).catch((error) => {
-    throw isRecorded ? withRecordHint(error, record) : error;
+  }).catch(async (error) => {
+    if (!isRecorded) throw error;
+    // A process that lives on, such as an MCP server, must not keep others from delivering the submission.
+    await submissions.exclusively(
+      record,
+      (held, learn) =>
+        held.ticket === null ? learn.change({ ...held, by: null }) : Promise.resolve(),
+    )
+      .catch(() => null);
+    throw withRecordHint(error, record);
   });
   const known = { ...record, ticket: numberOf(ticket) };
   // If this note is not written, the ticket is found by its submission id, as it would be after a crash here.
