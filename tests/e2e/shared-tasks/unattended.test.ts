@@ -7,7 +7,7 @@ import { git } from "../../helpers/git.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { processesOf, untilWaitersEnd } from "../harness/waiters.ts";
 import { isPush, withWorld } from "../submit/world.ts";
-import { FIX, SUBMIT } from "./steps.ts";
+import { FIX, hintAfter, SUBMIT } from "./steps.ts";
 
 const story = (name, body) => scenario(name, () => withWorld(body));
 const BACKGROUND = "agentq submit --background";
@@ -104,4 +104,12 @@ story("two attempts at once get one ticket", async ({ ada, ben, server }) => {
   assert.match(await ada(job), /ticket 0: /);
   assert.equal((await ada.json("status")).open.length, 1);
   await ada("agentq wait");
+});
+
+story("the same lines in another place are another change", async ({ ada, ben }) => {
+  await ada(
+    "seq 20 > list; save List; git push -q; sed -i 5aentry list; agentq submit -m Job --key job",
+  );
+  const text = await ben("agentq sync; sed -i 15aentry list; agentq submit -m Job --key job", 1);
+  assert.match(await ben(hintAfter("To read that change", text)), /^ 5\n\+entry$/m);
 });

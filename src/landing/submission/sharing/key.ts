@@ -10,6 +10,8 @@
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
@@ -23,13 +25,14 @@ import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
 import { describeTask } from "../../tasks/naming.ts";
 import { findTasks } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
 import { isEnabledFor } from "../admit/clone-view.ts";
 import type { Admission } from "../admit/types.ts";
 import { reopenedTask } from "../prepare/task.ts";
 import { fetchingInto, moveWorktree } from "../requeue.ts";
 import { resolvingTask } from "../resolution/admit.ts";
 import type { Queued } from "../types.ts";
-import { editsOf } from "./edits.ts";
+import { editsOf, isSameEdit } from "./edits.ts";
 import { importStack } from "./import.ts";
 import { ledgerFrom } from "./lookup.ts";
 import { vetoOf } from "./objections.ts";
@@ -101,7 +104,7 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   const paths = shared.state === "landed" || ours.size === 0
     ? [...ours.keys()]
     : union([...ours.keys()], [...theirs.keys()]);
-  const differing = paths.filter((path) => ours.get(path) !== theirs.get(path));
+  const differing = paths.filter((path) => !isSameEdit(ours.get(path), theirs.get(path)));
   const isRefused = shared.state === "refused" || shared.state === "blocked";
   if (isRefused && ours.size > 0 && (shared.needs !== "approval" || differing.length > 0)) {
     return { admission: { ...admission, replace: task.name }, request };
@@ -113,6 +116,11 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   await store.update(task.name, (now) => now.worktree === ELSEWHERE ? { ...now, worktree } : now);
   // The second copy must not land with this worktree's next task.
   if (ours.size > 0) {
+    if (candidate !== task.head && !isReadOnly(clone.commonDir)) {
+      const ref = BACKUP_REFS + candidate.slice(0, 12);
+      updateRef(clone, { ref, new: candidate });
+      context.progress.line(`your copy of the change is saved as ${ref}`);
+    }
     await moveWorktree(
       context,
       session,
