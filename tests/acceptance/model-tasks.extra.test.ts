@@ -61,6 +61,14 @@ for (const [name, story] of sample(Object.entries(REPAIRS), 3)) {
 
 /** Generated stories that once published the wrong files, or ended in a needless refusal. */
 const REGRESSIONS = {
+  "another process delivers what a living one has failed to push": [
+    "squash",
+    "ada loseOrigin 1 kills=0/40/0",
+  ],
+  "an abort is killed while it queues the task again": [
+    "squash",
+    "ada submit, ada reopen delete kills=0/4/0",
+  ],
   "a stack with a bug is amended and killed": [
     "merge",
     `ben submit delete, ada submit bug, ada submit, ada submit delete, ben abandon append 3,

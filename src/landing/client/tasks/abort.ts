@@ -31,7 +31,10 @@ export async function abortRepair(context: Context): Promise<Outcome> {
   }
   const goesBack = await isOnDetour(worktree, task);
   await endRepairs(context);
-  const wasWaiting = lastTicket(task).reason === REASONS.cancelled && detour?.was === "waiting" &&
+  // A killed call may have begun to queue the task again.
+  const { reason } = lastTicket(task);
+  const wasWaiting = (reason === REASONS.cancelled || reason === null && !task.mark) &&
+    detour?.was === "waiting" &&
     !detour.resolving;
   if (task.mark === "reopened" && detour?.was === "given-up") {
     await markTask(store, task.name, "given-up");

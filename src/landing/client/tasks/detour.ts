@@ -132,7 +132,12 @@ export async function endDetour(
       `holds ${labelIn(tasksOf(context), detour.task)} without the repair, and is still set aside`,
     );
   }
-  const restored = draft && { head: carried.head, task: detour.task, message };
+  // Without a draft, a repeated call would queue the branch's own commit.
+  const isOnBranch = message === null && carried.head === plan.tip &&
+    tasks.some(({ name, shared }) => name === detour.task && shared);
+  const restored = draft || isOnBranch
+    ? { head: carried.head, task: detour.task, message, isOnBranch: !draft }
+    : undefined;
   await restore(worktree, plan, { label: draft?.name ?? carried.head, release: draft, restored });
   if (draft) return "your unfinished work is back in this worktree, and was not queued";
   return `this worktree is back on ${
@@ -147,12 +152,12 @@ export function refuseRepeatedRepair(store: TaskStore, message: string | null): 
   if (restored?.head !== repository.head().oid || restored.message !== message) return;
   throw new AgentqError(
     "usage",
-    `nothing was queued: the repair of ${
-      labelIn(store, restored.task)
-    } has its ticket, and your unfinished work is back`,
+    `nothing was queued: the repair of ${labelIn(store, restored.task)} has its ticket, and ${
+      restored.isOnBranch ? "this worktree has left it" : "your unfinished work is back"
+    }`,
     {
       hint: `To follow the repair, run ${spell("wait", ANY_BRANCH)}. ` +
-        `To submit the other work under its own title, run ${spell("submit", { message: "MSG" })}`,
+        `To submit other work under its own title, run ${spell("submit", { message: "MSG" })}`,
     },
   );
 }

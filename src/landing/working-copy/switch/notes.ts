@@ -52,8 +52,15 @@ export const notesSchema = z.object({
     editedInDraft: z.optional(z.string()),
     resolving: z.optional(resolvingSchema),
   })),
-  /** A submit with this message has brought a draft back on `head`. Repeating that submit must not queue it. */
-  restored: z.optional(z.object({ head: oid, task: z.string(), message: z.nullable(z.string()) })),
+  /** A submit with this message has moved on to `head`, with a draft or on the branch. Its repeat must not queue that. */
+  restored: z.optional(
+    z.object({
+      head: oid,
+      task: z.string(),
+      message: z.nullable(z.string()),
+      isOnBranch: z.optional(z.boolean()),
+    }),
+  ),
 });
 
 export type Line = z.infer<typeof lineSchema>;

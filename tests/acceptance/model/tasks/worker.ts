@@ -10,7 +10,7 @@ import { assertHasCause } from "./costs.ts";
 import type { Branch, Ledger, Task } from "./ledger.ts";
 
 /** What a repeated command may answer if the killed one had done its work. */
-const ALREADY_DONE = /unfinished work is back|has no draft|No task is reopened/;
+const ALREADY_DONE = /unfinished work is back|has its ticket, and|has no draft|No task is reopened/;
 
 export class Worker {
   /** The task that it is editing, and has not submitted. */
@@ -170,6 +170,11 @@ export class Worker {
       "wait has exited with 0 although work is unsubmitted.",
     );
     if (status === 0) return offer && this.offers-- > 0 ? [offer] : [];
+    // The detached waiter may land a task before its agent takes the offer.
+    const [, late, lateTitle] = /^too late: task (\d+) "(.*)"/m.exec(text) ?? [];
+    if (
+      command.includes("--with") && late && this.ledger.identify(lateTitle, late).state === "landed"
+    ) return [];
     if (command.includes("--next") && /no task needs/.test(text)) return [];
     if (name === "submit" && /another version of/.test(text)) this.forgetFix();
     if (status === 3) return [commandAfter("To keep waiting", text)];
