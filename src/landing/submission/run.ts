@@ -85,6 +85,16 @@ async function submitTo(
     return await runSubmit(pipeline, { request, session: admission.session! });
   }
   const admitted = await withdrawReplaced(checked);
+  const parent = admitted.task?.name === null ? admitted.task.below.at(-1) : undefined;
+  if (parent && !admitted.isCopy && tasksOf(pipeline.context).get(parent.name)?.isOvertaken) {
+    const candidate = await (await import("./prepare/move-onto-repair.ts")).moveOntoRepair(
+      admitted,
+    );
+    const session = admitted.admission.session!;
+    if (candidate) {
+      return await runSubmit(pipeline, { request: { ...prepared.request, candidate }, session });
+    }
+  }
   if (unreachable) return await saveForLater(pipeline, admitted, unreachable);
   const repeatOfCopy = admitted.isCopy &&
     await reportRepeat(pipeline, admitted.admission, admitted);

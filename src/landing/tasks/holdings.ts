@@ -3,10 +3,12 @@ import { isAgentqError } from "../../errors.ts";
 import { commitsBetween, isAncestor } from "../../git/history/history.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
+import { overlay } from "../../merge/overlay.ts";
 import { groupBy } from "../../platform/group-by.ts";
-import { marksOf, parentsOf, summaryOf } from "../integrate/provenance/commits.ts";
+import { marksOf, mergeOptionsAt, parentsOf, summaryOf } from "../integrate/provenance/commits.ts";
 import { newCommits } from "../integrate/provenance/landed.ts";
 import { type Lineage, lineagesOf } from "../integrate/provenance/originals.ts";
+import { rebased } from "../integrate/provenance/own-changes.ts";
 import { partsOf } from "../integrate/provenance/parts.ts";
 import { type CloneHistory, cloneHistory, isFirstHand } from "../integrate/provenance/reflog.ts";
 import type { Form } from "./relate.ts";
@@ -68,6 +70,28 @@ export function unlandedCommits(
   return ahead.filter((oid) => !landed.has(oid)).slice(-MAX_COMMITS);
 }
 
+/** Leaves out the exact copies of landed tasks below the last commit. A pull makes them while the task still waits. */
+export function withoutLandedCopies(
+  { objects }: Repository,
+  tasks: readonly Task[],
+  commits: readonly Oid[],
+  history: CloneHistory,
+): Oid[] {
+  const landed = new Set(tasks.filter(hasLanded).flatMap((task) => task.commits));
+  if (landed.size === 0 || history.rewrites.length === 0) return [...commits];
+  const submitted = new Set(tasks.flatMap((task) => task.commits));
+  return orElse([...commits], () => {
+    const lineages = lineagesOf(objects, commits, history);
+    function isCopy(oid: Oid): boolean {
+      const source = lineages.get(oid)!.versions.find((version) => submitted.has(version));
+      return source !== undefined && landed.has(source) && !submitted.has(oid) &&
+        rebased(overlay(objects), source, oid, mergeOptionsAt(objects, source)).tree ===
+          summaryOf(objects, oid).tree;
+    }
+    return commits.filter((oid) => oid === commits.at(-1) || !isCopy(oid));
+  });
+}
+
 function firstParents({ objects }: Repository, head: Oid): Oid[] {
   const line = [head];
   for (const oid of line) {
@@ -119,8 +143,14 @@ export function holdingsAt(
   head: Oid,
   tip: Oid,
 ): Holding[] {
-  const commits = unlandedCommits(clone, tasks, head, tip);
-  const search = { commits, history: cloneHistory(clone, null), rewritten: new Set<Oid>() };
+  const history = cloneHistory(clone, null);
+  const commits = withoutLandedCopies(
+    clone,
+    tasks,
+    unlandedCommits(clone, tasks, head, tip),
+    history,
+  );
+  const search = { commits, history, rewritten: new Set<Oid>() };
   return findHoldings(clone, tasks, search).holdings;
 }
 

@@ -47,10 +47,11 @@ function wouldUndo(
   const flags = submitFlags(request, clone.head().oid);
   const copies = outdatedCommits(clone, stack.tasks, request.candidate, stack.upstream!);
   const hasOtherWork = stack.commits.some((oid) => !copies.includes(oid) && !isMerge(clone, oid));
-  const command = copies.length > 0 && hasOtherWork
-    ? `${spell("sync", { setAside: shortIds(copies) })} && ${
-      spell("submit", flags, { candidate: null })
-    }`
+  const next = hasOtherWork
+    ? spell("submit", flags, { candidate: null })
+    : spell("wait", { branch: null });
+  const command = copies.length > 0
+    ? `${spell("sync", { setAside: shortIds(copies) })} && ${next}`
     : spell("reopen", ...wordsFor(task));
   const accept = isHeld(one)
     ? spell("submit", flags, { replace: argumentFor(task) }, { candidate: endOf(one).slice(0, 12) })

@@ -15,6 +15,7 @@ import {
   isMerge,
   orElse,
   unlandedCommits,
+  withoutLandedCopies,
 } from "../../tasks/holdings.ts";
 import { hasSameMessage, kindOfWork, looksRepaired } from "../../tasks/new-work.ts";
 import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
@@ -90,7 +91,12 @@ export async function examineStack(
     );
   }
 
-  const commits = unlandedCommits(clone, tasks, candidate, upstream);
+  const commits = withoutLandedCopies(
+    clone,
+    tasks,
+    unlandedCommits(clone, tasks, candidate, upstream),
+    history,
+  );
   const search = { commits, history, rewritten };
   const found = findHoldings(clone, tasks, search);
   const isHere = (task: Task): boolean => task.worktree === (request.worktree ?? null);

@@ -208,6 +208,14 @@ function nextStep(
         command: spell("reopen", ...wordsFor(cause)),
       };
     }
+    if (below[0] && taskState(below[0]) === "landed" && below[0].head !== task.base) {
+      return {
+        sentence: `${name} is built on an earlier version of ${
+          describeTask(below[0])
+        }. To move it onto the one that has landed`,
+        command: spell("reopen", ...wordsFor(task)),
+      };
+    }
     const parent = below.find(isOpen);
     if (!parent || below.some((one) => taskState(one) === "given-up" || isCalledOff(one))) {
       return null;

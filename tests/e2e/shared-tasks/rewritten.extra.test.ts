@@ -1,0 +1,84 @@
+/** What `wait` and the next task do after git, or another clone, has rewritten a task. */
+
+import assert from "node:assert/strict";
+import { git } from "../../helpers/git.ts";
+import { scenario } from "../harness/scenario.ts";
+import { withWorld } from "../submit/world.ts";
+import { BROKEN_STACK, FIX, hintAfter, SUBMIT } from "./steps.ts";
+
+const story = (name, body) => scenario(name, () => withWorld(body));
+const RESOLVE = "printf 'Ben\\nOne\\n' > list";
+
+story(
+  "a task on the rebased copy of a landed one keeps its title",
+  async ({ ada, ben, titles }) => {
+    await ben("save Ben ben; git push -q");
+    await ada(`save One one; ${SUBMIT}; git pull -q --rebase; agentq wait`);
+    const text = await ada("save Two one.c; agentq submit", 1);
+    await ada(`${/agentq reopen \d+/.exec(text)[0]}; ${FIX}; agentq submit; agentq wait`);
+    assert.deepEqual(titles(), ["Ben", "One", "Two"]);
+  },
+);
+
+for (const [edit, status] of [["true", 0], ["echo more >> list", 1], ["echo more >> one", 1]]) {
+  story(`wait exits ${status} after "${edit}" in a rebase's conflict`, async ({ ada, ben }) => {
+    await ben("save Ben list; git push -q");
+    await ada(`save One list one; ${SUBMIT} || agentq reopen 0; ${RESOLVE}; ${SUBMIT}`);
+    await ben("save Other other; git push -q");
+    await ada(
+      `git pull -q --rebase || { ${RESOLVE}; ${edit}; git add -A; git rebase --continue; }`,
+    );
+    assert.match(
+      await ada("agentq wait", status),
+      status ? /has not been submitted/ : /is left to land/,
+    );
+  });
+}
+
+for (const [hint, kept] of [["To keep that task", "fixed"], ["To give those changes up", "One"]]) {
+  story(`after a rebase has dropped a fix: ${hint}`, async ({ ada, ben, origin }) => {
+    await ben("save Ben list; git push -q");
+    await ada(
+      `save One list one; ${SUBMIT} || agentq reopen 0; ${RESOLVE}; echo fixed > one; git commit -qam Resolve; ${SUBMIT}`,
+    );
+    await ben("save Other other; git push -q");
+    await ada(`git pull -q --rebase || { ${RESOLVE}; git add -A; git rebase --continue; }`);
+    await ada(hintAfter(hint, await ada(SUBMIT, 1)));
+    await ada("agentq wait");
+    assert.equal(git(origin, "show", "main:one"), kept);
+  });
+}
+
+story("a draft is carried into a repair that has conflicts", async ({ ada, ben, origin }) => {
+  await ada(`save One list one; ${SUBMIT}; echo fixed > one`);
+  await ben("save Ben list; git push -q; agentq land");
+  const text = await ada(hintAfter("Only if those changes", await ada("agentq reopen 0")), 2);
+  await ada(`${RESOLVE}; ${hintAfter("Resolve its conflicts", text)}; agentq submit; agentq wait`);
+  assert.equal(git(origin, "show", "main:one"), "fixed");
+});
+
+story("a draft is carried onto edits of the same lines", async ({ ada, origin, titles }) => {
+  const carry = hintAfter(
+    "Only if those changes",
+    await ada(`save One one; ${SUBMIT}; echo draft > one; agentq reopen 0`),
+  );
+  assert.match(
+    await ada(hintAfter("hint: Run", await ada(`echo edit > one; ${carry}`, 2))),
+    /with conflicts/,
+  );
+  await ada("echo both > one; agentq submit; agentq wait");
+  assert.deepEqual([titles(), git(origin, "show", "main:one")], [["One"], "both"]);
+});
+
+for (const then of ["true", "agentq land"]) {
+  story(
+    `a new task moves onto a stranger's repair, after "${then}"`,
+    async ({ ada, ben, titles }) => {
+      await ada(BROKEN_STACK);
+      await ben(`agentq land; agentq reopen 0; ${FIX}; ${SUBMIT}; ${then}`);
+      assert.match(await ben(SUBMIT, 64), /the repair of task 0 has its ticket/);
+      assert.match(await ada("save Three three; agentq submit; agentq wait"), /moved your change/);
+      assert.deepEqual(titles(), ["One", "Two", "Three"]);
+    },
+  );
+}
