@@ -82,3 +82,20 @@ for (const then of ["true", "agentq land"]) {
     },
   );
 }
+
+for (const order of ["- Ben\\n- One", "- One\\n- Ben"]) {
+  story(
+    `entries that a rebase orders as ${order} are no part of the next task`,
+    async ({ ada, ben, origin }) => {
+      const log = (entries) => `printf '## Unreleased\\n- Start\\n${entries}' > CHANGELOG.md`;
+      await ada(`${log("")}; save Log; git push -q`);
+      await ben(`git pull -q; ${log("- Ben\\n")}; save Ben; git push -q`);
+      await ada(`${log("- One\\n")}; save One; ${SUBMIT}`);
+      await ada(
+        `git pull -q --rebase || { ${log(`${order}\\n`)}; git add -A; git rebase --continue; }`,
+      );
+      await ada("agentq wait; save Two two; agentq sync; agentq submit");
+      assert.equal(git(origin, "show", "--format=%s", "--name-only", "main"), "Two\n\ntwo");
+    },
+  );
+}

@@ -15,6 +15,8 @@ import { type Call, flag } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { requeue } from "../../submission/requeue.ts";
+import { aboveCopies } from "../../tasks/copies.ts";
+import { unlandedCommits } from "../../tasks/holdings.ts";
 import { describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
 import { refreshTasks } from "../../tasks/refresh.ts";
 import {
@@ -28,6 +30,7 @@ import {
 import { backupOf } from "../../working-copy/discard.ts";
 import { isManagedByJj } from "../../working-copy/state.ts";
 import { DRAFT_NAME, findDraft, retireDraft } from "../../working-copy/switch/drafts.ts";
+import { outsideTasks } from "../overview/unsubmitted.ts";
 import { isBeingRepaired, isOnDetour, leaveRepair } from "./detour.ts";
 import { about, type Outcome, reporting, RESOLVE_MOVED } from "./document.ts";
 import { ANY_BRANCH, findTask, inQueueOf, taskOrTicket } from "./find.ts";
@@ -40,6 +43,7 @@ import {
   holdsTask,
   isAtOrAbove,
   openWorktree,
+  type Worktree,
 } from "./worktree.ts";
 
 export const OPTIONS = z.object({ task: taskOrTicket, keepAbove: flag, withAbove: flag });
@@ -156,7 +160,7 @@ async function takeOut(
 ): Promise<TaskDocument["conflicts"]> {
   const { workTree } = context.repository();
   if (workTree === null || isManagedByJj({ workTree })) return [];
-  const worktree = await openWorktree(context);
+  const worktree = withResolvedCopies(await openWorktree(context), abandoned);
   const { position, notes: { detour } } = worktree;
   for (const task of abandoned) {
     if (await isOnDetour(worktree, task)) return await leaveRepair(worktree, task);
@@ -190,4 +194,15 @@ async function takeOut(
     );
   }
   return conflicts;
+}
+
+/** A rebase's copy of an abandoned task leaves with it, if it only differs in how its conflicts were resolved. */
+function withResolvedCopies(worktree: Worktree, abandoned: readonly Task[]): Worktree {
+  const { context, repository, position, copies, tip } = worktree;
+  const copy = copies.findLast(({ task }) => abandoned.some(({ name }) => name === task.name));
+  if (copy === undefined) return worktree;
+  const tasks = tasksOf(context).list();
+  const hasOwnEdits =
+    outsideTasks(repository, unlandedCommits(repository, tasks, copy.head, tip), tasks).length > 0;
+  return hasOwnEdits ? worktree : { ...worktree, position: aboveCopies(position, copies, copy) };
 }

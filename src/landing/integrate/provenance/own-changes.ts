@@ -108,7 +108,11 @@ export function ownChanges(
   if (commit.isOnOriginal) {
     return [[before, withOnlyAmends(objects, original, oid, amends, options)]];
   }
-  const { tree, stages } = rebased(objects, original, oid, options);
+  const again = rebased(objects, original, oid, options);
+  const { stages } = again;
+  const tree = amends.length > 0
+    ? again.tree
+    : inResolvedOrder(objects, original, oid, again.tree, options);
   // Resolving the conflict of a landed commit is not new work, but an amend of the same file is.
   if (stages.length > 0 && amends.length > 0 && !isCombined) {
     return amends.map((amend) => [treeOf(amend.old), treeOf(amend.new)]);
@@ -127,6 +131,27 @@ export function ownChanges(
     withPathsOf(objects, withPathsOf(objects, tree, after, conflicted), settled.tree, texts),
     withPathsOf(objects, after, edited.tree, texts),
   ]];
+}
+
+/** Git does not merge by name. Its user may have kept the same lines in another order, which is not new work. */
+function inResolvedOrder(
+  objects: Overlay,
+  original: Oid,
+  commit: Oid,
+  merged: Oid,
+  options: MergeOptions,
+): Oid {
+  const resolved = summaryOf(objects, commit).tree;
+  const { stages } = rebased(objects, original, commit, { ...options, resolveConflict: undefined });
+  const sortedLines = ({ oid }: Version): string =>
+    asBuffer(objects.read(oid).data).toString("latin1").split("\n").sort().join("\n");
+  const reordered = treePaths(objects).differences(merged, resolved).filter((
+    { path, left, right },
+  ) =>
+    stages.some((stage) => stage.path === path) && isFileMode(left.mode) &&
+    left.mode === right.mode && sortedLines(left) === sortedLines(right)
+  );
+  return withPathsOf(objects, merged, resolved, new Set(reordered.map(({ path }) => path)));
 }
 
 const takeOurs: ConflictResolver = (_path, versions) =>

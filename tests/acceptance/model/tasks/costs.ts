@@ -28,10 +28,12 @@ interface Agent {
 /** For each kind of stop, whether the agent has given cause for it. */
 const CAUSES: readonly [RegExp, (agent: Agent) => boolean][] = [
   [/: verify command failed$/m, (agent) => agent.wanted().some(({ isBroken }) => isBroken)],
-  [
-    /repeats landed commits|rebuilds your own commits|would undo the changes/,
-    ({ hasUsedGit }) => hasUsedGit,
-  ],
+  [/would undo the changes/, ({ hasUsedGit }) => hasUsedGit],
+  // New work that conflicts with a stranger's repair cannot move onto it, and needs a `sync`.
+  [/repeats landed commits|rebuilds your own commits/, (agent) =>
+    agent.hasUsedGit ||
+    agent.tasks.some(({ isTaken }) => isTaken) &&
+      agent.wanted().some(({ change }) => pathsOf(change).some((path) => LISTS.includes(path)))],
   [/must not land|gave up ticket/, ({ tasks }) => tasks.some(({ isCancelled }) => isCancelled)],
   [/another version of|is repairing/, ({ tasks }) => tasks.some(({ isTaken }) => isTaken)],
   // The agents keep both sides of every conflict.
