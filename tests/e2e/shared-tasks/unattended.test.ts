@@ -112,4 +112,7 @@ story("the same lines in another place are another change", async ({ ada, ben })
   );
   const text = await ben("agentq sync; sed -i 15aentry list; agentq submit -m Job --key job", 1);
   assert.match(await ben(hintAfter("To read that change", text)), /^ 5\n\+entry$/m);
+  await ben(
+    `${hintAfter("If it does the same job", text)}; agentq wait; test $(grep -c entry list) = 1`,
+  );
 });

@@ -11,15 +11,17 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import { updateRef } from "../../../git/refs/ref-update.ts";
+import { type Oid } from "../../../git/types.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { shortIds } from "../../integrate/earlier-work.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { originalOf } from "../../tasks/alternatives.ts";
 import { ownChange, taskHistory } from "../../tasks/change.ts";
-import { endOf, holdingsAt } from "../../tasks/holdings.ts";
+import { endOf, holdingsAt, holds, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
 import { union } from "../../tasks/inherit.ts";
 import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
 import { describeTask } from "../../tasks/naming.ts";
@@ -109,7 +111,13 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   if (isRefused && ours.size > 0 && (shared.needs !== "approval" || differing.length > 0)) {
     return { admission: { ...admission, replace: task.name }, request };
   }
-  if (differing.length > 0) throw conflictWith(shared, key!, differing);
+  if (differing.length > 0) {
+    const own = unlandedCommits(clone, store.list(), candidate, tip)
+      .filter((oid) =>
+        !isMerge(clone, oid) && !holds(clone, task.head, oid) && !(base && holds(clone, base, oid))
+      );
+    throw conflictWith(shared, key!, differing, own);
+  }
 
   context.progress.line(`${describeTask(task)} has this key, so nothing new was queued`);
   const { worktree = null } = worktreeOf(context);
@@ -135,7 +143,9 @@ function conflictWith(
   { number, state, last }: SharedTask,
   key: string,
   paths: readonly string[],
+  own: readonly Oid[],
 ): AgentqError {
+  const follow = `${spell("sync", { setAside: shortIds(own) })} && ${spell("wait", number)}`;
   const command = spell("show", last.ticket, { patch: true });
   const fate = state === "landed" ? "has landed" : "is queued";
   return new AgentqError(
@@ -145,7 +155,7 @@ function conflictWith(
     }, and ${fate} with other changes to ${listPaths(paths)}`,
     {
       hint:
-        `To read that change, run ${command}\nIf yours is different work, submit it with another key.`,
+        `To read that change, run ${command}\nIf it does the same job, move yours to a backup ref: ${follow}\nIf yours is different work, submit it with another key.`,
       details: { key, number, state, command },
     },
   );
