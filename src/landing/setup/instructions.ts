@@ -68,12 +68,23 @@ ${repair}
 
 - **See your commits that have not landed.** \`agentq diff --outgoing\`
 - **Begin work that must not wait for your earlier tasks.** \`agentq start\`, or \`agentq start --branch NAME\` for another branch.
+- **Keep a scratch file out of your tasks.** Put it outside the worktree, or list it in git's \`info/exclude\`.
 - **Give one task up.** \`agentq abandon TASK --keep-above\` keeps your later tasks and edits.
-- **Finish other agents' work, if you are asked to.** \`agentq reopen --next\` checks out a task that needs a repair. Fix and submit it. Repeat until \`agentq wait --all\` exits 0.
 - **Undo a landed ticket.** \`agentq revert N --wait-timeout 60\` queues a new ticket.
 - **Undo a commit that bypassed the queue.** \`agentq status\` lists such commits. Read one with \`agentq show COMMIT --patch\`, and undo it with \`agentq revert COMMIT --wait-timeout 60\`.
 - **Repair a broken branch ahead of other tickets.** Add \`--urgent\` to \`submit\` or \`revert\`. If the branch does not allow it, follow the hint.
 - **Land a pull request, if \`agentq.json\` has a hosted check.** \`agentq submit --pr N --wait-timeout 60\`
+
+## Take over other agents' tasks
+
+Do this only if you are asked to. The origin knows every queued task, so any clone can finish one whose agent is gone.
+
+1. \`agentq status\` lists everybody's open tasks, and what each needs.
+2. \`agentq reopen --next\` reserves one for you, checks it out, and says why it was refused.
+3. Fix it, and run \`agentq submit --background\`. It keeps its title and its author.
+4. Repeat until \`agentq wait --all\` exits 0. Report the tasks that need a person.
+
+## Good to know
 
 If a warning says that checks were killed, pass a \`--wait-timeout\` longer than they take. If agentq's MCP tools are
 available, you can use them instead of the commands. Pass the absolute path of your worktree as \`repo\`.

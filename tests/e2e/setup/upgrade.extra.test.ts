@@ -72,23 +72,28 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
         "utf16le",
       );
     write(agent.dir, "AGENTS.md", edited(read(agent, "AGENTS.md")));
-    const skill = read(agent, SKILL_FILE).replace("| `nothing to land`", "| Ours | Ask Ben. |\n$&");
-    write(agent.dir, SKILL_FILE, await format(skill, { parser: "markdown" }));
-    const { notes } = (await runJson(agent, APPLY)).upgrade;
+    const [section, skill] = [read(agent, "AGENTS.md"), read(agent, SKILL_FILE)];
+    // An edited step would keep the old loop beside the new one, so no file changes.
+    const withStep = skill.replace("| `nothing to land`", "| Ours | Ask Ben. |\n$&");
+    write(agent.dir, SKILL_FILE, withStep);
+    assert.match(
+      (await runJson(agent, APPLY)).upgrade.notes.join(),
+      /instructions stay as they are/,
+    );
+    assert.deepEqual([read(agent, "AGENTS.md"), read(agent, SKILL_FILE)], [section, withStep]);
+
+    write(
+      agent.dir,
+      SKILL_FILE,
+      await format(skill.replace("Never weaken", "Ask Ben. $&"), { parser: "markdown" }),
+    );
+    await runJson(agent, APPLY);
     assert.equal(
       fs.readFileSync(join(agent.dir, "AGENTS.md"), "utf16le"),
       edited(AGENTS_SECTION).toString("utf16le"),
     );
     assert.match(read(agent, SKILL_FILE), /--background[^]*Ask Ben/);
-    // In 0.2, the edited table and the section after it are one passage.
-    assert.match(
-      version === "0.2.0" ? notes.join() : read(agent, SKILL_FILE),
-      /## Other tasks[^]*bypassed the queue/,
-    );
-    assert.match(
-      notes.join(),
-      /keeps your version of a passage that now reads:\n.*agentq reopen/,
-    );
+    assert.match(read(agent, SKILL_FILE), /## Other tasks[^]*bypassed the queue/);
     assert.equal((await runJson(agent, APPLY)).upgrade.patch, "");
   });
 }
@@ -178,4 +183,16 @@ scenario("bad input changes nothing", async () => {
   write(agent.dir, "agentq.json", "{");
   assert.equal((await runJson(agent, APPLY, 2)).error.code, "pins-invalid");
   assert.equal(git(agent.dir, "status", "-s"), "?? agentq.json");
+});
+
+scenario("an edited passage of the same loop stays, and its new text is shown", async () => {
+  const { agent } = await served(C_PROJECT);
+  await runJson(agent, ["init"], 0, { binary: releasedBinary("0.6.0") });
+  write(agent.dir, SKILL_FILE, read(agent, SKILL_FILE).replace("Give one task up", "Ask Ben"));
+  assert.match(
+    (await runJson(agent, APPLY)).upgrade.notes.join(),
+    /keeps your version of a passage/,
+  );
+  assert.match(read(agent, SKILL_FILE), /Ask Ben/);
+  assert.match(read(agent, "agentq.json"), /"0\.7"/);
 });

@@ -9,6 +9,7 @@ import { writingTo } from "../../../platform/fs/durable.ts";
 import type { Context } from "../../call/context.ts";
 import { CONFIG_FILE, configProblem, parseBranchConfig } from "../../checks/branch-config.ts";
 import { servicesOnTip } from "../../hosts/suggest.ts";
+import { SECTION_MARKER } from "../../setup/instructions.ts";
 import { isInside, savedText } from "../../setup/saved-file.ts";
 import type { InitDocument } from "../../setup/schemas.ts";
 import { upgradeInstructions } from "../../setup/upgrade/instructions.ts";
@@ -45,18 +46,35 @@ export async function upgrade(
   const seen = new Set<string>();
   let checks: string[] = [];
   let patch = "";
+  const edited = [...SECTIONS, ...SKILLS].filter(has).filter((path) => {
+    const old = savedIn(top, path);
+    return old !== null && upgradeInstructions(path, old.text, kindOf(path)).mixesLoops;
+  });
+  if (edited.length > 0) {
+    notes.push(
+      `The instructions stay as they are, because you have edited steps in ${
+        edited.join(" and ")
+      } that this version replaces. They still work. ` +
+        `To get the new ones, delete each section that is marked ${SECTION_MARKER} and the skills/agentq folders, run ${
+          spell("init")
+        }, and repeat your edits.`,
+    );
+  }
   // The settings come first, so that invalid ones stop the call before it writes.
   for (const path of [CONFIG_FILE, ...SECTIONS, ...SKILLS].filter(has)) {
     const full = fs.realpathSync(join(top, path));
     if (seen.has(full)) continue;
     seen.add(full);
-    const bytes = isInside(top, full) ? readFile(full) : null;
-    const old = bytes && savedText(bytes);
+    const old = savedIn(top, path);
     if (old === null) {
       files.push({ path, action: "skipped" });
       warnings.push(
         `${path} was skipped: it is not a Unicode text file inside the clone, of 16 MiB or less.`,
       );
+      continue;
+    }
+    if (edited.length > 0 && path !== CONFIG_FILE) {
+      files.push({ path, action: "kept" });
       continue;
     }
     const { text, notes: kept, warning } = await upgradeFile(context, path, old.text);
@@ -76,7 +94,7 @@ export async function upgrade(
         }, and repeat any edits of yours.`,
       );
     }
-    if (SECTIONS.filter(has).length < 3 || !SKILLS.some(has)) {
+    if (edited.length === 0 && (SECTIONS.filter(has).length < 3 || !SKILLS.some(has))) {
       notes.push(`Some files with instructions are missing. ${spell("init")} adds them.`);
     }
   }
@@ -90,9 +108,17 @@ export async function upgrade(
   };
 }
 
+const kindOf = (path: string): "skill" | "section" => SKILLS.includes(path) ? "skill" : "section";
+
+function savedIn(top: string, path: string): ReturnType<typeof savedText> {
+  const full = fs.realpathSync(join(top, path));
+  const bytes = isInside(top, full) ? readFile(full) : null;
+  return bytes && savedText(bytes);
+}
+
 async function upgradeFile(context: Context, path: string, text: string): Promise<Upgraded> {
   if (path !== CONFIG_FILE) {
-    return upgradeInstructions(path, text, SKILLS.includes(path) ? "skill" : "section");
+    return upgradeInstructions(path, text, kindOf(path));
   }
   try {
     return await upgradeWithServices(context, text);

@@ -20,7 +20,11 @@ interface Lineage {
   readonly base: readonly string[];
   /** What it writes now in the same situation. */
   readonly current: string;
+  /** The base teaches waiting for each task, and repairs without `reopen`. */
+  readonly hasOtherLoop?: boolean;
 }
+
+const LOOP_STEP = /--background|`(?:agentq )?(?:reopen|wait|abandon)\b/;
 
 const fingerprintsOf = (text: string): string[] => paragraphsOf(text).map(fingerprint);
 
@@ -31,8 +35,14 @@ function lineages(kind: keyof Instructions): Lineage[] {
     ];
   const released = RELEASED.flatMap((release) => {
     const [base, current] = [release[kind].split(" "), textFor(release.route)];
-    const withLabel = { base: [...base, RELEASED_LABEL], current: current + LABEL_INSTRUCTIONS };
-    return [{ base, current }, ...kind === "section" ? [withLabel] : []];
+    const hasOtherLoop = release.route === "direct" &&
+      ["0.2", "0.3", "0.4", "0.5"].includes(release.version);
+    const withLabel = {
+      hasOtherLoop,
+      base: [...base, RELEASED_LABEL],
+      current: current + LABEL_INSTRUCTIONS,
+    };
+    return [{ base, current, hasOtherLoop }, ...kind === "section" ? [withLabel] : []];
   });
   return [
     ...released.map(({ current }) => ({ base: fingerprintsOf(current), current })),
@@ -44,13 +54,13 @@ export function upgradeInstructions(
   path: string,
   text: string,
   kind: keyof Instructions,
-): Upgraded {
+): Upgraded & { readonly mixesLoops?: boolean } {
   const start = kind === "section" ? text.indexOf(SECTION_MARKER) : 0;
   if (start < 0) return { text, notes: [] };
   const own = paragraphsOf(text.slice(start));
   const prints = own.map(fingerprint);
   const shared = ({ base }: Lineage) => base.filter((print) => prints.includes(print)).length;
-  const { base, current } = lineages(kind).sort((a, b) =>
+  const { base, current, hasOtherLoop } = lineages(kind).sort((a, b) =>
     shared(b) - shared(a) || a.base.length - b.base.length
   )[0]!;
   const newline = text.includes("\r\n") ? "\r\n" : "\n";
@@ -76,8 +86,9 @@ export function upgradeInstructions(
   }
   // Prettier wants an empty line after the marker, which releases before 0.5 did not write.
   if (kind === "section") own[0] = closed(own[0]!);
+  const mixesLoops = hasOtherLoop && notes.some((note) => LOOP_STEP.test(note));
   const ending = text.slice(text.trimEnd().length);
-  return { text: text.slice(0, start) + own.join("").trimEnd() + ending, notes };
+  return { text: text.slice(0, start) + own.join("").trimEnd() + ending, notes, mixesLoops };
 }
 
 /** Splits a change of several paragraphs, so that an edit of one does not hold back the others. */
