@@ -98,11 +98,11 @@ Run agentq ${path.join(" ")} --help for the exit codes and all flags.
 
 /** The commands for each task. A command that is not named here is listed under "Other tools". */
 const TASKS: Readonly<Record<string, readonly string[]>> = {
-  "Get started": ["demo", "init", "mcp", "doctor"],
-  "Land your work": ["submit", "try", "wait", "cancel", "revert", "scrub", "flush"],
-  "Move between tasks": ["start", "reopen", "abandon"],
+  "The daily loop": ["init", "submit", "wait", "reopen", "status"],
+  "Try it and set it up": ["demo", "mcp", "doctor"],
+  "More for your tasks": ["start", "abandon", "try", "cancel", "revert", "scrub", "flush"],
   "Work without git": ["clone", "diff", "commit", "sync"],
-  "See what the queue is doing": ["status", "log", "show", "stats", "report"],
+  "See what the queue is doing": ["log", "show", "stats", "report"],
   "Operate the queue": ["land", "approve", "pause", "resume", "purge"],
 };
 

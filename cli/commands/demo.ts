@@ -1,46 +1,107 @@
 /**
  * `agentq demo`: creates a temporary origin and three clones, whose agents submit at the same time from separate
- * processes. Two changes land. The third breaks the checks and is refused.
+ * processes. Two tasks land. The third fails the check, and lands after its repair.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { shellWord } from "../../src/advice/shell-word.ts";
+import { type ResultDocument, type StatusDocument } from "../../src/landing/schemas.ts";
 import { writingTo } from "../../src/platform/fs/durable.ts";
 import { shell } from "../../src/platform/process/shell.ts";
 import type { Context } from "../context.ts";
 import type { Flags } from "../args/spec.ts";
-import { agentq, type Finished, makeOrigin, throwIfFailed } from "./scratch-agents.ts";
+import { short } from "../output/landing.ts";
+import { agentq, makeOrigin, throwIfFailed } from "./scratch-agents.ts";
 
 const START = {
   "greet.sh": "greet() {\n  echo hello\n}\n\npart() {\n  echo bye\n}\n",
   "check.sh": 'set -e\n. ./greet.sh\ntest -n "$(greet)"\ntest -n "$(part)"\n',
 };
 
-const AGENTS = [
+const testFor = (word: string): Record<string, string> => ({
+  "check.sh": `${START["check.sh"]}case $(part) in *${word}) ;; *) exit 1 ;; esac\n`,
+});
+
+const POLL = ["--poll", "0.1"];
+
+const AGENTS: readonly { name: string; work: string; files: Record<string, string> }[] = [
   {
     name: "ada",
-    work: "say hello to everyone",
+    work: "Greet everyone",
     files: { "greet.sh": START["greet.sh"].replace("hello", "hello, everyone") },
   },
   {
     name: "ben",
-    work: "a longer goodbye",
+    work: "Lengthen the goodbye",
     files: { "greet.sh": START["greet.sh"].replace("bye", "goodbye") },
   },
   {
     name: "cy",
-    work: "a stricter check that nothing passes yet",
-    files: { "check.sh": `${START["check.sh"]}test "$(greet)" = bonjour\n` },
+    work: "Test the goodbye",
+    files: testFor("adieu"),
   },
 ];
 
-function sentence(finished: Finished, work: string): string {
-  const { document, agent } = finished;
-  const ticket = `ticket ${document.ticket}`;
-  if (document.outcome === "landed") {
-    return `${ticket}  ${agent} (${work}): landed as ${String(document.landed).slice(0, 12)}`;
+type Outcome = ResultDocument & { readonly agent: string };
+
+function describe({ agent, number, title, landed, reason }: Outcome): string {
+  return `  ${agent}'s task ${number} "${title}" ${
+    landed ? `landed as ${short(landed)}` : `did not land: ${reason}`
+  }`;
+}
+
+/** Plays the loop that AGENTS.md teaches, and prints each command as it starts. */
+async function play(
+  { signal, progress }: Context,
+  dir: string,
+): Promise<{ results: Outcome[]; repair: Outcome; status: StatusDocument }> {
+  async function call<T>(
+    agent: string,
+    args: readonly string[],
+    cwd = join(dir, agent),
+  ): Promise<T> {
+    if (args[0] !== "clone") {
+      progress.line(`${agent}$ agentq ${args.map((word) => shellWord(word)).join(" ")}`);
+    }
+    const polls = args[0] === "submit" || args[0] === "wait";
+    const finished = await agentq(dir, cwd, agent, signal, polls ? [...args, ...POLL] : args);
+    throwIfFailed(finished);
+    return finished.document as T;
   }
-  return `${ticket}  ${agent} (${work}): ${document.outcome}, ${document.reason}`;
+  async function land(
+    agent: string,
+    files: Record<string, string>,
+    flags: readonly string[],
+  ): Promise<Outcome> {
+    for (const [file, content] of Object.entries(files)) {
+      const path = join(dir, agent, file);
+      writingTo(path, () => writeFileSync(path, content));
+    }
+    const submitted = await call<ResultDocument>(agent, ["submit", ...flags, "--background"]);
+    const { results } = await call<{ results: ResultDocument[] }>(agent, ["wait"]);
+    return { agent, ...results.at(-1) ?? submitted };
+  }
+  const clone = (agent: string): Promise<unknown> =>
+    call(agent, ["clone", join(dir, "origin.git"), agent], dir);
+
+  await clone("ada");
+  await call("ada", ["init", "--verify-cmd", `${shell()} check.sh`]);
+  await call("ada", ["submit", "-m", "Set up agentq"]);
+  for (const { name } of AGENTS.slice(1)) await clone(name);
+
+  progress.line("Each agent edits a file, and all three submit at once.");
+  const landings = AGENTS.map(({ name, work, files }) => land(name, files, ["-m", work]));
+  // Throw only after all have exited, so that the directory is not removed while one is still running.
+  await Promise.allSettled(landings);
+  const results = (await Promise.all(landings)).sort((a, b) => a.ticket! - b.ticket!);
+  for (const result of results) progress.line(describe(result));
+
+  await call("cy", ["reopen", String(results.find(({ agent }) => agent === "cy")!.number)]);
+  progress.line("cy corrects the test.");
+  const repair = await land("cy", testFor("bye"), []);
+  progress.line(describe(repair));
+  return { results, repair, status: await call("ada", ["status"]) };
 }
 
 export async function run(
@@ -51,74 +112,35 @@ export async function run(
   const dir = mkdtempSync(join(tmpdir(), "agentq-demo-"));
   const origin = join(dir, "origin.git");
   try {
-    context.progress.line(`an origin and three clones in ${dir}`);
+    context.progress.line(`An origin and three clones are in ${dir}`);
     makeOrigin(origin, START);
-    const step = async (agent: string, args: readonly string[], cwd = join(dir, agent)) => {
-      const finished = await agentq(dir, cwd, agent, context.signal, args);
-      throwIfFailed(finished);
-      return finished;
-    };
-    for (const { name, work, files } of AGENTS) {
-      context.progress.line(
-        `${name} runs agentq clone, edits a file and runs agentq commit -m "${work}"`,
-      );
-      await step(name, ["clone", origin, name], dir);
-      for (const [file, content] of Object.entries(files)) {
-        const path = join(dir, name, file);
-        writingTo(path, () => writeFileSync(path, content));
-      }
-      await step(name, ["commit", "--message", work]);
-    }
-    const verify = `${shell()} check.sh`;
-    context.progress.line(`all three run at once: agentq submit --verify-cmd "${verify}"`);
-    const finished = await Promise.all(
-      AGENTS.map(({ name, work }) =>
-        agentq(dir, join(dir, name), name, context.signal, [
-          "submit",
-          "--verify-cmd",
-          verify,
-          "--title",
-          work,
-          "--poll",
-          "0.1",
-        ])
-      ),
-    );
-    // Throw only after all have exited, so that the directory is not removed while one is still running.
-    finished.forEach(throwIfFailed);
-    finished.sort((a, b) => Number(a.document.ticket) - Number(b.document.ticket));
-    context.progress.line("ada catches up: agentq sync");
-    const synced = await step("ada", ["sync"]);
-    const status = await step("ada", ["status"]);
-    const { tip } = status.document.snapshot as { tip: string };
-    const landed = finished.filter((one) => one.document.outcome === "landed").length;
-    const good = landed === 2 && finished.length === 3 && status.document.complete === true &&
-      synced.document.head === tip && finished.every((one) =>
-        one.code === (one.document.outcome === "landed" ? 0 : 1)
-      );
+    const { results, repair, status } = await play(context, dir);
+    const good = results.every(({ agent, outcome }) =>
+      outcome === (agent === "cy" ? "refused" : "landed")
+    ) &&
+      status.complete && status.open?.length === 0 && status.snapshot.tip === repair.landed;
     context.print(
       {
         schema: "agentq.demo/1",
         origin: flags.keep === true ? origin : null,
-        results: finished.map((one) => ({ agent: one.agent, ...one.document })),
-        status: status.document,
+        results,
+        status,
         good,
       },
       () =>
         [
-          ...finished.map((one) =>
-            sentence(one, AGENTS.find((agent) => agent.name === one.agent)!.work)
-          ),
-          `main is at ${tip.slice(0, 12)}, ` +
-          `the queue is ${status.document.complete ? "empty" : "not empty"}.`,
+          `  main is at ${short(status.snapshot.tip!)}, and the queue is ${
+            status.complete ? "empty" : "not empty"
+          }`,
           good
-            ? "Both good changes are on main, merged and checked one after another; the bad one is not."
+            ? "All three tasks are on main. The failing version never got there."
             : "The demo did not give the expected result. Run agentq doctor to check this machine.",
           ...(flags.keep === true ? [`kept: ${dir}`] : []),
         ].join("\n"),
     );
     return good ? 0 : 2;
   } finally {
-    if (flags.keep !== true) rmSync(dir, { recursive: true, force: true });
+    // A detached waiter may still be ending.
+    if (flags.keep !== true) rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
   }
 }

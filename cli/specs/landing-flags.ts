@@ -49,9 +49,10 @@ export const LANDER_FLAGS: readonly FlagSpec[] = [
 ];
 
 export const SUBMIT_FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
-  "What to land": ["message", "no-verify", "candidate", "pr", "title", "urgent", "create-branch"],
+  "Common flags": ["message", "background", "wait-timeout", "title"],
+  "What to land": ["no-verify", "candidate", "pr", "urgent", "create-branch"],
   "Checks": ["verify-cmd", "verify-timeout"],
-  "Waiting": ["wait-timeout", "background", "no-wait", "no-detach", "offline"],
+  "Waiting": ["no-wait", "no-detach", "offline"],
   "Overriding a refusal": [
     "accept",
     "drop",

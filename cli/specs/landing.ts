@@ -16,7 +16,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["submit"],
     brief: true,
-    summary: "Queue a commit and wait until it lands or is refused",
+    summary: "Queue a task, which lands if it merges and passes the checks",
     strayHint:
       "Name the commit with --candidate REV, and the branch to land on with --branch NAME.",
     details:
@@ -37,7 +37,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       "json",
     ],
     examples: [
-      'agentq submit -m "Fix the parser"',
+      'agentq submit -m "Fix the parser" --background',
       'agentq submit --verify-cmd "npm ci && npm test"',
       "agentq submit --candidate feat/login --no-wait --json",
     ],
@@ -46,7 +46,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["wait"],
     brief: true,
-    summary: "Wait for your tasks or for one ticket, landing queued tickets meanwhile",
+    summary: "Wait until your tasks have landed, or one needs you",
     details:
       "Without a ticket, it follows this worktree's tasks on all branches, until one needs you or none is left.\n" +
       "Exit codes: 0 landed, 1 refused, 2 error, 3 still queued, 64 bad usage.",
@@ -68,6 +68,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       ...WAIT_FLAGS,
       ...LANDER_FLAGS,
     ],
+    flagGroups: { "Common flags": ["wait-timeout", "all"] },
     examples: ["agentq wait", "agentq wait --all", "agentq wait 7 --wait-timeout 600 --json"],
     load: load("wait"),
   },

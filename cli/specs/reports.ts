@@ -14,10 +14,9 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["status"],
     brief: true,
-    summary: "Show problems, waiting tickets and runs in progress",
+    summary: "List the open tasks, and what each needs",
     details:
-      "Lists each waiting ticket with its age, how long its checks have been running, and an\n" +
-      "estimate of the remaining wait. This worktree's tasks follow.",
+      "Problems come first. A queued task has its age and an estimate of the remaining wait.",
     flags: [
       {
         name: "limit",
@@ -62,7 +61,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
     brief: true,
     summary: "List results, newest first",
     details:
-      "On a terminal, it prints a table with titles. With --json, each result is one document on its own line.",
+      "On a terminal, it prints one row for each task. With --json, each result is one document on its own line.",
     flags: [
       {
         name: "number",
@@ -89,7 +88,8 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
       {
         name: "long",
         kind: "boolean",
-        description: "add the age, wait, duration, author, worktree and subject",
+        description:
+          "list every ticket, with its age, wait, duration, author, worktree and subject",
       },
       {
         name: "follow",
@@ -118,7 +118,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["show"],
     brief: true,
-    summary: "Show one ticket and its result, or one commit",
+    summary: "Show what became of a task or ticket, or show a commit",
     arguments: [{
       name: "ticket",
       description: "the ticket's number, or a commit id",

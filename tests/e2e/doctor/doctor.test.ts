@@ -70,7 +70,7 @@ scenario("doctor warns of a paused queue and shows the reason", async () => {
   assert.match(queue.message, /release/);
 });
 
-scenario("demo lands two tickets and refuses one, without git on PATH", async () => {
+scenario("demo lands two tasks and repairs one, without git on PATH", async () => {
   const a = makeAgent(makeOrigin());
   const document = await runJson(a, ["demo"]);
   assert.equal(document.good, true);
