@@ -9,6 +9,7 @@ import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";
 import type { Context } from "./context.ts";
 import { describeResult, type Layout } from "./output/landing.ts";
 import { createShortOutput, failureExcerpt, MAX_LINES } from "./output/short.ts";
+import { inStateWords, isRoutine } from "./output/states.ts";
 import { isOutputComplete } from "./output/write.ts";
 
 interface Run {
@@ -52,8 +53,12 @@ export function command(
         {
           ...settings,
           signal,
-          onProgress(event) {
+          onProgress(given) {
+            const event = given.kind === "stream"
+              ? given
+              : { ...given, text: inStateWords(given.text) };
             const { kind, text } = event;
+            if (kind === "warn" && isRoutine(text)) return;
             if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
             if (short) short.onProgress(event);
             else if (kind !== "stream") progress[kind](text);
@@ -77,7 +82,10 @@ export function command(
       };
       const describe: Run["describe"] = (result, layout) =>
         describeResult(
-          { ...result, warnings: result.warnings?.filter((one) => !warned.has(one)) },
+          {
+            ...result,
+            warnings: result.warnings?.filter((one) => !warned.has(one) && !isRoutine(one)),
+          },
           layout,
         );
       try {

@@ -2,7 +2,14 @@
 import { isatty } from "node:tty";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command } from "../client-command.ts";
-import { describeLine, describeOpen, describeResults } from "../output/log.ts";
+import {
+  describeLine,
+  describeOpen,
+  describeResults,
+  describeTaskResults,
+  describeTicketResults,
+} from "../output/log.ts";
+import { terminalColumns } from "../output/table.ts";
 
 export const { run }: CommandModule = command(
   async ({ context, client, flags, options, print }) => {
@@ -23,9 +30,11 @@ export const { run }: CommandModule = command(
       throw error;
     });
     if (results === null) return STOPPED;
-    const without = flags.long ? [] : ["WAIT", "DURATION"];
-    if (isTable && flags.open) print(null, () => describeOpen(results, Date.now()));
-    else if (isTable) print(null, () => describeResults(results, Date.now(), without).join("\n"));
+    if (isTable && isatty(1)) {
+      const describe = flags.long ? describeTicketResults : describeTaskResults;
+      print(null, () => describe(results, Date.now(), terminalColumns()).join("\n"));
+    } else if (isTable && flags.open) print(null, () => describeOpen(results, Date.now()));
+    else if (isTable) print(null, () => describeResults(results, Date.now()).join("\n"));
     if (flags.open && all === 0) context.progress.line("No task is open.");
     if (all > results.length) {
       context.progress.line(

@@ -1,7 +1,7 @@
 /** `agentq show TICKET`, `agentq show COMMIT` */
 import type { CommandModule } from "../args/spec.ts";
 import { command, ticketOrCommit } from "../client-command.ts";
-import { describeCommit, describeLog, describeTicket } from "../output/log.ts";
+import { describeCommit, describeLog, describeTicket } from "../output/show.ts";
 import { printPatch } from "./diff.ts";
 
 export const { run }: CommandModule = command(

@@ -5,6 +5,7 @@ import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { describeSubmissions } from "../output/status-own.ts";
 import { describeStatus } from "../output/status.ts";
+import { terminalColumns } from "../output/table.ts";
 
 export const { run }: CommandModule = command(
   async ({ context, client, flags, options, print }) => {
@@ -29,7 +30,7 @@ export const { run }: CommandModule = command(
           if (screen) return screen.show({ status, failure });
           if (failure) return context.progress.warn(`${failure}; retrying`);
           if (flags.watch) status.warnings?.forEach((text) => context.progress.warn(text));
-          print(status, () => separator + describeStatus(status));
+          print(status, () => separator + describeStatus(status, Date.now(), terminalColumns()));
           separator = "\n";
           inputs = details.inputs;
         },

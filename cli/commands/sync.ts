@@ -3,7 +3,7 @@ import type { SyncDocument } from "../../src/landing/client/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
-import { taskLabel } from "../output/open-tasks.ts";
+import { taskLabel } from "../output/states.ts";
 
 export const { run }: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.sync(options);

@@ -18,6 +18,7 @@ import type {
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
+import { splitReport } from "./steps.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
 const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
@@ -36,12 +37,14 @@ export interface Layout {
   readonly room?: number;
   /** It is one of several results, and the caller says how to keep waiting. */
   readonly isListed?: boolean;
+  /** Escaped lines about other tasks, which go before a refusal's commands. */
+  readonly remarks?: readonly string[];
 }
 
 /** One result, with everything its submitter needs. */
 export function describeResult(
   result: ResultDocument,
-  { room = Infinity, isListed = false }: Layout = {},
+  { room = Infinity, isListed = false, remarks = [] }: Layout = {},
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const target = result.branch
@@ -93,10 +96,16 @@ export function describeResult(
       const log = result.machine === undefined
         ? []
         : [`For the whole output, run ${spell("show", ticket!, { log: true })}`];
-      log.unshift(...result.broken?.advice.map(escapeLine) ?? []);
+      const { body, steps } = splitReport(result);
+      log.unshift(...remarks, ...steps, ...result.broken?.advice.map(escapeLine) ?? []);
+      if (result.refusedBefore !== undefined && !result.decision) {
+        log.unshift(
+          `This commit was refused for the same reason before, as ticket ${result.refusedBefore}.`,
+        );
+      }
       if (result.giveUp) log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
       const details = refusalDetails(
-        result,
+        { ...result, report: body },
         notes,
         room - 1 - log.length,
         `${spell("show", ticket!)} prints more`,
@@ -130,11 +139,15 @@ export function unconfirmedLines(failure: UnconfirmedFailure): string[] {
 const NAMED_FILES = 8;
 
 /** The line that shows what has landed, if that is known. */
-function contentsOf({ title, changed }: ResultDocument): string[] {
+function contentsOf({ title, changed, ticket, number = ticket! }: ResultDocument): string[] {
   const named = changed?.paths.slice(0, NAMED_FILES).map((path) => shownPath(path)) ?? [];
   const more = (changed?.count ?? 0) - named.length;
   const files = named.join(", ") + (more > 0 ? ` and ${more} more` : "");
-  const line = [title && escapeLine(`"${title}"`), files && `changed ${files}`].filter(Boolean)
+  const line = [
+    number !== ticket && `task ${number}`,
+    title && escapeLine(`"${title}"`),
+    files && `changed ${files}`,
+  ].filter(Boolean)
     .join(" ");
   return line === "" ? [] : [line];
 }

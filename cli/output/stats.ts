@@ -3,20 +3,21 @@ import type { StatsDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { label } from "../../src/queuefs/metrics.ts";
 import { escapeLine } from "./escape.ts";
+import { STAGE_WORDS } from "./states.ts";
 
 export function describeStats(stats: StatsDocument): string {
   const { tickets, first, last, from, to, landed, refused, landedPerHour, runsPerTicket } = stats;
   const queue = escapeLine(`${stats.url} ${stats.branch}`);
   const current = describeCurrent(stats);
   if (tickets === 0) {
-    return [`${queue}: no ticket has a result yet (${stats.waiting} waiting)`, ...current].join(
+    return [`${queue}: no ticket has a result yet (${stats.waiting} queued)`, ...current].join(
       "\n",
     );
   }
   const quantiles = (ms: StatsDocument["waitMs"]) =>
     ms && `median ${formatDuration(ms.median)}, 95th percentile ${formatDuration(ms.p95)}`;
   const figures: [string, string | null][] = [
-    ["Results", `${landed} landed, ${refused} refused, ${stats.waiting} still waiting`],
+    ["Results", `${landed} landed, ${refused} refused, ${stats.waiting} still queued`],
     ["Throughput", landedPerHour === null ? null : `${landedPerHour} landed per hour`],
     ["Wait", quantiles(stats.waitMs)],
     ["Check duration", quantiles(stats.durationMs)],
@@ -56,7 +57,11 @@ function taskFigures({ tasks }: StatsDocument): [string, string][] {
 function describeCurrent({ current }: StatsDocument): string[] {
   if (current === undefined) return [];
   const { stages, branchFailure, unfit = [], finishedRuns = [] } = current;
-  const states = stages.map(({ stage, count }) => `${count} ${stage}`).join(", ");
+  const counts = new Map<string, number>();
+  for (const { stage, count } of stages) {
+    counts.set(STAGE_WORDS[stage], (counts.get(STAGE_WORDS[stage]) ?? 0) + count);
+  }
+  const states = [...counts].map(([word, count]) => `${count} ${word}`).join(", ");
   const lines = [
     ...stages.some(({ stage }) => stage !== "waiting") ? [`Tickets now: ${states}`] : [],
     ...branchFailure

@@ -3,7 +3,7 @@ import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument, TaskSummary } from "../../src/landing/client/schemas.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";
-import { taskLabel } from "./open-tasks.ts";
+import { taskLabel, wordForTask } from "./states.ts";
 import { truncate } from "./table.ts";
 
 const MAX_TITLE = 80;
@@ -13,16 +13,23 @@ const MAX_TITLE = 80;
  * @param stageOf the state that the table of tickets shows, so that both agree
  */
 export function describeOwnWork(
-  { tasks = [], submissions, tickets, branch }: StatusDocument,
+  { tasks = [], open = [], submissions, tickets, branch }: StatusDocument,
   stageOf: (ticket: StatusDocument["tickets"][number]) => string,
+  columns: number,
 ): string[][] {
   const stages = new Map<number | null, string>(tickets.map((one) => [one.ticket, stageOf(one)]));
-  const lines = tasks.map((task) => {
+  const hasRow = ({ number, state, ticket, branch: target }: TaskSummary): boolean =>
+    target === branch && state !== "unqueued" &&
+    open.some((task) => task.number === number && (task.needs !== null || stages.has(ticket)));
+  const lines = tasks.filter((task) => !hasRow(task)).map((task) => {
     const isListed = task.state === "waiting" && (task.branch ?? branch) === branch;
     const state = isListed ? stages.get(task.ticket) : undefined;
-    return `  ${
-      escapeLine(describeTask(task, branch, state) + (task.reason ? ` (${task.reason})` : ""))
-    }`;
+    return truncate(
+      `  ${
+        escapeLine(describeTask(task, branch, state) + (task.reason ? ` (${task.reason})` : ""))
+      }`,
+      columns,
+    );
   });
   // A task stands for its tickets, but does not explain a failed delivery.
   const others = submissions.filter(({ task, ticket, state }) =>
@@ -32,13 +39,19 @@ export function describeOwnWork(
       one.state === "queued" ? { ...one, state: stages.get(one.ticket) ?? one.state } : one
     );
   return [
-    lines.length > 0 ? ["tasks of this worktree:", ...lines] : [],
+    lines.length > 0
+      ? [`${tasks.some(hasRow) ? "other " : ""}tasks of this worktree:`, ...lines]
+      : [],
     others.length > 0 ? [describeSubmissions(others)] : [],
   ];
 }
 
 /** @param usual the branch that need not be named */
-export function describeTask(task: TaskSummary, usual: string, state: string = task.state): string {
+export function describeTask(
+  task: TaskSummary,
+  usual: string,
+  state: string = wordForTask(task),
+): string {
   const { name, ticket, branch, title } = task;
   const number = ticket === null || ticket === task.number ? "" : `, ticket ${ticket}`;
   const where = branch === null || branch === usual ? "" : ` on ${branch}`;

@@ -1,8 +1,9 @@
 /** The live view of `status --watch`, on the terminal's alternate screen. */
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import { escapeLine } from "./escape.ts";
-import { describeResults } from "./log.ts";
-import { describeQueue, describeTickets, paragraphs, problemsOf } from "./status.ts";
+import { describeTaskResults } from "./log.ts";
+import { describeTasks } from "./status-tasks.ts";
+import { describeQueue, paragraphs, problemsOf } from "./status.ts";
 import { truncate } from "./table.ts";
 import { writeOut } from "./write.ts";
 
@@ -40,22 +41,16 @@ export function frame(
   const queue = fit(describeQueue(status, now), Math.max(3, Math.floor(rows / 3)))
     .map((line, i) => paint(line, i === 0 ? "bold" : undefined));
   const top = paragraphs([notices, queue]);
-  // On a narrow screen the subject matters more.
-  const without = columns < 120 ? ["COMMIT", "WAITS FOR"] : [];
-  const recent = status.recent ?? [];
-  const results = describeResults(recent, now, without).map((line, i) =>
-    paint(line, i === 0 ? "dim" : recent[i - 1]!.outcome === "refused" ? "red" : "green")
+  const results = describeTaskResults(status.recent ?? [], now, columns).map((line, i) =>
+    paint(line, i === 0 ? "dim" : /^\d+ +landed/.test(line) ? "green" : "red")
   );
+  const tasks = describeTasks(status, now, columns);
   // Each table and the footer follow an empty line. Results get at most half of the space they share.
   const space = rows - top.length - 4;
-  const forResults = Math.min(results.length, Math.max(space >> 1, space - status.unacked - 1));
-  const forTickets = space - forResults;
-  const listed = status.tickets.slice(
-    0,
-    status.unacked < forTickets ? undefined : Math.max(0, forTickets - 2),
+  const forResults = Math.min(results.length, Math.max(space >> 1, space - tasks.length));
+  const tickets = fit(tasks, Math.max(1, space - forResults)).map((line) =>
+    paint(line, line.startsWith(" ") ? undefined : "bold")
   );
-  const tickets = describeTickets({ ...status, tickets: listed }, now, without)
-    .map((line, i) => paint(line, i === 0 ? "dim" : undefined));
   const footer = paint(`${new Date(now).toTimeString().slice(0, 8)}  Press Ctrl-C to quit.`, "dim");
   return paragraphs([top, tickets, forResults > 1 ? results.slice(0, forResults) : [], [footer]])
     .slice(0, rows);
@@ -64,7 +59,7 @@ export function frame(
 const fit = (lines: readonly string[], most: number): readonly string[] =>
   lines.length <= most
     ? lines
-    : [...lines.slice(0, most - 1), `… and ${lines.length - most + 1} more runs`];
+    : [...lines.slice(0, most - 1), `… and ${lines.length - most + 1} more lines`];
 
 /** The screen is entered at the first `show`, and redrawn every second so that the times advance. */
 export function openScreen(): { show(view: View): void; close(): void } {

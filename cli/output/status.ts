@@ -1,13 +1,13 @@
 /** The text output of `status`. Times come from other machines' clocks, so they only inform people. */
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
-import { describeAsked, describeWindow, timeLeft } from "../../src/landing/client/presentation.ts";
+import { describeAsked, describeWindow } from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short, unconfirmedLines } from "./landing.ts";
-import { describeOpenTasks } from "./open-tasks.ts";
+import { STAGE_WORDS } from "./states.ts";
 import { describeOwnWork } from "./status-own.ts";
-import { table } from "./table.ts";
+import { describeTasks, isLanding, isStopped, liveRuns, stageNow } from "./status-tasks.ts";
 
 /** What is wrong, and what to run. Both are escaped. */
 export interface Problem {
@@ -15,31 +15,26 @@ export interface Problem {
   readonly hint: string;
 }
 
-export function describeStatus(status: StatusDocument, now = Date.now()): string {
+export function describeStatus(
+  status: StatusDocument,
+  now = Date.now(),
+  columns = Infinity,
+): string {
   return paragraphs([
     problemsOf(status, now).flatMap(({ what, hint }) => [`problem: ${what}`, `  ${hint}`]),
     describeQueue(status, now),
-    describeTickets(status, now),
+    describeTasks(status, now, columns),
     ...(status.unconfirmedFailures ?? []).map(unconfirmedLines),
-    describeOpenTasks(status.open ?? [], now),
+
     (status.waiters ?? []).flatMap(describeWaiter),
     status.openFrom ? [describeWindow(status.openFrom)] : [],
-    ...describeOwnWork(status, (ticket) => stageNow(status, ticket, now)),
+    ...describeOwnWork(status, (ticket) => STAGE_WORDS[stageNow(status, ticket, now)], columns),
   ]).join("\n");
 }
 
 /** Puts an empty line between the blocks that have lines. */
 export const paragraphs = (blocks: readonly (readonly string[])[]): string[] =>
   blocks.flatMap((lines) => lines.length > 0 ? ["", ...lines] : []).slice(1);
-
-const isLanding = ({ lock }: StatusDocument, now: number): boolean =>
-  lock?.holder != null && !lock.claim && now <= (lock.expiresAt ?? Infinity);
-
-const liveRuns = ({ runs }: StatusDocument, now: number) =>
-  runs.filter(({ expiresAt }) => now <= (expiresAt ?? Infinity));
-
-const isStopped = ({ paused, rewound, configError }: StatusDocument): boolean =>
-  paused !== null || rewound || configError !== null;
 
 export function problemsOf(status: StatusDocument, now: number): Problem[] {
   const { paused, refused, unpublished, branchFailure, configError, lock, unacked } = status;
@@ -112,7 +107,7 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
   }
   const isChecking = lock?.claim && liveRuns(status, now).length > 0 || status.jobSlots?.awaited;
   if (unacked > 0 && !isStopped(status) && !isLanding(status, now) && !isChecking) {
-    const waiting = unacked === 1 ? "1 ticket is waiting" : `${unacked} tickets are waiting`;
+    const waiting = unacked === 1 ? "1 ticket is queued" : `${unacked} tickets are queued`;
     add(
       `no one is landing, and ${waiting}`,
       lock?.holder && !lock.claim
@@ -130,28 +125,41 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
   return problems;
 }
 
-function describeSubject(first: number, last: number, isControl: boolean): string {
-  const tickets = first === last ? `ticket ${last}` : `tickets ${first} to ${last}`;
-  return isControl ? `the branch without ${tickets}` : tickets;
+const MAX_NAMED = 4;
+
+function describeSubject(
+  { tickets, next }: StatusDocument,
+  first: number,
+  last: number,
+  isControl: boolean,
+): string {
+  const covered = tickets.filter(({ ticket, stage }) =>
+    first <= ticket && ticket <= last && stage !== "cancelled" && stage !== "refused"
+  );
+  const numbers = [...new Set(covered.map(({ number, ticket }) => number ?? ticket))];
+  let tasks = `${numbers.length === 1 ? "task" : "tasks"} ${numbers.join(", ")}`;
+  if (numbers.length > MAX_NAMED) tasks = `${numbers.length} tasks`;
+  if (covered.at(-1)?.ticket !== last) tasks = `tickets ${Math.max(first, next)} to ${last}`;
+  return isControl ? `the branch without ${tasks}` : tasks;
 }
 
 /** The heading, the lander and the runs. */
 export function describeQueue(status: StatusDocument, now: number): string[] {
-  const { url, branch, complete, unacked, next, lock } = status;
+  const { url, branch, complete, lock, snapshot: { tip } } = status;
   const lines = [
-    `${url} ${branch}: ${
-      complete ? "nothing queued" : `${unacked} queued, next is ticket ${next}`
+    `${url} ${branch}${tip === null ? "" : ` is at ${short(tip)}`}${
+      complete ? ": nothing queued" : ""
     }`,
   ];
   if (status.snapshot.tip === null && !status.rewound) {
     lines.push(`the origin has no branch ${JSON.stringify(branch)} yet`);
   }
   if (isLanding(status, now)) {
-    lines.push(`landing: ${lock!.holder} (last seen ${formatDuration(now - lock!.at)} ago)`);
+    lines.push(`lander: ${lock!.holder} (last seen ${formatDuration(now - lock!.at)} ago)`);
   }
   for (const { first, last, control, machine, startedAt, expiresAt } of liveRuns(status, now)) {
     lines.push(
-      `running: ${describeSubject(Math.max(first, next), last, control)} on ${machine}${
+      `checking: ${describeSubject(status, first, last, control)} on ${machine}${
         expiresAt === null ? " (this machine)" : ""
       } for ${formatDuration(now - startedAt)}`,
     );
@@ -161,7 +169,7 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
     lines.push(`job slots on this machine: held by ${holders.join(" and ")}`);
   }
   for (const { first, last, control, machine, endedAt, passed } of status.finishedRuns ?? []) {
-    const subject = describeSubject(Math.max(first, next), last, control);
+    const subject = describeSubject(status, first, last, control);
     const ago = formatDuration(now - endedAt);
     lines.push(`finished: ${subject} ${passed ? "passed" : "failed"} on ${machine} ${ago} ago`);
   }
@@ -198,70 +206,6 @@ function describeJobs(
     ),
     ...jobs.length === 0 ? ["  no job has reported"] : [],
     ...more > 0 ? [`  and ${more} more, which --json lists`] : [],
-  ];
-}
-
-/** A ticket whose lander has gone silent is waiting again. */
-function stageNow(
-  status: StatusDocument,
-  { ticket, state, stage }: StatusDocument["tickets"][number],
-  now: number,
-): string {
-  const hasRun = liveRuns(status, now).some(({ first, last }) => first <= ticket && ticket <= last);
-  const isNext = state === "processing" && isLanding(status, now);
-  return stage === "running" && !hasRun && !isNext ? "waiting" : stage;
-}
-
-/** The table of waiting tickets. */
-export function describeTickets(
-  status: StatusDocument,
-  now: number,
-  without?: readonly string[],
-): string[] {
-  const runs = liveRuns(status, now);
-  const isMoving = !isStopped(status) && (isLanding(status, now) || runs.length > 0);
-  const hasWorktrees = status.tickets.some(({ worktree }) => worktree !== undefined);
-  // A ticket that was refused ahead of its turn waits for nothing, and may have been repaired since.
-  const rows = status.tickets.filter(({ stage }) => stage !== "refused").map((ticket) => {
-    const run = runs.find(({ first, last }) => first <= ticket.ticket && ticket.ticket <= last);
-    const isCancelled = ticket.state === "cancelled";
-    const left = ticket.estimatedWaitMs === null || !isMoving
-      ? null
-      : timeLeft(status, ticket.estimatedWaitMs, now);
-    const stage = stageNow(status, ticket, now);
-    return [
-      `${ticket.ticket}${ticket.urgent ? " (urgent)" : ""}`,
-      short(ticket.candidate),
-      stage,
-      ticket.submittedAt === null ? "-" : formatDuration(now - ticket.submittedAt),
-      run && !isCancelled ? formatDuration(now - run.startedAt) : "-",
-      left === null ? "-" : left < 1000 ? "soon" : `~${formatDuration(left)}`,
-      stage === ticket.stage ? ticket.waitsFor ?? "-" : "a lander",
-      ticket.author ?? ticket.submitter,
-      ...hasWorktrees ? [ticket.worktree ?? "-"] : [],
-      (ticket.title || ticket.subject)?.replace(/\s+/g, " ") ?? "-",
-    ];
-  });
-  const listed = status.tickets.filter(({ stage }) => stage !== "landed" && stage !== "refused");
-  const unlisted = status.unacked - listed.length;
-  return [
-    ...table(
-      [
-        "TICKET",
-        "COMMIT",
-        "STATE",
-        "AGE",
-        "DURATION",
-        "ETA",
-        "WAITS FOR",
-        "AUTHOR",
-        ...hasWorktrees ? ["WORKTREE"] : [],
-        "SUBJECT",
-      ],
-      rows,
-      without,
-    ),
-    ...unlisted > 0 ? [`… and ${unlisted} more`] : [],
   ];
 }
 

@@ -1,5 +1,6 @@
 /** Aligned columns of untrusted text. */
-import { widthOf } from "../../src/platform/format.ts";
+import { isatty } from "node:tty";
+import { formatDuration, widthOf } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 
 /** Cells are cut to this width, so that one long name does not push the other columns away. */
@@ -38,4 +39,53 @@ export function table(
   return cells.map((row) =>
     row.map((cell, i) => i < last ? cell + " ".repeat(widths[i]! - widthOf(cell)) : cell).join("  ")
   );
+}
+
+/** The width of the terminal on standard output. A pipe has no limit. */
+export const terminalColumns = (): number => isatty(1) ? process.stdout.columns || 80 : Infinity;
+
+/** A duration in its largest unit, such as `35m`. */
+export const shortAge = (since: number | null | undefined, now: number): string =>
+  since == null ? "-" : formatDuration(now - since).split(" ")[0]!.replace(/\.\d+/, "");
+
+const GAP = "  ";
+const MIN_NAME = 10;
+const MIN_TITLE = 8;
+
+/** A text that may be cut, and an ending that stays. */
+export type Cell = string | { readonly text: string; readonly ending: string };
+
+/**
+ * Aligns the rows within `columns`, by cutting first the names and then the titles. Every cell is escaped.
+ * @param flexible the indexes of those two columns
+ */
+export function fittedTable(
+  rows: readonly (readonly Cell[])[],
+  columns: number,
+  flexible: { readonly name: number; readonly title: number },
+): string[] {
+  if (rows.length === 0) return [];
+  function shown(cell: Cell, width: number): string {
+    const { text, ending } = typeof cell === "string" ? { text: cell, ending: "" } : cell;
+    return truncate(
+      truncate(escapeLine(text), Math.max(MIN_TITLE, width - ending.length)) + ending,
+      width,
+    );
+  }
+  const widths = rows[0]!.map((_, index) =>
+    rows.reduce((most, row) => Math.max(most, widthOf(shown(row[index]!, Infinity))), 0)
+  );
+  widths[flexible.name] = Math.min(widths[flexible.name]!, MAX_CELL);
+  widths[flexible.title] = Math.min(widths[flexible.title]!, MAX_LAST_CELL);
+  for (const [index, least] of [[flexible.name, MIN_NAME], [flexible.title, MIN_TITLE]] as const) {
+    const excess = widths.reduce((sum, width) => sum + GAP.length + width) - columns;
+    widths[index]! -= Math.max(0, Math.min(excess, widths[index]! - least));
+  }
+  return rows.map((row) => {
+    const cells = row.map((cell, index) => shown(cell, widths[index]!));
+    const line = cells.map((text, index) => text + " ".repeat(widths[index]! - widthOf(text))).join(
+      GAP,
+    );
+    return truncate(line.trimEnd(), columns);
+  });
 }

@@ -6,8 +6,10 @@ import type {
 } from "../../src/landing/client/schemas.ts";
 import { escapeLine } from "./escape.ts";
 import { describeResult, type Layout } from "./landing.ts";
-import { describeOpenTasks, taskLabel } from "./open-tasks.ts";
+import { describeRows, stoppedRows } from "./open-tasks.ts";
 import { fold } from "./short.ts";
+import { taskLabel, wordForTask } from "./states.ts";
+import { terminalColumns } from "./table.ts";
 
 const MAX_CONFLICTS = 40;
 const MAX_TASKS = 10;
@@ -67,21 +69,24 @@ export function describeWait(
 ): string {
   const refusal = outcome === "refused" && hint === null ? results.at(-1) : undefined;
   const others = open.filter(({ task }) => !all && !results.some((result) => result.task === task));
+  const hasBranches = new Set(open.map(({ branch }) => branch)).size > 1;
   const before = results.filter((result) => result !== refusal)
     .flatMap((result) =>
       describe(result, { room: LANDING_LINES, isListed: true }).trimEnd().split("\n")
     );
   const after = escaped([
     ...fold(
-      others.map(({ task, number, title, state }) =>
-        `${taskLabel(task, number)} "${title}" is ${state}`
+      others.map(({ task, number, title, state, branch }) =>
+        `${taskLabel(task, number)}${hasBranches && branch ? ` of ${branch}` : ""} "${title}" is ${
+          wordForTask({ state })
+        }`
       ),
       MAX_TASKS,
     ),
-    ...describeOpenTasks(all ?? [], Date.now()),
+    ...describeRows(stoppedRows(all ?? [], Date.now()), Date.now(), terminalColumns()),
     ...fold(
       (all ?? []).filter(({ needs }) => !needs).map(({ number, title }) =>
-        `task ${number} "${title}" is waiting`
+        `task ${number} "${title}" is queued`
       ),
       MAX_TASKS,
     ),
@@ -95,7 +100,7 @@ export function describeWait(
       : [],
     ...hint?.split("\n") ?? [],
   ]);
-  const left = Math.max(MIN_REFUSAL_LINES, room - before.length - after.length);
-  return [...before, ...refusal ? [describe(refusal, { room: left }).trimEnd()] : [], ...after]
-    .join("\n");
+  if (refusal === undefined) return [...before, ...after].join("\n");
+  const left = Math.max(MIN_REFUSAL_LINES + after.length, room - before.length);
+  return [...before, describe(refusal, { room: left, remarks: after }).trimEnd()].join("\n");
 }

@@ -64,10 +64,12 @@ export const resultDocument = z.object({
   branch: z.optional(z.string()),
   /** The name of the task in the clone that submitted it, such as `t3`. */
   task: z.optional(z.string()),
-  /** With `requires` 0.7, and in `log --open`: the number of the task, which is the same in every clone. */
+  /** With `requires` 0.7: the number of the task, which is the same in every clone. */
   number: z.optional(count),
   /** The job of `submit --key`. */
   key: z.optional(z.string()),
+  /** An earlier ticket of this clone that had the same commit and the same reason. */
+  refusedBefore: z.optional(count),
   /** Who has made this ticket for a task of this clone. */
   repairedBy: z.optional(z.string()),
   /** In `log --open`: what the task needs, as in `status`. */

@@ -254,6 +254,7 @@ export async function statusOf(
       subject: message.agentq?.subject ?? null,
       author: message.agentq?.author ?? null,
       ...(message.agentq?.worktree && { worktree: message.agentq.worktree }),
+      ...(message.agentq?.shared && { number: message.agentq.follows?.first ?? message.ticket }),
       estimatedWaitMs: waits.get(message.ticket) ?? null,
     })),
     submissions: await Promise.all(

@@ -21,6 +21,7 @@ import { count, decisionSchema } from "./message-schemas.ts";
 import { decisionsRef } from "./names.ts";
 import { pushOnce } from "./push.ts";
 import { createRetry, PATIENCE_MS } from "./push-retry.ts";
+import { WITHDRAWAL } from "./reasons.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 
 /** Together, these keep an entry below the size limit of a message. */
@@ -41,8 +42,7 @@ type Entry = z.infer<typeof entrySchema>;
 /** The candidate tells a ticket from one of the same number in a queue that was deleted. */
 type Subject = Pick<Decision, "ticket" | "candidate">;
 
-/** The reason with which `reopen` keeps a ticket from being approved. Its task stays open. */
-export const WITHDRAWAL = "withdrawn for a repair";
+export { WITHDRAWAL };
 
 export const isWithdrawal = (decision: Decision): boolean =>
   decision.kind === "given up" && decision.reason === WITHDRAWAL;

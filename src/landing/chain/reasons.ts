@@ -27,3 +27,6 @@ export const isMergeRefusal = (reason: string): boolean =>
 /** The candidate holds commits that the rebuild of `sync` leaves out. */
 export const needsSync = (reason: string | null): boolean =>
   reason === REASONS.removed || reason === REASONS.repeated;
+
+/** The reason with which `reopen` keeps a ticket from being approved. Its task stays open. */
+export const WITHDRAWAL = "withdrawn for a repair";

@@ -73,6 +73,8 @@ async function select(
   const results = selected.slice(0, number).map(({ result, ...facts }) => ({
     ...documentOfResult(result),
     ...((long || open) && facts),
+    // Below `requires` 0.7, a task goes by its name.
+    ...(open && { number: result.message.agentq?.number }),
   }));
   for (const document of results) await context.report(document, { total: selected.length });
   return results;

@@ -1,7 +1,7 @@
 /** What a front end needs to put the client's documents into words. Every command loads it, so it imports little. */
 export { queueFlagsOf } from "../call/caller.ts";
 export { describeDecision } from "../chain/decision-text.ts";
-export { REASONS } from "../chain/reasons.ts";
+export { isMergeRefusal, REASONS, WITHDRAWAL } from "../chain/reasons.ts";
 export { describeAsked } from "../reports/activity.ts";
 export { timeLeft } from "../reports/estimate.ts";
 export { shortenLog } from "../runs/excerpt.ts";

@@ -15,7 +15,7 @@ import type { Context } from "../call/context.ts";
 import { type Call, callback, flag } from "../call/options.ts";
 import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
 import { openSessionOfTicket } from "../call/branch.ts";
-import { currentTicket } from "../submission/sharing/lookup.ts";
+import { taskFactsOf } from "./overview/task-facts.ts";
 
 export const OPTIONS = z.object({
   log: flag,
@@ -70,9 +70,16 @@ async function readPatch(
   { onPatch }: Options,
   base: Oid | null | undefined,
   commit: Oid,
+  below?: readonly Oid[],
 ): Promise<string> {
   const { patchSince } = await import("./commits/patch.ts");
-  const patch = await patchSince(context, session, base && base !== NO_TIP ? base : null, commit);
+  const patch = await patchSince(
+    context,
+    session,
+    base && base !== NO_TIP ? base : null,
+    commit,
+    below,
+  );
   onPatch?.(patch);
   return patch.toString();
 }
@@ -97,10 +104,7 @@ async function showTicket(
   if (subject !== undefined) document.subject = subject;
   if (author !== undefined) document.author = author;
   Object.assign(document, sourceOf(ticket.message.agentq));
-  const { task: id, follows } = ticket.message.agentq ?? {};
-  if (id !== undefined) document.number = follows?.first ?? number;
-  const current = await currentTicket(context, session, number);
-  if (current !== number) document.continuesAs = current;
+  Object.assign(document, await taskFactsOf(context, session, ticket, document.state));
   if (approved) document.approvedBy = approved.by;
   if (result && !result.message.landed) {
     const decision = await decisionOn(queue, snapshot, result.message, context.signal);
@@ -116,7 +120,18 @@ async function showTicket(
   }
   if (options.patch) {
     const { tip, landed } = result?.message ?? { tip: snapshot.tip, landed: null };
-    document.patch = await readPatch(context, session, options, tip, landed ?? document.candidate);
+    const { shared, after = [], includes = [] } = ticket.message.agentq ?? {};
+    const below = shared && !landed
+      ? after.map(({ commit }) => commit).filter((commit) => !includes.includes(commit))
+      : [];
+    document.patch = await readPatch(
+      context,
+      session,
+      options,
+      tip,
+      landed ?? document.candidate,
+      below,
+    );
   }
   if (options.log) {
     const { readRunLog } = await import("../runs/logs.ts");

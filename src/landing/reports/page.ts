@@ -84,13 +84,18 @@ export function renderPage(
   attention: Omit<Attention, "bypassed"> = {},
 ): string {
   const { url, branch, tickets, landed, waiting, waitMs, refusals, flaky } = stats;
+  // A ticket that names no task counts as one.
+  const repeats = (stats.tasks?.byTickets ?? []).reduce(
+    (sum, one) => sum + (one.tickets - 1) * one.count,
+    0,
+  );
   const figures: [string, string | number | null][] = [
-    ["Landed", `${landed} of ${tickets}`],
+    ["Tasks landed", `${landed} of ${Math.max(landed, tickets - repeats)}`],
     ["Landed per hour", stats.landedPerHour && Number(stats.landedPerHour.toPrecision(3))],
     ["Median wait", waitMs && formatDuration(waitMs.median)],
     ["95th-percentile wait", waitMs && formatDuration(waitMs.p95)],
     ["Runs per ticket", stats.runsPerTicket?.toFixed(2) ?? null],
-    ["Waiting now", waiting],
+    ["Queued now", waiting],
   ];
   if (stats.tasks) {
     figures.splice(-1, 0, ["Tickets per task", stats.tasks.ticketsPerTask.toFixed(2)]);
@@ -120,7 +125,7 @@ ${attentionSection({ ...attention, bypassed }, now)}
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
 </div>
-<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>in the queue<i class="running"></i>running<i class="search"></i>bisection or retry<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
+<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>queued<i class="running"></i>checking<i class="search"></i>bisection or retry<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
 ${rows.length === 0 && markup`<p>Nothing has been submitted to this queue yet.</p>`}
 ${unlisted > 0 && markup`<p class="dim">${unlisted} newer waiting tickets are not shown.</p>`}
 ${timeline(rows)}</html>

@@ -124,6 +124,8 @@ export const statusDocument = z.object({
   typicalDurationMs: z.nullable(z.number()),
   tickets: z.array(z.object({
     ticket: count,
+    /** With `requires` 0.7: the number of its task. */
+    number: z.optional(count),
     state: ticketState,
     /** A finer state. `landed` and `refused` are tickets that got their result ahead of their number. */
     stage: z.enum(STAGES),
@@ -200,6 +202,21 @@ export const showDocument = z.object({
   /** The number of its task, and the ticket that has taken this one's place. */
   number: z.optional(count),
   continuesAs: z.optional(count),
+  /** The result of the ticket that decides its task, if that is another one. `reason` is null while it waits. */
+  latest: z.optional(
+    z.object({
+      ticket: count,
+      reason: z.nullable(z.string()),
+      landed: nullableOid,
+      undone: z.optional(z.enum(["reverted", "removed"])),
+    }),
+  ),
+  /** A run is checking the task now. */
+  checking: z.optional(z.boolean()),
+  /** The number of the task that it was stacked on. */
+  parent: z.optional(count),
+  /** The flags with which this ticket, or the latest one, overrides the gate or the guard. */
+  overrides: z.optional(z.array(z.string())),
   /** The name of its task, and the linked worktree that it came from. */
   task: z.optional(z.string()),
   worktree: z.optional(z.string()),
@@ -230,7 +247,7 @@ export const showDocument = z.object({
   })),
   /** With `--log`: the whole output of the checks, or null if this machine does not have it. */
   log: z.optional(z.nullable(z.string())),
-  /** With `--patch`: what the ticket changed on the branch or, if it has not landed, what its candidate changes. */
+  /** With `--patch`: what the ticket changed on the branch or, if it has not landed, what its candidate changes. With `requires` 0.7, that leaves out the tasks below it. */
   patch: z.optional(z.string()),
 });
 export type ShowDocument = z.infer<typeof showDocument>;

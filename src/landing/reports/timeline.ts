@@ -82,7 +82,7 @@ export function rowOfWaiting(
     startedAt: validTime(run?.startedAt),
     endedAt: now,
     state,
-    reason: state,
+    reason: run ? "checking" : "queued",
     details: "",
     run: run ? { id: String(run.last), machine: run.machine } : null,
   };
@@ -269,7 +269,7 @@ function ticketRow(row: Row, section: readonly Row[], axis: Axis | null): Markup
     `Commit ${row.candidate.slice(0, 12)} by ${author}`,
     submittedAt !== null && `Submitted ${formatTime(submittedAt)}`,
     duration !== null &&
-    `${state === "running" ? "Running for" : "Took"} ${formatDuration(duration)}`,
+    `${state === "running" ? "Checking for" : "Took"} ${formatDuration(duration)}`,
     run && `Checked on ${run.machine.slice(0, MAX_LABEL)}`,
   ].filter(Boolean).join(" · ");
   const bars = axis && [

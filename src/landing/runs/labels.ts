@@ -18,8 +18,8 @@ export interface UnconfirmedFailure {
 
 export function describeUnconfirmed(failure: UnconfirmedFailure): string {
   const doubt = failure.first === failure.last
-    ? "it may still land"
-    : "any of them may be the cause";
+    ? "it may still land, so no action is needed yet"
+    : "no action is needed while agentq finds out which is the cause";
   return `unconfirmed failure of ${labelOf(failure)} on ${failure.machine} (${doubt})`;
 }
 

@@ -40,7 +40,8 @@ scenario(
         machine: failure.machine,
         report: output.join("\n"),
       });
-      const heading = `unconfirmed failure of ticket 0 on ${failure.machine} (it may still land)`;
+      const heading =
+        `unconfirmed failure of ticket 0 on ${failure.machine} (it may still land, so no action is needed yet)`;
       assert.ok((await run(ada, ["status"])).stdout.includes([heading, ...output].join("\n  ")));
       await until("the failure in a wait that times out", async () => {
         const { status, stdout } = await run(ben, ["wait", "0", "--wait-timeout", "2"]);

@@ -27,7 +27,7 @@ const replayAs = ({ dir, state }, steps, standIns = []) =>
       [dir, "/home/ada/app"],
       [`${state}/checkouts`, "/home/ada/agentq-checkouts"],
       [state, "/home/ada/.local/state/agentq"],
-      [/(?<=^landing: )\S+/gm, "laptop-4182-9b1d03c7e2aa"],
+      [/(?<=^lander: )\S+/gm, "laptop-4182-9b1d03c7e2aa"],
       [/(?<= on )\S+-[0-9a-f]{8}\b/g, "laptop-c6ed5394"],
       // A busy machine can take long enough for this notice.
       [/^waiting for .* so far\n/gm, ""],

@@ -31,7 +31,7 @@ const normalise = (line) =>
   line.replace(/\b([0-9a-f]{12}|[0-9a-f]{40})\b/g, "ID")
     .replace(/ran on \S+,/, "ran on MACHINE,")
     .replace(/\b(\d+m ?)?[\d.]+s\b|\b\d+ ms\b/g, "TIME")
-    .replace(/(?<= )(~TIME|soon)(?= )/, "ETA")
+    .replace(/(?<= )(~TIME left|soon)$/, "ETA")
     .replace(/(?<=\S)\s+/g, " ");
 
 export function matches(expected, output) {

@@ -6,6 +6,8 @@ import { reportDocument } from "../../../src/landing/schemas.ts";
 import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
+import { BROKEN_STACK, FIX } from "../shared-tasks/steps.ts";
+import { withWorld } from "../submit/world.ts";
 import { launchChromium } from "./browser.ts";
 import { fleetHistory, writeHistory } from "./history.ts";
 
@@ -105,3 +107,20 @@ scenario("report explains invalid flags and an unwritable output file", async ()
   assert.equal(error.code, "io-error");
   assert.match(error.message, /absent\/r\.html/);
 });
+
+scenario("the report counts a repaired task once", () =>
+  withWorld(async ({ ada }) => {
+    await ada(`${BROKEN_STACK}; agentq land; agentq reopen 0; ${FIX}; agentq submit`);
+    const { path, stats } = await ada.json("report --out ~/report.html");
+    const browser = await launchChromium();
+    try {
+      const page = await browser.newPage();
+      await page.goto(pathToFileURL(path).href);
+      assert.deepEqual([stats.tickets, await page.locator("dl > div").first().innerText()], [
+        4,
+        "Tasks landed\n2 of 2",
+      ]);
+    } finally {
+      await browser.close();
+    }
+  }));

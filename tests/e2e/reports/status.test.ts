@@ -27,9 +27,9 @@ scenario("status reports a missing lander, a pause or use by weave on its first 
   await submit(agent, "a");
   assert.match(
     await text(agent),
-    /^problem: no one is landing, and 1 ticket is waiting\n.*agentq land/,
+    /^problem: no one is landing, and 1 ticket is queued\n.*agentq land/,
   );
-  assert.match(await text(agent), /^0 +\w{12} +waiting +[\d.]+s +- +- +a lander +\S.* Add a$/m);
+  assert.match(await text(agent), /^ {2}0 +queued +\S.* Add a +\d+s$/m);
   await runJson(agent, ["pause", "--reason", "release"]);
   assert.match(
     await text(agent),
@@ -95,7 +95,7 @@ for (const parallel of [1, 2]) {
       const seen = await until("the announcement", async () => (await runs(observer))[0]);
       assert.equal(seen.machine, own.machine);
       assert.ok(seen.expiresAt > seen.startedAt);
-      assert.match(await text(agent), /^running: ticket 0 on \S+ \(this machine\) for /m);
+      assert.match(await text(agent), /^checking: task 0 on \S+ \(this machine\) for /m);
     } finally {
       writeFileSync(gate, "");
     }
@@ -127,20 +127,20 @@ async function busyQueue() {
 scenario("estimates count batches and the running check; a silent lander gets none", async () => {
   const status = await busyQueue();
   const rows = (now) =>
-    describeStatus(status, now).split("\n").filter((line) => /^[2-7] /.test(line))
-      .map((line) => line.split(/ {2,}/).slice(2, 6).join(", "));
+    describeStatus(status, now).split("\n").filter((line) => /^ {2}[2-7] /.test(line))
+      .map((line) => line.trim().split(/ {2,}/).slice(1).toSpliced(1, 2).join(", "));
   assert.deepEqual(rows(NOW), [
-    "running, 1m 30s, 20s, ~40s",
-    "running, 1m 30s, 20s, ~40s",
-    "cancelled, 1m 30s, -, -",
-    "waiting, 1m 30s, -, ~1m 40s",
-    "waiting, 1m 30s, -, ~1m 40s",
-    "waiting, 1m 30s, -, ~2m 40s",
+    "checking, 1m, ~40s left",
+    "checking, 1m, ~40s left",
+    "cancelled, 1m",
+    "queued, 1m, ~1m 40s left",
+    "queued, 1m, ~1m 40s left",
+    "queued, 1m, ~2m 40s left",
   ]);
-  assert.match(describeStatus(status, NOW), /^running: tickets 2 to 3 on m1 for 20s$/m);
+  assert.match(describeStatus(status, NOW), /^checking: tasks 2, 3 on m1 for 20s$/m);
   const later = describeStatus(status, NOW + 31_000);
   assert.match(later, /^problem: no one is landing.*\n +lander-1 has been silent for 31s/);
-  assert.doesNotMatch(later, /running|~|\x1b/);
+  assert.doesNotMatch(later, /checking|~|\x1b/);
 });
 
 scenario("the live view fits any terminal and keeps the problem on it", async () => {

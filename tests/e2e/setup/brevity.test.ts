@@ -46,6 +46,6 @@ scenario("an MCP landing shortens the log, and log shows titles only on a termin
   }
   assert.match((await runJson(agent, ["show", "0"])).result.report, /line 15/);
   const wrapper = ["/usr/bin/python3", "-c", "import pty, sys; pty.spawn(sys.argv[1:])"];
-  assert.match((await run(agent, ["log"], { wrapper })).stdout, /SUBJECT\r\n0 .* Add a letter\r\n/);
+  assert.match((await run(agent, ["log"], { wrapper })).stdout, /TITLE\r\n0 .* Add a letter\r\n/);
   assert.match((await run(agent, ["log"])).stdout, /^0\t\w+\tlanded \w+\n$/);
 });

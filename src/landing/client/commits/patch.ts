@@ -11,19 +11,20 @@ import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { diffFiles } from "../../working-copy/diff.ts";
 import { forkOf } from "./unlanded.ts";
 
-/** What `commit` has changed since it left the history of `base`, as a unified diff. */
+/** What `commit` has changed since it left the history of `base` and of the commits `below`, as a unified diff. */
 export async function patchSince(
   context: Context,
   session: LandingSession,
   base: Oid | null,
   commit: Oid,
+  below?: readonly Oid[],
 ): Promise<Buffer> {
   const { signal } = context;
   const repository = await repositoryWith(context, session, [commit, base ?? []].flat());
   const working = createWorkingObjects(session.origin, repository.objects);
   const fork = base === null
     ? null
-    : await forkOf(working, session, { tip: base, head: commit }, signal);
+    : await forkOf(working, session, { tip: base, head: commit, below }, signal);
   const objects = fork?.history ?? working;
   const fetch = (oids: readonly Oid[]) =>
     session.origin.fetch(oids, repository.objects, { signal });

@@ -1,12 +1,13 @@
 /** What a commit has beyond a branch. Work that landed by a squash or a rebase counts as merged. */
-import { mergeBases } from "../../../git/history/history.ts";
+import { commitsBetween, mergeBases } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import { mergeCommits } from "../../../merge/merge-commits.ts";
 import { type Overlay, overlay } from "../../../merge/overlay.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
+import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
 import { findRewrites, withRewrites } from "../../integrate/provenance/landed.ts";
 import { recordsOf } from "../../integrate/provenance/queue.ts";
+import { scratchCommit } from "../../integrate/provenance/replay.ts";
 import type { WorkingObjects } from "../../storage/working-objects.ts";
 
 export interface Fork {
@@ -19,7 +20,11 @@ export interface Fork {
 export async function forkOf(
   objects: WorkingObjects,
   { queue, snapshot }: Pick<LandingSession, "queue" | "snapshot">,
-  { tip, head }: { readonly tip: Oid; readonly head: Oid },
+  { tip, head, below = [] }: {
+    readonly tip: Oid;
+    readonly head: Oid;
+    readonly below?: readonly Oid[] | undefined;
+  },
   signal: AbortSignal,
 ): Promise<Fork> {
   const rewrites = await findRewrites(
@@ -31,11 +36,21 @@ export async function forkOf(
   );
   const history = overlay(withRewrites(objects, rewrites));
   const tree = await objects.withLazyFetch(() => {
-    const bases = mergeBases(history, tip, head);
+    // The commits of the tasks below count as landed.
+    const held = below.length === 0
+      ? []
+      : commitsBetween(history, tip, head).filter((oid) => below.includes(oid));
+    const landed = held.length === 0
+      ? tip
+      : scratchCommit(history, summaryOf(history, tip).tree, [tip, ...held]);
+    const bases = mergeBases(history, landed, head);
     // Several merge bases are combined into one tree, as in a landing.
     return bases.length === 1
       ? summaryOf(history, bases[0]!).tree
-      : mergeCommits(history, tip, head, { allowUnrelated: true }).baseTree;
+      : mergeCommits(history, landed, head, {
+        ...(held.length > 0 && mergeOptionsAt(history, tip)),
+        allowUnrelated: true,
+      }).baseTree;
   }, signal);
   return { history, tree };
 }

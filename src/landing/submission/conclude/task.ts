@@ -27,6 +27,7 @@ import {
   taskState,
 } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import { isManagedByJj } from "../../working-copy/state.ts";
 import { policyOf } from "../admit/clone-view.ts";
 import { describeRefusal } from "../admit/question.ts";
 import { alternativesIn } from "../../tasks/alternatives.ts";
@@ -112,9 +113,15 @@ export function withTask(
   const task = taskOf(context, session, given);
   if (task === undefined || task.worktree === ELSEWHERE) return withTakeOver(given);
   const { by, isForeign } = task.tickets.findLast(({ ticket }) => ticket === given.ticket)!;
+  const earlier = given.outcome === "refused" && given.reason !== REASONS.cancelled &&
+    task.tickets.findLast(({ ticket, candidate, reason }) =>
+      ticket !== null && ticket < given.ticket! && candidate === given.candidate &&
+      reason === given.reason
+    );
   const document = {
     ...given,
     ...fieldsFor(task),
+    ...(earlier && { refusedBefore: earlier.ticket! }),
     ...(task.flags.key && { key: task.flags.key }),
     ...(by && isForeign && { repairedBy: by }),
   };
@@ -175,7 +182,7 @@ export const isConflictedRevert = (
 function nextStep(
   context: Context,
   task: Task,
-  { ticket, reason, candidate, blame }: ResultDocument,
+  { ticket, reason, candidate, blame, report }: ResultDocument,
 ): { sentence: string; command: string } | null {
   const name = labelOf(task);
   const isAlternative = alternativesIn(task.tickets).some((one) => one.ticket === ticket);
@@ -226,13 +233,15 @@ function nextStep(
     };
   }
   if (isConflictedRevert(context, { reason, candidate })) return null;
-  // With the task checked out, the report's own steps resolve a conflict.
+  // With the task checked out, the report's own steps would do. From `requires` 0.7, every conflict has the same ones.
   const head = context.repository().head().oid;
-  const isCheckedOut = head === candidate;
+  const teachesReopen = task.shared && MERGE_STEPS.test(report) &&
+    !isManagedByJj(context.repository());
+  const keepsSteps = head === candidate && !teachesReopen;
   const isFailure = (reason === REASONS.verify || reason === REASONS.timeout) && blame !== "branch";
   const needsEdit = isMergeRefusal(reason) || reason === "protected path changed" ||
     needsSync(reason) && !(head && holds(context.repository(), head, task.head));
-  if (!isFailure && (isCheckedOut && reason === REASONS.merge || !needsEdit)) return null;
+  if (!isFailure && (keepsSteps && reason === REASONS.merge || !needsEdit)) return null;
   return {
     sentence: `Before you repair ${describeTask(task)}`,
     command: spell("reopen", ...wordsFor(task)),

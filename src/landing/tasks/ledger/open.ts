@@ -18,6 +18,8 @@ export const openTaskSchema = z.object({
   /** The ticket that says what has become of it, and that ticket's result. */
   ticket: count,
   reason: z.nullable(z.string()),
+  /** When that result was recorded. */
+  endedAt: z.nullable(z.number()),
   title: z.string(),
   author: z.nullable(z.string()),
   worktree: z.nullable(z.string()),
@@ -78,6 +80,7 @@ export function openTasksIn(
       number,
       ticket: last.ticket,
       reason: last.withdrawn ? WITHDRAWAL : last.reason,
+      endedAt: task.result?.endedAt ?? null,
       title: titleOfShared(task),
       author: first!.author ?? null,
       worktree: first!.worktree ?? null,

@@ -1,0 +1,135 @@
+/** The text output of `show`. */
+import { spell } from "../../src/advice/spell.ts";
+import { shownPath } from "../../src/git/paths/path-quote.ts";
+import { REASONS } from "../../src/landing/chain/reasons.ts";
+import type {
+  ResultDocument,
+  ShowCommitDocument,
+  ShowDocument,
+} from "../../src/landing/client/schemas.ts";
+import { describeDecision, HOST, isMergeRefusal } from "../../src/landing/client/presentation.ts";
+import { escapeLine } from "./escape.ts";
+import { describeResult, flagsNote, short } from "./landing.ts";
+import { wordForReason } from "./states.ts";
+import { splitReport } from "./steps.ts";
+
+export function describeTicket(shown: ShowDocument): string {
+  const time = (ms: number | null) => {
+    const date = new Date(ms ?? NaN);
+    return Number.isNaN(date.getTime()) ? null : date.toISOString();
+  };
+  const undone = shown.result?.undone;
+  const first = stateOfTicket(shown);
+  const later = undone?.how ?? shown.decision?.kind;
+  const state = later ? `${first}, then ${later}` : first;
+  const fields: [string, string | null][] = [
+    ["task", describeFate(shown, state)],
+    ["built on", shown.parent === undefined ? null : `task ${shown.parent}`],
+    ["overrides", shown.overrides?.join(" ") ?? null],
+    ["ticket", `${shown.ticket} (${state})${flagsNote(shown)}`],
+    ["pull request", shown.pr?.toString() ?? null],
+    ["candidate", shown.candidate],
+    ["title", shown.title],
+    ["subject", shown.subject === shown.title ? null : shown.subject ?? null],
+    ["author", shown.author ?? null],
+
+    ["worktree", shown.worktree ?? null],
+    ["submitter", shown.submitter],
+    ["submitted", time(shown.submittedAt)],
+    ["verify", shown.verifyCmd],
+    ["check", shown.check],
+    ["dropped", shown.drops.length > 0 ? shown.drops.map(shownPath).join(", ") : null],
+    ["approved by", shown.approvedBy ?? null],
+    ["decision", shown.decision ? describeDecision(shown.decision) : null],
+    ["lander", shown.result?.lander ?? null],
+    ["checked on", shown.result?.machine ?? null],
+    ["method", shown.result?.method ?? null],
+    ["started", time(shown.result?.startedAt ?? null)],
+    ["ended", time(shown.result?.endedAt ?? null)],
+    ["branch was at", shown.result?.tip ?? null],
+    ["reverted by", undone?.ticket != null ? `ticket ${undone.ticket}` : undone?.commit ?? null],
+    ["reason", undone?.why ?? null],
+    ["to land it again", undone?.how === "reverted" ? undone.command : null],
+  ];
+  const head = fields.flatMap(([name, value]) =>
+    value === null ? [] : [`${name}: ${value.replace(/\n/g, "\n  ")}`]
+  );
+  return head.join("\n") +
+    (shown.result ? `\n${describeResult(withCurrentAdvice(shown, shown.result))}` : "");
+}
+
+function stateOfTicket({ result, state, checking }: ShowDocument): string {
+  if (result) return wordForReason(result.reason);
+  if (state === "cancelled") return state;
+  return checking ? "checking" : "queued";
+}
+
+/** What has become of the task, which may have gone on under another ticket. */
+function describeFate({ number, latest, checking }: ShowDocument, ownState: string): string | null {
+  if (number === undefined) return null;
+  if (latest === undefined) return `${number} (${ownState})`;
+  const { ticket, reason, landed, undone } = latest;
+  if (landed) {
+    return `${number} (landed as ${short(landed)} with ticket ${ticket}${
+      undone ? `, then ${undone}` : ""
+    })`;
+  }
+  const waiting = checking ? "checking" : "queued";
+  return `${number} (${reason === null ? waiting : wordForReason(reason)}, with ticket ${ticket})`;
+}
+
+/** The steps in a stored report were for its submitter, at the time. */
+function withCurrentAdvice(
+  { latest, decision, parent }: ShowDocument,
+  result: ResultDocument,
+): ResultDocument {
+  if (result.outcome !== "refused") return result;
+  const { body, steps } = splitReport(result);
+  if (latest || decision) return { ...result, report: body, broken: undefined, command: undefined };
+  const { number, reason, blame } = result;
+  if (number !== undefined && parent !== undefined && reason === REASONS.blocked) {
+    return {
+      ...result,
+      report: `${body}\nTo see what task ${parent} needs, run ${spell("show", parent)}`,
+    };
+  }
+  if (number === undefined || !isMergeRefusal(reason) && blame !== "ticket") return result;
+  const command = spell("reopen", number);
+  // `reopen` prints the steps for a conflict. Those for a finding of the gate follow it.
+  const rest = steps.some((line) => line.includes("--accept")) ? steps : [];
+  return {
+    ...result,
+    command,
+    report: [`To repair task ${number}, run: ${command}`, body, ...rest].join("\n"),
+  };
+}
+
+export function describeCommit(
+  { commit, parents, author, ticket, message }: ShowCommitDocument,
+): string {
+  return [
+    `commit: ${commit}`,
+    ...parents.map((parent) => `parent: ${parent}`),
+    `author: ${escapeLine(author)}`,
+    ...ticket === null ? [] : [`ticket: ${ticket}`],
+    `message: ${message.trimEnd().replace(/\r?\n/g, "\n  ")}`,
+  ].join("\n");
+}
+
+/** The output of `show --log`. */
+export function describeLog({ ticket, result, log }: ShowDocument): string {
+  if (typeof log === "string") return log;
+  if (!result) return `ticket ${ticket} has no result yet; run ${spell("wait", ticket)}`;
+  if (result.machine === undefined) return `no check log was recorded for ticket ${ticket}`;
+  if (result.machine === HOST) {
+    return `the host has no log for ticket ${ticket}. Its result has the links to the jobs:\n` +
+      result.report.replace(/^/gm, "  ");
+  }
+  return `the log of ticket ${ticket} is not in this state directory: its checks ran on ` +
+    `${escapeLine(result.machine)}. Run ${
+      spell("show", ticket, { log: true })
+    } there; old logs are deleted.` +
+    (result.outcome === "refused"
+      ? `\nThe result has its last lines:\n${result.report.replace(/^/gm, "  ")}`
+      : "");
+}

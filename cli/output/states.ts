@@ -1,0 +1,64 @@
+/** The one word by which text calls each state of a task. Documents keep their own values, on which programs rely. */
+import { REASONS, WITHDRAWAL } from "../../src/landing/client/presentation.ts";
+import type { StatusDocument } from "../../src/landing/schemas.ts";
+
+export type Stage = StatusDocument["tickets"][number]["stage"];
+
+export const STAGE_WORDS: Readonly<Record<Stage, string>> = {
+  waiting: "queued",
+  blocked: "queued",
+  running: "checking",
+  suspect: "checking",
+  passed: "passed",
+  announced: "passed",
+  failed: "failed",
+  cancelled: "cancelled",
+  landed: "landed",
+  refused: "refused",
+};
+
+const REASON_WORDS: ReadonlyMap<string, string> = new Map([
+  [REASONS.landed, "landed"],
+  [REASONS.nothing, "empty"],
+  [REASONS.merge, "conflict"],
+  [REASONS.verify, "failed"],
+  [REASONS.timeout, "failed"],
+  [REASONS.blocked, "blocked"],
+  [REASONS.holdsCancelled, "blocked"],
+  [REASONS.approval, "approval"],
+  [REASONS.cancelled, "cancelled"],
+  [WITHDRAWAL, "reopened"],
+]);
+
+const RECORD_WORDS: ReadonlyMap<string, string> = new Map([
+  ["unqueued", "unsent"],
+  ["waiting", "queued"],
+  ["needs approval", "approval"],
+  ["given-up", "cancelled"],
+]);
+
+/** The state of a task whose last result has this reason. */
+export const wordForReason = (reason: string): string => REASON_WORDS.get(reason) ?? "refused";
+
+/** The state of one of this clone's tasks. */
+export function wordForTask(
+  { state, reason }: { readonly state: string; readonly reason?: string | null },
+): string {
+  return state === "refused" && reason ? wordForReason(reason) : RECORD_WORDS.get(state) ?? state;
+}
+
+/** Puts what a ticket waits for into those words, and says that a wait for a slot needs no action. */
+export function inStateWords(progress: string): string {
+  return progress.replace(/(?<=^tickets? [\d to]+: )verifying/, "checking")
+    .replace("; running, waiting for its checks", "; checking")
+    .replace(/; (?:running|suspect), waiting/, "; checking, waiting")
+    .replace(/\((--jobs .* adds slots)\)$/, '(no action is needed; $1, and "parallel" does not)');
+}
+
+/** Merging by name asks nothing of the reader, so only `show` mentions it. */
+export const isRoutine = (warning: string): boolean =>
+  warning.startsWith("both sides' changes were kept by merging by name");
+
+/** As text names one of this clone's tasks. */
+export const taskLabel = (name: string, number: number | undefined): string =>
+  number === undefined ? name : `task ${number}`;

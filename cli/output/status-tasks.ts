@@ -1,0 +1,74 @@
+/** Turns the tickets and open tasks of `status` into one row for each task. */
+import { timeLeft } from "../../src/landing/client/presentation.ts";
+import type { StatusDocument } from "../../src/landing/schemas.ts";
+import { formatDuration } from "../../src/platform/format.ts";
+import { describeRows, stoppedRows, type TaskRow } from "./open-tasks.ts";
+import { inStateWords, type Stage, STAGE_WORDS } from "./states.ts";
+
+type Ticket = StatusDocument["tickets"][number];
+
+/** The state already says these. */
+const USUAL_WAIT = /^(?:a lander|the tickets ahead)$/;
+
+export const isLanding = ({ lock }: StatusDocument, now: number): boolean =>
+  lock?.holder != null && !lock.claim && now <= (lock.expiresAt ?? Infinity);
+
+export const liveRuns = ({ runs }: StatusDocument, now: number): StatusDocument["runs"] =>
+  runs.filter(({ expiresAt }) => now <= (expiresAt ?? Infinity));
+
+export const isStopped = ({ paused, rewound, configError }: StatusDocument): boolean =>
+  paused !== null || rewound || configError !== null;
+
+/** A ticket whose lander has gone silent is waiting again. */
+export function stageNow(
+  status: StatusDocument,
+  { ticket, state, stage }: Ticket,
+  now: number,
+): Stage {
+  const hasRun = liveRuns(status, now).some(({ first, last }) => first <= ticket && ticket <= last);
+  const isNext = state === "processing" && isLanding(status, now);
+  return stage === "running" && !hasRun && !isNext ? "waiting" : stage;
+}
+
+export function describeTasks(status: StatusDocument, now: number, columns: number): string[] {
+  const { open = [], tasks = [], branch, unacked } = status;
+  const pending = status.tickets.filter(({ stage }) => stage !== "landed" && stage !== "refused");
+  // A task may also have a withdrawn ticket, or an original beside its resolution.
+  const deciding = pending.filter(({ number, ticket }) =>
+    open.every((task) => task.number !== number || task.needs === null && task.ticket === ticket)
+  );
+  const rows = [
+    ...stoppedRows(open, now),
+    ...deciding.map((ticket) => queuedRow(status, ticket, now)),
+  ];
+  const isOwn = ({ number }: TaskRow): boolean =>
+    tasks.some((task) => task.number === number && task.branch === branch);
+  return [
+    ...describeRows(rows.map((row) => isOwn(row) ? { ...row, from: "(you)" } : row), now, columns),
+    ...unacked > pending.length ? [`  … and ${unacked - pending.length} more`] : [],
+  ];
+}
+
+function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow {
+  const { estimatedWaitMs, waitsFor, urgent } = ticket;
+  const stage = stageNow(status, ticket, now);
+  const notes = urgent ? ["urgent"] : [];
+  const isMoving = !isStopped(status) &&
+    (isLanding(status, now) || liveRuns(status, now).length > 0);
+  if (estimatedWaitMs !== null && isMoving) {
+    const left = timeLeft(status, estimatedWaitMs, now);
+    notes.push(left < 1000 ? "soon" : `~${formatDuration(left)} left`);
+  }
+  if (waitsFor !== null && ticket.stage !== "running" && !USUAL_WAIT.test(waitsFor)) {
+    notes.push(`waits for ${inStateWords(waitsFor)}`);
+  }
+  return {
+    section: "queue",
+    number: ticket.number ?? ticket.ticket,
+    state: STAGE_WORDS[stage],
+    from: ticket.worktree ?? ticket.author ?? ticket.submitter,
+    title: (ticket.title || ticket.subject)?.replace(/\s+/g, " ") ?? "-",
+    since: ticket.submittedAt,
+    note: notes.join(", "),
+  };
+}

@@ -1,0 +1,96 @@
+/** What `show` says about the task of a ticket. */
+
+import { shellWord } from "../../../advice/shell-word.ts";
+import { type Context } from "../../call/context.ts";
+import { type LandingSession, stateOrNull } from "../../call/session.ts";
+import { type TicketEntry } from "../../chain/chain-entry.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { WITHDRAWAL } from "../../chain/decisions.ts";
+import { findResult } from "../../chain/early.ts";
+import { type Ticket } from "../../chain/message-schemas.ts";
+import { nullIfGap } from "../../chain/messages.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { readControl } from "../../lease/control.ts";
+import { runsInProgress } from "../../reports/activity.ts";
+import { type ShowDocument } from "../../reports/schemas.ts";
+import { localRuns } from "../../reports/surroundings.ts";
+import { mayBeShared, taskOfTicket } from "../../submission/sharing/lookup.ts";
+import { union } from "../../tasks/inherit.ts";
+import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
+
+type TaskFacts = Pick<
+  ShowDocument,
+  "number" | "continuesAs" | "latest" | "checking" | "parent" | "overrides"
+>;
+
+export async function taskFactsOf(
+  context: Context,
+  session: LandingSession,
+  { message }: TicketEntry,
+  state: ShowDocument["state"],
+): Promise<TaskFacts> {
+  const { queue, snapshot } = session;
+  const { ticket, agentq: terms } = message;
+  const termsOf = async (number: number): Promise<Ticket["agentq"]> =>
+    (await queue.chains.find("queue", snapshot.queue!, number, context.signal).catch(nullIfGap))
+      ?.message.agentq;
+  const facts: TaskFacts = {};
+  if (terms?.task !== undefined) facts.number = terms.follows?.first ?? ticket;
+  const below = parentLink(terms?.after)?.ticket;
+  if (below !== undefined && below < ticket) {
+    facts.parent = (await termsOf(below))?.follows?.first ?? below;
+  }
+
+  const hasStopped = state === "refused" || state === "cancelled";
+  const mayGoOn = hasStopped && ticket < numberOf(snapshot.queue) &&
+    (terms?.task !== undefined || mayBeShared(snapshot));
+  const task = mayGoOn ? await taskOfTicket(context, session, ticket) : undefined;
+  if (task?.row.shared && task.last.ticket !== ticket) facts.continuesAs = task.last.ticket;
+  const deciding = task?.carrier ?? task?.last.ticket ?? ticket;
+  if (deciding !== ticket) facts.latest = await latestOf(context, session, task!, deciding);
+
+  const overrides = union(overridesIn(terms), facts.latest && overridesIn(await termsOf(deciding)));
+  if (overrides.length > 0) facts.overrides = overrides;
+  const isQueued = facts.latest ? facts.latest.reason === null : !hasStopped && state !== "landed";
+  if (isQueued && await isChecking(context, session, deciding)) facts.checking = true;
+  return facts;
+}
+
+const overridesIn = (terms: Ticket["agentq"]): string[] => [
+  ...(terms?.accepts ?? []).map((id) => `--accept ${id}`),
+  ...(terms?.drops ?? []).map((path) => `--drop ${shellWord(path)}`),
+];
+
+async function latestOf(
+  context: Context,
+  session: LandingSession,
+  { state, last }: SharedTask,
+  ticket: number,
+): Promise<TaskFacts["latest"]> {
+  const result = (await findResult(session.queue, session.snapshot, ticket, context.signal))
+    ?.message;
+  if (result?.landed) {
+    const { tip, landed, reason } = result;
+    const { howUndone } = await import("../../submission/conclude/standing.ts");
+    const undone = await howUndone(context, session, { tip, landed });
+    return { ticket, reason, landed, ...(undone && { undone: undone.how }) };
+  }
+  if (state === "closed") return { ticket, reason: REASONS.cancelled, landed: null };
+  const isWithdrawn = ticket === last.ticket && last.withdrawn;
+  return { ticket, reason: isWithdrawn ? WITHDRAWAL : result?.reason ?? null, landed: null };
+}
+
+async function isChecking(
+  context: Context,
+  { queue, snapshot }: LandingSession,
+  ticket: number,
+): Promise<boolean> {
+  const { signal } = context;
+  const state = stateOrNull(context);
+  const own = state === null ? null : await localRuns(state, queue);
+  const control = await readControl(queue, snapshot.lock, signal);
+  const runs = await runsInProgress(queue, snapshot, control, { localRuns: own ?? [], signal });
+  return runs.some(({ first, last, expiresAt }) =>
+    first <= ticket && ticket <= last && Date.now() <= (expiresAt ?? Infinity)
+  );
+}
