@@ -22,7 +22,8 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"];
+const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"];
+const isBefore = (a: string, b: string): boolean => VERSIONS.indexOf(a) < VERSIONS.indexOf(b);
 
 /** Returns a function that defines a test for each version from `first` on. */
 const since = (first: string) => (name: string, body: (version: string) => unknown) => {
@@ -107,7 +108,8 @@ function renewRecords(directory: string): void {
 since("0.2.0")("refusal record: a rewrite that drops the other side is recognized", (version) => {
   const { dir, json } = unpack(`${version}/refusal`);
   const clone = join(dir, "clone");
-  renewRecords(join(dir, "state/refusals"));
+  // Since 0.6.0, the task's record in the clone holds the refusal.
+  if (isBefore(version, "0.6.0")) renewRecords(join(dir, "state/refusals"));
   git(clone, "fetch", "-q", "../origin.git", "main");
   git(clone, "checkout", "-qf", "--detach", "FETCH_HEAD");
   commit(clone, "Overwrite", { "a.txt": "the work that was refused\n" });
@@ -211,6 +213,45 @@ since("0.5.0")("copies: the copy of a ticket that is cancelled later stays out",
   assert.deepEqual(filesOfMain(join(dir, "origin.git")), ["a.txt", "agentq.json"]);
 });
 
+const statesIn = ({ tasks }): string[] => tasks.map(({ name, state }) => `${name} ${state}`);
+
+since("0.6.0")("task records and draft: the stack is listed, and the draft returns", (version) => {
+  const { dir, json } = unpack(`${version}/draft`);
+  const clone = { cwd: "clone" };
+
+  assert.deepEqual(statesIn(json(["status"], clone)), ["t1 landed", "t2 refused", "t3 blocked"]);
+  json(["reopen", "d1"], clone);
+  assert.equal(git(join(dir, "clone"), "show", "HEAD:committed.txt"), "committed");
+  assert.equal(readFileSync(join(dir, "clone/edited.txt"), "utf8"), "edited\n");
+});
+
+since("0.6.0")("reopened task: its repair lands the stack, and the draft returns", (version) => {
+  const { dir, json } = unpack(`${version}/repair`);
+  const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+
+  assert.deepEqual(statesIn(json(["status"], clone)), ["t1 landed", "t2 reopened", "t3 blocked"]);
+  json(["submit"], clone);
+  assert.equal(git(origin, "log", "--format=%s", "main"), "above\nbelow\nlanded\nFirst");
+  assert.equal(git(origin, "show", "main:below.txt"), "fixed");
+  for (const name of ["committed", "edited"]) {
+    assert.equal(readFileSync(join(dir, `clone/${name}.txt`), "utf8"), `${name}\n`);
+    assert.ok(!filesOfMain(origin).includes(`${name}.txt`));
+  }
+});
+
+since("0.6.0")("decisions: each one stands, and the open ticket can be approved", (version) => {
+  const { dir, json, documents } = unpack(`${version}/decisions`);
+  const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+
+  assert.deepEqual(documents(["log", "--open"], clone).map(({ ticket }) => ticket), [3]);
+  assert.equal(json(["wait", "t1"], clone).approvedBy, "Ada <ada@example.com>");
+  const { reason, decision } = json(["wait", "t2"], { ...clone, status: 1 });
+  assert.deepEqual([reason, decision.reason], ["declined", "Keep the old column"]);
+  assert.match(json(["approve", "2", "--yes"], { ...clone, status: 2 }).error.message, /gave up/);
+  json(["approve", "3", "--yes"], clone);
+  assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "approved.sql", "open.sql"]);
+});
+
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
   const { dir } = unpack(`${version}/labels`);
   const repo = await startFake(github);
@@ -257,7 +298,7 @@ function checkJobs({ run, json }, version: string, name: string, backend: string
   }
   assert.deepEqual(counts(), { pending: 0, processing: 0 });
 
-  if (VERSIONS.indexOf(version) < VERSIONS.indexOf("0.3.0") || name === "v1") return;
+  if (isBefore(version, "0.3.0") || name === "v1") return;
   assert.equal(queue("status", "later").pending, 2);
   const { data, attempts } = queue("dequeue", "later", "--receipt");
   assert.deepEqual([data, attempts], ["retried data", 1]);

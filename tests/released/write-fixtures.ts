@@ -1,9 +1,9 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
- * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0) and 5c02e3f7 (0.5.0).
- * Never write them again to make a test pass.
+ * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0) and
+ * ea6c0734 (0.6.0). Never write them again to make a test pass.
  *
- *   git worktree add ../released 5c02e3f7 && ../released/compile.sh
+ *   git worktree add ../released ea6c0734 && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -144,7 +144,7 @@ function writeTaskNotes(): void {
   archive("task-notes", dir, "origin.git", "clone", "state");
 }
 
-/** Two tickets wait. The second holds a rebuilt copy of the first, and names it in `copies`. */
+/** Two tickets wait. The second holds a rebuilt copy of the first, and names it in `after` (in 0.5.0, `copies`). */
 function writeCopies(): void {
   const { dir, clone, agentq } = landingPlace(TASK_SETTINGS);
   const draft = commit(clone, "Draft", { "draft.txt": "draft\n" });
@@ -153,8 +153,49 @@ function writeCopies(): void {
   commit(clone, "Above", { "above.txt": "above\n" });
   agentq(["sync", "--set-aside", draft]);
   agentq(["submit", "--no-wait"]);
-  assert.match(git(join(dir, "origin.git"), "log", "-1", "refs/weave/main/queue"), /"copies"/);
+  assert.match(git(join(dir, "origin.git"), "log", "-1", "refs/weave/main/queue"), /"after"/);
   archive("copies", dir, "origin.git", "clone", "state");
+}
+
+const REVIEW_SETTINGS = {
+  "agentq.json": JSON.stringify({
+    requires: "0.6",
+    verify: [{ run: "! grep -s bad below.txt" }],
+    method: "squash",
+    review: ["*.sql"],
+  }),
+};
+
+/**
+ * Task t1 landed, t2 failed its check, and t3 is blocked by t2. In the first archive, `start` has set a commit and
+ * an edit aside as a draft. In the second, t2 is reopened and has a fix that is not yet committed.
+ */
+function writeTasks(): void {
+  for (const [name, ...command] of [["draft", "start"], ["repair", "reopen", "t2"]]) {
+    const { dir, clone, agentq } = landingPlace(REVIEW_SETTINGS);
+    for (const [title, text] of [["landed", "good"], ["below", "bad"], ["above", "good"]]) {
+      commit(clone, title, { [`${title}.txt`]: `${text}\n` });
+      agentq(["submit", "--no-wait"]);
+    }
+    agentq(["land"]);
+    commit(clone, "Unfinished", { "committed.txt": "committed\n" });
+    writeFileSync(join(clone, "edited.txt"), "edited\n");
+    agentq(command);
+    if (name === "repair") writeFileSync(join(clone, "below.txt"), "fixed\n");
+    archive(name, dir, "origin.git", "clone", "state");
+  }
+}
+
+/** Four tickets needed approval. Ticket 0 is approved and waits as 4, 1 is declined, 2 is abandoned and 3 is open. */
+function writeDecisions(): void {
+  const { dir, submit, agentq } = landingPlace(REVIEW_SETTINGS);
+  for (const name of ["approved", "declined", "abandoned", "open"]) {
+    submit({ [`${name}.sql`]: `${name}\n` }, [], 1);
+  }
+  agentq(["cancel", "1", "--reason", "Keep the old column"]);
+  agentq(["abandon", "t3"]);
+  agentq(["approve", "0", "--yes", "--no-wait"]);
+  archive("decisions", dir, "origin.git", "clone", "state");
 }
 
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
@@ -222,6 +263,8 @@ writeChains("chains", "sha1");
 writeChains("sha256", "sha256");
 writeTaskNotes();
 writeCopies();
+writeTasks();
+writeDecisions();
 writeOutbox();
 writeRefusal();
 writeVerdict();
