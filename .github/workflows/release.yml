@@ -13,12 +13,12 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The tests build the earlier releases from history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
       - name: Check that the tag names this version
@@ -37,7 +37,7 @@ jobs:
       # The LGPL requires that users can link agentq with a changed JavaScriptCore.
       - name: Pack the source
         run: git archive --prefix="agentq-${GITHUB_REF_NAME#v}/" --output=dist/agentq-source.tar.gz HEAD
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: unsigned
           path: |
@@ -52,7 +52,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: unsigned
       # Adding the program to Bun's executable can leave its signature invalid.

@@ -24,6 +24,9 @@ export interface WorkflowOptions {
   readonly needsApproval: boolean;
 }
 
+/** Versions after v4 declare the runtime `node24`, which older runners of Gitea and Forgejo reject. */
+const SETUP_NODE = { github: "actions/setup-node@v7", gitea: "actions/setup-node@v4" } as const;
+
 const HOURLY = `  # A review starts no run, so approved pull requests are looked for every hour.
   schedule:
     - cron: "17 * * * *"
@@ -97,7 +100,7 @@ jobs:
     runs-on: ubuntu-latest
     concurrency: agentq-land
     steps:
-      - uses: actions/setup-node@v4
+      - uses: ${SETUP_NODE[host]}
         with:
           node-version: 22
       - name: Install agentq
