@@ -1,6 +1,6 @@
 /**
- * With the settings that 0.5.0 writes, each script of the 0.4 and 0.5 manuals runs once on 0.5.0 and once on this
- * version. Every command must keep its exit code, its outcome and its JSON fields.
+ * With the settings that a release writes, each script of its manual and of the one before runs once on that release
+ * and once on this version. Every command must keep its exit code, its outcome and its JSON fields.
  */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { stepsOf } from "../e2e/docs/transcript.ts";
 import { binary } from "../e2e/harness/agent.ts";
 import { tempDir } from "../helpers/git.ts";
-import { releasedBinary } from "../helpers/released.ts";
+import { releasedBinary, type Version } from "../helpers/released.ts";
 import { sample } from "../helpers/size.ts";
 import { blocksOf, pagesOf } from "./manual-pages.ts";
 import { exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
@@ -17,19 +17,31 @@ import { exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
 const LIMIT = { timeout: 280_000 };
 const INIT = "cd ../ada && agentq init && agentq submit -m Init && cd ../ben && agentq sync";
 const WORK = "cd ../ada && echo work > work && git add . && git commit -qm Work";
-/** These set-ups differ from the shared ones because `init` has run, or because only 0.5 has the example. */
+/** Ben's task t1 has failed its check, and t2 is stacked on it. */
+const REFUSED_STACK = "cd ../ben && echo Bye > greeting.txt && agentq submit -m Bye --no-wait && " +
+  "echo more > more && agentq submit -m More --no-wait && agentq land";
+/** Ben's task t1 conflicts with ticket 1. Both wait. */
+const COLLISION = "cd ../ada && echo Ada > app.py && agentq submit -m Ada --no-wait && " +
+  "cd ../ben && echo Ben > app.py && agentq submit -m Ben --no-wait";
+/** An example needs a command that ends by itself, and whose result does not depend on the version. */
+const COMPARED = /^agentq (?!init|self-test|log --follow)/m;
+/** These set-ups differ from the shared ones because `init` has run, or because the example is newer than 0.4. */
 const OWN_SETUPS = [
+  [/agentq (reopen|abandon) t1/, REFUSED_STACK],
+  [/agentq reopen t3 --with/, COLLISION],
+  [/agentq reopen t3/, `${COLLISION} && agentq land`],
+  [/agentq start --branch/, "cd ../ada && git push -q origin HEAD:refs/heads/release"],
   [/--set-aside/, WORK],
   [/agentq revert 8/, `${WORK} && agentq submit`],
   [/agentq revert 1f3c/, `${WORK} && git push -q`],
   [/agentq wait 7/, "cd ../ada && echo fixed > parser.txt"],
 ];
 
-/** Writes a program that adds `--json` to each command and logs the results. `init` always runs on 0.5.0. */
-function recorder(program) {
+/** Writes a program that adds `--json` to each command and logs the results. `init` always runs on the release. */
+function recorder(release: Version, program) {
   const path = join(tempDir(), "agentq");
   const script = `#!/bin/sh
-    [ "$1" = init ] && exec "${releasedBinary("0.5.0")}" "$@"
+    [ "$1" = init ] && exec "${releasedBinary(release)}" "$@"
     printf '\\0%s\\n' "$1" >> "${path}.log"
     case "$*" in *" -- "* | *--prometheus* | *--json*) ;; *) set -- "$@" --json ;; esac
     "${resolve(program)}" "$@" >> "${path}.log"
@@ -48,8 +60,8 @@ function factsOf(value, path) {
   return [path, ...inner];
 }
 
-function play(program, setup, stepsIn) {
-  const path = recorder(program);
+function play(release: Version, program, setup, stepsIn) {
+  const path = recorder(release, program);
   const world = exampleWorld(undefined, path);
   world.prepare(setup);
   world.run(stepsIn(world));
@@ -60,50 +72,68 @@ function play(program, setup, stepsIn) {
   });
 }
 
-function assertSameResults(setup, stepsIn) {
-  const before = play(releasedBinary("0.5.0"), setup, stepsIn);
-  const now = new Set(play(binary(), setup, stepsIn));
+function assertSameResults(release: Version, setup, stepsIn) {
+  const before = play(release, releasedBinary(release), setup, stepsIn);
+  const now = new Set(play(release, binary(), setup, stepsIn));
   assert.ok(before.some((fact) => fact.endsWith(".outcome=landed")));
   assert.deepEqual(before.filter((fact) => !now.has(fact)), []);
 }
 
-for (
-  const [version, page, setup = "true"] of [
-    ["0.4.0", "README.md"],
-    ["0.4.0", "docs/getting-started.md"],
-    ["0.5.0", "README.md"],
-    ["0.5.0", "docs/guides/getting-started.md"],
-    ["0.5.0", "docs/reference/secrets.md", `${INIT} && echo A=1 > ../ada/.env && ${WORK}`],
-    ["0.5.0", "docs/guides/leaks.md", `${INIT} && ${WORK} && agentq submit`],
-    ["0.5.0", "docs/guides/uninstall.md", `${INIT} && ${WORK} && agentq submit --no-wait`],
-  ]
-) {
-  test(`${version}: the steps of ${page}`, LIMIT, () => {
-    assertSameResults(setup, () => stepsOf(pagesOf(version).get(page)));
-  });
+/** The pages of a manual that show a whole session, each with the commands that precede it. */
+function toursOf(version: Version): [page: string, setup: string][] {
+  if (version === "0.4.0") return [["README.md", "true"], ["docs/getting-started.md", "true"]];
+  return [
+    ["README.md", "true"],
+    ["docs/guides/getting-started.md", "true"],
+    ["docs/reference/secrets.md", `${INIT} && echo A=1 > ../ada/.env && ${WORK}`],
+    ["docs/guides/leaks.md", `${INIT} && ${WORK} && agentq submit`],
+    ["docs/guides/uninstall.md", `${INIT} && ${WORK} && agentq submit --no-wait`],
+  ];
 }
 
-const seen = new Set();
-for (const version of ["0.4.0", "0.5.0"]) {
-  test(`${version}: the shell examples`, LIMIT, () => {
-    const blocks = blocksOf(version, "sh")
-      .filter((block) => /^agentq (?!init|self-test)/m.test(block) && !NOT_RUN.test(block))
-      .filter((block) => !seen.has(block) && seen.add(block));
-    assert.ok(blocks.length >= 3);
-    const failures = sample(blocks, 5).flatMap((block) => {
-      const setup = [...OWN_SETUPS, ...SETUPS].find(([pattern]) => pattern.test(block))?.[1];
-      const script = block.replace(/3f9c2d41|1f3c9a7be042/g, "$(git rev-parse HEAD)")
-        .replace(/(?<=agentq (wait|show|cancel) )7/g, "1");
-      const stepsIn = (world) =>
-        world.localize(script).split("\n").filter((line) => !line.startsWith("#"))
-          .map((command) => ({ command }));
-      try {
-        assertSameResults(`${INIT} && cd ../empty && ${setup ?? "cd ../ada"}`, stepsIn);
-        return [];
-      } catch (error) {
-        return [`${block}\n${error.message}`];
-      }
+function compareExample(release: Version, block: string): void {
+  const setup = [...OWN_SETUPS, ...SETUPS].find(([pattern]) => pattern.test(block))?.[1];
+  const script = block.replace(/3f9c2d41|1f3c9a7be042/g, "$(git rev-parse HEAD)")
+    .replace(/(?<=(agentq (wait|show|cancel)|--with) )7/g, "1")
+    .replace("reopen t3", "reopen t1")
+    .replace("# edit more files", "echo search > search.txt")
+    .replace("# fix it", "echo Hello again > greeting.txt")
+    .replace(/^(?=agentq submit -m "Fix the crash")/m, "echo fixed > crash.txt\n");
+  const stepsIn = (world) =>
+    world.localize(script).split("\n").filter((line) => !line.startsWith("#"))
+      .map((command) => ({ command }));
+  assertSameResults(release, `${INIT} && cd ../empty && ${setup ?? "cd ../ada"}`, stepsIn);
+}
+
+for (const [previous, release] of [["0.4.0", "0.5.0"], ["0.5.0", "0.6.0"]] as const) {
+  /** A script that both manuals show runs only once. */
+  const seen = new Set<string>();
+  const isNew = (script: string) => !seen.has(script) && seen.add(script);
+
+  for (const manual of [previous, release]) {
+    const subject = `settings of ${release}, manual of ${manual}`;
+    for (const [page, setup] of toursOf(manual)) {
+      test(`${subject}: the steps of ${page}`, LIMIT, () => {
+        const steps = stepsOf(pagesOf(manual).get(page));
+        const script = steps.map(({ command }) => command).join("\n");
+        if (isNew(script)) assertSameResults(release, setup, () => steps);
+      });
+    }
+
+    test(`${subject}: the shell examples`, LIMIT, () => {
+      const blocks = blocksOf(manual, "sh")
+        .filter((block) => COMPARED.test(block) && !NOT_RUN.test(block))
+        .filter(isNew);
+      assert.ok(blocks.length >= 3);
+      const failures = sample(blocks, 5).flatMap((block) => {
+        try {
+          compareExample(release, block);
+          return [];
+        } catch (error) {
+          return [`${block}\n${error.message}`];
+        }
+      });
+      assert.deepEqual(failures, []);
     });
-    assert.deepEqual(failures, []);
-  });
+  }
 }
