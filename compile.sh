@@ -36,6 +36,13 @@ fi
 bun=${BUN:-$PWD/node_modules/.bin/bun}
 mkdir -p dist
 notices=$("$bun" scripts/licenses.ts)
+# The notices go through a file, because Linux limits an argument to 128 KiB.
+config=dist/.part-$$-bunfig.toml
+trap 'rm -f "$config"' EXIT
+cat >"$config" <<END
+[define]
+AGENTQ_NOTICES = '$notices'
+END
 
 # build OUTFILE [--target=…]
 # Bytecode and splitting: a command's modules are neither parsed nor run before it is asked for.
@@ -48,7 +55,7 @@ build() {
   part=dist/.part-$$-${out##*/}
   "$bun" build --compile --minify --bytecode --splitting --format=esm \
     --no-compile-autoload-dotenv --no-compile-autoload-bunfig --compile-jit-policy=128 --external cpu-features \
-    --define "AGENTQ_NOTICES=$notices" "$@" \
+    --config="$config" "$@" \
     cli/main.ts src/git/checkout/checkout-thread.ts src/git/worktree/edits-thread.ts --outfile "$part" >&2
   case $out in *.exe) part=${part%.exe}.exe ;; esac
   mv -f "$part" "$out"

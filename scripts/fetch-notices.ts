@@ -1,53 +1,62 @@
-/** Downloads the notices of Bun and its libraries into dist/notices, for compile.sh. It fails unless it gets them all. */
+/**
+ * Downloads the notices of Bun and of its libraries, crates and polyfills into dist/notices, for compile.sh.
+ * It fails unless it gets them all.
+ */
+import { execFileSync } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { fetchedName, type Upstream, UPSTREAMS } from "../cli/notices/libraries.ts";
+import { downloadText, type Servers } from "./notices/download.ts";
+import { downloadSet, PACKAGE_SETS } from "./notices/package-sets.ts";
 
-const TIMEOUT_MS = 60_000;
 const OPENING_COMMENT = /^\s*\/\*[^]*?\*\//;
 
-async function download(
-  server: string,
-  { repository, ref }: Upstream,
-  file: string,
+async function downloadUpstream(
+  { repository, ref, files }: Upstream,
+  servers: Servers,
 ): Promise<string> {
-  const url = `${server}/${repository}/${ref}/${file}`;
-  const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-  const body = await response.text();
-  if (!response.ok) throw new Error(`${url} answered ${response.status}`);
-  const text = /\.[ch]$/.test(file) ? OPENING_COMMENT.exec(body)?.[0] ?? "" : body;
-  const isPage = response.headers.get("content-type")?.includes("html");
-  if (isPage || !/copyright|licen[cs]e|permission/i.test(text)) {
-    throw new Error(`${url} is not a notice`);
-  }
-  return `${file}:\n\n${text.trim()}\n`;
+  const texts = await Promise.all(files.map(async (file) => {
+    const url = `${servers.github}/${repository}/${ref}/${file}`;
+    const body = await downloadText(url);
+    const text = /\.[ch]$/.test(file) ? OPENING_COMMENT.exec(body)?.[0] ?? "" : body;
+    if (!/copyright|licen[cs]e|permission/i.test(text)) throw new Error(`${url} is not a notice`);
+    return `${file}:\n\n${text.trim()}\n`;
+  }));
+  return texts.join("\n");
 }
 
 /** Returns a message for each notice that could not be fetched. */
-export async function fetchNotices(server: string, directory: string): Promise<string[]> {
+export async function fetchNotices(servers: Servers, directory: string): Promise<string[]> {
   const problems: string[] = [];
-  mkdirSync(directory, { recursive: true });
-  for (const upstream of UPSTREAMS) {
+  const save = async (name: string, file: string, text: Promise<string>): Promise<void> => {
+    const path = join(directory, file);
     try {
-      const texts = await Promise.all(
-        upstream.files.map((file) => download(server, upstream, file)),
-      );
-      const path = join(directory, fetchedName(upstream));
-      writeFileSync(`${path}.part`, texts.join("\n"));
+      writeFileSync(`${path}.part`, await text);
       renameSync(`${path}.part`, path);
     } catch (error) {
-      problems.push(`${upstream.name}: ${(error as Error).message}`);
+      problems.push(`${name}: ${(error as Error).message}`);
     }
+  };
+  mkdirSync(directory, { recursive: true });
+  for (const upstream of UPSTREAMS) {
+    await save(upstream.name, fetchedName(upstream), downloadUpstream(upstream, servers));
   }
+  for (const set of PACKAGE_SETS) await save(set.name, set.file, downloadSet(set, servers));
   return problems;
 }
 
 if (import.meta.main) {
-  const directory = resolve(import.meta.dirname!, "../dist/notices");
-  const problems = await fetchNotices("https://raw.githubusercontent.com", directory);
+  const registry = execFileSync("npm", ["config", "get", "registry"], { encoding: "utf8" });
+  const servers: Servers = {
+    github: "https://raw.githubusercontent.com",
+    crates: "https://static.crates.io/crates",
+    npm: registry.trim().replace(/\/$/, ""),
+  };
+  const problems = await fetchNotices(servers, resolve(import.meta.dirname!, "../dist/notices"));
   if (problems.length > 0) {
-    console.error(`${problems.join("\n")}\nTry again, or correct cli/notices/libraries.ts.`);
+    console.error(problems.join("\n"));
+    console.error("Try again, or correct cli/notices/libraries.ts or scripts/notices/.");
     process.exitCode = 1;
   }
 }

@@ -4,9 +4,8 @@ import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { brotliCompressSync, constants } from "node:zlib";
-import { collectNotices } from "../cli/licenses.ts";
-import { missingFrom, runtimeComponents } from "../cli/notices/components.ts";
 import { readText } from "../cli/notices/packages.ts";
+import { executableNotices } from "./notices/executable.ts";
 
 const root = resolve(import.meta.dirname!, "..");
 const node = execFileSync("node", ["-p", "process.execPath"], { encoding: "utf8" }).trim();
@@ -18,20 +17,17 @@ const sources = {
   fetched: join(root, "dist", "notices"),
   debianDocs: "/usr/share/doc",
 };
-const missing = process.argv.includes("--complete")
-  ? missingFrom(runtimeComponents(root, sources))
-  : [];
-if (missing.length > 0) {
+const { text: notices, missing } = executableNotices(root, sources);
+if (process.argv.includes("--complete") && missing.length > 0) {
   console.error(`These notices are missing: ${missing.join(", ")}.`);
   console.error(
     "Run npm ci and npx bun scripts/fetch-notices.ts, with a Node.js that has its LICENSE file.",
   );
   process.exit(1);
 }
-const notices = collectNotices(root, sources);
 const part = join(root, "dist", `.part-${process.pid}-LICENSES.txt`);
 writeFileSync(part, notices);
 renameSync(part, join(root, "dist", "LICENSES.txt"));
-// The text becomes one argument, which Linux limits to 128 KiB. Brotli finds the repetitions that gzip misses.
+// Brotli finds the repetitions that gzip misses.
 const compressed = brotliCompressSync(notices, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } });
 console.log(JSON.stringify(compressed.toString("base64")));

@@ -1,17 +1,24 @@
 /** The binary prints the notices that are shipped beside it, and they cover everything that is bundled. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { once } from "node:events";
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { test } from "node:test";
+import { stringify } from "smol-toml";
 import { collectNotices } from "../../../cli/licenses.ts";
-import { missingFrom, runtimeComponents } from "../../../cli/notices/components.ts";
+import { runtimeComponents } from "../../../cli/notices/components.ts";
 import { POLYFILLS, SHARED_WITH_NODE } from "../../../cli/notices/libraries.ts";
-import { fetchNotices } from "../../../scripts/fetch-notices.ts";
+import { executableNotices } from "../../../scripts/notices/executable.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { binary } from "../harness/agent.ts";
+import {
+  type Answer,
+  BUN_LOCK,
+  CARGO_LOCK,
+  fetchFromServer,
+  FILES,
+  publishCrate,
+} from "./notice-server.ts";
 
 const ROOT = resolve(import.meta.dirname, "../../..");
 const read = (...path: string[]) => readFileSync(join(...path), "utf8");
@@ -21,7 +28,11 @@ const entry = (name: string) =>
 test("agentq licenses names every bundled package, the runtime and the credits", {
   timeout: 120_000,
 }, () => {
-  const text = execFileSync(binary(), ["licenses"], { cwd: tempDir(), encoding: "utf8" });
+  const text = execFileSync(binary(), ["licenses"], {
+    cwd: tempDir(),
+    encoding: "utf8",
+    maxBuffer: Infinity,
+  });
   assert.equal(text, read(dirname(binary()), "LICENSES.txt"));
   for (
     const name of [
@@ -108,24 +119,19 @@ test("an installation without the development packages says which texts it lacks
   );
 });
 
-/** Fetches from a server that has every file, unless `faults` gives another answer for its repository. */
-async function fetchFromMock(faults = {}) {
-  const server = createServer(({ url }, response) => {
-    const [status, type, body] = faults[url.split("/")[2]] ??
-      [200, "text/plain", `/* Copyright of ${url} */\nint code;`];
-    response.writeHead(status, { "content-type": type, connection: "close" }).end(body);
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const fetched = tempDir();
-  const problems = await fetchNotices(`http://127.0.0.1:${server.address().port}`, fetched);
-  server.close();
-  return { problems, fetched, nodeLicence: Object.values(SHARED_WITH_NODE).map(entry).join("") };
+async function fetchFromMock(faults: Record<string, Answer> = {}) {
+  const nodeLicence = Object.values(SHARED_WITH_NODE).map(entry).join("");
+  return { ...await fetchFromServer(faults), nodeLicence };
 }
 
 test("with the fetched texts, everything that Bun's notice lists has a notice", async () => {
   const { problems, ...sources } = await fetchFromMock();
   const components = runtimeComponents(ROOT, sources);
-  assert.deepEqual([problems, missingFrom(components)], [[], []]);
+  const { text, missing } = executableNotices(ROOT, sources);
+  assert.deepEqual([problems, missing], [[], []]);
+  assert.doesNotMatch(text, /NOT INCLUDED in|Code of a package/);
+  assert.deepEqual(text.match(/(?<=Crate terms: ).*/g), ["Apache", "MIT", "Unicode", "own"]);
+  assert.match(text, /^bare 1.0.0 \(MPL-2.0\)\n=+\n\n.*bare\/1.0.0.\n\n.* It is by Ada.$/m);
   const notices = new Map(components.map(({ name, sections }) => [name, sections[0]]));
   const rows = read(ROOT, "node_modules/bun-types/docs/project/license.mdx").matchAll(
     /^\|[^[|]*\[`?(.*?)`?\]/gm,
@@ -134,8 +140,8 @@ test("with the fetched texts, everything that Bun's notice lists has a notice", 
     "sqlite",
   ]);
   assert.match(notices.get("picohttp"), /picohttpparser\.c \*\/\n$/);
-  for (const name of POLYFILLS) {
-    assert.match(notices.get(name), /Permission is hereby granted/, name);
+  for (const name of [...POLYFILLS, "@scope/indirect"]) {
+    assert.ok(text.includes(`Terms of ${name} ${name === "acorn" ? 8 : 1}.0.0`), name);
   }
   for (
     const [name, commit] of [["Bun", Bun.revision], ["JavaScriptCore", process.versions.webkit]]
@@ -149,15 +155,43 @@ test("an error, a login page or an empty file is no notice, but Debian's copy is
     libwebp: [404, "text/plain", "No such licence"],
     lsquic: [200, "text/html", "<p>Sign in. Copyright Example"],
     uSockets: [200, "text/plain", ""],
+    "/crates/bare": [503, "text/plain", ""],
   });
-  assert.deepEqual(problems.map((text) => text.split(":")[0]), ["libwebp", "lsquic", "uSockets"]);
-  const debianDocs = tempDir();
-  write(debianDocs, "libwebp7/copyright", "Terms");
-  assert.deepEqual(missingFrom(runtimeComponents(ROOT, { ...sources, debianDocs })), [
+  assert.deepEqual(problems.map((text) => text.split(":")[0]), [
+    "libwebp",
     "lsquic",
     "uSockets",
+    "Bun's Rust crates",
   ]);
+  const debianDocs = tempDir();
+  write(debianDocs, "libwebp7/copyright", "Terms");
+  const { text, missing } = executableNotices(ROOT, { ...sources, debianDocs });
+  assert.deepEqual(missing, ["lsquic", "uSockets", "the Rust crates in Bun's Cargo.lock"]);
+  assert.ok(text.includes(`NOT INCLUDED in this build: ${missing.join(", ")}.`));
 });
+
+const [cargoLock, bunLock] = [CARGO_LOCK, BUN_LOCK].map((path) => String(FILES.get(path)));
+const unlicensed = stringify({ package: [await publishCrate("unlicensed", "1.0.0", {})] });
+
+for (
+  const [fault, path, body, message] of [
+    ["a changed crate", "/crates/bare", "changed", /bare: .* does not match its checksum/],
+    ["a changed polyfill", "/npm/util/", "changed", /util: .* does not match its checksum/],
+    ["a crate without a checksum", CARGO_LOCK, cargoLock.replace(/checksum.*/, ""), /no checksum/],
+    ["a crate from git", CARGO_LOCK, cargoLock.replace("registry+", "git+"), /unsupported source/],
+    ["a crate without a licence", CARGO_LOCK, unlicensed, /states no licence/],
+    ["an empty Cargo.lock", CARGO_LOCK, "", /expected array/],
+    ["a truncated bun.lock", BUN_LOCK, bunLock.slice(0, -3), /not valid JSON/],
+    ["a path as a name", BUN_LOCK, bunLock.replace("util@", "../util@"), /must match pattern/],
+  ]
+) {
+  test(`${fault} fails the fetch, and leaves no text of its set`, async () => {
+    const { problems, fetched } = await fetchFromServer({ [path]: [200, "text/plain", body] });
+    assert.equal(problems.length, 1);
+    assert.match(problems[0], message);
+    assert.equal(readdirSync(fetched).filter((name) => /^(crates|polyfills)/.test(name)).length, 1);
+  });
+}
 
 test("deno.json and package.json name the same version", () => {
   const [deno, npm] = ["deno.json", "package.json"].map((name) => JSON.parse(read(ROOT, name)));
