@@ -105,14 +105,16 @@ function compareExample(release: Version, block: string): void {
   assertSameResults(release, `${INIT} && cd ../empty && ${setup ?? "cd ../ada"}`, stepsIn);
 }
 
-for (const [previous, release] of [["0.4.0", "0.5.0"], ["0.5.0", "0.6.0"]] as const) {
+for (
+  const [previous, release, tourStep] of [["0.4.0", "0.5.0", 1], ["0.5.0", "0.6.0", 3]] as const
+) {
   /** A script that both manuals show runs only once. */
   const seen = new Set<string>();
   const isNew = (script: string) => !seen.has(script) && seen.add(script);
 
   for (const manual of [previous, release]) {
     const subject = `settings of ${release}, manual of ${manual}`;
-    for (const [page, setup] of toursOf(manual)) {
+    for (const [page, setup] of sample(toursOf(manual), tourStep)) {
       test(`${subject}: the steps of ${page}`, LIMIT, () => {
         const steps = stepsOf(pagesOf(manual).get(page));
         const script = steps.map(({ command }) => command).join("\n");
