@@ -1,8 +1,14 @@
 /** Finds the notice of each part of Bun among the texts on this machine. */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { fetchedName, POLYFILLS, SHARED_WITH_NODE, type Upstream, UPSTREAMS } from "./libraries.ts";
-import { dependenciesOf, packageNotice, pinnedPackage, readText, section } from "./packages.ts";
+import {
+  FETCHED_SETS,
+  fetchedName,
+  SHARED_WITH_NODE,
+  type Upstream,
+  UPSTREAMS,
+} from "./libraries.ts";
+import { readText, section } from "./packages.ts";
 
 export interface NoticeSources {
   /** The text of the licence file of Node.js. */
@@ -21,7 +27,7 @@ export interface Component {
 
 const NODE_ENTRY = /^- ([^,\n]+), located at .*\n {2}"""\n([^]*?)\n {2}"""/gm;
 
-export function runtimeComponents(root: string, sources: NoticeSources): Component[] {
+export function runtimeComponents(sources: NoticeSources): Component[] {
   const inNode = new Map(
     [...(sources.nodeLicence ?? "").matchAll(NODE_ENTRY)].map(([, name, text]) => [name, text]),
   );
@@ -30,10 +36,11 @@ export function runtimeComponents(root: string, sources: NoticeSources): Compone
     ...Object.entries(SHARED_WITH_NODE).map(([name, alias]) =>
       library(name, "Node.js", inNode.get(alias))
     ),
-    ...POLYFILLS.map((name) => {
-      const path = pinnedPackage(name, root);
-      const bundled = path ? [path, ...dependenciesOf(path)] : [];
-      return { name, sections: bundled.map((directory) => packageNotice(directory)) };
+    ...Object.values(FETCHED_SETS).flatMap(({ file, covers }): Component[] => {
+      const text = sources.fetched && readIfPresent(join(sources.fetched, file));
+      return text
+        ? [{ name: file, sections: [text] }]
+        : covers.map((name) => ({ name, sections: [] }));
     }),
   ];
 }

@@ -62,7 +62,7 @@ export const SHARED_WITH_NODE: Readonly<Record<string, string>> = {
   "simdutf": "simdutf",
 };
 
-/** The npm packages in Bun. They are development dependencies only for their notices. */
+/** The npm packages that Bun's notice names. */
 export const POLYFILLS: readonly string[] = [
   "acorn",
   "acorn-walk",
@@ -92,3 +92,11 @@ export const POLYFILLS: readonly string[] = [
 /** The name of a fetched text. It has the ref, so that the text of an earlier pin is not used. */
 export const fetchedName = ({ repository, ref }: Upstream): string =>
   `${repository.replace("/", "+")}@${ref}.txt`;
+
+export const BUN: Upstream = UPSTREAMS.find(({ name }) => name === "Bun")!;
+
+/** The sets of packages whose notices are fetched into one file each, and what a build names as missing without it. */
+export const FETCHED_SETS = {
+  polyfills: { file: `polyfills+${fetchedName(BUN)}`, covers: POLYFILLS },
+  crates: { file: `crates+${fetchedName(BUN)}`, covers: ["the Rust crates in Bun's Cargo.lock"] },
+} as const;

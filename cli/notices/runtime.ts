@@ -29,10 +29,12 @@ which each release has as agentq-source.tar.gz:
 
     BUN=/path/to/your/bun ./compile.sh
 
-The notices of Bun's libraries and polyfills follow its own. They may be from other versions than Bun has.
+The notices of Bun's libraries, crates and polyfills follow its own. They may be from other versions than Bun has.
 SQLite is in the public domain. This software is based in part on the work of the Independent JPEG Group.` +
   (missing.length > 0
-    ? `\n\nNOT INCLUDED in this build: ${missing.join(", ")}.\nBun's notice links to each project.`
+    ? `\n\nNOT INCLUDED in this build: ${
+      missing.join(", ")
+    }.\nBun's notice and source name each project.`
     : "");
 
 export function runtimeNotices(root: string, sources: NoticeSources): string[] {
@@ -46,7 +48,7 @@ export function runtimeNotices(root: string, sources: NoticeSources): string[] {
     : `${
       notInstalled("bun-types")
     }\nSee https://github.com/oven-sh/bun/blob/bun-v${version}/LICENSE.md.`;
-  const components = runtimeComponents(root, sources);
+  const components = runtimeComponents(sources);
   return [
     section(`Bun ${version}`, introduction(version, missingFrom(components))),
     section("Bun's notice", notice),

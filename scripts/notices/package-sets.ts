@@ -1,5 +1,5 @@
 /** The crates and polyfills in Bun. The notices of a set are kept in one file, so a build has all of them or none. */
-import { fetchedName, POLYFILLS, UPSTREAMS } from "../../cli/notices/libraries.ts";
+import { BUN, FETCHED_SETS } from "../../cli/notices/libraries.ts";
 import { section } from "../../cli/notices/packages.ts";
 import { crateNotice, downloadPackage, npmNotice, type PackageFiles } from "./archives.ts";
 import { downloadText, type Servers } from "./download.ts";
@@ -9,29 +9,24 @@ export interface PackageSet {
   readonly name: string;
   /** The name of the fetched text. It has Bun's commit. */
   readonly file: string;
-  /** The names that a build reports as missing without that text. */
-  readonly covers: readonly string[];
+
   /** A path in Bun's repository. */
   readonly lockFile: string;
   list(lock: string, servers: Servers): LockedPackage[] | Promise<LockedPackage[]>;
   notice(files: PackageFiles): Promise<string>;
 }
 
-const BUN = UPSTREAMS.find(({ name }) => name === "Bun")!;
-
 export const PACKAGE_SETS: readonly PackageSet[] = [
   {
     name: "Bun's polyfills",
-    file: `polyfills+${fetchedName(BUN)}`,
-    covers: POLYFILLS,
+    file: FETCHED_SETS.polyfills.file,
     lockFile: "src/node-fallbacks/bun.lock",
     list: polyfillsIn,
     notice: npmNotice,
   },
   {
     name: "Bun's Rust crates",
-    file: `crates+${fetchedName(BUN)}`,
-    covers: ["the Rust crates in Bun's Cargo.lock"],
+    file: FETCHED_SETS.crates.file,
     lockFile: "Cargo.lock",
     list: cratesIn,
     notice: crateNotice,

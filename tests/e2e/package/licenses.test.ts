@@ -115,7 +115,7 @@ test("an installation without the development packages says which texts it lacks
   assert.deepEqual(text.match(/Terms of.*/g), ["Terms of brotli"]);
   assert.match(
     text,
-    /NOT INCLUDED in this build: Bun, JavaScriptCore, .* zstd, c-ares, .* vm-browserify\./,
+    /NOT INCLUDED in this build: Bun, JavaScriptCore, .* zstd, c-ares, .* vm-browserify, the Rust crates/,
   );
 });
 
@@ -126,7 +126,7 @@ async function fetchFromMock(faults: Record<string, Answer> = {}) {
 
 test("with the fetched texts, everything that Bun's notice lists has a notice", async () => {
   const { problems, ...sources } = await fetchFromMock();
-  const components = runtimeComponents(ROOT, sources);
+  const components = runtimeComponents(sources);
   const { text, missing } = executableNotices(ROOT, sources);
   assert.deepEqual([problems, missing], [[], []]);
   assert.doesNotMatch(text, /NOT INCLUDED in|Code of a package/);
