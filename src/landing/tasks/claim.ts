@@ -154,3 +154,19 @@ export async function absorb(
     await store.remove(task.name);
   }
 }
+
+/** Takes back a claim whose submission another process has delivered, and noted, since the claim's snapshot. */
+export async function dropDeliveredClaim(
+  store: TaskStore,
+  name: string,
+  candidate: Oid,
+): Promise<void> {
+  await store.update(name, (task) => {
+    const same = task.tickets.filter((one) => one.candidate === candidate);
+    const pending = same.find(({ ticket }) => ticket === null);
+    const isDelivered = same.some(({ ticket }) =>
+      ticket !== null && ticket >= (pending?.since ?? Infinity)
+    );
+    return isDelivered ? { ...task, tickets: task.tickets.filter((one) => one !== pending) } : task;
+  });
+}

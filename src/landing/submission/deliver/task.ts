@@ -5,7 +5,13 @@ import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import type { After, Follows } from "../../chain/message-schemas.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
-import { absorb, noteTicket, recordClaim, type TaskClaim } from "../../tasks/claim.ts";
+import {
+  absorb,
+  dropDeliveredClaim,
+  noteTicket,
+  recordClaim,
+  type TaskClaim,
+} from "../../tasks/claim.ts";
 import { holds } from "../../tasks/holdings.ts";
 import { describeTask, firstTicket, ticketNumbers } from "../../tasks/naming.ts";
 import { openTasks, type TaskStore } from "../../tasks/store.ts";
@@ -65,6 +71,7 @@ export async function deliverAsTask<T>(
   const ticket = ticketOf(delivered);
   try {
     if (ticket !== null) await noteTicket(store, name, { ticket, candidate });
+    else if (how === "push") await dropDeliveredClaim(store, name, candidate);
     const isOld = before?.tickets.some((one) => ticket !== null && one.ticket === ticket);
     if (!isOld) await absorb(store, name, claim.includes);
   } catch (error) {
