@@ -52,7 +52,10 @@ export function inStateWords(progress: string): string {
   return progress.replace(/(?<=^tickets? [\d to]+: )verifying/, "checking")
     .replace("; running, waiting for its checks", "; checking")
     .replace(/; (?:running|suspect), waiting/, "; checking, waiting")
-    .replace(/\((--jobs .* adds slots)\)$/, '(no action is needed; $1, and "parallel" does not)');
+    .replace(
+      /\(--jobs .* adds slots\)$/,
+      '(no action is needed; --jobs or "jobs" limits one machine, and "parallel" all together)',
+    );
 }
 
 /** Merging by name asks nothing of the reader, so only `show` mentions it. */

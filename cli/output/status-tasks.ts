@@ -3,12 +3,12 @@ import { timeLeft } from "../../src/landing/client/presentation.ts";
 import type { StatusDocument } from "../../src/landing/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { describeRows, stoppedRows, type TaskRow } from "./open-tasks.ts";
-import { inStateWords, type Stage, STAGE_WORDS } from "./states.ts";
+import { type Stage, STAGE_WORDS } from "./states.ts";
 
 type Ticket = StatusDocument["tickets"][number];
 
 /** The state already says these. */
-const USUAL_WAIT = /^(?:a lander|the tickets ahead)$/;
+const USUAL_WAIT = /^(?:a lander|the tickets ahead|a run to end .*)$/;
 
 export const isLanding = ({ lock }: StatusDocument, now: number): boolean =>
   lock?.holder != null && !lock.claim && now <= (lock.expiresAt ?? Infinity);
@@ -60,7 +60,7 @@ function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow
     notes.push(left < 1000 ? "soon" : `~${formatDuration(left)} left`);
   }
   if (waitsFor !== null && ticket.stage !== "running" && !USUAL_WAIT.test(waitsFor)) {
-    notes.push(`waits for ${inStateWords(waitsFor)}`);
+    notes.push(`waits for ${waitsFor.replace(/ \(--jobs .*/, "")}`);
   }
   return {
     section: "queue",

@@ -18,7 +18,7 @@ export interface UnconfirmedFailure {
 
 export function describeUnconfirmed(failure: UnconfirmedFailure): string {
   const doubt = failure.first === failure.last
-    ? "it may still land, so no action is needed yet"
+    ? "it may still land; act only if your change is the cause"
     : "no action is needed while agentq finds out which is the cause";
   return `unconfirmed failure of ${labelOf(failure)} on ${failure.machine} (${doubt})`;
 }

@@ -44,6 +44,9 @@ export function watchFailure(
       const suspicion = suspicionOf(train, ticket);
       seen = suspicion && { suspicion, board };
       if (!suspicion || hasNotified || board.age(suspicion.run.at) < NOTICE_AFTER_MS) return;
+      // The failure of a batch says nothing about this ticket yet.
+      const { first, last } = unconfirmedFailure(suspicion, "");
+      if (first !== last) return;
       hasNotified = true;
       const failure = await read(suspicion, board);
       onNotice(

@@ -41,7 +41,7 @@ scenario(
         report: output.join("\n"),
       });
       const heading =
-        `unconfirmed failure of ticket 0 on ${failure.machine} (it may still land, so no action is needed yet)`;
+        `unconfirmed failure of ticket 0 on ${failure.machine} (it may still land; act only if your change is the cause)`;
       assert.ok((await run(ada, ["status"])).stdout.includes([heading, ...output].join("\n  ")));
       await until("the failure in a wait that times out", async () => {
         const { status, stdout } = await run(ben, ["wait", "0", "--wait-timeout", "2"]);

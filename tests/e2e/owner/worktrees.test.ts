@@ -25,13 +25,13 @@ WORKTREE   STATE        AGE  TASK
 (main)     finished     1s   -
 committed  unsubmitted  1s   1 commit: Search the orders by customer…
 editing    editing      1s   2 uncommitted files
-failing    refused      1s   task 4 refused: Add cart
-merging    mid-merge    1s   task 3 refused: Other notes
+failing    refused      1s   task 4 failed: Add cart
+merging    mid-merge    1s   task 3 conflict: Other notes
                              3 uncommitted files
-queued     queued       1s   task 6 waiting: Add search
-                             task 7 waiting: Add help
+queued     queued       1s   task 6 queued: Add search
+                             task 7 queued: Add help
 repaired   editing      1s   1 uncommitted file
-risky      refused      1s   task 5 needs approval: Add a table
+risky      refused      1s   task 5 approval: Add a table
 squashed   finished     1s   task 0 landed: Add notes
 
 Changed in more than one worktree:
@@ -125,23 +125,23 @@ scenario(
       assert.equal(await ada(listing), before);
 
       assert.equal(withoutAges(await ben("agentq log --open")), OPEN);
-      assert.match(await ben("agentq show 4"), /^task: 4\nworktree: failing$/m);
+      assert.match(await ben("agentq show 4"), /^task: 4 \(failed\)\n[^]*^worktree: failing$/m);
       assert.match(await ben("agentq log --since 12h --long"), /^4 .* failing +Add cart$/m);
       assert.match(
         await ben("agentq stats"),
         /^Tasks: +2 of 5 landed\nTickets per task: 1.20 \(4 took 1, 1 took 2\)$/m,
       );
       const statusIn = (name) => ada(`cd '${trees}/${name}'; agentq status`);
-      assert.equal(
-        (await statusIn("queued")).split("\n\n").at(-1),
-        "tasks of this worktree:\n  task 6 waiting: Add search\n  task 7 waiting: Add help\n",
+      assert.match(
+        await statusIn("queued"),
+        /\nIn the queue\n +6 +queued +\(you\) +Add search .*\n +7 +queued +\(you\) +Add help .*\n$/,
       );
-      assert.doesNotMatch(await statusIn("repaired"), /refused|tasks of|from this machine/);
+      assert.doesNotMatch(await statusIn("repaired"), /\(you\)|tasks of|from this machine/);
 
       await ada(`${worktrees.at(-1).remove}; git worktree remove '${trees}/failing'`);
       assert.match(
         await ada("agentq status --worktrees"),
-        /removed worktrees:\n {2}task 4 refused: Add cart\n/,
+        /removed worktrees:\n {2}task 4 failed: Add cart\n/,
       );
       await ben("agentq cancel 4 --reason 'No longer needed'");
       assert.doesNotMatch(

@@ -138,6 +138,7 @@ test("with the fetched texts, everything that Bun's notice lists has a notice", 
   );
   assert.deepEqual([...rows].map(([, name]) => name).filter((name) => !notices.has(name)), [
     "sqlite",
+    ...POLYFILLS,
   ]);
   assert.match(notices.get("picohttp"), /picohttpparser\.c \*\/\n$/);
   for (const name of [...POLYFILLS, "@scope/indirect"]) {

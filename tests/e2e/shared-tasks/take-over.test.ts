@@ -20,7 +20,7 @@ scenario(
       const stopped = await box("agentq wait --all", 1);
       assert.match(
         stopped,
-        /^0 +repair +ada +One +agentq reopen 0\n1 +parent +ada +Two +waits for task 0$/m,
+        /^ +0 +failed +ada +One .* agentq reopen 0\n +1 +blocked +ada +Two .* waits for task 0$/m,
       );
       const reopened = await box(hintAfter("To take the next", stopped));
       assert.match(reopened, /reopened task 0 "One"[^]*one\.c:1.*error/);
