@@ -1,13 +1,17 @@
 /** The text output of `show`. */
 import { spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
-import { REASONS } from "../../src/landing/chain/reasons.ts";
 import type {
   ResultDocument,
   ShowCommitDocument,
   ShowDocument,
 } from "../../src/landing/client/schemas.ts";
-import { describeDecision, HOST, isMergeRefusal } from "../../src/landing/client/presentation.ts";
+import {
+  describeDecision,
+  HOST,
+  isMergeRefusal,
+  REASONS,
+} from "../../src/landing/client/presentation.ts";
 import { escapeLine } from "./escape.ts";
 import { describeResult, flagsNote, short } from "./landing.ts";
 import { wordForReason } from "./states.ts";

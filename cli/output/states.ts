@@ -1,6 +1,6 @@
 /** The one word by which text calls each state of a task. Documents keep their own values, on which programs rely. */
 import { REASONS, WITHDRAWAL } from "../../src/landing/client/presentation.ts";
-import type { StatusDocument } from "../../src/landing/schemas.ts";
+import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 
 export type Stage = StatusDocument["tickets"][number]["stage"];
 

@@ -1,6 +1,6 @@
 /** Turns the tickets and open tasks of `status` into one row for each task. */
 import { timeLeft } from "../../src/landing/client/presentation.ts";
-import type { StatusDocument } from "../../src/landing/schemas.ts";
+import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { describeRows, stoppedRows, type TaskRow } from "./open-tasks.ts";
 import { type Stage, STAGE_WORDS } from "./states.ts";

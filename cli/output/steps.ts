@@ -1,6 +1,6 @@
 /** Takes the commands out of a refusal's report, so that they can stand last, where a terminal and `tail` keep them. */
 import { REASONS } from "../../src/landing/client/presentation.ts";
-import type { ResultDocument } from "../../src/landing/schemas.ts";
+import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 
 /** The step with the document's `command` is within this many lines at the start of its report. */
 const LEADING_LINES = 2;

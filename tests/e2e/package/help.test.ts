@@ -8,8 +8,10 @@ test("the overview has one line for each command, grouped by task", () => {
   const help = generalHelp(COMMANDS, "1.0.0");
   const listed = [...help.matchAll(/^ {2}([a-z][\w-]*) /gm)].map(([, name]) => name);
   assert.deepEqual(listed.sort(), [...new Set(COMMANDS.map(({ path }) => path[0]))].sort());
-  assert.match(help, /\nLand your work:\n {2}submit .*\n {2}try /);
-  assert.match(help, /\nLand your work:\n( {2}.*\n)* {2}revert /);
+  assert.match(
+    help,
+    /\]\n\nThe daily loop:\n +init .*\n +submit .*\n +wait .*\n +reopen .*\n +status .*\n\n/,
+  );
   const queue = COMMANDS.filter(({ path }) => path[0] === "queue");
   assert.match(generalHelp(queue, "1.0.0"), /\n {2}queue failed retry /);
 });
@@ -20,7 +22,7 @@ test("submit and revert list each of their flags once, under a heading", () => {
     const help = commandHelp(spec, { common: false });
     const listed = [...help.matchAll(/^ {2}(?:-\w, )?--([\w-]+)/gm)].map(([, name]) => name);
     assert.deepEqual(listed.sort(), spec.flags.map(({ name }) => name).sort());
-    assert.match(help, /\nWaiting:\n {2}--wait-timeout /);
+    assert.match(help, /\nCommon flags:\n( {2}.*\n)+ {2}--wait-timeout /);
     assert.doesNotMatch(help, /^(Other flags|Flags):/m);
   }
 });

@@ -21,13 +21,29 @@ async function callTool(agent, name: string, input: object) {
   return JSON.parse((await done).stdout.trim().split("\n").at(-1)).result.structuredContent;
 }
 
-test("the hint after a hotfix has conflicted is the same in text, JSON and MCP", () =>
+async function conflictingHotfix({ ada, ben }, requires: string) {
+  await ben(
+    `git switch -c release; sed -i 's/"0.7"/"${requires}"/' agentq.json; save Pin pin; git push origin release`,
+  );
+  await ada("git fetch; git switch -c hotfix --no-track origin/release; save Hotfix fix");
+  await ada(`agentq submit ${FLAGS} --no-wait`);
+  await ben("save Other fix; git push origin release");
+  await ben("agentq land --branch release --state ~/elsewhere --jobs 2");
+}
+
+test("the printed repair of a hotfix keeps its branch and its check", () =>
   withWorld(async ({ ada, ben, origin, files }) => {
-    await ben("git switch -c release; save Pin pin; git push origin release");
-    await ada("git fetch; git switch -c hotfix --no-track origin/release; save Hotfix fix");
-    await ada(`agentq submit ${FLAGS} --no-wait`);
-    await ben("save Other fix; git push origin release");
-    await ben("agentq land --branch release --state ~/elsewhere --jobs 2");
+    await conflictingHotfix({ ada, ben }, "0.7");
+    const { command } = await callTool(ada, "wait", { ticket: 0 });
+    assert.ok((await ada("agentq wait 0", 1)).includes(`run: ${command}\n`));
+    await ada(`printf 'Other\\nHotfix\\n' > fix; ${submitIn(await ada(command))}; agentq wait`);
+    assert.equal((await ada.json("show 1 --branch release")).verifyCmd, "test -f pin");
+    assert.deepEqual([git(origin, "show", "release:fix"), files()], ["Other\nHotfix", []]);
+  }));
+
+test("under requires 0.6, the hint is the same in text, JSON and MCP", () =>
+  withWorld(async ({ ada, ben, origin, files }) => {
+    await conflictingHotfix({ ada, ben }, "0.6");
 
     const hints = [
       await ada("agentq wait 0 --wait-timeout 45", 1),
