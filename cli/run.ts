@@ -167,6 +167,7 @@ async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): P
     close = () => {
       context.progress.clear();
       context.close();
+      context.repositoryOrNull.close();
     };
     const { progress } = context;
     whenWaiting((what) => progress.waiting(what));

@@ -144,7 +144,7 @@ function contentsOf({ title, changed, ticket, number = ticket! }: ResultDocument
   const more = (changed?.count ?? 0) - named.length;
   const files = named.join(", ") + (more > 0 ? ` and ${more} more` : "");
   const line = [
-    number !== ticket && `task ${number}`,
+    title && number !== ticket && `task ${number}`,
     title && escapeLine(`"${title}"`),
     files && `changed ${files}`,
   ].filter(Boolean)

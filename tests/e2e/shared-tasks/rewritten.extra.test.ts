@@ -99,3 +99,14 @@ for (const order of ["- Ben\\n- One", "- One\\n- Ben"]) {
     },
   );
 }
+
+story("a moved task whose push fails stays one task", async ({ ada, ben, server, titles }) => {
+  await ada(BROKEN_STACK);
+  await ben(`agentq land; agentq reopen 0; ${FIX}; agentq submit`);
+  server.intercept = ({ url }, response) =>
+    url.includes("receive-pack") && Boolean(response.writeHead(403).end());
+  await ada(`save Three three; ${SUBMIT}`, 2);
+  server.intercept = null;
+  await ada("agentq submit; agentq wait");
+  assert.deepEqual(titles(), ["One", "Two", "Three"]);
+});

@@ -192,8 +192,11 @@ function nextStep(
       command: spell("wait", ...wordsFor(task)),
     };
   }
+  const below = tasksBelow(tasksOf(context).list(), task);
+  const move = (isBlocked(reason) || reason === REASONS.repeated) &&
+    stepOntoRepair([task, ...below]);
+  if (move) return move;
   if (isBlocked(reason)) {
-    const below = tasksBelow(tasksOf(context).list(), task);
     const cause = below.findLast((one) =>
       ["refused", "reopened"].includes(taskState(one)) && !isCalledOff(one)
     );
@@ -213,14 +216,6 @@ function nextStep(
           labelOf(cause)
         }`,
         command: spell("reopen", ...wordsFor(cause)),
-      };
-    }
-    if (below[0] && taskState(below[0]) === "landed" && below[0].head !== task.base) {
-      return {
-        sentence: `${name} is built on an earlier version of ${
-          describeTask(below[0])
-        }. To move it onto the one that has landed`,
-        command: spell("reopen", ...wordsFor(task)),
       };
     }
     const parent = below.find(isOpen);
@@ -245,5 +240,24 @@ function nextStep(
   return {
     sentence: `Before you repair ${describeTask(task)}`,
     command: spell("reopen", ...wordsFor(task)),
+  };
+}
+
+/**
+ * The step for a stack on a version that another clone has replaced. After a conflict, `sync` would make one commit of it.
+ * @param line a task and those below it, nearest first
+ */
+function stepOntoRepair(line: readonly Task[]): { sentence: string; command: string } | null {
+  const index = line.findIndex((task) => !isOpen(task));
+  const [bottom, repaired] = [line[index - 1], line[index]];
+  if (
+    !bottom || !repaired?.isOvertaken || taskState(repaired) !== "landed" || isCalledOff(bottom)
+  ) return null;
+  if (repaired.head === bottom.base) return null;
+  return {
+    sentence: `${labelOf(bottom)} is built on an earlier version of ${
+      describeTask(repaired)
+    }. To move it onto the one that has landed`,
+    command: spell("reopen", ...wordsFor(bottom)),
   };
 }

@@ -15,6 +15,9 @@ import { placeAsSet } from "./offline.ts";
 
 const MAX_FAILURE = 300;
 
+/** A submit starts again after it has moved its commit. Only the last attempt is the task. */
+const handled = new WeakSet<AgentqError>();
+
 const isOfOrigin = (error: unknown): error is AgentqError =>
   isAgentqError(error) && error.details?.ticket === undefined &&
   (error.code in ORIGIN_ERRORS || error.details?.unsent !== undefined ||
@@ -32,7 +35,8 @@ export async function keepUnsent(
   error: unknown,
 ): Promise<void> {
   // A revert or a pull request does not come from the worktree.
-  if (!isOfOrigin(error) || conflictAdvice !== undefined) return;
+  if (!isOfOrigin(error) || conflictAdvice !== undefined || handled.has(error)) return;
+  handled.add(error);
   const { candidate } = request;
   let shared: true | undefined;
   try {

@@ -29,7 +29,7 @@ interface Agent {
 const CAUSES: readonly [RegExp, (agent: Agent) => boolean][] = [
   [/: verify command failed$/m, (agent) => agent.wanted().some(({ isBroken }) => isBroken)],
   [/would undo the changes/, ({ hasUsedGit }) => hasUsedGit],
-  // New work that conflicts with a stranger's repair cannot move onto it, and needs a `sync`.
+  // New work that conflicts with a stranger's repair cannot move onto it, and needs a repair.
   [/repeats landed commits|rebuilds your own commits/, (agent) =>
     agent.hasUsedGit ||
     agent.tasks.some(({ isTaken }) => isTaken) &&
