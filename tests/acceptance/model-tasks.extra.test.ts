@@ -61,6 +61,16 @@ for (const [name, story] of sample(Object.entries(REPAIRS), 3)) {
 
 /** Generated stories that once published the wrong files, or ended in a needless refusal. */
 const REGRESSIONS = {
+  "a draft has resolved the conflict of a task that is then cancelled": [
+    "squash",
+    `ben submit route meanwhile=land, ada submit append offers=1 meanwhile=submit, ada submit
+    bug meanwhile=landOne, ada fixFirst bug 3 meanwhile=landOne, ben reopen route 3 offers=3
+    meanwhile=submit, ada commit append 3 meanwhile=submit kills=14/0/2, ada rescue 3 offers=1
+    meanwhile=landOne, ada sync bug 2 meanwhile=landOne, ben land append meanwhile=land, ben
+    sync 1 offers=3 meanwhile=land, ada cancel 3 meanwhile=cancel, ada repeatTitle delete 1
+    offers=1, ben wait append 2 offers=3 meanwhile=cancel, ben loseOrigin append offers=1
+    meanwhile=cancel`,
+  ],
   "another process delivers what a living one has failed to push": [
     "squash",
     "ada loseOrigin 1 kills=0/40/0",

@@ -141,6 +141,7 @@ export function replay(
     }
     mergeUpTo(end);
     result = withPlainMerge(result, end, foreign);
+    result = withoutForeignConflicts(result, range.filter((one) => !isLeftOut(one)), tree);
     for (const commit of range) {
       const right = corrected(commit);
       if (right === null) continue;
@@ -164,18 +165,39 @@ export function replay(
         paths.delete(path);
       }
     }
+    return withFilesOf(result, plain, paths);
+  }
+
+  /** Settles the conflicts of left-out commits that the own ones, picked one by one, would neither meet nor change. */
+  function withoutForeignConflicts(result: Merged, own: readonly Classified[], tree: Oid): Merged {
+    const paths = new Set(
+      result.stages.map(({ path }) => path).filter((path) => !ownPaths.has(path)),
+    );
+    if (paths.size === 0 || own.some((one) => resolutions.has(one) || one.kind !== "new")) {
+      return result;
+    }
+    const picked = own.reduce((soFar, commit) => pick(commit, soFar), unchanged(tree));
+    for (
+      const { path } of [...picked.stages, ...treePaths(objects).differences(tree, picked.tree)]
+    ) paths.delete(path);
+    const settled = withFilesOf(result, picked, paths);
+    // The agent still has to see the conflict that made a pick fail.
+    return settled.clean ? result : settled;
+  }
+
+  function withFilesOf(result: Merged, other: Merged, paths: ReadonlySet<string>): Merged {
     if (paths.size === 0) return result;
     const choose = <T extends { path: string }>(old: readonly T[], wanted: readonly T[]): T[] => [
       ...old.filter(({ path }) => !paths.has(path)),
       ...wanted.filter(({ path }) => paths.has(path)),
     ];
-    const conflicts = choose(result.conflicts, plain.conflicts);
-    const tree = withPathsOf(objects, result.tree, plain.tree, paths);
+    const conflicts = choose(result.conflicts, other.conflicts);
+    const tree = withPathsOf(objects, result.tree, other.tree, paths);
     return {
       clean: conflicts.length === 0,
       tree,
       conflicts,
-      stages: choose(result.stages, plain.stages),
+      stages: choose(result.stages, other.stages),
     };
   }
 
