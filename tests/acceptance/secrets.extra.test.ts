@@ -101,12 +101,12 @@ scenario(
       write(ben.dir, "deploy.pem", dummyKey());
       appendFileSync(join(ben.dir, "NOTES.md"), "Ben\n");
       const conflict = await run(ben, ["submit", "-m", "Describe it too"]);
-      assert.match(conflict.stdout + conflict.stderr, /agentq commit/);
+      printed.push(await follow(ben, /agentq reopen \d+/.exec(conflict.stdout)[0]));
       write(ben.dir, "NOTES.md", "# Notes\nAda\nBen\n");
       printed.push(
         conflict.stdout,
         conflict.stderr,
-        await follow(ben, "agentq commit && agentq submit"),
+        await follow(ben, "agentq submit"),
       );
 
       // Cy commits with git, and only an intermediate commit has the secrets.

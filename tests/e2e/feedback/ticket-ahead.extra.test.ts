@@ -37,7 +37,9 @@ test("the resolution lands after the other ticket, under the task's title", () =
     await ada(`${KEEP_BOTH}; ${/Then run (.*)/.exec(reopened)[1]}`);
     assert.equal(withoutIds(told + reopened), OFFER_AND_MERGE);
     assert.equal(await ada("cat list; git status --short"), "Visits\n");
-    assert.match(await ada("agentq status"), /^1 .* waiting .* ticket 0, a conflict/m);
+    assert.equal((await ada.json("status")).tickets[1].waitsFor, "ticket 0, a conflict");
+    // The original and its resolution are one task.
+    assert.equal((await ada("agentq status")).match(/^ +1 .* Visits/gm).length, 1);
     await ada("agentq wait");
     assert.deepEqual([titles(), list()], [["Login", "Visits"], ["Login", "Visits"]]);
     assert.equal(await ada("cat list"), "Login\nVisits\n");

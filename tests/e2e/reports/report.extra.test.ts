@@ -50,7 +50,7 @@ scenario(
       const text = (selector) => page.locator(selector).first().textContent();
       assert.equal(await text(`#ticket-${ticket} .subject`), MARKUP);
       assert.equal(await text(`#ticket-${ticket - 1} .author`), MARKUP);
-      assert.equal(await text(`#ticket-${ticket + 1} .result`), "waiting");
+      assert.equal(await text(`#ticket-${ticket + 1} .result`), "queued");
       assert.ok((await text("#refusals")).includes(MARKUP));
       assert.ok((await text("#flaky")).includes(MARKUP));
       assert.equal(await page.locator(".machine", { hasText: MARKUP }).count(), 1);
