@@ -53,7 +53,7 @@ export async function crateNotice(files: PackageFiles): Promise<string> {
     const by = authors.length > 0 ? ` It is by ${authors.join(", ")}.` : "";
     texts.push(`The crate has no licence file.${by}`);
   }
-  // The MPL requires that users are told where the source is.
+  // The MPL requires a notice of where to get the source.
   const source = `The source of this Rust crate is at https://crates.io/crates/${name}/${version}.`;
   return section(`${name} ${version} (${license ?? "see below"})`, [source, ...texts].join("\n\n"));
 }
