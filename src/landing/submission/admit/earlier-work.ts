@@ -92,6 +92,10 @@ export async function examineEarlierWork(
 
   const others = await othersTickets(admission, asked, stack);
   stack = { ...stack, commits: stack.commits.filter((oid) => !others.commits.has(oid)) };
+  const awaited = having("after").filter(({ isAwaited }) => isAwaited).flatMap((one) => {
+    const { ticket } = lastTicket(one.task);
+    return ticket === null ? [] : { ticket, commit: endOf(one) };
+  });
   const requeued = having("requeue").map((one) => {
     const commit = endOf(one);
     const request = {
@@ -101,15 +105,13 @@ export async function examineEarlierWork(
       ...(one.task.flags.urgent && { urgent: true }),
       accepts: asked.accepts ?? [],
       unattended: asked.unattended,
+      // Its delivery admits it again, and must not repeat the question that `--after` has answered.
+      after: awaited.filter((below) => holds(clone, commit, below.commit)),
     };
     return claimOf(clone, stack, one, request);
   });
   const { request, task } = claimOf(clone, stack, repaired, asked);
   const replaces = request.replaces ?? await repeatedRefusal(clone, stack, asked.candidate);
-  const awaited = having("after").filter(({ isAwaited }) => isAwaited).flatMap((one) => {
-    const { ticket } = lastTicket(one.task);
-    return ticket === null ? [] : { ticket, commit: endOf(one) };
-  });
   const last = repaired && lastTicket(repaired.task);
   return {
     request: { ...request, ...(replaces && { replaces }), after: [...others.after, ...awaited] },

@@ -51,8 +51,14 @@ export async function askAbout(
   const checkout = head === request.candidate
     ? ""
     : `check out ${request.candidate.slice(0, 12)} and `;
-  const leaveOut =
-    `To land only your new work, and keep the earlier work under a backup ref, ${checkout}run: ${setAside}`;
+  // `sync` works on HEAD, but `abandon` queues an unsent task from its record.
+  const isUnsentElsewhere = head !== request.candidate && !("submission" in request) &&
+    related.some(({ isOwn, state, task }) => isOwn && state === "unqueued" && task.shared);
+  const leaveOut = isUnsentElsewhere
+    ? `To land only your new work, and abandon the earlier work, run: ${
+      asked.map(({ task }) => abandonOnly(task)).reverse().join(" && ")
+    }`
+    : `To land only your new work, and keep the earlier work under a backup ref, ${checkout}run: ${setAside}`;
   const isRepairable = asked.every(({ state, form }) =>
     state !== "given-up" && form !== "combined"
   );
@@ -72,7 +78,7 @@ export async function askAbout(
     // `sync` would also set a refused task aside, and after a conflict it makes one commit of the tasks that stay.
     const atRisk = newWork === "commits" ? related.filter(isHeld) : asked;
     if (vetoed && atRisk.some(({ state }) => state !== "given-up" && state !== "landed")) {
-      const abandon = spell("abandon", { keepAbove: true }, ...wordsFor(vetoed.task));
+      const abandon = abandonOnly(vetoed.task);
       ways[0] =
         `To go on with your other tasks without it, run ${abandon}\nFollow its advice, and then repeat this command.`;
     }
@@ -108,6 +114,9 @@ export async function askAbout(
     details: { work, ...fieldsFor(task), repair, newTask, reopen, setAside, include },
   });
 }
+
+const abandonOnly = (task: Task): string =>
+  spell("abandon", { keepAbove: true }, ...wordsFor(task));
 
 export function describeRefusal(task: Task): string {
   const { ticket, reason, closed, files = [] } = lastTicket(task);
