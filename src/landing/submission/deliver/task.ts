@@ -4,6 +4,7 @@ import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import type { After, Follows } from "../../chain/message-schemas.ts";
+import { isPlaceholder } from "../../integrate/title.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import {
   absorb,
@@ -50,8 +51,11 @@ export async function deliverAsTask<T>(
   const follows = how === "push" && before ? followsOf(admission, before) : undefined;
   const shared = isEnabledFor(admission, candidate, "sharedTasks") || undefined;
   const author = before?.imported?.author ?? request.author;
+  // Other clones list a task under this subject, and that of a merge says nothing about it.
+  const needsSubject = shared && !request.title && isPlaceholder(request.subject ?? "");
   request = {
     ...request,
+    ...(needsSubject && { subject: claim.title }),
     follows,
     shared,
     unattended: shared && request.unattended,
