@@ -20,7 +20,12 @@ story(
   },
 );
 
-for (const [edit, status] of [["true", 0], ["echo more >> list", 1], ["echo more >> one", 1]]) {
+for (
+  const [edit, status] of [["true", 0], ["echo more >> list", 1], ["echo One >> list", 1], [
+    "echo more >> one",
+    1,
+  ]]
+) {
   story(`wait exits ${status} after "${edit}" in a rebase's conflict`, async ({ ada, ben }) => {
     await ben("save Ben list; git push -q");
     await ada(`save One list one; ${SUBMIT} || agentq reopen 0; ${RESOLVE}; ${SUBMIT}`);
@@ -110,3 +115,32 @@ story("a moved task whose push fails stays one task", async ({ ada, ben, server,
   await ada("agentq submit; agentq wait");
   assert.deepEqual(titles(), ["One", "Two", "Three"]);
 });
+
+story("lines that were moved beside a rebase's conflict survive sync", async ({ ada, ben }) => {
+  const log = (old, added) =>
+    `printf '## Unreleased\\n${old}\\n- C\\n- D\\n${added}' > CHANGELOG.md`;
+  await ada(`${log("- A\\n- B", "")}; save Log; git push -q`);
+  await ben(`git pull -q; ${log("- A\\n- B", "- Ben\\n")}; save Ben; git push -q`);
+  await ada(`${log("- A\\n- B", "- One\\n")}; save One; ${SUBMIT}`);
+  const resolve = log("- B\\n- A", "- Ben\\n- One\\n");
+  await ada(`git pull -q --rebase || { ${resolve}; git add -A; git rebase --continue; }`);
+  assert.match(await ada("agentq wait", 1), /has not been submitted/);
+  assert.match(await ada("agentq sync; cat CHANGELOG.md"), /- B\n- A\n/);
+});
+
+story("other clones know the title of a task that ends in a merge", async ({ ada, ben }) => {
+  await ben("save Ben ben; git push -q");
+  await ada(`save One one; agentq sync; ${SUBMIT}`);
+  assert.equal(JSON.parse(await ben("agentq status --json")).open[0].title, "One");
+});
+
+story(
+  "the commands of show lead a stranger from a blocked task to the repair",
+  async ({ ada, ben, titles }) => {
+    await ada(BROKEN_STACK);
+    await ben("agentq land");
+    const parent = await ben(hintAfter("To see what task 0 needs", await ben("agentq show 1")));
+    await ben(`${hintAfter("To repair task 0", parent)}; ${FIX}; agentq submit; agentq wait`);
+    assert.deepEqual(titles(), ["One", "Two"]);
+  },
+);

@@ -5,10 +5,9 @@ import { type Oid } from "../../../git/types.ts";
 import { isRegular } from "../../../merge/entry.ts";
 import { type TreeMerge } from "../../../merge/merge-trees.ts";
 import { type Overlay } from "../../../merge/overlay.ts";
+import { changesOnlyConflicts, hasOnlyLinesOf } from "../../../merge/resolved-text.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import { type MergeOptions } from "../../../merge/types.ts";
-
-const CONFLICT = /^<{7}[^]*?^>{7}.*\n?/gm;
 
 /**
  * The paths in which `tree` has an edit of its own. Choosing among the lines of a conflict is not one.
@@ -25,24 +24,16 @@ export function editedPaths(
   if (differences.length === 0) return [];
   const byGit = merge({ ...options, resolveConflict: undefined });
   const textOf = (oid: Oid): string => asBuffer(objects.read(oid).data).toString("latin1");
-  return differences.filter(({ path, right: resolved }) => {
+  return differences.filter(({ path, left: byName, right: resolved }) => {
     const marked = paths.at(byGit.tree, path);
     const sides = byGit.stages.filter((stage) => stage.path === path);
     if (sides.length === 0) return marked.oid !== resolved.oid || marked.mode !== resolved.mode;
     if (resolved.mode === 0) return sides.length === 3;
     if (sides.some(({ oid }) => oid === resolved.oid)) return false;
-    return !isRegular(marked.mode) || !isRegular(resolved.mode) ||
-      !onlyChooses(textOf(marked.oid), textOf(resolved.oid));
+    if (![marked, byName, resolved].every(({ mode }) => isRegular(mode))) return true;
+    const text = textOf(resolved.oid);
+    // Git shows a line that both sides added only once, such as the closing brace of two new functions.
+    const addsNoLine = [marked, byName].some(({ oid }) => hasOnlyLinesOf(textOf(oid), text));
+    return !addsNoLine || !changesOnlyConflicts(textOf(marked.oid), text);
   }).map(({ path }) => path);
-}
-
-/** Whether `resolved` has no new line, and all those outside the conflicts in their order. */
-function onlyChooses(marked: string, resolved: string): boolean {
-  const known = new Set(marked.split("\n"));
-  const missing = marked.replace(CONFLICT, "").split("\n").reverse();
-  for (const line of resolved.split("\n")) {
-    if (!known.has(line)) return false;
-    if (line === missing.at(-1)) missing.pop();
-  }
-  return missing.length === 0;
 }

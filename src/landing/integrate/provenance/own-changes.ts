@@ -6,6 +6,7 @@ import type { Version } from "../../../merge/entry.ts";
 import { mergeCommits } from "../../../merge/merge-commits.ts";
 import { mergeTrees, type TreeMerge } from "../../../merge/merge-trees.ts";
 import type { Overlay } from "../../../merge/overlay.ts";
+import { changesOnlyConflicts } from "../../../merge/resolved-text.ts";
 import { mergeTexts } from "../../../merge/text/merge3.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import type { ConflictResolver, MergeOptions } from "../../../merge/types.ts";
@@ -133,7 +134,7 @@ export function ownChanges(
   ]];
 }
 
-/** Git does not merge by name. Its user may have kept the same lines in another order, which is not new work. */
+/** Git does not merge by name. Its user may have kept the lines of a conflict in another order, which is not new work. */
 function inResolvedOrder(
   objects: Overlay,
   original: Oid,
@@ -142,14 +143,14 @@ function inResolvedOrder(
   options: MergeOptions,
 ): Oid {
   const resolved = summaryOf(objects, commit).tree;
-  const { stages } = rebased(objects, original, commit, { ...options, resolveConflict: undefined });
-  const sortedLines = ({ oid }: Version): string =>
-    asBuffer(objects.read(oid).data).toString("latin1").split("\n").sort().join("\n");
-  const reordered = treePaths(objects).differences(merged, resolved).filter((
-    { path, left, right },
-  ) =>
-    stages.some((stage) => stage.path === path) && isFileMode(left.mode) &&
-    left.mode === right.mode && sortedLines(left) === sortedLines(right)
+  const byGit = rebased(objects, original, commit, { ...options, resolveConflict: undefined });
+  const paths = treePaths(objects);
+  const textOf = ({ oid }: Version): string => asBuffer(objects.read(oid).data).toString("latin1");
+  const sortedLines = (file: Version): string => textOf(file).split("\n").sort().join("\n");
+  const reordered = paths.differences(merged, resolved).filter(({ path, left, right }) =>
+    byGit.stages.some((stage) => stage.path === path) && isFileMode(left.mode) &&
+    left.mode === right.mode && sortedLines(left) === sortedLines(right) &&
+    changesOnlyConflicts(textOf(paths.at(byGit.tree, path)), textOf(right))
   );
   return withPathsOf(objects, merged, resolved, new Set(reordered.map(({ path }) => path)));
 }
