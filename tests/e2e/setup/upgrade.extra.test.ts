@@ -196,3 +196,23 @@ scenario("an edited passage of the same loop stays, and its new text is shown", 
   assert.match(read(agent, SKILL_FILE), /Ask Ben/);
   assert.match(read(agent, "agentq.json"), /"0\.7"/);
 });
+
+scenario("the advice for edited steps leads to the instructions of a new project", async () => {
+  const { agent } = await served(C_PROJECT);
+  write(agent.dir, "AGENTS.md", "# Ours\n");
+  await runJson(agent, ["init"], 0, { binary: releasedBinary("0.4.0") });
+  const skill = read(agent, SKILL_FILE).replace("| `nothing to land`", "| Ours | Ask Ben. |\n$&");
+  write(agent.dir, SKILL_FILE, skill);
+  const { upgrade, files } = await runJson(agent, APPLY);
+  const [, marker, folder, command] = /is marked (.*) and the (\S+) folders, run agentq (.*?),/
+    .exec(upgrade.notes.join());
+  const settings = read(agent, "agentq.json");
+  for (const { path } of files) {
+    if (path.includes(folder)) fs.rmSync(join(agent.dir, path, ".."), { recursive: true });
+    else write(agent.dir, path, read(agent, path).split(marker)[0].replace(/\n\n$/, "\n"));
+  }
+  await runJson(agent, command.split(" "));
+  assert.equal(read(agent, "AGENTS.md"), `# Ours\n\n${AGENTS_SECTION}`);
+  assert.equal(read(agent, SKILL_FILE), SKILL);
+  assert.equal(read(agent, "agentq.json"), settings);
+});
