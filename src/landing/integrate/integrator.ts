@@ -10,6 +10,7 @@
 import { advice, joinAdvice, type Part, reportOf } from "../../advice/text.ts";
 import { command } from "../../advice/command.ts";
 import { enumerate } from "../../git/history/enumerate.ts";
+import { isAncestor } from "../../git/history/history.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
@@ -27,10 +28,16 @@ import { landingMerge } from "./landing-merge.ts";
 import { linearize } from "./linear.ts";
 import { landingCommit, landingSubject } from "./merge-commit.ts";
 import { needsRecords, recentLandings, touchesRecentWork } from "./recent-landings.ts";
-import { summaryOf } from "./provenance/commits.ts";
-import { fetchIfKept, newCommits, withRewrites } from "./provenance/landed.ts";
+import { hasCommit, summaryOf } from "./provenance/commits.ts";
+import {
+  fetchIfKept,
+  findRewrites,
+  newCommits,
+  type Rewrites,
+  withRewrites,
+} from "./provenance/landed.ts";
 import { describeCommits, type Objection, objectionTo } from "./provenance/objection.ts";
-import { survey } from "./provenance/survey.ts";
+import { type Provenance, survey } from "./provenance/survey.ts";
 import { createSealer } from "./seal.ts";
 import { commitThatStartsCi, spreadsMarker } from "./skip-ci.ts";
 import { chooseTitle, withTitle } from "./title.ts";
@@ -96,7 +103,10 @@ export function createIntegrator(
       for (const landing of recent) await fetchIfKept(objects, landing.tip, signal);
     }
     const judged = await withoutPurgedOriginal(objects, ticket, signal);
-    const gated = await run(() => landingMerge(history, judged, tip, recent));
+    const rewrites = provenance &&
+      await rewritesForGate(objects, judged, provenance, landings!, signal);
+    const judgedHistory = rewrites ? withRewrites(objects, rewrites) : objects;
+    const gated = await run(() => landingMerge(judgedHistory, judged, tip, recent));
     if (gated.verdict === "refused" || tip === null) return gated;
     const config = settingsFor(ticket, await configAt(tip));
     const titled = ticket.message.agentq?.title ? ticket : await objects.withLazyFetch(() => {
@@ -171,6 +181,22 @@ async function withoutPurgedOriginal(
   await fetchIfKept(objects, agentq.replaces.candidate, signal);
   if (objects.has(agentq.replaces.candidate)) return ticket;
   return { ...ticket, message: { ...ticket.message, agentq: { ...agentq, replaces: undefined } } };
+}
+
+/** The gate also repeats the merges of the candidate that a ticket rewrites. Their bases may depend on older landings. */
+async function rewritesForGate(
+  objects: WorkingObjects,
+  { message }: TicketEntry,
+  { tip, head, rewrites }: Provenance,
+  landings: Landings,
+  signal: AbortSignal,
+): Promise<Rewrites> {
+  const earlier = message.agentq?.replaces?.candidate;
+  if (earlier === undefined || !hasCommit(objects, earlier)) return rewrites;
+  if (await objects.withLazyFetch(() => isAncestor(objects, earlier, head), signal)) {
+    return rewrites;
+  }
+  return new Map([...await findRewrites(objects, tip, earlier, landings, signal), ...rewrites]);
 }
 
 /** The title needs the gate's verdict first, so the merge commit gets it afterwards. */

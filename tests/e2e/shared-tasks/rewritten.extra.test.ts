@@ -144,3 +144,17 @@ story(
     assert.deepEqual(titles(), ["One", "Two"]);
   },
 );
+
+story(
+  "a blocked task that has merged the landing of a resolution passes the gate",
+  async ({ ada, ben, titles }) => {
+    await ada("save Start list; git push -q");
+    await ben(`git pull -q; echo Ben >> list; save Ben; ${SUBMIT}`);
+    await ada(`echo One >> list; save One; ${SUBMIT}; agentq reopen 1 --with 0`);
+    await ada(`printf 'Start\\nOne\\nBen\\n' > list; ${SUBMIT}`);
+    await ben("agentq land");
+    await ada(`save Two one.c; ${SUBMIT}; agentq sync; echo Three >> list; save Three; ${SUBMIT}`);
+    await ada(`agentq wait || agentq reopen 3; ${FIX}; ${SUBMIT}; agentq wait`);
+    assert.deepEqual(titles(), ["Start", "Ben", "One", "Two", "Three"]);
+  },
+);
