@@ -71,6 +71,12 @@ const REGRESSIONS = {
     offers=1, ben wait append 2 offers=3 meanwhile=cancel, ben loseOrigin append offers=1
     meanwhile=cancel`,
   ],
+
+  "a new task shares only its stack with a cancelled one": [
+    "rebase",
+    `ben submit append, ada submit, ada submit route, ada landOne, ada submit append 1
+    meanwhile=cancel, ada land, ada submit append`,
+  ],
   "another process delivers what a living one has failed to push": [
     "squash",
     "ada loseOrigin 1 kills=0/40/0",

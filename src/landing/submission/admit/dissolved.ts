@@ -100,8 +100,9 @@ export async function repeatedRefusal(
     const isAnswered = tasks.map(lastTicket).some(({ replaces, reason, landed }) =>
       replaces?.candidate === original?.candidate && (reason === null || landed)
     );
-    const repeats = !isAnswered && await repeatsChanges(clone, candidate, task.head, upstream)
-      .catch((error) => isAgentqError(error, "object-missing") ? false : Promise.reject(error));
+    const repeats = !isAnswered &&
+      await repeatsChanges(clone, candidate, task.head, upstream, task.base)
+        .catch((error) => isAgentqError(error, "object-missing") ? false : Promise.reject(error));
     if (repeats) return original;
   }
   return undefined;
