@@ -158,3 +158,16 @@ story(
     assert.deepEqual(titles(), ["Start", "Ben", "One", "Two", "Three"]);
   },
 );
+
+story(
+  "tasks stay apart on a stack whose repair by a stranger has partly landed",
+  async ({ ada, ben, titles }) => {
+    await ada(`${BROKEN_STACK}; save Three three; ${SUBMIT}`);
+    await ben(`agentq land; agentq reopen 0; ${FIX}; echo Ben > list; ${SUBMIT}`);
+    await ada(`save Four list; ${SUBMIT}; save Five five; ${SUBMIT}`);
+    await ben("agentq land --max 2");
+    await ada(hintAfter("To move it onto", await ada("agentq wait 6", 1)));
+    await ada("printf 'Ben\\nFour\\n' > list; agentq submit; agentq wait");
+    assert.deepEqual(titles(), ["One", "Two", "Three", "Four", "Five"]);
+  },
+);

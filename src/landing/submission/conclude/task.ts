@@ -194,7 +194,7 @@ function nextStep(
   }
   const below = tasksBelow(tasksOf(context).list(), task);
   const move = (isBlocked(reason) || reason === REASONS.repeated) &&
-    stepOntoRepair([task, ...below]);
+    stepOntoRepair([task, ...below], reason);
   if (move) return move;
   if (isBlocked(reason)) {
     const cause = below.findLast((one) =>
@@ -247,17 +247,22 @@ function nextStep(
  * The step for a stack on a version that another clone has replaced. After a conflict, `sync` would make one commit of it.
  * @param line a task and those below it, nearest first
  */
-function stepOntoRepair(line: readonly Task[]): { sentence: string; command: string } | null {
-  const index = line.findIndex((task) => !isOpen(task));
+function stepOntoRepair(
+  line: readonly Task[],
+  reason: string,
+): { sentence: string; command: string } | null {
+  // A blocked task is queued again behind an open parent. One that repeats landed commits is not.
+  const index = line.findIndex((task, depth) =>
+    !isOpen(task) || reason === REASONS.repeated && depth > 0 && task.isOvertaken
+  );
   const [bottom, repaired] = [line[index - 1], line[index]];
-  if (
-    !bottom || !repaired?.isOvertaken || taskState(repaired) !== "landed" || isCalledOff(bottom)
-  ) return null;
+  if (!bottom || !repaired?.isOvertaken || taskState(repaired) === "given-up") return null;
+  if (isCalledOff(bottom) || isCalledOff(repaired)) return null;
   if (repaired.head === bottom.base) return null;
   return {
     sentence: `${labelOf(bottom)} is built on an earlier version of ${
       describeTask(repaired)
-    }. To move it onto the one that has landed`,
+    }. To move it onto the current one`,
     command: spell("reopen", ...wordsFor(bottom)),
   };
 }
