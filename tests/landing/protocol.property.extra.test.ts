@@ -354,7 +354,7 @@ const RUNS = size(50, 5000);
 
 test(
   `the queue's invariants hold in ${RUNS} random simulations`,
-  { timeout: 600_000 },
+  { timeout: size(600_000, 3_600_000) },
   async () => {
     await fc.assert(
       fc.asyncProperty(plans, async (plan) => {
