@@ -17,14 +17,14 @@ const REPAIRS = {
     `ben submit append, ben submit 2, ada submit, ada submit append, ada landOne, ada reopen`,
   "the task above a resolution meets the colleague's next task":
     `ben submit append, ada submit append offers=1, ben submit route, ada submit route offers=1`,
-  "a resolution meets the colleague's next task":
-    `ben submit append, ada submit append offers=1 meanwhile=submit, ada landOne, ada submit`,
   "the task above a waiting resolution is reopened":
     `ben submit append, ada submit append offers=1, ada submit, ada landOne, ada reopen`,
 };
 
 const STORIES = {
   ...REPAIRS,
+  "a resolution meets the colleague's next task":
+    `ben submit append, ada submit append offers=1 meanwhile=submit, ada landOne, ada submit`,
   "git pulls after wait was killed while it moved the clone":
     "ben submit append, ada land, ben wait kills=13, ada sync, ada submit append 3, ben pull 2",
   "a resolved task is replayed on its repaired parent":
