@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
-import { FIX, hintAfter, SUBMIT } from "./steps.ts";
+import { BROKEN_STACK, FIX, hintAfter, SUBMIT } from "./steps.ts";
 
 const story = (name, body) => scenario(name, () => withWorld(body));
 
@@ -34,3 +34,24 @@ story("an unsent task that HEAD has left lands without its cancelled parent", as
   assert.deepEqual(titles(), ["Two"]);
   assert.equal(git(origin, "show", "--format=", "--name-only", "main"), "two");
 });
+
+for (
+  const [end, expected] of [
+    ["agentq land", ["Two", "Three"]],
+    ["agentq cancel 0; agentq cancel 1", ["Three"]],
+  ]
+) {
+  story(
+    `an unsent task leaves earlier work out after "${end}"`,
+    async ({ ada, ben, server, titles }) => {
+      await ada(BROKEN_STACK);
+      server.intercept = (_, response) => Boolean(response.writeHead(403).end());
+      await ada(`save Three three; git tag unsent; ${SUBMIT}`, 2);
+      server.intercept = null;
+      await ben(end);
+      const question = await ada(`agentq start; ${SUBMIT} --candidate unsent`, 1);
+      await ada(`${hintAfter("and abandon the earlier work", question)}; agentq wait`);
+      assert.deepEqual(titles(), expected);
+    },
+  );
+}
