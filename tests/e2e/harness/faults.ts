@@ -1,9 +1,9 @@
 /** Places where a scenario can stop the world: gates inside hooks and verify commands, and strace. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tempDir } from "../../helpers/git.ts";
 import { LONG } from "../../helpers/size.ts";
-import { type Agent, type Run, run, start, type StartOptions } from "./agent.ts";
+import { type Agent, type Run, run, type Running, start, type StartOptions } from "./agent.ts";
 import { until } from "./scenario.ts";
 
 /** A point in a shell script that blocks the first who comes until it is opened. */
@@ -28,6 +28,34 @@ export function makeGate(): Gate {
     open: () => writeFileSync(go, ""),
   };
 }
+
+/**
+ * Suspends a process at a moment when it holds no lock file in an origin on disk. A lander takes those for each
+ * renewal and release of its lease, and nobody may break the ones of a living process.
+ */
+export async function suspendOutsideRefLocks(running: Running, originDir: string): Promise<void> {
+  const hasLockFile = () =>
+    readdirSync(join(originDir, "refs"), { recursive: true }).some((name) =>
+      name.endsWith(".lock")
+    );
+  await until("a moment without ref locks", async () => {
+    running.kill("SIGSTOP");
+    await until("the process to stop", () => isSuspended(running.pid));
+    if (!hasLockFile()) return true;
+    running.kill("SIGCONT");
+    return false;
+  });
+}
+
+/** A signal stops each thread only after its current system call, which may create a file. */
+const isSuspended = (pid: number): boolean =>
+  readdirSync(`/proc/${pid}/task`).every((thread) => {
+    try {
+      return /\) T /.test(readFileSync(`/proc/${pid}/task/${thread}/stat`, "latin1"));
+    } catch {
+      return false; // The thread has just exited.
+    }
+  });
 
 /** Restricts shell code of a pre-receive (which sees $ref) to updates of one ref. */
 export function onRef(ref: string, shell: string): string {

@@ -21,6 +21,7 @@ import {
   makeGate,
   onRef,
   spread,
+  suspendOutsideRefLocks,
 } from "../harness/faults.ts";
 import { checkLaws } from "../harness/laws.ts";
 import {
@@ -302,7 +303,7 @@ overOne(
       verifyCommand(origin, gate.shell),
     ]);
     await gate.reached();
-    asleep.kill("SIGSTOP");
+    await suspendOutsideRefLocks(asleep, origin.dir);
     gate.open();
     const landed = await runJson(other, ["submit", "--verify-cmd", verifyCommand(origin)]);
     assert.deepEqual([landed.ticket, landed.outcome], [1, "landed"]);
@@ -333,7 +334,7 @@ overOne(
     agentCommit(other, { "o.txt": "o\n" });
     const asleep = start(sleeper, ["submit", "--json", "--verify-cmd", verifyCommand(origin)]);
     await gate.reached();
-    asleep.kill("SIGSTOP");
+    await suspendOutsideRefLocks(asleep, origin.dir);
     const landed = await runJson(other, ["submit", "--verify-cmd", verifyCommand(origin)]);
     assert.deepEqual([landed.ticket, landed.outcome], [1, "landed"]);
     const tip = tipOf(origin);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { agentCommit, makeAgent, runJson, start } from "../harness/agent.ts";
+import { suspendOutsideRefLocks } from "../harness/faults.ts";
 import { keeping, submitAway } from "../harness/keeping.ts";
 import { makeOrigin, tipOf } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
@@ -13,7 +14,7 @@ scenario("land --watch delivers an offline submission made after it started", as
   await runJson(agent, ["submit", "--no-wait"]);
   const lander = start(agent, ["land", "--watch", "--max", "2"]);
   await until("the first landing", () => tipOf(origin) === first);
-  lander.kill("SIGSTOP");
+  await suspendOutsideRefLocks(lander, origin.dir);
   const second = agentCommit(agent, { a: "2\n" });
   await submitAway(agent, origin);
   lander.kill("SIGCONT");
