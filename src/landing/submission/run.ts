@@ -22,6 +22,7 @@ import { deliver, saveForLater } from "./deliver/mod.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
 import { openTarget, type Target } from "./prepare/target.ts";
 import { withNewSnapshot } from "./sharing/lookup.ts";
+import { assertNoRefusedKey } from "./sharing/refused-key.ts";
 import type { Pipeline, Prepared, Queued } from "./types.ts";
 import type { Admitted } from "./admit/types.ts";
 import { hasResult } from "../chain/early.ts";
@@ -60,6 +61,7 @@ async function submitTo(
   prepared: Prepared,
   { admission, unreachable }: Target,
 ): Promise<ResultDocument> {
+  assertNoRefusedKey(admission, prepared.request);
   if (prepared.request.key !== undefined && !prepared.isRepair) {
     const found = await (await import("./sharing/key.ts")).lookUpKey(admission, prepared.request);
     if ("queued" in found) {

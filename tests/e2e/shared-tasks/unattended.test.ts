@@ -116,3 +116,27 @@ story("the same lines in another place are another change", async ({ ada, ben })
     `${hintAfter("If it does the same job", text)}; agentq wait; test $(grep -c entry list) = 1`,
   );
 });
+
+story(
+  "a job's second version does not land by the hint of wait, nor with the next job",
+  async ({ ada, ben, titles, files }) => {
+    await ada("save Job first; agentq submit --key job");
+    await ben("save Job second; agentq submit --key job", 1);
+    const advice = hintAfter("If it should land", await ben("agentq wait", 1));
+    assert.match(await ben(advice, 1), /submitted with the key "job", which belongs to task 0/);
+    const text = await ben("save Next next; agentq submit --key next", 1);
+    assert.match(await ben(hintAfter("To read that task", text)), /^\+\+\+ b\/first$/m);
+    await ben(`${hintAfter("If it does the same job", text)}; agentq submit --key next`);
+    await ben("agentq wait");
+    assert.deepEqual([titles(), files()], [["Job", "Next"], ["first", "next"]]);
+  },
+);
+
+story("work that a key has stopped lands when its agent says so", async ({ ada, ben, files }) => {
+  await ada(`save Job first; ${SUBMIT} --key job; agentq cancel 0`);
+  assert.match(await ben("save Two two; agentq submit --key job", 1), /must not land/);
+  await ben(hintAfter("If yours is different work", await ben("agentq submit", 1)));
+  await ben("save Three three; agentq submit --key job", 1);
+  await ben("agentq submit --key three; save Four four; agentq submit; agentq wait");
+  assert.deepEqual(files(), ["four", "three", "two"]);
+});

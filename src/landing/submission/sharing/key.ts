@@ -38,6 +38,7 @@ import { editsOf, isSameEdit } from "./edits.ts";
 import { importStack } from "./import.ts";
 import { ledgerFrom } from "./lookup.ts";
 import { vetoOf } from "./objections.ts";
+import { noteRefusedKey } from "./refused-key.ts";
 
 type Found = { readonly queued: Queued } | {
   readonly admission: Admission;
@@ -75,7 +76,6 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   const isNamed = admission.replace !== undefined &&
     findTasks([task], admission.replace).length > 0;
   if (isOwnRepeat || isNamed && shared.state !== "landed") return { admission, request };
-  if (shared.state === "closed") throw vetoOf(task);
 
   const store = tasksOf(context);
   const { clone } = store;
@@ -83,6 +83,15 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
     one.task.id !== task.id
   );
   const base = below ? endOf(below) : null;
+  const own = unlandedCommits(clone, store.list(), candidate, tip).filter((oid) =>
+    !isMerge(clone, oid) && !holds(clone, task.head, oid) && !(base && holds(clone, base, oid))
+  );
+  function refuse(error: AgentqError): never {
+    noteRefusedKey(clone, { key: key!, number: shared!.number, commits: own });
+    throw error;
+  }
+  if (shared.state === "closed") refuse(vetoOf(task));
+
   const { ticket } = shared.last;
   const original = originalOf(shared.row)!;
   const { message } = await session.queue.chains.find("queue", newest!, original, context.signal);
@@ -111,13 +120,7 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   if (isRefused && ours.size > 0 && (shared.needs !== "approval" || differing.length > 0)) {
     return { admission: { ...admission, replace: task.name }, request };
   }
-  if (differing.length > 0) {
-    const own = unlandedCommits(clone, store.list(), candidate, tip)
-      .filter((oid) =>
-        !isMerge(clone, oid) && !holds(clone, task.head, oid) && !(base && holds(clone, base, oid))
-      );
-    throw conflictWith(shared, key!, differing, own);
-  }
+  if (differing.length > 0) refuse(conflictWith(shared, key!, differing, own));
 
   context.progress.line(`${describeTask(task)} has this key, so nothing new was queued`);
   const { worktree = null } = worktreeOf(context);

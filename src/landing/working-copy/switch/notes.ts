@@ -61,6 +61,8 @@ export const notesSchema = z.object({
       isOnBranch: z.optional(z.boolean()),
     }),
   ),
+  /** `submit --key` has turned these commits down, because task `number` has that key. */
+  refusedKey: z.optional(z.object({ key: z.string(), number: z.int(), commits: z.array(oid) })),
 });
 
 export type Line = z.infer<typeof lineSchema>;
