@@ -91,6 +91,10 @@ export async function commitSteps(
 ): Promise<Oid> {
   let last = onto;
   for (const step of steps) {
+    if (isInPlace(objects, step, last)) {
+      last = step.sources[0]!.oid;
+      continue;
+    }
     const newest = describedBy(objects, step).at(-1)!;
     const content = serializeCommit({
       tree: step.tree,
@@ -107,6 +111,14 @@ export async function commitSteps(
     last = await signIfConfigured(repository, unsigned, signal);
   }
   return last;
+}
+
+/** Such a commit keeps its id. If it belongs to a waiting ticket, a copy would not count as landed with that ticket. */
+function isInPlace(objects: CommitReader, { tree, sources }: Step, parent: Oid): boolean {
+  const { oid, kind } = sources[0]!;
+  const parents = parentsOf(objects, oid);
+  return sources.length === 1 && !FOREIGN.includes(kind) && parents.length === 1 &&
+    parents[0] === parent && summaryOf(objects, oid).tree === tree;
 }
 
 /** The rest of an amended commit is new work, not another version of that commit. */
