@@ -72,6 +72,15 @@ const REGRESSIONS = {
     meanwhile=cancel`,
   ],
 
+  "a task is set aside above one whose resolution waits": [
+    "squash",
+    `ben submit append, ada submit append offers=3 meanwhile=submit, ada submit append offers=1,
+    ada loseOrigin 3 meanwhile=cancel`,
+  ],
+  "a middle task is abandoned after a stranger has queued the stack again": [
+    "rebase",
+    `ben submit, ada submit bug, ada submit append, ada submit append, ada rescue 1, ada abandon 1`,
+  ],
   "a new task shares only its stack with a cancelled one": [
     "rebase",
     `ben submit append, ada submit, ada submit route, ada landOne, ada submit append 1

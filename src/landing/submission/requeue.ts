@@ -21,14 +21,14 @@ import { describeTask, labelOf, wordsFor } from "../tasks/naming.ts";
 import { isOutdated } from "../tasks/position.ts";
 import { refreshTasks } from "../tasks/refresh.ts";
 import {
+  canLand,
   isCalledOff,
-  isOnBranch,
   isOpen,
   lastTicket,
   type Task,
   tasksAbove,
   tasksBelow,
-  taskState,
+  unlandedLine,
   withDueResolution,
 } from "../tasks/task.ts";
 import { holdsNewerVersion } from "../tasks/version.ts";
@@ -131,27 +131,6 @@ export async function requeue(
     done.tickets.push(ticket);
   }
   return done;
-}
-
-/** The task and those below it, down to the first that has landed. */
-function unlandedLine(tasks: readonly Task[], task: Task): Task[] {
-  const line = [task, ...tasksBelow(tasks, task)];
-  const landed = line.findIndex((one) => taskState(one) === "landed");
-  return landed < 0 ? line : line.slice(0, landed);
-}
-
-/** Whether the task waits behind a ticket of each task below it that has landed, or still can. */
-function canLand(tasks: readonly Task[], task: Task): boolean {
-  const { ticket, replaced } = lastTicket(task);
-  if (taskState(task) !== "waiting" || replaced) return false;
-  return tasksBelow(tasks, task).slice(0, unlandedLine(tasks, task).length).every((
-    { tickets, mark },
-  ) =>
-    mark === "included" ||
-    tickets.some((one) =>
-      isOnBranch(one) || !mark && one.reason === null && (one.ticket ?? Infinity) < ticket!
-    )
-  );
 }
 
 async function queueAgain(

@@ -250,3 +250,24 @@ export function tasksAbove(tasks: readonly Task[], { name }: Task): Task[] {
   return tasks.filter((one) => isOpen(one) && heightOf(one) >= 0)
     .sort((a, b) => heightOf(a) - heightOf(b));
 }
+
+/** The task and those below it, down to the first that has landed. */
+export function unlandedLine(tasks: readonly Task[], task: Task): Task[] {
+  const line = [task, ...tasksBelow(tasks, task)];
+  const landed = line.findIndex((one) => taskState(one) === "landed");
+  return landed < 0 ? line : line.slice(0, landed);
+}
+
+/** Whether the task waits behind a ticket of each task below it that has landed, or still can. */
+export function canLand(tasks: readonly Task[], task: Task): boolean {
+  const { ticket, replaced } = lastTicket(task);
+  if (taskState(task) !== "waiting" || replaced) return false;
+  return tasksBelow(tasks, task).slice(0, unlandedLine(tasks, task).length).every((
+    { tickets, mark },
+  ) =>
+    mark === "included" ||
+    tickets.some((one) =>
+      isOnBranch(one) || !mark && one.reason === null && (one.ticket ?? Infinity) < ticket!
+    )
+  );
+}

@@ -83,3 +83,23 @@ scenario(
       assert.deepEqual(titles(), ["One"]);
     }),
 );
+
+for (const first of ["reopen", "wait"]) {
+  scenario(
+    `after abandon, ${first} leads to the repair of a task that a stranger has queued again`,
+    () =>
+      withWorld(async ({ ada, ben, titles, origin }) => {
+        const append = (name) => `echo ${name} >> list; save ${name}; ${SUBMIT}`;
+        await ada(`save One one.c; ${SUBMIT}; ${append("Two")}; ${append("Three")}`);
+        await ben(`agentq land; agentq reopen 0; ${FIX}; ${SUBMIT}`);
+        let hint = hintAfter("To repair that task", await ada("agentq abandon 1 --keep-above"));
+        if (first === "wait") {
+          hint = hintAfter("To go on without that work", await ada("agentq wait 2", 1));
+        }
+        const submit = hintAfter("Then run", await ada(hint));
+        await ada(`echo Three > list; ${submit}; agentq wait`);
+        assert.deepEqual(titles(), ["One", "Three"]);
+        assert.equal(git(origin, "show", "main:list"), "Three");
+      }),
+  );
+}

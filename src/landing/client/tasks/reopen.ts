@@ -20,6 +20,7 @@ import { updateTicket } from "../../tasks/events.ts";
 import { describeTask, labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
 import { successorOf } from "../../tasks/position.ts";
 import {
+  canLand,
   isOpen,
   isVetoed,
   lastTicket,
@@ -120,7 +121,9 @@ async function reopenTask(
   if (isVetoed(task) && !revive) throw vetoOf(task);
   const isOthers = task.worktree === ELSEWHERE || task.isOvertaken === true;
   if (isOthers && task.mark === "reopened") throw overtakingOf(task);
-  if ((isOthers || isNext) && taskState(task) === "waiting") throw stillQueued(task);
+  // Only from `requires` 0.7 is a ticket certain to be refused once the one below it has gone.
+  const isDoomed = task.shared && !isNext && !canLand(store.list(), task);
+  if ((isOthers || isNext) && taskState(task) === "waiting" && !isDoomed) throw stillQueued(task);
   refuseBlocked(store.list(), task);
 
   const worktree = await openWorktree(context);

@@ -193,6 +193,7 @@ function nextStep(
     };
   }
   const below = tasksBelow(tasksOf(context).list(), task);
+  const head = context.repository().head().oid;
   const move = (isBlocked(reason) || reason === REASONS.repeated) &&
     stepOntoRepair([task, ...below], reason);
   if (move) return move;
@@ -218,10 +219,18 @@ function nextStep(
         command: spell("reopen", ...wordsFor(cause)),
       };
     }
-    const parent = below.find(isOpen);
-    if (!parent || below.some((one) => taskState(one) === "given-up" || isCalledOff(one))) {
-      return null;
+    const ended = below.find((one) => taskState(one) === "given-up" || isCalledOff(one));
+    // The steps in the report work only where the refused commit is checked out.
+    if (ended && !(head && holds(context.repository(), head, candidate))) {
+      return {
+        sentence: `${name} is built on ${
+          describeTask(ended)
+        }, which is not going to land. To go on without that work`,
+        command: spell("reopen", ...wordsFor(task)),
+      };
     }
+    const parent = below.find(isOpen);
+    if (!parent || ended) return null;
     return {
       sentence: `To queue ${name} again behind ${describeTask(parent)}`,
       command: spell("wait"),
@@ -229,7 +238,6 @@ function nextStep(
   }
   if (isConflictedRevert(context, { reason, candidate })) return null;
   // With the task checked out, the report's own steps would do. From `requires` 0.7, every conflict has the same ones.
-  const head = context.repository().head().oid;
   const teachesReopen = task.shared && MERGE_STEPS.test(report) &&
     !isManagedByJj(context.repository());
   const keepsSteps = head === candidate && !teachesReopen;
