@@ -72,6 +72,11 @@ const REGRESSIONS = {
     meanwhile=cancel`,
   ],
 
+  "a task is cancelled after its original and its resolution were refused": [
+    "squash",
+    `ben submit append, ada submit, ada submit append offers=1 meanwhile=landOne, ben cancel 3,
+    ada wait meanwhile=cancel`,
+  ],
   "a task is set aside above one whose resolution waits": [
     "squash",
     `ben submit append, ada submit append offers=3 meanwhile=submit, ada submit append offers=1,

@@ -41,7 +41,7 @@ export const followsSchema = z.looseObject({
   /** The task's first ticket, which gives it its number, and the last one that the submitter has seen. */
   first: count,
   last: count,
-  /** The ticket must not be queued if somebody has given this one up. */
+  /** The ticket must not be queued if somebody has given up this one, or one of its alternatives. */
   unlessClosed: z.optional(count),
   /** Who has repaired the task, if it came from another clone. */
   by: z.optional(text),

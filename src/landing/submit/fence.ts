@@ -3,6 +3,7 @@
  * not seen. The check reads the snapshot that the push compares and swaps, so it is atomic.
  */
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import type { Oid } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
 import { describeClosing } from "../chain/decision-text.ts";
 import { type Closing, isClosing, readDecisions } from "../chain/decisions.ts";
@@ -10,6 +11,7 @@ import type { Follows } from "../chain/message-schemas.ts";
 import { ticketsFrom } from "../chain/read-ahead.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Draft } from "../outbox/request.ts";
+import { originalOf } from "../tasks/alternatives.ts";
 
 const PAGE = 250;
 /** How many finished tickets are searched for the key of a submission that was saved offline. */
@@ -69,17 +71,29 @@ async function objectionToKey(
   return null;
 }
 
-/** The decision that has ended the task, unless the new ticket revives it. */
+/** The decision that has ended the task, unless the new ticket revives it. It may name any alternative of the ticket. */
 export async function closingOf(
   queue: Queue,
   snapshot: Snapshot,
-  { unlessClosed: ticket }: Follows,
+  { first, last, unlessClosed: ticket }: Follows,
   signal?: AbortSignal,
 ): Promise<Closing | null> {
-  if (ticket === undefined || ticket > numberOf(snapshot.queue)) return null;
+  const newest = Math.min(last, numberOf(snapshot.queue));
+  if (ticket === undefined || ticket > newest) return null;
   const { decisions } = await readDecisions(queue, snapshot, signal);
-  const closing = decisions.filter(isClosing).find((one) => one.ticket === ticket);
-  if (closing === undefined) return null;
-  const { message } = await queue.chains.find("queue", snapshot.queue!, ticket, signal);
-  return message.candidate === closing.candidate ? closing : null;
+  const closings = decisions.filter(isClosing)
+    .filter((one) => first <= one.ticket && one.ticket <= newest);
+  if (closings.length === 0) return null;
+
+  async function read(number: number): Promise<{ candidate: Oid; original: number }> {
+    const { message } = await queue.chains.find("queue", snapshot.queue!, number, signal);
+    const original = originalOf({ ticket: number, after: message.agentq?.after })!;
+    return { candidate: message.candidate, original };
+  }
+  const { original } = await read(ticket);
+  for (const closing of closings.filter((one) => one.ticket >= original)) {
+    const closed = await read(closing.ticket);
+    if (closed.original === original && closed.candidate === closing.candidate) return closing;
+  }
+  return null;
 }

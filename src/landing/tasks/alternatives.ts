@@ -13,6 +13,7 @@ interface Alternative {
   readonly ticket: number | null;
   readonly after?: readonly After[] | undefined;
   readonly merged?: readonly unknown[] | undefined;
+  readonly closed?: string | undefined;
 }
 
 /** The number of a resolution's original, or else the ticket's own. */
@@ -29,12 +30,16 @@ export function alternativesIn<T extends Alternative>(tickets: readonly T[]): T[
 export const isBlockedBy = (reason: string | null): boolean =>
   reason === REASONS.blocked || reason === REASONS.holdsCancelled;
 
-/** The one that says what has become of the task. */
+/**
+ * The one that says what has become of the task. Among refused ones, that changes when the ticket ahead lands, so a
+ * decision that has ended the task counts on whichever of them it was recorded.
+ */
 export function decidingAmong<T extends Alternative & { readonly reason: string | null }>(
   all: readonly T[],
 ): T {
   return all.find(({ reason }) => reason === REASONS.landed) ??
     all.findLast(({ reason, ticket }) => reason === null && ticket !== null) ??
+    all.findLast(({ closed }) => closed !== undefined) ??
     all.findLast(({ reason }) =>
       reason === null || !isMergeRefusal(reason) && !isBlockedBy(reason)
     ) ??

@@ -22,6 +22,31 @@ scenario(
     }),
 );
 
+for (const moment of ["before", "during"]) {
+  scenario(
+    `a cancel ${moment} the push of a repair holds for a task that has a resolution`,
+    () =>
+      withWorld(async ({ ada, ben, server, titles }) => {
+        await ben(`save Ahead list; ${SUBMIT}`);
+        await ada(`save Below below; ${SUBMIT}; save Above list; ${SUBMIT}`);
+        await ada(`agentq reopen 2 --with 0; printf 'Ahead\\nAbove\\n' > list; ${SUBMIT}`);
+        await ben("agentq land --max 1; agentq cancel 1; agentq land");
+        await ada("agentq wait 1 || agentq reopen 2");
+        const cancel = () => ben("agentq cancel 2 --reason 'Not needed'");
+        if (moment === "before") await cancel();
+        server.intercept = async (exchange) => {
+          if (!isPush(exchange)) return false;
+          server.intercept = null;
+          if (moment === "during") await cancel();
+          return false;
+        };
+        assert.match(await ada(SUBMIT, 1), /Not needed/);
+        await ben("agentq wait --all");
+        assert.deepEqual(titles(), ["Ahead"]);
+      }),
+  );
+}
+
 scenario(
   "a cancelled task is not queued with its parent's repair",
   () =>
