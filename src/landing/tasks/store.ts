@@ -98,13 +98,18 @@ export function openTasks(clone: Repository, state: string | null): TaskStore {
 
   function write(directory: string, changed: Task): Task {
     const task = { ...changed, updatedAt: Math.max(Date.now(), changed.updatedAt + 1) };
-    setRef(directory, task.name, taskState(task) === "landed" ? null : task.head);
+    const writeRef = (): void =>
+      setRef(directory, task.name, taskState(task) === "landed" ? null : task.head);
+    // A ref without a record counts as a task of this clone whose record was lost.
+    const isImport = task.imported !== undefined && !fs.existsSync(pathOf(directory, task.name));
+    if (!isImport) writeRef();
     parsed.delete(pathOf(directory, task.name));
     replaceFileDurable(
       pathOf(directory, task.name),
       JSON.stringify(withWorktrees(task, withWorktreeId)),
       { mode: 0o644 },
     );
+    if (isImport) writeRef();
     return task;
   }
 
