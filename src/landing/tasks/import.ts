@@ -1,7 +1,13 @@
 /** Makes a clone's records of tasks from the origin, so that `reopen` and `submit` work on them as on its own. */
+import { isAgentqError } from "../../errors.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { landingsOf } from "../chain/early.ts";
 import type { Queue } from "../chain/snapshot.ts";
 import { marksOf } from "../integrate/provenance/commits.ts";
+import { findRewrites } from "../integrate/provenance/landed.ts";
 import { requestOf } from "../outbox/request.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 import { alternativesIn, originalOf } from "./alternatives.ts";
 import { taskQueueOf } from "./events.ts";
 import { holds, orElse, unlandedCommits } from "./holdings.ts";
@@ -38,12 +44,20 @@ export async function versionOf(
     await queue.origin.fetch(missing, clone.objects, { signal });
   }
 
-  const commits = union(
-    ...task.rows.filter((row) => originalOf(row) === row.ticket).map(({ candidate, after = [] }) =>
+  const owned: Oid[][] = [];
+  for (
+    const { candidate, after = [] } of task.rows.filter((row) => originalOf(row) === row.ticket)
+  ) {
+    const landed = task.state === "landed" || store.isCopy
+      ? []
+      : await landedBelow(clone, { queue, snapshot }, candidate, signal);
+    const others = [...after.map(({ commit }) => commit), ...landed];
+    owned.push(
       unlandedCommits(clone, [], candidate, tip)
-        .filter((oid) => !after.some(({ commit }) => holds(clone, commit, oid)))
-    ),
-  );
+        .filter((oid) => !others.some((other) => holds(clone, other, oid))),
+    );
+  }
+  const commits = union(...owned);
   const link = parentLink(request.after);
   const parent = link &&
     findTasks(store.list(), link.ticket).find((one) => isInQueue(one, taskQueueOf(queue)));
@@ -59,6 +73,30 @@ export async function versionOf(
     shared: request.shared,
     unattended: request.unattended,
   };
+}
+
+/** The squashed or rebased candidates that share commits with this one. A resolution has those of its original. */
+async function landedBelow(
+  clone: Repository,
+  { queue, snapshot }: QueueView,
+  candidate: Oid,
+  signal: AbortSignal | undefined,
+): Promise<Oid[]> {
+  const { origin } = queue;
+  const { tip } = snapshot;
+  if (tip === null) return [];
+  const objects = createWorkingObjects(origin, clone.objects);
+  try {
+    const landings = () => landingsOf(queue.chains, snapshot, signal);
+    const landed = [...(await findRewrites(objects, tip, candidate, landings, signal)).values()];
+    const missing = landed.filter((oid) => !clone.objects.has(oid));
+    if (missing.length > 0) await origin.fetch(missing, clone.objects, { signal });
+    return landed;
+  } catch (error) {
+    // The origin may have purged the candidate.
+    if (!isAgentqError(error, "object-missing")) throw error;
+    return [];
+  }
 }
 
 /** The task, the unfinished ones above it, and all that those were built on, parents first. */

@@ -103,3 +103,37 @@ for (const first of ["reopen", "wait"]) {
       }),
   );
 }
+
+scenario(
+  "a stranger's repair keeps the title of a task on one that has landed as a resolution",
+  () =>
+    withWorld(async ({ ada, ben, titles }) => {
+      await ben(`save Ahead list; ${SUBMIT}`);
+      await ada(`save Resolved list; ${SUBMIT}; agentq reopen 1 --with 0`);
+      await ada(`printf 'Ahead\\nResolved\\n' > list; ${SUBMIT}`);
+      await ben("agentq land");
+      await ada(`save One one.c; ${SUBMIT}`);
+      assert.match(await ben("agentq land; agentq reopen 3"), /It will land as "One"/);
+      await ben(`${FIX}; agentq submit`);
+      await ada("agentq wait");
+      assert.deepEqual(titles(), ["Ahead", "Resolved", "One"]);
+    }),
+);
+
+scenario(
+  "a take-over that is killed while it records the task is still a take-over",
+  () =>
+    withWorld(async ({ ada, ben }) => {
+      await ada("save One one.c; agentq submit", 1);
+      const kill = "strace -qqo /dev/null -etrace=/^rename -einject=/^rename:signal=SIGKILL";
+      for (let nth = 1;; nth++) {
+        const copy = `cp -a ${ben.dir} ~/${nth}; cd ~/${nth}; export AGENTQ_STATE=~/state${nth}`;
+        const files = await ben(
+          `${copy}; ${kill}:when=${nth} agentq reopen 0 2>/dev/null || :; find .git -name 't1*' ! -name '*.lock'`,
+        );
+        if (!files.includes("agentq-tasks/t1")) continue;
+        assert.match(await ben(`cd ~/${nth}; agentq reopen 0`), /It is the work of ada/);
+        break;
+      }
+    }),
+);
