@@ -30,7 +30,9 @@ function unlandedLines({ unlanded: all = [], setAside }: SyncDocument): string[]
   ].map((line) => escapeLine(line));
 }
 
-function describe({ outcome, upstream, head, conflicts, hint, saved }: SyncDocument): string {
+function describe(document: SyncDocument): string {
+  const { outcome, onTicket, head, conflicts, hint, saved } = document;
+  const upstream = onTicket === undefined ? document.upstream : `ticket ${onTicket}`;
   const at = head?.slice(0, 12);
   switch (outcome) {
     case "up-to-date":

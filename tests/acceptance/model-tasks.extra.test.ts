@@ -82,6 +82,11 @@ const REGRESSIONS = {
     `ben submit append, ada submit append offers=3 meanwhile=submit, ada submit append offers=1,
     ada loseOrigin 3 meanwhile=cancel`,
   ],
+  "a task is set aside above a waiting resolution, whose other ticket has landed": [
+    "rebase",
+    `ben submit append, ada submit route, ada submit append offers=3 meanwhile=landOne, ada submit 2,
+    ada loseOrigin append 3 meanwhile=cancel`,
+  ],
   "a middle task is abandoned after a stranger has queued the stack again": [
     "rebase",
     `ben submit, ada submit bug, ada submit append, ada submit append, ada rescue 1, ada abandon 1`,

@@ -61,6 +61,8 @@ const FEATURES = {
   sharedTasks: "0.7",
   /** `wait` fails while the worktree has unsubmitted work, and no switch resets a branch that has some. */
   finishedWork: "0.7",
+  /** `sync --set-aside` leaves the waiting tasks below as they are, and does not bring the branch in. */
+  keptStacks: "0.7",
   /** `submit --background` leaves a detached waiter, and starts no check itself. */
   detachedWaiter: "0.7",
   /** A failure that repeats the failure of a longer batch counts as a retry. */

@@ -80,6 +80,8 @@ const syncDocument = z.object({
   conflicts: z.array(z.object({ path, message: z.string() })),
   /** The conflicted files that `regenerate` commands have resolved. */
   regenerated: z.optional(z.array(path)),
+  /** After `--set-aside`: the waiting ticket on whose commits the others were rebuilt, in place of the branch. */
+  onTicket: z.optional(z.number()),
   /** After `--discard` or a rebuild: the ref that keeps the work. Null if there was none. */
   saved: z.optional(z.nullable(z.string())),
   /** The commits of HEAD that have not landed, newest first, without merges. Absent during a merge or after `--abort`. */

@@ -171,7 +171,11 @@ async function rebuildIfNeeded(
     }`
   );
   if (isMerging) warnings.push(...(await abortSync(repository)).warnings);
-  const result = await lazily(() => rebuild(repository, objects, provenance, { upstream, signal }));
+  const { waitingStackIn } = await import("./rebuild/waiting-stack.ts");
+  const stack = await lazily(() => waitingStackIn({ ...found, provenance }));
+  const result = await lazily(() =>
+    rebuild(repository, objects, provenance, { upstream, stack, signal })
+  );
   return { ...result, warnings: [...result.warnings ?? [], ...warnings] };
 }
 

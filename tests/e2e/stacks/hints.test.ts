@@ -101,3 +101,21 @@ for (const [place, depth] of [["top", 1], ["middle", 2]]) {
       assert.equal(fixed, depth === 1 ? "Three" : "Two");
     }));
 }
+
+test(
+  "setting a task aside leaves the waiting one below it as it is, even if the rest conflicts",
+  () =>
+    withWorld(async ({ ada, ben, titles, origin }) => {
+      const submit = "agentq submit --no-wait";
+      await ben("save Other other; agentq submit");
+      await ada(`save One list; ${submit}; echo Two >> list; save Two; ${submit}`);
+      const one = (await ada("git rev-parse HEAD~")).trim();
+      await ada("agentq cancel 2; echo Three >> list; save Three");
+      assert.match(await ada("agentq sync --set-aside HEAD~", 1), /merging ticket 1 has conflicts/);
+      await ada("printf 'One\\nThree\\n' > list; agentq commit");
+      assert.equal((await ada("git rev-parse HEAD~")).trim(), one);
+      await ada(`${submit}; agentq wait`);
+      assert.deepEqual(titles(), ["Other", "One", "Three"]);
+      assert.equal(git(origin, "show", "main:list"), "One\nThree");
+    }),
+);

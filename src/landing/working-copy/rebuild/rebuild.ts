@@ -23,6 +23,7 @@ import { identityLine, signIfConfigured } from "../identity.ts";
 import { noteUnignored, watchIgnored } from "../left-out.ts";
 import type { SyncDocument } from "../schemas.ts";
 import { leaveConflict } from "./conflict.ts";
+import type { WaitingStack } from "./waiting-stack.ts";
 
 export const BACKUP_REFS = "refs/agentq-discarded/";
 const REFLOG_PREFIX = "sync: rebuilding on ";
@@ -30,24 +31,32 @@ const REFLOG_PREFIX = "sync: rebuilding on ";
 export const needsRebuild = ({ commits }: Provenance): boolean =>
   commits.some(({ kind }) => FOREIGN.includes(kind));
 
+export interface RebuildOptions {
+  readonly upstream: string;
+  /** Takes the place of the branch. */
+  readonly stack?: WaitingStack | null;
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** @throws `object-missing` with nothing changed, `work-tree-dirty`, `identity-unknown` */
 export async function rebuild(
   repository: Repository,
   objects: CommitReader,
   provenance: Provenance,
-  { upstream, signal }: { readonly upstream: string; readonly signal?: AbortSignal | undefined },
+  { upstream, stack, signal }: RebuildOptions,
 ): Promise<Pick<SyncDocument, "outcome"> & Partial<SyncDocument>> {
-  const { head, tip, commits } = provenance;
-  const labels = { ours: "HEAD", theirs: upstream };
+  const { head, tip } = provenance;
+  const [onto, commits] = stack ? [stack.top, stack.above] : [tip, provenance.commits];
+  const labels = { ours: "HEAD", theirs: stack ? `ticket ${stack.ticket}` : upstream };
   const merge = {
     ...repositoryMergeOptions(repository, signal),
     labels,
     resolveConflict: byNameAt(objects, tip),
   };
-  const replayed = replay(objects, provenance, { merge, isInClone: true });
+  const replayed = replay(objects, { ...provenance, commits }, { onto, merge, isInClone: true });
   const { clean, steps } = replayed;
   const finished = { ...replayed, steps: clean ? steps : steps.slice(0, -1) };
-  const commit = await commitSteps(repository, finished, tip, signal);
+  const commit = await commitSteps(repository, finished, onto, signal);
 
   const saved = BACKUP_REFS + head.slice(0, 12);
   updateRef(repository, { ref: saved, new: head });
@@ -57,7 +66,7 @@ export async function rebuild(
     expandTree(replayed.objects, replayed.tree).leaves,
   );
   const notes = clean
-    ? await moveHead(repository, head, commit, REFLOG_PREFIX + upstream)
+    ? await moveHead(repository, head, commit, REFLOG_PREFIX + labels.theirs)
     : await leaveConflict(repository, replayed, {
       head,
       onto: commit,
@@ -71,12 +80,13 @@ export async function rebuild(
       one
   );
   const warnings = [...describeCommits(listed, FOREIGN), ...notes];
-  if (clean) return { outcome: "rebuilt", saved, warnings };
+  const result = { saved, warnings, ...(stack && { onTicket: stack.ticket }) };
+  if (clean) return { outcome: "rebuilt", ...result };
   const conflicts = replayed.conflicts.map((one) => ({
     path: pathText(one.path),
     message: one.message,
   }));
-  return { outcome: "conflict", merging: true, conflicts, saved, warnings };
+  return { outcome: "conflict", merging: true, conflicts, ...result };
 }
 
 /**
@@ -91,10 +101,6 @@ export async function commitSteps(
 ): Promise<Oid> {
   let last = onto;
   for (const step of steps) {
-    if (isInPlace(objects, step, last)) {
-      last = step.sources[0]!.oid;
-      continue;
-    }
     const newest = describedBy(objects, step).at(-1)!;
     const content = serializeCommit({
       tree: step.tree,
@@ -111,14 +117,6 @@ export async function commitSteps(
     last = await signIfConfigured(repository, unsigned, signal);
   }
   return last;
-}
-
-/** Such a commit keeps its id. If it belongs to a waiting ticket, a copy would not count as landed with that ticket. */
-function isInPlace(objects: CommitReader, { tree, sources }: Step, parent: Oid): boolean {
-  const { oid, kind } = sources[0]!;
-  const parents = parentsOf(objects, oid);
-  return sources.length === 1 && !FOREIGN.includes(kind) && parents.length === 1 &&
-    parents[0] === parent && summaryOf(objects, oid).tree === tree;
 }
 
 /** The rest of an amended commit is new work, not another version of that commit. */
