@@ -285,6 +285,14 @@ export class Team {
   }
 }
 
+/** Git can show a line both in a conflict and beside it. The one beside it stays. */
+function positionIn(marked: readonly string[], line: string): number {
+  const lastMarker = (end: number) =>
+    marked.slice(0, end).findLast((one) => /:(<{7}|>{7})/.test(one));
+  const outside = marked.findIndex((one, at) => one === line && !lastMarker(at)?.includes(":<"));
+  return outside < 0 ? marked.indexOf(line) : outside;
+}
+
 /** @param unwanted lines that the agent has deleted, so that their file does not come back */
 export function keepBothSides(clone: Clone, unwanted: readonly string[] = []): void {
   for (const [path, [base, ours, theirs]] of clone.conflicts()) {
@@ -293,7 +301,7 @@ export function keepBothSides(clone: Clone, unwanted: readonly string[] = []): v
     );
     // An agent edits between the markers, and moves no other line.
     const marked = clone.lines();
-    lines.sort((a, b) => marked.indexOf(a) - marked.indexOf(b));
+    lines.sort((a, b) => positionIn(marked, a) - positionIn(marked, b));
     clone.save(path, lines);
     clone.note(`resolves ${path} as ${lines.join(" ") || "deleted"}`);
   }
