@@ -3,7 +3,7 @@
  * with that version, so that a project's scripts see no change until its owner raises the number.
  */
 
-type Version = "0.4" | "0.5" | "0.6" | "0.7";
+type Version = "0.4" | "0.5" | "0.6" | "0.7" | "0.8";
 
 interface Settings {
   readonly requires: string | null;

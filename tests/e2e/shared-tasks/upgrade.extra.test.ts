@@ -16,11 +16,11 @@ scenario(
     withWorld(async ({ ada, ben, titles }) => {
       await ada(requiring("0.6"));
       await ada(withOld(`${BROKEN_STACK}; agentq land; touch draft; agentq reopen t1; ${FIX}`));
-      await ben(requiring("0.7"));
+      await ben(requiring("0.8"));
       assert.deepEqual(await needsIn(ben), ["0 repair", "1 parent"]);
       await ben("agentq reopen --next", 1);
       await ada(`${SUBMIT}; agentq submit -m Draft; agentq wait --all`);
-      assert.deepEqual(titles(), ["0.6", "0.7", "One", "Two", "Draft"]);
+      assert.deepEqual(titles(), ["0.6", "0.8", "One", "Two", "Draft"]);
     }),
 );
 
