@@ -17,7 +17,7 @@ import { expectMuchWork } from "../src/platform/jit.ts";
 import { isHangupDeadly } from "../src/platform/process/hangup.ts";
 import { whenWaiting } from "../src/platform/waiting.ts";
 import { refuseNonUtf8 } from "./args/argv-bytes.ts";
-import { locate, parse } from "./args/parse.ts";
+import { locate, parse, withoutValues } from "./args/parse.ts";
 import { configured, resolveFlags, saysYes } from "./args/settings.ts";
 import { GLOBAL_FLAGS, STOPPED } from "./args/spec.ts";
 import { type CacheOutput, createContext } from "./context.ts";
@@ -36,12 +36,6 @@ const SIGNAL_EXIT = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const;
 const PIPE_EXIT = 141;
 /** How long a repeat of the first signal counts as the same request, in milliseconds. */
 const ECHO_MS = 500;
-
-/** The arguments before `--`. Only these are searched for flags such as `--help` and `--json`. */
-function ownArguments(argv: readonly string[]): readonly string[] {
-  const end = argv.indexOf("--");
-  return end < 0 ? argv : argv.slice(0, end);
-}
 
 async function help(argv: readonly string[]): Promise<number> {
   const { commandHelp, generalHelp, shortHelp } = await import("./args/help.ts");
@@ -107,7 +101,7 @@ export async function runCommandLine(
 }
 
 async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): Promise<number> {
-  const own = ownArguments(argv);
+  const own = withoutValues(argv, COMMANDS);
   let json = own.includes("--json") || saysYes(process.env.AGENTQ_JSON);
   let verbose = own.includes("--verbose");
   const abort = new AbortController();

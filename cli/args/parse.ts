@@ -48,6 +48,29 @@ export function locate(argv: readonly string[], commands: readonly CommandSpec[]
   throw unknownCommand(words, commands);
 }
 
+/** The words before `--`, without the flags that take a value and their values. Only these can be `--help` or `--json`. */
+export function withoutValues(argv: readonly string[], commands: readonly CommandSpec[]): string[] {
+  let flags: readonly FlagSpec[] = GLOBAL_FLAGS;
+  try {
+    flags = [...flags, ...locate(argv, commands).spec.flags ?? []];
+  } catch {
+    // Help needs no command. Any other call reports the error when it locates its own.
+  }
+  const valued = flags.filter(({ kind }) => kind !== "boolean");
+  function isBeforeValue(word: string): boolean {
+    if (!/^-\w/.test(word)) return valued.some(({ name }) => word === `--${name}`);
+    // In a group such as `-qm`, whatever follows the first such letter is its value.
+    const at = [...word].findIndex((letter) => valued.some(({ short }) => short === letter));
+    return at === word.length - 1;
+  }
+  const words: string[] = [];
+  for (let at = 0; at < argv.length && argv[at] !== "--"; at++) {
+    if (isBeforeValue(argv[at]!)) at++;
+    else words.push(argv[at]!);
+  }
+  return words;
+}
+
 /** Commands of git whose job has another name here. */
 const GIT_HABITS = new Map([["push", "submit"], ["pull", "sync"]]);
 
