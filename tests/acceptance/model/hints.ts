@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 const ALTERNATIVES = [
   /To abandon .*/g,
   /To give .*/g,
-  /Only if (?:the user|those changes) .*/g,
+  /Only if (?:the user|those changes|task \d+ is the fix) .*/g,
   /To go back without .*/g,
   /otherwise restore the branch .*/g,
   /For the whole output, .*/g,

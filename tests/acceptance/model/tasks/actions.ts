@@ -26,6 +26,7 @@ export interface Turn {
   readonly pick: number;
   readonly id: number;
   readonly title?: string;
+  readonly key?: string;
 }
 
 function edit({ ledger: { tasks }, worker, edit, pick, id, title = `Task ${id}` }: Turn): Task {
@@ -51,7 +52,9 @@ async function submit(turn: Turn): Promise<void> {
   const { worker, pick } = turn;
   const task = edit(turn);
   [task.state, worker.draft] = ["wanted", undefined];
-  await worker.pursue("agentq", "submit", "-m", task.title, ...WAYS_OF_WAITING[pick]);
+  task.key ??= turn.key;
+  const flags = [...task.key ? ["--key", task.key] : [], ...WAYS_OF_WAITING[pick]];
+  await worker.pursue("agentq", "submit", "-m", task.title, ...flags);
 }
 
 async function commit(clone: Clone, ...flags: string[]): Promise<void> {
@@ -73,8 +76,7 @@ export const ACTIONS = {
 
   async wait({ worker }: Turn) {
     await worker.pursue("agentq", "wait", "--wait-timeout", "40");
-    const left = worker.wanted().map(({ title }) => title);
-    assert.ok(left.length === 0, `wait has exited with 0, but ${left.join(", ")} has not landed.`);
+    worker.assertFinished();
   },
 
   /** Somebody else lands, so that refusals go unseen. */

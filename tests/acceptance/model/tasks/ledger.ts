@@ -23,6 +23,7 @@ export interface Task {
   isBroken: boolean;
   /** What agentq calls it, once it has said so. */
   name?: string;
+  key?: string;
   /** Somebody other than its author has cancelled it, or has had it checked out. */
   isCancelled?: boolean;
   isTaken?: boolean;

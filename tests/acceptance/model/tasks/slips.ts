@@ -1,5 +1,6 @@
 /** Agents skip or swap a step of the loop, reuse a title, and lose the origin. */
 import assert from "node:assert/strict";
+import { git } from "../../../helpers/git.ts";
 import { commandAfter } from "../hints.ts";
 import { ACTIONS, type Turn } from "./actions.ts";
 import { type Task, wordsFor } from "./ledger.ts";
@@ -64,6 +65,59 @@ export const SLIPS = {
     turn.worker.kills = [];
     if (turn.pick < 3) await turn.worker.must("agentq", "start");
     await ACTIONS.submit({ ...turn, id: 200 + turn.id, title: task.title });
+  },
+
+  /** The agent has edited nothing, and must not get a ticket for that. */
+  async submitNothing({ worker, worker: { clone }, pick, id }: Turn) {
+    if (worker.draft) return;
+    await worker.must("agentq", "start");
+    const queue = () => git(clone.world.origin, "for-each-ref", "refs/weave/main/queue");
+    const before = queue();
+    const flags = [pick % 2 ? "--background" : "--no-wait", ...pick < 2 ? [] : ["--key", `9${id}`]];
+    const { status } = await worker.run(["agentq", "submit", "-m", `Task ${id}`, ...flags]);
+    assert.ok(status === 1 && queue() === before, "A submit without a change has not failed.");
+  },
+
+  /** A job has a key. It may run again in a new container, where it finds nothing to do. */
+  async keyedJob(turn: Turn) {
+    const { worker, worker: { clone: { world } }, id } = turn;
+    const task = ACTIONS.edit(turn);
+    await ACTIONS.submit({ ...turn, key: String(1000 + id) });
+    if (id % 2 === 0 || worker.draft || task.branch !== "main") return;
+    const again = await world.newClone(`job${id}x`, true);
+    const { text } = await again.run(
+      "agentq",
+      "submit",
+      "-m",
+      task.title,
+      "--key",
+      task.key,
+      "--no-wait",
+    );
+    assert.match(text, task.state === "given up" ? /must not land/ : /has this key/);
+  },
+
+  /** The agent goes on above a task whose refusal it has not seen. That needs no question. */
+  async workOn(turn: Turn) {
+    const { worker, id } = turn;
+    if (!await failedTask(turn)) return;
+    const task = ACTIONS.edit({ ...turn, id: 200 + id });
+    [task.state, worker.draft, worker.kills] = ["wanted", undefined, []];
+    const { text } = await worker.run(["agentq", "submit", "-m", task.title, "--no-wait"]);
+    assert.doesNotMatch(text, /nothing was queued/);
+  },
+
+  /** An orchestrator waits after its agent, which has done nothing about the answer. */
+  async waitTwice(turn: Turn) {
+    const { worker } = turn;
+    worker.kills = [];
+    const wait = ["agentq", "wait", "--wait-timeout", "40"];
+    const first = await worker.run(wait);
+    const second = await worker.run(
+      turn.pick < 3 ? wait : ["agentq", "wait", "--all", "--wait-timeout", "1"],
+    );
+    assert.ok(first.status !== 1 || second.status !== 0, "The second wait has forgotten a task.");
+    await ACTIONS.wait(turn);
   },
 
   /** The origin forbids a submit. The agent then goes on to its next task, or waits. */

@@ -41,6 +41,11 @@ export class Worker {
     return this.tasks.filter(({ state }) => state === "wanted");
   }
 
+  assertFinished(): void {
+    const left = this.wanted().map(({ title }) => title);
+    assert.ok(left.length === 0, `wait has exited with 0, but ${left.join(", ")} has not landed.`);
+  }
+
   /** Chooses one of its wanted tasks, and looks its name up if no output has had it. */
   named(pick: number): Promise<Task | undefined> {
     return this.lookUp(choose(this.wanted(), pick));
@@ -88,6 +93,11 @@ export class Worker {
     if (output.status === KILLED) {
       output = await this.clone.run(program, ...args);
       if (ALREADY_DONE.test(output.text)) output = { status: 0, text: "" };
+    }
+    const waitsForAll = args[0] === "wait" && (args[1] ?? "-").startsWith("-");
+    // A stranger feels responsible for tasks that its worktree has never had.
+    if (waitsForAll && output.status === 0 && this.tasks !== this.ledger.tasks) {
+      this.assertFinished();
     }
     // A draft that came back with a conflict is still a merge in progress.
     const conclude = this.draft && commandAfter("Conclude it with", output.text);
