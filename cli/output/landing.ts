@@ -53,6 +53,7 @@ export function describeResult(
   const notes = [
     ...target,
     ...result.repairedBy ? [`${result.repairedBy} has repaired this task.`] : [],
+    ...result.dropped ? [`The repair left out your changes to ${namedFiles(result.dropped)}.`] : [],
     ...warnings.map((text) => `warning: ${text}`),
     ...flaky.map((command) => `flaky check (failed, then passed): ${command}`),
     ...result.unchecked && result.outcome === "landed"
@@ -103,6 +104,14 @@ export function describeResult(
           `This commit was refused for the same reason before, as ticket ${result.refusedBefore}.`,
         );
       }
+      if (result.combine) {
+        const { failed, fix, command } = result.combine;
+        log.push(
+          `Only if task ${fix} is the fix for task ${failed}, make them one: ${
+            escapeLine(command)
+          }`,
+        );
+      }
       if (result.giveUp) log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
       const details = refusalDetails(
         { ...result, report: body },
@@ -138,11 +147,14 @@ export function unconfirmedLines(failure: UnconfirmedFailure): string[] {
 /** How many of a landing's files are named. */
 const NAMED_FILES = 8;
 
+function namedFiles(paths: readonly string[], count = paths.length): string {
+  const named = paths.slice(0, NAMED_FILES).map((path) => shownPath(path));
+  return named.join(", ") + (count > named.length ? ` and ${count - named.length} more` : "");
+}
+
 /** The line that shows what has landed, if that is known. */
 function contentsOf({ title, changed, ticket, number = ticket! }: ResultDocument): string[] {
-  const named = changed?.paths.slice(0, NAMED_FILES).map((path) => shownPath(path)) ?? [];
-  const more = (changed?.count ?? 0) - named.length;
-  const files = named.join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const files = changed && namedFiles(changed.paths, changed.count);
   const line = [
     title && number !== ticket && `task ${number}`,
     title && escapeLine(`"${title}"`),

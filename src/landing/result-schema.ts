@@ -72,6 +72,10 @@ export const resultDocument = z.object({
   refusedBefore: z.optional(count),
   /** Who has made this ticket for a task of this clone. */
   repairedBy: z.optional(z.string()),
+  /** The files that this clone's version changed, and that the repair which landed does not. */
+  dropped: z.optional(z.array(z.string())),
+  /** If the task `fix` was meant to repair the task `failed` below it: the command that makes the two one. */
+  combine: z.optional(z.object({ failed: count, fix: count, command: z.string() })),
   /** In `log --open`: what the task needs, as in `status`. */
   needs: z.optional(z.string()),
   /** `submit`, `wait` and `revert` add the ticket's title. */

@@ -5,9 +5,11 @@
 
 type Version = "0.4" | "0.5" | "0.6" | "0.7" | "0.8";
 
-interface Settings {
-  readonly requires: string | null;
+export interface Requirement {
+  readonly requires?: string | null | undefined;
 }
+
+export const NEWEST: Version = "0.8";
 
 /** What each value of `requires` turns on. */
 const FEATURES = {
@@ -69,16 +71,29 @@ const FEATURES = {
   bisectionRetries: "0.7",
   /** A call that a signal stops gives up the claims of its runs. */
   signalFreesClaims: "0.7",
+
+  /** A submit without a change takes no ticket. */
+  emptySubmits: "0.8",
+  /** New work above a refusal that has not been shown is a new task. */
+  unseenRefusals: "0.8",
+  /** Somebody else's cancel fails `wait` until the task is given up, and only `--revive` undoes it. */
+  lastingCancels: "0.8",
+  /** `wait --all` also demands what a bare `wait` does. */
+  ownWorkInWaitAll: "0.8",
+  /** A key has one task, a task has one key, and a job's repeat respects a claim. */
+  keyAdmission: "0.8",
+  /** `cancel` asks about a number that two branches have. */
+  cancelQuestion: "0.8",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;
 
-export function isEnabled(settings: Settings, feature: Feature): boolean {
+export function isEnabled(settings: Requirement, feature: Feature): boolean {
   return requiresAtLeast(settings, FEATURES[feature]);
 }
 
 /** Whether the settings stop landers older than this version. To choose a behaviour, use {@link isEnabled}. */
-export function requiresAtLeast({ requires }: Settings, version: Version): boolean {
+export function requiresAtLeast({ requires }: Requirement, version: Version): boolean {
   const [major = 0, minor = 0] = requires?.split(".").map(Number) ?? [];
   return major > 0 || minor >= Number(version.slice("0.".length));
 }

@@ -1,16 +1,30 @@
 /** `cancel`: ends a task. A waiting ticket is marked, so that it is refused when it reaches the front of the queue. */
 import * as z from "zod/mini";
-import { openSessionOfTicket } from "../call/branch.ts";
+import { openSessionOfTicket, whichBranch } from "../call/branch.ts";
 import { type Call, text } from "../call/options.ts";
 import { type LandingSession, warnOfWeave } from "../call/session.ts";
+import { tasksOf } from "../call/tasks.ts";
+import { numberOf } from "../chain/chain.ts";
 import { assertValidReason } from "../chain/decisions.ts";
 import { REASONS } from "../chain/reasons.ts";
+import { openQueue } from "../chain/snapshot.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { documentOfResult, withWarnings } from "../documents.ts";
 import type { CancelDocument, ResultDocument } from "../schemas.ts";
+import { requirementOf } from "../submission/admit/requirement.ts";
 import { cancelIn, closeTask } from "../submission/deliver/cancel.ts";
 import { dependentsOfCancelled } from "../submission/deliver/dependents.ts";
-import { mayBeShared, taskOfTicket, withNewSnapshot } from "../submission/sharing/lookup.ts";
+import {
+  ledgerFrom,
+  mayBeShared,
+  taskOfTicket,
+  withNewSnapshot,
+} from "../submission/sharing/lookup.ts";
+import { union } from "../tasks/inherit.ts";
 import type { SharedTask } from "../tasks/ledger/derive.ts";
+import { isAboveCancelled, offerWithoutParent } from "../tasks/ledger/open.ts";
+import { findTasks, isOpen } from "../tasks/task.ts";
+import { currentLine } from "../working-copy/switch/lines.ts";
 import { closeRefused } from "./review/decline.ts";
 import { cancelWithAlternatives } from "../submission/resolution/cancel.ts";
 import { assertNotReplaced } from "./review/replaced.ts";
@@ -28,7 +42,9 @@ export async function run(
 ): Promise<Document> {
   const { reason = null } = OPTIONS.parse(options ?? {});
   assertValidReason(reason ?? "");
+  const isNamed = context.branch !== null;
   const session = await openSessionOfTicket(context, ticket);
+  if (!isNamed) await assertOneBranchHas(context, session, ticket);
   const needsLedger = mayBeShared(session.snapshot) || session.snapshot.claimsHead !== undefined;
   const task = needsLedger ? await taskOfTicket(context, session, ticket) : undefined;
   const isWithdrawn = task?.claim?.withdrawn.includes(ticket) && task.last.ticket === ticket;
@@ -37,6 +53,38 @@ export async function run(
     : await cancelTicket(context, session, ticket, reason);
   await context.report(document);
   return document;
+}
+
+/** Compares the default branch with those that the clone works on. @throws `usage` */
+async function assertOneBranchHas(
+  context: Call<Document>,
+  session: LandingSession,
+  ticket: number,
+): Promise<void> {
+  const { remote, namespace, signal } = context;
+  const clone = context.repositoryOrNull();
+  if (clone === null) return;
+  const { origin, queue: { names, isDefault } } = session;
+  const line = currentLine(clone, remote);
+  const others = union(
+    isDefault ? [] : [null],
+    line ? [line.branch] : [],
+    findTasks(tasksOf(context).list(), ticket).filter(isOpen).map(({ branch }) => branch),
+  ).filter((branch) => branch !== names.branchName);
+  if (others.length === 0 || !isEnabled(await requirementOf(context, session), "cancelQuestion")) {
+    return;
+  }
+  const having = new Set([names.branchName]);
+  for (const branch of others) {
+    const { queue, snapshot } = await openQueue(origin, { namespace, branch, signal });
+    if (ticket <= numberOf(snapshot.queue)) having.add(queue.names.branchName);
+  }
+  if (having.size > 1) {
+    throw whichBranch(
+      `nothing was cancelled: ${ticket} could mean a task of ${[...having].join(" or of ")}`,
+      [...having],
+    );
+  }
 }
 
 /** Ends the task in whatever state it is, and records who did that and why. */
@@ -64,6 +112,10 @@ async function cancelTask(
   const now = await withNewSnapshot(context, session);
   const newest = (await taskOfTicket(context, now, ticket))!;
   if (newest.last.ticket !== ticket) return await cancelTask(context, now, newest, reason);
+  const ledger = await ledgerFrom(context, now, task.number);
+  for (const above of ledger.tasks.filter((one) => one.parent === newest.id)) {
+    if (isAboveCancelled(ledger, above)) context.progress.remedy(offerWithoutParent(ledger, above));
+  }
   const isWaiting = outcome === REASONS.cancelled;
   return { schema: "agentq.cancel/1", ticket, cancelled: true, ...(!isWaiting && { decision }) };
 }

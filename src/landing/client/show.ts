@@ -2,19 +2,23 @@
 import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
+import { tasksOf } from "../call/tasks.ts";
 import { numberOf } from "../chain/chain.ts";
 import { decisionOn } from "../chain/decisions.ts";
 import { findResult } from "../chain/early.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { unknownTicket } from "../chain/snapshot.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { documentOfTicket } from "../documents.ts";
 import { readControl } from "../lease/control.ts";
 import { sourceOf } from "../reports/history.ts";
+import type { ResultDocument } from "../result-schema.ts";
 import type { ShowCommitDocument, ShowDocument } from "../schemas.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, callback, flag } from "../call/options.ts";
 import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
 import { openSessionOfTicket } from "../call/branch.ts";
+import { findTasks } from "../tasks/task.ts";
 import { taskFactsOf } from "./overview/task-facts.ts";
 
 export const OPTIONS = z.object({
@@ -31,7 +35,20 @@ export async function run(
   number: number,
 ): Promise<ShowDocument> {
   const session = await openSessionOfTicket(context, number, { cached: true });
-  return await showTicket(context, session, options, number);
+  const document = await showTicket(context, session, options, number);
+  if (document.result?.blame === "ticket") await noteShown(context, session, document.result);
+  return document;
+}
+
+/** An agent that has read its failure may submit the fix next, which must not become a task of its own. */
+async function noteShown(
+  context: Context,
+  session: LandingSession,
+  failure: ResultDocument,
+): Promise<void> {
+  const own = context.repositoryOrNull() ? findTasks(tasksOf(context).list(), failure.ticket!) : [];
+  if (!own.some((task) => isEnabled(task, "unseenRefusals"))) return;
+  await (await import("../submission/conclude/task.ts")).noteSeen(context, session, failure);
 }
 
 /** @throws `usage`, and as `findCommit` */

@@ -7,6 +7,7 @@ import { NO_TIP } from "../chain/messages.ts";
 import { recordsOf } from "../integrate/provenance/queue.ts";
 import type { TryDocument } from "../setup/schemas.ts";
 import { copyUnpushed } from "../setup/unpushed.ts";
+import { requirementOf } from "../submission/admit/requirement.ts";
 import { type SubmitRequest, termsOf } from "../submit/submit-request.ts";
 import type { Left, Refusal, Verified } from "../workspace/workspace.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
@@ -54,6 +55,7 @@ export async function run(
     place: placeOfQueue(context, queue),
     outbox: stateOrNull(context) === null ? null : await outboxOrNull(context),
     again: true,
+    ...await requirementOf(context, session),
     command: "try",
     warn: (text) => void warnings.push(text),
   }, request);

@@ -2,13 +2,14 @@
 import { AgentqError } from "../../errors.ts";
 import { toAgentqError } from "../call/context.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
-import { afterInterruptedRun, type LandingSession, placeOfQueue } from "../call/session.ts";
+import { afterInterruptedRun, type LandingSession } from "../call/session.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import { findResult } from "../chain/early.ts";
+import { isEnabled } from "../checks/requires.ts";
 import type { DutyOptions } from "../lander/lander-options.ts";
 import { createLockReservation, type LockReservation } from "../lease/reservation.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
-import { isEnabledFor } from "./admit/clone-view.ts";
+import { requirementOf } from "./admit/requirement.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
 import type { UnconfirmedFailure } from "../runs/labels.ts";
 import type { Pipeline, Queued } from "./types.ts";
@@ -100,9 +101,7 @@ export async function leftToWaiter(
 ): Promise<boolean> {
   const { context, options: { background, noDetach } } = pipeline;
   if (!background || noDetach) return false;
-  const view = { context, session, place: placeOfQueue(context, session.queue) };
-  const head = context.repository().head().oid;
-  return head !== null && isEnabledFor(view, head, "detachedWaiter") &&
+  return isEnabled(await requirementOf(context, session), "detachedWaiter") &&
     (await import("./background/launch.ts")).leaveToWaiter(pipeline, session.queue, ticket);
 }
 

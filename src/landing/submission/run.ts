@@ -15,6 +15,7 @@ import { tasksOf } from "../call/tasks.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { isFenced } from "../submit/fence.ts";
 import { tasksAbove } from "../tasks/task.ts";
+import { answerToEmpty } from "./admit/empty.ts";
 import { admit } from "./admit/mod.ts";
 import { awaitResult, leftToWaiter, namingTicket, type Waiter, withWaiter } from "./await.ts";
 import { conclude, reportRepeat } from "./conclude/mod.ts";
@@ -61,24 +62,26 @@ async function submitTo(
   prepared: Prepared,
   { admission, unreachable }: Target,
 ): Promise<ResultDocument> {
+  const follow = (queued: Queued): Promise<ResultDocument> =>
+    followTicket(
+      pipeline,
+      queued,
+      landerOptionsOf(pipeline.context, pipeline.options, queued.session),
+    );
   assertNoRefusedKey(admission, prepared.request);
   if (prepared.request.key !== undefined && !prepared.isRepair) {
     const found = await (await import("./sharing/key.ts")).lookUpKey(admission, prepared.request);
-    if ("queued" in found) {
-      const waiter = landerOptionsOf(pipeline.context, pipeline.options, found.queued.session);
-      return await followTicket(pipeline, found.queued, waiter);
-    }
+    if ("queued" in found) return await follow(found.queued);
     [admission, prepared] = [found.admission, { ...prepared, request: found.request }];
   }
   const approved = admission.session?.snapshot.decisionsHead &&
     await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
   const current = approved || await repeatedAlternative(admission, prepared);
-  if (current) {
-    const waiter = landerOptionsOf(pipeline.context, pipeline.options, current.session);
-    return await followTicket(pipeline, current, waiter);
-  }
+  if (current) return await follow(current);
+  const earlier = answerToEmpty(admission, prepared, pipeline.options);
   const repeat = await reportRepeat(pipeline, admission, prepared);
   if (repeat) return repeat;
+  if (earlier) return await follow(earlier);
 
   const checked = await admit(admission, prepared.request);
   if ("misplaced" in checked && checked.misplaced) {

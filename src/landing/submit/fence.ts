@@ -44,8 +44,13 @@ export async function objectionOfFence(
     );
   }
   const closing = await closingOf(queue, snapshot, follows, signal);
-  return closing &&
-    new AgentqError("task-cancelled", `nothing was queued: ${describeClosing(closing)}`);
+  if (closing) {
+    return new AgentqError("task-cancelled", `nothing was queued: ${describeClosing(closing)}`);
+  }
+  // A repair can bring the task its key.
+  return draft.keyFreeBelow === undefined
+    ? null
+    : await objectionToKey(queue, snapshot, draft, signal);
 }
 
 /** A key starts only one task. */

@@ -6,6 +6,7 @@
  * If the process dies after the push, `refreshTasks` finds the ticket by the task's id.
  */
 import type { Oid } from "../../git/types.ts";
+import type { Requirement } from "../checks/requires.ts";
 import { marksOf } from "../integrate/provenance/commits.ts";
 import type { SubmitPlace } from "../outbox/matching.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
@@ -53,7 +54,9 @@ export async function recordClaim(
   { name, title, flags, head, commits, below, supersedes, isResolution }: TaskClaim,
   { candidate, worktree, replaces, after, follows, shared, unattended }: SubmitRequest,
   place: SubmitPlace,
-  { since, again }: { readonly since: number | undefined; readonly again: boolean },
+  { since, again, requires }:
+    & { readonly since: number | undefined; readonly again: boolean }
+    & Requirement,
 ): Promise<Task> {
   const { remote, url, namespace, branch, isDefault = false } = place;
   const parent = below.at(-1);
@@ -70,6 +73,7 @@ export async function recordClaim(
   };
   const fields = {
     ...{ title, flags, head, remote, url, namespace, branch, isDefault, shared, unattended },
+    requires,
     worktree: worktree ?? null,
     parent: parent?.name ?? null,
     base: parent?.commit ?? null,

@@ -49,3 +49,7 @@ export function fieldsFor(task: Task): { task: string; number?: number } {
   const number = shownNumber(task);
   return { task: task.name, ...(number !== undefined && { number }) };
 }
+
+/** Changes whenever this clone submits the task. */
+export const submissionMark = ({ name, tickets }: Task): string =>
+  `${name}:${tickets.filter(({ isForeign }) => !isForeign).length}`;

@@ -56,6 +56,13 @@ export function hasSameMessage(
   return given.length > 0 && given.every((subject) => known.includes(subject));
 }
 
+/** The guess of 0.6, which a branch keeps until it requires 0.7. */
+export function looksRedone(clone: Repository, absent: Holding, fresh: readonly Oid[]): boolean {
+  if (!hasSameMessage(clone, absent, fresh)) return false;
+  const paths = new Set(pathsOf(clone, absent.task.commits));
+  return pathsOf(clone, fresh).some((path) => paths.has(path));
+}
+
 /** The guess of 0.5, which a branch keeps until it requires 0.6. @param unlanded all of the candidate's commits */
 export function looksRepaired(clone: Repository, held: Holding, unlanded: readonly Oid[]): boolean {
   const { reason, files } = lastTicket(held.task);

@@ -19,6 +19,7 @@ import {
   isInQueue,
   isOnBranch,
   isOpen,
+  isUnacknowledged,
   lastTicket,
   type Task,
   tasksBelow,
@@ -72,7 +73,8 @@ const hasWaitingTicket = ({ tickets }: Task): boolean =>
 /** A person can still approve a ticket that only this clone knows to be given up. */
 export function mayChange(task: Task): boolean {
   const { reason, closed } = lastTicket(task);
-  return isOpen(task) || hasWaitingTicket(task) || reason === REASONS.approval && !closed;
+  return isOpen(task) || hasWaitingTicket(task) || isUnacknowledged(task) ||
+    reason === REASONS.approval && !closed;
 }
 
 /** The newest alternatives that were queued, and whatever has no result. */

@@ -47,6 +47,10 @@ export interface TaskFacts {
   readonly needsSync?: boolean;
   /** It was refused for a broken branch, so it needs no repair. */
   readonly branchWasBroken?: boolean;
+  /** Its refusal has not been shown to the agent, which has therefore gone on as if it waited. */
+  readonly isUnseen?: boolean;
+  /** It is absent, and the new work has its title and one of its files. Only `requires` 0.6 goes by that. */
+  readonly looksRedone?: boolean;
   /** The new work has this task's title as its only message. */
   readonly hasSameMessage?: boolean;
   /** Later commits change a refused file, or merge after a conflict. Only `requires` 0.5 goes by that. */
@@ -94,6 +98,8 @@ const isRewritten = ({ form }: TaskFacts): boolean => form === "amended" || form
 const isSynced = ({ needsSync, form }: TaskFacts): boolean | undefined =>
   needsSync && form === "rebuilt";
 const isSeparate = ({ policy }: Case): boolean => policy === "separate";
+const isUnderNextTask = ({ isUnseen, newWork }: Case): boolean | undefined =>
+  isUnseen && newWork === "commits";
 const isOnRequeued = ({ below }: Case): boolean =>
   below.includes("requeue") || below.includes("repair");
 
@@ -119,7 +125,7 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
 
   // Tasks whose commits are not here.
   [(c) => !isHeld(c) && c.state === "given-up", "unrelated"],
-  [(c) => c.form === "dissolved" && !(isLive(c) && c.keepsTickets), "repair"],
+  [(c) => c.form === "dissolved" && !(isLive(c) && c.keepsTickets) || c.looksRedone, "repair"],
   [(c) => !isHeld(c), "unrelated"],
 
   // Tasks that are on their way.
@@ -151,9 +157,9 @@ const TABLE: readonly (readonly [(c: Case) => boolean | undefined, Relation])[] 
   [(c) => c.hasConflict && c.form !== "same", "requeue"],
   [(c) => c.hasConflict && c.newWork === "merge", "repair"],
   // A routine `git pull --rebase` under the next task does not say that this one is still wanted.
-  [(c) => c.form === "rebased" && c.newWork === "none", "requeue"],
+  [(c) => c.form === "rebased" && (c.newWork === "none" || isUnderNextTask(c)), "requeue"],
   // The amendment has to be recorded, or this task's repair would queue the old version again.
-  [(c) => c.isUnderAmended && c.newWork === "none", "after"],
+  [(c) => c.isUnderAmended && c.newWork === "none" || isUnderNextTask(c), "after"],
   [() => true, "ask"],
 ];
 

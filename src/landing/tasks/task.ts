@@ -11,6 +11,7 @@
 import * as z from "zod/mini";
 import { afterSchema, count, oid } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { isSameOrigin } from "../storage/same-origin.ts";
 import { alternativesIn, decidingAmong, isBlockedBy } from "./alternatives.ts";
 
@@ -42,6 +43,10 @@ const attemptSchema = z.object({
   closed: z.optional(z.string()),
   /** This clone has ended it, or was asked to revive it. So that is no reason to stop a later ticket. */
   isRevivable: z.optional(z.boolean()),
+  /** It is revivable only because of `reopen --revive`. */
+  isRevived: z.optional(z.boolean()),
+  /** The worktree had other edits when its refusal was first reported. */
+  hadEdits: z.optional(z.boolean()),
   /** Another clone has queued it. */
   isForeign: z.optional(z.boolean()),
   /** Who has made it as a repair of another clone's task. */
@@ -102,6 +107,8 @@ export const taskSchema = z.object({
   imported: z.optional(z.object({ number: count, author: z.optional(z.string()) })),
   /** Another clone has changed it since this one last had it checked out. */
   isOvertaken: z.optional(z.boolean()),
+  /** What the branch required when the task was last submitted, or when its cancellation was news. */
+  requires: z.optional(z.nullable(z.string())),
   /** As in its last ticket. */
   shared: z.optional(z.boolean()),
   unattended: z.optional(z.boolean()),
@@ -180,6 +187,10 @@ export function isVetoed(task: Task): boolean {
   return (task.shared === true || task.imported !== undefined) && task.mark !== "included" &&
     last.ticket !== null && fateOf(last) === "closed" && !last.isRevivable;
 }
+
+/** Whether somebody else has ended this clone's own task, and its agent has not given it up since. */
+export const isUnacknowledged = (task: Task): boolean =>
+  isEnabled(task, "lastingCancels") && !task.mark && !task.imported && isVetoed(task);
 
 /** The task's fate, with what only this clone knows. */
 export function taskState(task: Task): TaskState {

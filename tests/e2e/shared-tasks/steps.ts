@@ -13,3 +13,7 @@ export const hintAfter = (phrase: string, text: string): string =>
 
 export const needsIn = async (agent): Promise<string[]> =>
   (await agent.json("status")).open.map(({ number, needs }) => `${number} ${needs}`);
+
+/** Lands a change of the branch's `requires`, past the queue. */
+export const requiring = (version: string): string =>
+  `git pull -q; sed -i 's/"requires": "[0-9.]*"/"requires": "${version}"/' agentq.json; git commit -qam ${version}; git push -q`;

@@ -3,10 +3,8 @@ import assert from "node:assert/strict";
 import { releasedBinary } from "../../helpers/released.ts";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
-import { BROKEN_STACK, FIX, needsIn, SUBMIT } from "./steps.ts";
+import { BROKEN_STACK, FIX, needsIn, requiring, SUBMIT } from "./steps.ts";
 
-const requiring = (version: string): string =>
-  `git pull -q; sed -i 's/"requires": "[^"]*"/"requires": "${version}"/' agentq.json; git commit -qam ${version}; git push -q`;
 const withOld = (script: string): string =>
   script.replaceAll("agentq ", `${releasedBinary("0.6.0")} `);
 

@@ -7,7 +7,8 @@ import { REASONS } from "../../chain/reasons.ts";
 import { requeue } from "../../submission/requeue.ts";
 import { markTask } from "../../tasks/events.ts";
 import { lastTicket, tasksAbove } from "../../tasks/task.ts";
-import { writeNotes } from "../../working-copy/switch/notes.ts";
+import { readNotes, writeNotes } from "../../working-copy/switch/notes.ts";
+import { undoCarrying } from "./carry.ts";
 import { isOnDetour, leaveRepair } from "./detour.ts";
 import { about, type Outcome, RESOLVE_MOVED } from "./document.ts";
 import { inQueueOf, ownTasks } from "./find.ts";
@@ -20,7 +21,9 @@ type Context = Call<TaskDocument>;
 /** @throws `no-merge-in-progress` */
 export async function abortRepair(context: Context): Promise<Outcome> {
   const store = tasksOf(context);
-  const worktree = await openWorktree(context);
+  const opened = await openWorktree(context);
+  undoCarrying(context);
+  const worktree = { ...opened, notes: readNotes(opened.repository) };
   const { detour } = worktree.notes;
   const task = ownTasks(context).find(({ mark }) => mark === "reopened") ??
     (detour && store.get(detour.task));
@@ -32,8 +35,8 @@ export async function abortRepair(context: Context): Promise<Outcome> {
   const goesBack = await isOnDetour(worktree, task);
   await endRepairs(context);
   // A killed call may have begun to queue the task again.
-  const { reason } = lastTicket(task);
-  const wasWaiting = (reason === REASONS.cancelled || reason === null && !task.mark) &&
+  const { reason, withdrawn } = lastTicket(task);
+  const wasWaiting = (reason === REASONS.cancelled || withdrawn || reason === null && !task.mark) &&
     detour?.was === "waiting" &&
     !detour.resolving;
   if (task.mark === "reopened" && detour?.was === "given-up") {

@@ -113,6 +113,8 @@ export async function afterSync(
       await giveUp(context, await openSession(callOn(context, task)), task.name);
     }
     if (isDiscarded) await endRepairs(context);
+    const { acknowledgeCancelled } = await import("./cancelled.ts");
+    await acknowledgeCancelled(context, isDiscarded ? undefined : isDropped);
   }
   const open = ownTasks(context).filter(isOpen);
   // A rebuild repairs these refusals, so a reminder would only lead away from the next submit.

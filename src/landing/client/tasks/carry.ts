@@ -27,7 +27,12 @@ import { readNotes, writeNotes } from "../../working-copy/switch/notes.ts";
 import { switchWorktree } from "../../working-copy/switch/switch.ts";
 import { draftOf, isUntouched } from "./detour.ts";
 import { nextSubmit, type Outcome, RESOLVE } from "./document.ts";
-import { type Draft, findDraft, retireDraft } from "../../working-copy/switch/drafts.ts";
+import {
+  type Draft,
+  findDraft,
+  reinstateDraft,
+  retireDraft,
+} from "../../working-copy/switch/drafts.ts";
 import { ANY_BRANCH } from "./find.ts";
 import { lazily, openWorktree } from "./worktree.ts";
 
@@ -130,14 +135,15 @@ export async function carryDraft(context: Context, name: string): Promise<Outcom
     );
     for (const warning of warnings) context.progress.warn(warning);
   }
-  if (notes.detour?.draft === draft.commit) {
-    const { from } = notes.detour;
+  if (notes.detour) {
+    const { from, draft: returning, editedInDraft } = notes.detour;
+    const before = notes.detour.carried ?? { from, draft: returning, editedInDraft, drafts: [] };
     const below = from.base ?? lastSeenTip(repository, context.remote, from.branch) ?? tip;
     const detour = {
       ...notes.detour,
-      from: { ...from, head: below },
-      draft: null,
-      editedInDraft: undefined,
+      carried: { ...before, drafts: [...before.drafts, draft.commit] },
+      ...(returning === draft.commit &&
+        { from: { ...from, head: below }, draft: null, editedInDraft: undefined }),
     };
     writeNotes(repository, { ...notes, detour });
   }
@@ -150,4 +156,15 @@ export async function carryDraft(context: Context, name: string): Promise<Outcom
     nextSubmit(task ? undefined : "MSG")
   }`;
   return { outcome: "restored", branch, conflicts, hint };
+}
+
+/** Makes drafts again of what was carried into a repair that has not been submitted. */
+export function undoCarrying(context: Context): void {
+  const repository = context.repository();
+  const notes = readNotes(repository);
+  const { detour } = notes;
+  if (!detour?.carried || tasksOf(context).get(detour.task)?.mark !== "reopened") return;
+  const { drafts, ...before } = detour.carried;
+  for (const commit of drafts) reinstateDraft(repository, commit);
+  writeNotes(repository, { ...notes, detour: { ...detour, ...before, carried: undefined } });
 }

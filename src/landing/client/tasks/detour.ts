@@ -14,7 +14,7 @@ import { holdingsAt, holds } from "../../tasks/holdings.ts";
 import { labelIn, labelOf } from "../../tasks/naming.ts";
 import { continuesReopened } from "../../tasks/reopened.ts";
 import type { TaskStore } from "../../tasks/store.ts";
-import { type Task, tasksBelow, taskState } from "../../tasks/task.ts";
+import { awaitsApproval, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { backupOf } from "../../working-copy/discard.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
 import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/switch/notes.ts";
@@ -76,9 +76,18 @@ export function detourFor(worktree: Worktree, task: Task, draft: Draft | undefin
   const isContinued = detour && draft === undefined &&
     (isJustReopened(worktree) || position.task === null ||
       isInStack(tasksOf(context).list(), position.task, detour));
-  const was = task.mark === "reopened" && detour?.task === task.name ? detour.was : taskState(task);
+  // `reopen` withdraws a request for approval as it does a waiting ticket.
+  const state = awaitsApproval(task) ? "waiting" : taskState(task);
+  const was = task.mark === "reopened" && detour?.task === task.name ? detour.was : state;
   if (isContinued) {
-    return { ...detour, task: task.name, was, resolving: undefined, isEdited: undefined };
+    return {
+      ...detour,
+      task: task.name,
+      was,
+      resolving: undefined,
+      isEdited: undefined,
+      carried: undefined,
+    };
   }
   const next = copies[countedIn(position, copies).length];
   const editedInDraft = draft && next?.isCurrent ? next.task.name : undefined;

@@ -130,7 +130,9 @@ async function reopenTask(
   const { repository } = worktree;
   if (isOthers) identityLine(repository.config, "author");
   await claimRepair(context, session, task, !isNext);
-  if (isVetoed(task)) await updateTicket(store, task, lastTicket(task), { isRevivable: true });
+  if (isVetoed(task)) {
+    await updateTicket(store, task, lastTicket(task), { isRevivable: true, isRevived: true });
+  }
   task = (await store.update(name, withDueResolution))!;
   const mark = (): Promise<unknown> =>
     store.update(name, (now) => ({

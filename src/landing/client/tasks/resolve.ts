@@ -6,9 +6,9 @@ import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { findResult } from "../../chain/early.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { readControl } from "../../lease/control.ts";
+import { requirementOf } from "../../submission/admit/requirement.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { originalOf } from "../../tasks/alternatives.ts";
 import { union } from "../../tasks/inherit.ts";
@@ -50,12 +50,7 @@ export async function resolveWith(
   const [ours, theirs, tip] = [last.candidate, other.message.candidate, snapshot.tip];
   const missing = [tip, theirs].filter((oid) => !repository.objects.has(oid));
   if (missing.length > 0) await session.origin.fetch(missing, repository.objects, { signal });
-  if (
-    !isEnabled(
-      await lazily(context, () => branchConfigAt(repository.objects, tip)),
-      "separateTasks",
-    )
-  ) {
+  if (!isEnabled(await requirementOf(context, session), "separateTasks")) {
     throw nothingToResolve(task, '--with needs "requires": "0.6" in agentq.json');
   }
   const { merge, objects, isInherited } = await mergeWithTicket(

@@ -1,8 +1,9 @@
 /** `start`: begins a task that is independent of the worktree's earlier ones. */
 import * as z from "zod/mini";
 import type { Call } from "../../call/options.ts";
-import { labelOf } from "../../tasks/naming.ts";
+import { labelOf, submissionMark } from "../../tasks/naming.ts";
 import { taskState } from "../../tasks/task.ts";
+import { acknowledgeCancelled } from "./cancelled.ts";
 import { offerToCarry } from "./carry.ts";
 import { leftBehind } from "./detour.ts";
 import { nextSubmit, reporting } from "./document.ts";
@@ -19,7 +20,9 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
     const worktree = await openWorktree(context);
     const keep = await leftBehind(worktree);
     await endRepairs(context);
-    await moveTo(worktree, { head: tip, branch, tip, label: branch, keep });
+    const notes = { ...worktree.notes, beforeStart: ownTasks(context).map(submissionMark) };
+    await moveTo({ ...worktree, notes }, { head: tip, branch, tip, label: branch, keep });
+    await acknowledgeCancelled(context);
     const hint = [
       `When it is ready, run ${nextSubmit("MSG")}`,
       ...offerToCarry(context, keep),

@@ -16,11 +16,13 @@ import {
   isInQueue,
   isOnBranch,
   isOpen,
+  isUnacknowledged,
   lastTicket,
   type Task,
   taskState,
 } from "../../tasks/task.ts";
-import { callOn, followedTasks, queueKey, withQueueFlags, worktreeName } from "./find.ts";
+import { noteRequirement } from "./cancelled.ts";
+import { callOn, followedTasks, ownTasks, queueKey, withQueueFlags, worktreeName } from "./find.ts";
 import { nextStep, type QueueFacts, type Step } from "../../tasks/next-step.ts";
 import { openTaskQueue } from "./withdraw.ts";
 
@@ -67,7 +69,9 @@ export function createSurveyor(
   const calls = new Map<string, Call<unknown>>();
   const tried = new Set<string>();
   return async () => {
-    const pending = [...pendingTasks(context), ...await looseRecords(context)];
+    // Somebody may have revived a cancelled task.
+    const cancelled = ownTasks(context).filter(isUnacknowledged);
+    const pending = [...pendingTasks(context), ...cancelled, ...await looseRecords(context)];
     const surveys: Survey[] = [];
     for (const [key, queue] of new Map(pending.map((one) => [queueKey(one), one]))) {
       const call = calls.get(key) ?? Object.assign(callOn(context, queue), { rateLimitWaitMs });
@@ -95,6 +99,7 @@ async function surveyQueue(
   const tasks = pendingTasks(call).filter((task) =>
     queueKey(task) === key || isInQueue(task, place)
   );
+  await noteRequirement(call, session, tasks);
   const facts = await readFacts(call, session, tasks);
   const items: Item[] = [];
   for (const task of tasks) {

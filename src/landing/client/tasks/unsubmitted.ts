@@ -1,5 +1,6 @@
 /** The last step of `wait`: all tasks have landed, but the worktree may have work that is in none. */
 import { spell } from "../../../advice/spell.ts";
+import { isAgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -13,6 +14,7 @@ import { summaryOf } from "../../integrate/provenance/commits.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { queuesBeside } from "../../reports/worktrees/tasks.ts";
 import { createWorkingObjects } from "../../storage/working-objects.ts";
+import { requirementOf } from "../../submission/admit/requirement.ts";
 import { isMerge, orElse, unlandedCommits } from "../../tasks/holdings.ts";
 import { labelIn, quoteTitle } from "../../tasks/naming.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
@@ -44,7 +46,7 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     lastSeenTip(clone, remote, trackedBy(clone, remote, local) ?? "HEAD");
   const tasks = tasksOf(context).list();
   const ahead = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
-  if (!orElse(false, () => isEnabled(branchConfigAt(clone.objects, tip ?? head), "finishedWork"))) {
+  if (!await demandsFinishedWork(context, tip ?? head)) {
     warnOfUnsubmitted(context, tip ? ahead : []);
     return DONE;
   }
@@ -82,6 +84,20 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   };
   // Only the agent knows which of the two is right, so a script gets no command to obey.
   return { outcome: "refused", hint, command: null, unsubmitted };
+}
+
+/** A clone that has settings asks the origin about an upgrade, but `wait` must also work without that. */
+async function demandsFinishedWork(context: Context, seen: Oid): Promise<boolean> {
+  const known = orElse(null, () => branchConfigAt(context.repository().objects, seen));
+  if (known && isEnabled(known, "finishedWork")) return true;
+  if (!known?.requires) return false;
+  try {
+    const session = await openSession(context, { cached: true });
+    return isEnabled(await requirementOf(context, session), "finishedWork");
+  } catch (error) {
+    if (!isAgentqError(error) || context.signal.aborted) throw error;
+    return false;
+  }
 }
 
 /** A draft may be only a task's copy whose conflict was resolved in a rebase. */

@@ -5,7 +5,7 @@ import { systemClock } from "../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import type { Call, waitOptions } from "../../call/options.ts";
-import { openSession } from "../../call/session.ts";
+import { type LandingSession, openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { hasResult } from "../../chain/early.ts";
@@ -15,7 +15,12 @@ import type { ResultDocument } from "../../result-schema.ts";
 import { assertNotRewound } from "../../submission/admit/rewound.ts";
 import { flagsForNumbers, ledgerFrom, withNewSnapshot } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
-import { type OpenTask, openTasksIn } from "../../tasks/ledger/open.ts";
+import {
+  isAboveCancelled,
+  offerWithoutParent,
+  type OpenTask,
+  openTasksIn,
+} from "../../tasks/ledger/open.ts";
 import type { Ledger } from "../../tasks/ledger/read.ts";
 import { describeWindow } from "../../tasks/ledger/window-text.ts";
 import { describeTask } from "../../tasks/naming.ts";
@@ -35,7 +40,7 @@ export async function waitForAll(
   context: Call<WaitDocument>,
   options: Options,
   warnings: string[],
-): Promise<WaitDocument> {
+): Promise<{ document: WaitDocument; session: LandingSession }> {
   const { signal, progress } = context;
   const deadline = systemClock.monotonic() + options.waitTimeout * 1000;
   const msLeft = (): number => Math.max(0, deadline - systemClock.monotonic());
@@ -91,8 +96,7 @@ export async function waitForAll(
       drafts: hasClone ? ownDrafts(context) : [],
       warnings,
     };
-    await context.report(document);
-    return document;
+    return { document, session };
   }
 }
 
@@ -134,8 +138,11 @@ function verdictOn(
   }
   if (tasks.some(({ reservedUntil }) => reservedUntil !== null)) return null;
   const first = tasks.find(({ needs }) => needs !== "parent") ?? tasks[0]!;
-  return refuse(
+  const verdict = refuse(
     `Tell the user that these tasks need a decision. To read about task ${first.number}`,
     spell("show", first.ticket),
   );
+  const offers = ledger.tasks.filter((task) => isAboveCancelled(ledger, task))
+    .map((task) => offerWithoutParent(ledger, task));
+  return { ...verdict, hint: [verdict.hint, ...offers].join("\n") };
 }

@@ -15,8 +15,10 @@ import { formatDuration } from "../../../platform/format.ts";
 import { type Call, flag, waitOptions } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { submitFlags } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
+import { requirementOf } from "../../submission/admit/requirement.ts";
 import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
 import { recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
@@ -28,6 +30,7 @@ import { isOpen, isVetoed, lastTicket, taskState } from "../../tasks/task.ts";
 import { isOrphaned } from "../../tasks/worktree-id.ts";
 import { askInTurn } from "../../train/broken/advice.ts";
 import { lastSeenTip } from "../../working-copy/switch/lines.ts";
+import { adviceOnCancelled } from "./cancelled.ts";
 import { collectWarnings, nextSubmit, openTasksOf, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, withQueueFlags, worktreeName } from "./find.ts";
 import { recoverTasks } from "./recover.ts";
@@ -45,11 +48,25 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
   const warnings = collectWarnings(context);
   recoverUpdate(context);
   await recoverTasks(context);
-  if (options.all) {
-    return await (await import("./wait-all.ts")).waitForAll(context, options, warnings);
-  }
-  await adoptOrphans(context);
   const deadline = systemClock.monotonic() + options.waitTimeout * 1000;
+  if (!options.all) return await waitForOwn(context, options, deadline, { warnings, results: [] });
+  const { waitForAll } = await import("./wait-all.ts");
+  const { document, session } = await waitForAll(context, options, warnings);
+  const coversOwnWork = document.outcome === "done" && context.repositoryOrNull() !== null &&
+    isEnabled(await requirementOf(context, session), "ownWorkInWaitAll");
+  if (coversOwnWork) return await waitForOwn(context, options, deadline, document);
+  await context.report(document);
+  return document;
+}
+
+/** @param earlier what the call has to report so far */
+async function waitForOwn(
+  context: Call<WaitDocument>,
+  options: Options,
+  deadline: number,
+  earlier: Pick<WaitDocument, "results" | "all" | "warnings">,
+): Promise<WaitDocument> {
+  await adoptOrphans(context);
   const timeLeft = (): Options => ({
     ...options,
     waitTimeout: Math.max(0, deadline - systemClock.monotonic()) / 1000,
@@ -65,11 +82,16 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
   ): WaitDocument => ({
     schema: "agentq.wait/1",
     outcome,
-    results: [...landings, ...more],
+    results: [
+      ...earlier.results.filter(({ landed }) => !landings.some((one) => one.landed === landed)),
+      ...landings,
+      ...more,
+    ],
+    ...(earlier.all && { all: earlier.all }),
     open: openTasksOf(context),
     drafts: ownDrafts(context),
     ...advice,
-    warnings,
+    warnings: earlier.warnings,
   });
   async function finish(...args: Parameters<typeof documentOf>): Promise<WaitDocument> {
     const document = documentOf(...args);
@@ -128,6 +150,8 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
       if (document) return document;
     }
     if (all.length === news.length && openTasksOf(context).length === 0) {
+      const cancelled = adviceOnCancelled(context);
+      if (cancelled) return await finish("refused", [], cancelled);
       const verdict = options.leaveUnsubmitted ? DONE : await verdictOnWorktree(context);
       return await finish(verdict.outcome, [], verdict);
     }
@@ -136,7 +160,11 @@ export async function run(context: Call<WaitDocument>, options: Options): Promis
     );
     const failing = followed.flatMap(({ failing }) => failing ?? []);
     if (failing.length > 0 || !isFirst && timeLeft().waitTimeout === 0) {
-      const command = spell("wait", { leaveUnsubmitted: options.leaveUnsubmitted }, ANY_BRANCH);
+      const command = spell(
+        "wait",
+        { leaveUnsubmitted: options.leaveUnsubmitted },
+        options.all ? { all: true } : ANY_BRANCH,
+      );
       const hint = [
         ...all.flatMap(({ item }) => describeParked(item)),
         `To keep waiting, run ${command}`,

@@ -2,17 +2,13 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
-import {
-  type LandingSession,
-  openSession,
-  outboxOrNull,
-  placeOfQueue,
-} from "../../call/session.ts";
+import { type LandingSession, openSession, outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { WITHDRAWAL } from "../../chain/decisions.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { policyOf } from "../../submission/admit/clone-view.ts";
+import { requirementOf } from "../../submission/admit/requirement.ts";
 import { cancelIn, closeTask } from "../../submission/deliver/cancel.ts";
 import { deliverOutbox } from "../../submission/deliver/saved.ts";
 import { noteWithdrawal, releaseRepair } from "../../submission/sharing/claims.ts";
@@ -22,7 +18,7 @@ import { withdraw as withdrawRecord } from "../../submit/resume.ts";
 import { markTask, updateTicket } from "../../tasks/events.ts";
 import { describeTask } from "../../tasks/naming.ts";
 import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
-import { lastTicket, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
+import { type Attempt, lastTicket, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
 import { callOn, ownTasks } from "./find.ts";
 
 /** Opens the call's queue, delivers the saved submissions, and brings its tasks up to date. The named one may be over. */
@@ -104,8 +100,7 @@ export async function withdrawAbove(
   task: Task,
 ): Promise<void> {
   const store = tasksOf(context);
-  const place = placeOfQueue(context, session.queue);
-  if (policyOf({ context, session, place }, task.head) !== "combine") return;
+  if (policyOf(await requirementOf(context, session)) !== "combine") return;
   for (const one of tasksAbove(store.list(), task).filter((one) => taskState(one) === "waiting")) {
     await updateTicket(store, one, lastTicket(one), { withdrawn: true });
     await noteWithdrawal(context, session, one);
@@ -146,6 +141,10 @@ export async function giveUp(
   }
 }
 
+/** `--revive` counts only for the repair that it began. */
+const withoutRevival = (one: Attempt): Attempt =>
+  one.isRevived ? { ...one, isRevived: undefined, isRevivable: undefined } : one;
+
 /** Ends the repairs that this worktree has begun. Their tasks need the agent again, and `wait` says so. */
 export async function endRepairs(context: Context, except?: string): Promise<void> {
   for (const { name, mark } of ownTasks(context)) {
@@ -157,7 +156,7 @@ export async function endRepairs(context: Context, except?: string): Promise<voi
       mark: undefined,
       reopenedAt: undefined,
       // A ticket that `reopen` has withdrawn must not count as given up.
-      tickets: task.tickets.map((one) =>
+      tickets: task.tickets.map(withoutRevival).map((one) =>
         (one.closed ? !task.shared : one.reason === REASONS.cancelled)
           ? { ...one, withdrawn: true }
           : one

@@ -1,8 +1,7 @@
 /** What admission can tell from the clone alone. A shallow or partial clone may lack objects, which must not stop a submit. */
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts";
-import { type Feature, isEnabled } from "../../checks/requires.ts";
+import { isEnabled, type Requirement } from "../../checks/requires.ts";
 import { leadsTo } from "../../storage/same-origin.ts";
 import type { Admission } from "./types.ts";
 import { holds, orElse } from "../../tasks/holdings.ts";
@@ -10,7 +9,7 @@ import type { Situation } from "../../tasks/relate.ts";
 import { isForQueue, isOwn } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/submissions.ts";
 
-type View = Pick<Admission, "context" | "place" | "session">;
+export type View = Pick<Admission, "context" | "place" | "session">;
 
 export const contains = (context: Context, commit: Oid, ancestor: Oid): boolean =>
   holds(context.repository(), commit, ancestor);
@@ -28,19 +27,10 @@ export function upstreamOf({ context, place, session }: View): Oid | null {
     null;
 }
 
-/** Whether the branch has a feature, as far as the clone has seen it. */
-export function isEnabledFor(view: View, candidate: Oid, feature: Feature): boolean {
-  const { objects } = view.context.repository();
-  const configAt = (commit: Oid | null): BranchConfig | null =>
-    commit === null ? null : orElse(null, () => branchConfigAt(objects, commit));
-  const config = configAt(upstreamOf(view)) ?? configAt(candidate);
-  return config !== null && isEnabled(config, feature);
-}
-
 /** What the branch does with earlier work. */
-export function policyOf(view: View, candidate: Oid): Situation["policy"] {
-  if (isEnabledFor(view, candidate, "separateTasks")) return "separate";
-  return isEnabledFor(view, candidate, "earlierWork") ? "ask" : "combine";
+export function policyOf(branch: Requirement): Situation["policy"] {
+  if (isEnabled(branch, "separateTasks")) return "separate";
+  return isEnabled(branch, "earlierWork") ? "ask" : "combine";
 }
 
 /** This clone's submissions for the queue. */

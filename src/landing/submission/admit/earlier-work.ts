@@ -25,6 +25,7 @@ import { describeCandidate } from "../prepare/candidate.ts";
 import { objectionOfOthers, overtakingOf, vetoOf } from "../sharing/objections.ts";
 import { repeatedRefusal } from "./dissolved.ts";
 import { assertForward } from "./forward.ts";
+import { admitKey } from "./key-rule.ts";
 import { othersTickets } from "./others-tickets.ts";
 import { examineStack, type Related, type Stack } from "./stack.ts";
 import type { Admission, Claimed, Superseded } from "./types.ts";
@@ -68,7 +69,8 @@ export async function examineEarlierWork(
     return { ...nothing, ...resolution };
   }
   let stack = await examineStack(admission, store, asked);
-  const objection = command !== "try" && objectionOfOthers(clone, stack, asked.candidate);
+  const objection = command !== "try" &&
+    objectionOfOthers(clone, stack, asked.candidate, admission);
   if (objection) throw objection;
   const having = (relation: string): Related[] =>
     stack.related.filter((one) => one.relation === relation);
@@ -78,6 +80,7 @@ export async function examineEarlierWork(
   }
   if (command !== "try") assertForward(clone, stack, asked);
   const [repaired] = having("repair");
+  admitKey(admission, asked, repaired?.task, having("include").map(({ task }) => task));
   const above = stack.related.slice(repaired ? stack.related.indexOf(repaired) + 1 : Infinity)
     .filter(isApart);
   if (above.length > 0 && !repaired!.isOwn && stack.policy === "separate" && command !== "try") {

@@ -162,7 +162,7 @@ function holdsRefusedHistory(admission: Admission, candidate: Oid): boolean {
   const isRefused = (task: Task): boolean =>
     isInQueue(task, place) && needsSync(lastTicket(task).reason) &&
     contains(context, candidate, task.head);
-  return tasksOf(context).list().some(isRefused) && policyOf(admission, candidate) === "separate";
+  return tasksOf(context).list().some(isRefused) && policyOf(admission) === "separate";
 }
 
 /** Decides from the clone alone. Most candidates have no trace of a rewrite, and their submit asks the origin nothing more. */

@@ -6,6 +6,7 @@ import { listPaths } from "../../../git/paths/path-quote.ts";
 import { byteString } from "../../../merge/state.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { describeWork, shortIds } from "../../integrate/earlier-work.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { markSeen } from "../../tasks/events.ts";
@@ -19,7 +20,7 @@ import type { Admission } from "./types.ts";
 
 /** `try` only warns. */
 export async function askAbout(
-  { context, command, replace, after, warn }: Admission,
+  { context, command, replace, after, requires, warn }: Admission,
   request: SubmitRequest,
   { related, policy, newWork }: Stack,
 ): Promise<AgentqError | null> {
@@ -71,6 +72,10 @@ export async function askAbout(
       ),
     ];
     const ways = [`If the earlier work should land too, run: ${include}`, leaveOut];
+    if (vetoed && isEnabled({ requires }, "lastingCancels")) {
+      const revive = spell("reopen", { revive: true }, ...wordsFor(vetoed.task));
+      ways[0] = `Only if the user asks you to land the earlier work after all, run ${revive}`;
+    }
     // The agent has said already that it does not want a task that it gave up.
     if (
       asked.every(({ state }) => state === "given-up") || asked.some(({ task }) => isVetoed(task))

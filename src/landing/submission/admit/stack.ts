@@ -5,6 +5,7 @@ import type { Oid } from "../../../git/types.ts";
 import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { stateOrNull } from "../../call/session.ts";
 import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { cloneHistory, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { stateOf } from "../../outbox/state.ts";
@@ -17,7 +18,7 @@ import {
   unlandedCommits,
   withoutLandedCopies,
 } from "../../tasks/holdings.ts";
-import { hasSameMessage, kindOfWork, looksRepaired } from "../../tasks/new-work.ts";
+import { hasSameMessage, kindOfWork, looksRedone, looksRepaired } from "../../tasks/new-work.ts";
 import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
 import {
   isHeld,
@@ -83,6 +84,13 @@ export async function examineStack(
     if (typeof replace === "number" && findTasks(tasks, replace).length === 0) {
       await (await import("../sharing/import.ts")).importReplaced(context, session, replace);
     }
+    const unknown = [candidate, ...request.includes ?? []].filter((oid) =>
+      !history.committed.has(oid) && !tasks.some(({ commits }) => commits.includes(oid))
+    );
+    const mayBeCancelled = unknown.length > 0 && session.snapshot.decisionsHead && !store.isCopy;
+    if (mayBeCancelled && isEnabled(admission, "lastingCancels")) {
+      await (await import("../sharing/import.ts")).importCancelled(context, session, unknown);
+    }
     tasks = await refreshTasks(
       store,
       session,
@@ -128,7 +136,7 @@ export async function examineStack(
   const includes = request.includes ?? [];
   const hasUnqueued = holdings.some(({ task }) => task !== own && taskState(task) === "unqueued");
   const saved = hasUnqueued ? await ownRecords(admission, { undelivered: true }) : [];
-  const policy = policyOf(admission, candidate);
+  const policy = policyOf(admission);
 
   const facts = [
     ...holdings,
@@ -146,9 +154,16 @@ export async function examineStack(
     const recorded = isCalledOff(task) ? "given-up" : taskState(task);
     const state = isWithdrawn ? "waiting" : recorded;
     const isRefused = state !== "landed" && state !== "waiting" && last.reason !== null;
+    const isShown = isRefused &&
+      [task, ...tasksAbove(tasks, task)].some((one) => lastTicket(one).seen);
+    const isOwnRefusal = state === "refused" && isHere(task);
     return {
       ...one,
       state,
+      isUnseen: isOwnRefusal && !isShown && !last.withdrawn &&
+        isEnabled(admission, "unseenRefusals"),
+      looksRedone: isOwnRefusal && !isHeld(one) && policy === "separate" &&
+        !isEnabled(admission, "sharedTasks") && looksRedone(clone, one, fresh),
       isOwn: task === own,
       isNamed: task === named,
       isIncluded: isHeld(one) && [task.head, ...one.commits].some((oid) => includes.includes(oid)),
@@ -162,7 +177,7 @@ export async function examineStack(
       needsSync: isRefused && needsSync(last.reason!),
       // Agents reuse titles, and one that does not know of a refusal is not repairing it.
       hasSameMessage: isRefused && isHeld(one) &&
-        (!task.shared || [task, ...tasksAbove(tasks, task)].some((one) => lastTicket(one).seen)) &&
+        (!task.shared || isShown) &&
         hasSameMessage(clone, one, fresh),
       looksRepaired: policy === "ask" && isHeld(one) && looksRepaired(clone, one, commits),
     };

@@ -2,6 +2,7 @@
 import type { AgentqError } from "../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
+import type { Requirement } from "../../checks/requires.ts";
 import type { SubmitPlace } from "../../outbox/matching.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import type { Outbox } from "../../outbox/submissions.ts";
@@ -9,7 +10,8 @@ import type { TaskClaim } from "../../tasks/claim.ts";
 import type { Attempt, Task } from "../../tasks/task.ts";
 import type { Stack } from "./stack.ts";
 
-export interface Admission {
+/** Its `requires` comes from requirement.ts. */
+export interface Admission extends Requirement {
   /** Its clone and remote are the submitter's, also when another clone delivers the submission. */
   readonly context: Context;
   /** Null while the origin is unreachable. The submission is then admitted again when it is delivered. */
@@ -29,6 +31,8 @@ export interface Admission {
   readonly namesOtherWork?: boolean | undefined;
   /** The submissions that the candidate replaces have been withdrawn. */
   readonly hasWithdrawn?: boolean;
+  /** The task that has the request's key, and the error if the request turns out to be another task. */
+  readonly keyOwner?: { readonly id: string; refuse(): never };
   /** The command that hints name. Default: `submit`. */
   readonly command?: "submit" | "try";
   readonly warn: (text: string) => void;

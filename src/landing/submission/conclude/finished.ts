@@ -46,7 +46,11 @@ export async function remember(
   if (!result.message.landed) await adoptRefused(context, session, records);
   await noteResult(context, session, result);
   const document = await concludeResult(context, session, result);
-  const described = withTask(context, session, withContents(context, session, result, document));
+  const described = await withTask(
+    context,
+    session,
+    withContents(context, session, result, document),
+  );
   return await withDecision(session, described, context.signal);
 }
 

@@ -39,7 +39,7 @@ async function reportPending(
     await stopRuns(context, session, ({ last }) => last === ticket);
     pending = documentOfCancelled(what, ticket);
   }
-  let document = withTask(context, session, withWarnings(pending, warnings));
+  let document = await withTask(context, session, withWarnings(pending, warnings));
   if (outlook?.isCancelled) {
     document = await (await import("./decision.ts")).withDecision(
       session,
@@ -57,13 +57,13 @@ async function reportPending(
 /** Answers a repeated submit with the commit's earlier result. Null if it needs a ticket. */
 export async function reportRepeat(
   { context, options, warnings }: Pipeline,
-  { session, place, outbox, again }: Admission,
+  { session, requires, outbox, again }: Admission,
   { request, isRepeat, isRepair, isCopy, conflictAdvice }: Prepared & { readonly isCopy?: boolean },
 ): Promise<ResultDocument | null> {
   const isAsked = options.idempotent && !isRepair || (isRepeat || isCopy) && !again;
   if (session === null || !isAsked) return null;
   const { reportEarlier } = await import("./repeat.ts");
   const includeRefusal = isRepeat === true && !again && !conflictAdvice &&
-    policyOf({ context, session, place }, request.candidate) !== "separate";
+    policyOf({ requires }) !== "separate";
   return await reportEarlier(context, session, outbox!, request, { includeRefusal, warnings });
 }

@@ -1,11 +1,15 @@
 /** Notes a result in the record of its task, and tells the agent what to do with that task. */
+import { existsSync, lstatSync } from "node:fs";
+import { join } from "node:path";
 import { spell } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
+import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
 import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { isRevertCommit } from "../../integrate/revert-merge.ts";
 import { isOwn } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/record.ts";
@@ -21,6 +25,7 @@ import {
   isCalledOff,
   isInQueue,
   isOpen,
+  isVetoed,
   lastTicket,
   type Task,
   tasksBelow,
@@ -31,6 +36,9 @@ import { isManagedByJj } from "../../working-copy/state.ts";
 import { policyOf } from "../admit/clone-view.ts";
 import { describeRefusal } from "../admit/question.ts";
 import { alternativesIn } from "../../tasks/alternatives.ts";
+import { requirementOf } from "../admit/requirement.ts";
+import { whyClosed } from "../sharing/objections.ts";
+import { offerToCombine } from "./combine.ts";
 
 function taskOf(
   context: Context,
@@ -103,11 +111,11 @@ const isBlocked = (reason: string): boolean =>
   reason === REASONS.blocked || reason === REASONS.holdsCancelled;
 
 /** Adds the branch, the task's name and, after a refusal, the commands that repair it and give it up. */
-export function withTask(
+export async function withTask(
   context: Context,
   session: LandingSession,
   given: ResultDocument,
-): ResultDocument {
+): Promise<ResultDocument> {
   const { isDefault, names } = session.queue;
   if (isDefault === false) given = { ...given, branch: names.branchName };
   const task = taskOf(context, session, given);
@@ -125,12 +133,14 @@ export function withTask(
     ...(task.flags.key && { key: task.flags.key }),
     ...(by && isForeign && { repairedBy: by }),
   };
+  if (given.outcome === "landed" && task.tickets.some((one) => one.isForeign)) {
+    return await (await import("./dropped.ts")).withDroppedFiles(context, session, task, document);
+  }
   if (given.outcome !== "refused" || taskState(task) === "landed") return document;
-  const view = { context, session, place: placeOfQueue(context, session.queue) };
-  const isSeparate = policyOf(view, given.candidate) === "separate";
-  const clone = context.repository();
+  const requirement = await requirementOf(context, session);
+  const isSeparate = policyOf(requirement) === "separate";
   // Scripts for older settings rely on this to discard an attempted fix too.
-  const giveUp = !isSeparate && clone.workTree !== null && clone.head().oid === given.candidate
+  const giveUp = !isSeparate && await holdsOnlyRefused(context, task, given)
     ? spell("sync", { discard: true })
     : spell("abandon", { keepAbove: true }, ...wordsFor(task));
   const step = (given.command === undefined || needsSync(given.reason)) &&
@@ -138,7 +148,34 @@ export function withTask(
     nextStep(context, task, given);
   if (!step) return { ...document, giveUp };
   const report = isBlocked(given.reason) ? given.report.replace(WAYS_OUT, "") : given.report;
-  return { ...withStep({ ...document, report }, step), giveUp };
+  const combine = isEnabled(requirement, "unseenRefusals") &&
+    offerToCombine(tasksOf(context).list(), task);
+  return { ...withStep({ ...document, report }, step), giveUp, ...(combine && { combine }) };
+}
+
+/** Whether the worktree is on the refused commit, and had no other work when the refusal was first reported. */
+async function holdsOnlyRefused(
+  context: Context,
+  task: Task,
+  refusal: ResultDocument,
+): Promise<boolean> {
+  const clone = context.repository();
+  const { workTree } = clone;
+  if (workTree === null || clone.head().oid !== refusal.candidate) return false;
+  let { hadEdits } = lastTicket(task);
+  if (hadEdits !== undefined) return !hadEdits;
+  const { diff } = await import("../../working-copy/diff.ts");
+  const changes = await diff(clone, { signal: context.signal, cautious: true }).catch(
+    ignoreFailure,
+  );
+  // A shell creates the file for this command's output before the command starts.
+  const isEmpty = (path: string): boolean =>
+    existsSync(join(workTree, path)) && lstatSync(join(workTree, path)).size === 0;
+  // The files of a merge that `submit` has started are a part of the refusal.
+  hadEdits = readMergeHeads(clone.gitDir).length === 0 &&
+    (changes?.files ?? []).some(({ path }) => !isEmpty(path));
+  await updateTicket(tasksOf(context), task, refusal, { hadEdits }).catch(ignoreFailure);
+  return !hadEdits;
 }
 
 /** The steps in a report are for the clone that has the commit. */
@@ -220,6 +257,17 @@ function nextStep(
       };
     }
     const ended = below.find((one) => taskState(one) === "given-up" || isCalledOff(one));
+    if (ended && isVetoed(ended) && isEnabled(task, "lastingCancels")) {
+      const isOwn = ended.worktree === task.worktree && ended.mark === undefined;
+      return {
+        sentence: `${name} is built on ${describeTask(ended)}. ${
+          whyClosed(ended)
+        }\nTo land ${name} without that work`,
+        command: isOwn
+          ? spell("abandon", { keepAbove: true }, ...wordsFor(ended))
+          : spell("reopen", ...wordsFor(task)),
+      };
+    }
     // The steps in the report work only where the refused commit is checked out.
     if (ended && !(head && holds(context.repository(), head, candidate))) {
       return {

@@ -14,6 +14,7 @@ import { oldestTickets } from "../../status.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../../call/session.ts";
 import { policyOf } from "../admit/clone-view.ts";
+import { requirementOf } from "../admit/requirement.ts";
 import { cloneOf, dropCommand } from "./record-clone.ts";
 
 /** How many waiting tickets are examined. */
@@ -34,7 +35,7 @@ export async function dependentsOfCancelled(
     const { cancelled } = await readControl(queue, snapshot.lock, signal);
     const place = placeOfQueue(context, queue);
     const isCarriedUnasked = context.repositoryOrNull() === null ||
-      policyOf({ context, session, place }, candidate) === "combine";
+      policyOf(await requirementOf(context, session)) === "combine";
     const mayCarry = (other: Oid, includes: readonly Oid[] = []): boolean =>
       isCarriedUnasked || other === candidate || includes.includes(candidate);
     for (const { message: other } of await oldestTickets(queue, snapshot, MAX_TICKETS, signal)) {

@@ -12,6 +12,7 @@ import { numberOf, type TicketEntry } from "../../chain/chain.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { isSame } from "../../outbox/matching.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
+import { resolveRequirement } from "../admit/requirement.ts";
 import { deliverAsTask } from "./task.ts";
 import type { FlushDocument } from "../../schemas.ts";
 import { beforePush } from "../../submit/before-push.ts";
@@ -94,7 +95,9 @@ async function deliverRecord(
 }
 
 async function admitRecord(delivery: SavedDelivery, record: SubmissionRecord): Promise<Admitted> {
-  const checked = await admit(admissionOf(delivery, record), record);
+  const admission = admissionOf(delivery, record);
+  const requirement = await resolveRequirement(admission, record.candidate);
+  const checked = await admit({ ...admission, ...requirement }, record);
   const admitted = await withdrawReplaced(checked);
   if (admitted.objection) throw admitted.objection;
   const copies: Oid[] = "superseded" in checked

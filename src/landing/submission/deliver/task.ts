@@ -4,6 +4,7 @@ import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import type { After, Follows } from "../../chain/message-schemas.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { isPlaceholder } from "../../integrate/title.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import {
@@ -18,7 +19,7 @@ import { describeTask, firstTicket, ticketNumbers } from "../../tasks/naming.ts"
 import { openTasks, type TaskStore } from "../../tasks/store.ts";
 import { isOnBranch, lastTicket, type Task, taskState } from "../../tasks/task.ts";
 import { nameOfUser } from "../../working-copy/identity.ts";
-import { isEnabledFor, ownRecords, policyOf } from "../admit/clone-view.ts";
+import { ownRecords, policyOf } from "../admit/clone-view.ts";
 import type { Admission, Admitted } from "../admit/types.ts";
 import type { Context } from "../../call/context.ts";
 import { REASONS } from "../../chain/reasons.ts";
@@ -41,7 +42,7 @@ export async function deliverAsTask<T>(
   ticketOf: (delivered: T) => number | null,
 ): Promise<T> {
   if (claim === null) return await deliver(request);
-  const { context, session, place, again } = admission;
+  const { context, session, place, again, requires } = admission;
   const { candidate } = request;
   const store = tasksOf(context);
   const before = claim.name === null ? null : store.get(claim.name);
@@ -49,7 +50,7 @@ export async function deliverAsTask<T>(
   const after = how === "push" ? ticketsBelow(admission, store, claim, request) : request.after;
   const since = how === "push" ? numberOf(session!.snapshot.queue) + 1 : undefined;
   const follows = how === "push" && before ? followsOf(admission, before) : undefined;
-  const shared = isEnabledFor(admission, candidate, "sharedTasks") || undefined;
+  const shared = isEnabled(admission, "sharedTasks") || undefined;
   const author = before?.imported?.author ?? request.author;
   // Other clones list a task under this subject, and that of a merge says nothing about it.
   const needsSubject = shared && !request.title && isPlaceholder(request.subject ?? "");
@@ -61,7 +62,7 @@ export async function deliverAsTask<T>(
     unattended: shared && request.unattended,
     ...(author && { author }),
   };
-  const { name, id } = await recordClaim(store, claim, request, place, { since, again });
+  const { name, id } = await recordClaim(store, claim, request, place, { since, again, requires });
 
   const delivered = await deliver({ ...request, task: id, after }).catch(async (error) => {
     const records = await ownRecords(admission, { candidate, undelivered: true }).catch(() => null);
@@ -121,7 +122,7 @@ function ticketsBelow(
     const { ticket, candidate } = attempt;
     if (isOnBranch(attempt)) return [];
     if (ticket !== null) return [{ ticket, commit, ...(candidate !== commit && { candidate }) }];
-    if (policyOf(admission, head) !== "separate") return [];
+    if (policyOf(admission) !== "separate") return [];
     throw new AgentqError(
       "earlier-work",
       `nothing was queued, because this change is built on ${

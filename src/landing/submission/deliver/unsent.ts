@@ -2,12 +2,14 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import type { SubmitPlace } from "../../outbox/matching.ts";
 import { recordClaim } from "../../tasks/claim.ts";
 import { updateTicket } from "../../tasks/events.ts";
 import { isInQueue } from "../../tasks/task.ts";
-import { isEnabledFor, upstreamOf } from "../admit/clone-view.ts";
+import { upstreamOf } from "../admit/clone-view.ts";
 import { admit } from "../admit/mod.ts";
+import { resolveRequirement } from "../admit/requirement.ts";
 import type { Admission } from "../admit/types.ts";
 import type { Pipeline, Prepared } from "../types.ts";
 import { ORIGIN_ERRORS } from "../../../errors/origin.ts";
@@ -44,10 +46,10 @@ export async function keepUnsent(
     const place = reached ?? await placeAsSet(context);
     const { replace, after, again = false } = options;
     const outbox = await outboxOrNull(context);
+    const view = { context, session: null, place };
     const admission: Admission = {
-      context,
-      session: null,
-      place,
+      ...view,
+      ...await resolveRequirement(view, candidate),
       outbox,
       again,
       replace,
@@ -62,7 +64,7 @@ export async function keepUnsent(
       task.head === candidate && isInQueue(task, place)
     );
     if (isMistyped || isRecorded) return;
-    shared = isEnabledFor(admission, candidate, "sharedTasks") || undefined;
+    shared = isEnabled(admission, "sharedTasks") || undefined;
     const admitted = await admit(admission, request);
     if ("superseded" in admitted || !admitted.task?.commits.length || admitted.task.isResolution) {
       return;

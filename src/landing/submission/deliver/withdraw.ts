@@ -125,7 +125,7 @@ async function dropOrFindTicket(
 
 /** @param tickets maps each ticket to the reason for cancelling it */
 async function cancelAll(
-  { context, session, place, warn }: Admission,
+  { context, session, requires, warn }: Admission,
   tickets: ReadonlyMap<number, string>,
 ): Promise<LandingSession | null> {
   if (session === null) {
@@ -154,8 +154,7 @@ async function cancelAll(
     session = { ...session, snapshot: await readSnapshot(session.queue, context.signal) };
   }
   // Where tasks are kept apart, no other ticket can land the cancelled work.
-  const { tip } = session.snapshot;
-  if (tip !== null && policyOf({ context, session, place }, tip) === "separate") return session;
+  if (session.snapshot.tip !== null && policyOf({ requires }) === "separate") return session;
   for (const ticket of cancelled) {
     (await dependentsOfCancelled(context, session, ticket)).forEach(warn);
   }

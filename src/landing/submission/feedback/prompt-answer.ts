@@ -8,7 +8,7 @@ import { readSnapshot } from "../../chain/snapshot.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import type { DutyOptions } from "../../lander/lander-options.ts";
 import { readControl } from "../../lease/control.ts";
-import { configAt } from "../prepare/advice.ts";
+import { requirementOf } from "../admit/requirement.ts";
 import type { Pipeline, Queued } from "../types.ts";
 
 /**
@@ -70,11 +70,12 @@ async function isRefusedOnTip(
   return merge.verdict === "refused" && merge.reason !== REASONS.nothing;
 }
 
-/** Null unless the ticket waits, the clone has its commit, and the settings that the clone knows ask for an answer. */
+/** Null unless the ticket waits, the clone has its commit, and the settings ask for an answer. */
 async function ticketToJudge(
   context: Context,
-  { session: { queue, snapshot }, ticket, entry }: Queued,
+  { session, ticket, entry }: Queued,
 ): Promise<TicketEntry | null> {
+  const { queue, snapshot } = session;
   const { tip, queue: head } = snapshot;
   const objects = context.repositoryOrNull()?.objects;
   if (!objects || tip === null || hasResult(snapshot, ticket)) return null;
@@ -82,6 +83,5 @@ async function ticketToJudge(
   entry ??= await queue.chains.find("queue", head!, ticket, context.signal);
   const { candidate } = entry.message;
   if (!objects.has(candidate)) return null;
-  const config = await configAt(objects, objects.has(tip) ? tip : candidate);
-  return config && isEnabled(config, "promptRefusals") ? entry : null;
+  return isEnabled(await requirementOf(context, session), "promptRefusals") ? entry : null;
 }

@@ -3,6 +3,7 @@ import type { AgentqError } from "../../../errors.ts";
 import { assertBranchIsClear, offlineBranchWarnings } from "../../call/branch.ts";
 import { callerOf, type LandingSession, openSession, placeOfQueue } from "../../call/session.ts";
 import { createOutbox } from "../../outbox/submissions.ts";
+import { resolveRequirement } from "../admit/requirement.ts";
 import type { Admission } from "../admit/types.ts";
 import { isUnreachable, placeAsSet } from "../deliver/offline.ts";
 import { withOutboxHint } from "../deliver/warnings.ts";
@@ -35,10 +36,11 @@ export async function openTarget(
   if (session === null) offlineBranchWarnings(context).forEach(warn);
   else if (!chosen) await assertBranchIsClear(context, session.queue);
 
+  const place = session ? placeOfQueue(context, session.queue) : await placeAsSet(context);
+  const view = { context, session, place };
   const admission: Admission = {
-    context,
-    session,
-    place: session ? placeOfQueue(context, session.queue) : await placeAsSet(context),
+    ...view,
+    ...await resolveRequirement(view, request.candidate),
     outbox: await createOutbox(context.stateDirectory, callerOf(context)).catch(fail),
     again: isRepair || options.again === true,
     replace: isRepair ? undefined : options.replace,

@@ -1,10 +1,12 @@
 /** Brings another clone's task into this one, with its stack. */
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, printableRemote } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
+import { isClosing, readDecisions } from "../../chain/decisions.ts";
 import { unknownTicket } from "../../chain/snapshot.ts";
 import { importTask, recordOfShared, stackAround } from "../../tasks/import.ts";
 import { union } from "../../tasks/inherit.ts";
@@ -61,6 +63,22 @@ export async function importStack(
   for (const one of stack) names.push((await importTask(store, view, one, signal)).name);
   await refreshTasks(store, session, signal, ({ name }) => names.includes(name));
   return recordOfShared(store, queue, task)!;
+}
+
+/** Records the ended tasks that had one of these commits, so that a clone which got them by git cannot revive them. */
+export async function importCancelled(
+  context: Context,
+  session: LandingSession,
+  commits: readonly Oid[],
+): Promise<void> {
+  const { decisions } = await readDecisions(session.queue, session.snapshot, context.signal);
+  for (const { ticket, candidate } of decisions.filter(isClosing)) {
+    if (!commits.includes(candidate) || ticket > numberOf(session.snapshot.queue)) continue;
+    const { ledger, task } = await findInLedger(context, session, ticket);
+    if (task.state === "closed" && task.row.shared) {
+      await importStack(context, session, ledger, task);
+    }
+  }
 }
 
 /** Lets `submit --replace N` continue a task that has stopped. A ticket that still waits is only cancelled. */

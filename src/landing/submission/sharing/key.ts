@@ -3,9 +3,11 @@
  *
  *     the key's task       a repeat
  *     none                 starts it; submit/fence.ts lets only one of two such tickets in
- *     refused              repairs it
+ *     refused              repairs it from another worktree, or under its title, unless it is claimed
  *     waiting or landed    follows its ticket if the change is the same, and fails otherwise
  *     given up             fails
+ *
+ * Other work in the task's own worktree goes through admission, which fails unless it continues that task.
  */
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
@@ -17,6 +19,7 @@ import { worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { shortIds } from "../../integrate/earlier-work.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
 import { originalOf } from "../../tasks/alternatives.ts";
@@ -24,16 +27,16 @@ import { ownChange, taskHistory } from "../../tasks/change.ts";
 import { endOf, holdingsAt, holds, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
 import { union } from "../../tasks/inherit.ts";
 import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
-import { describeTask } from "../../tasks/naming.ts";
-import { findTasks } from "../../tasks/task.ts";
+import { argumentFor, describeTask, fieldsFor } from "../../tasks/naming.ts";
+import { findTasks, type Task } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
-import { isEnabledFor } from "../admit/clone-view.ts";
 import type { Admission } from "../admit/types.ts";
 import { reopenedTask } from "../prepare/task.ts";
 import { fetchingInto, moveWorktree } from "../requeue.ts";
 import { resolvingTask } from "../resolution/admit.ts";
 import type { Queued } from "../types.ts";
+import { rivalClaim } from "./claims.ts";
 import { editsOf, isSameEdit } from "./edits.ts";
 import { importStack } from "./import.ts";
 import { ledgerFrom } from "./lookup.ts";
@@ -49,7 +52,7 @@ type Found = { readonly queued: Queued } | {
 export async function lookUpKey(admission: Admission, request: SubmitRequest): Promise<Found> {
   const { context, session, outbox } = admission;
   const { key, candidate } = request;
-  if (!isEnabledFor(admission, candidate, "sharedTasks")) {
+  if (!isEnabled(admission, "sharedTasks")) {
     throw new AgentqError("config-invalid", '--key needs "requires": "0.7" in agentq.json', {
       hint: `To see how to upgrade, run ${spell("init", { upgrade: true })}`,
     });
@@ -57,7 +60,10 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   if (request.pr !== undefined) {
     throw new AgentqError("usage", "--key cannot be combined with --pr");
   }
-  if (!session?.snapshot.tip || reopenedTask(context) || resolvingTask(context)) {
+  const isStrict = isEnabled(admission, "keyAdmission");
+  const reopened = reopenedTask(context);
+  const isSettled = reopened && (!isStrict || reopened.flags.key !== undefined);
+  if (!session?.snapshot.tip || isSettled || resolvingTask(context)) {
     return { admission, request };
   }
   const { tip, queue: newest } = session.snapshot;
@@ -66,8 +72,21 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   const shared = ledger.tasks.findLast(({ rows, last }) =>
     rows.some((row) => row.key === key) && (last.reason !== REASONS.nothing || rows.length > 1)
   );
-  if (shared === undefined) {
-    return { admission, request: { ...request, keyFreeBelow: numberOf(newest) + 1 } };
+  request = { ...request, keyFreeBelow: numberOf(newest) + 1 };
+  if (shared === undefined) return { admission, request };
+  if (reopened) {
+    throw new AgentqError(
+      "key-conflict",
+      `nothing was queued: this repairs ${
+        describeTask(reopened)
+      }, but task ${shared.number} has the key ${JSON.stringify(key)}`,
+      {
+        hint: `To submit the repair without a key, run AGENTQ_KEY= ${
+          spell("submit", { key: null })
+        }`,
+        details: { key, number: shared.number },
+      },
+    );
   }
 
   const task = await importStack(context, session, ledger, shared);
@@ -117,10 +136,21 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
     : union([...ours.keys()], [...theirs.keys()]);
   const differing = paths.filter((path) => !isSameEdit(ours.get(path), theirs.get(path)));
   const isRefused = shared.state === "refused" || shared.state === "blocked";
+  const isHere = isStrict && task.worktree === (request.worktree ?? null);
+  const unlessContinued = (error: AgentqError): Found => ({
+    admission: { ...admission, keyOwner: { id: task.id, refuse: () => refuse(error) } },
+    request,
+  });
   if (isRefused && ours.size > 0 && (shared.needs !== "approval" || differing.length > 0)) {
+    const rival = isStrict && shared.claim && rivalClaim(context, [shared.claim], task);
+    if (rival) refuse(claimedBy(rival.by, task, key!));
+    if (isHere && request.subject !== task.title) return unlessContinued(secondTask(task, key!));
     return { admission: { ...admission, replace: task.name }, request };
   }
-  if (differing.length > 0) refuse(conflictWith(shared, key!, differing, own));
+  if (differing.length > 0) {
+    const conflict = conflictWith(shared, key!, differing, own);
+    return isHere && shared.state === "waiting" ? unlessContinued(conflict) : refuse(conflict);
+  }
 
   context.progress.line(`${describeTask(task)} has this key, so nothing new was queued`);
   const { worktree = null } = worktreeOf(context);
@@ -140,6 +170,33 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
     );
   }
   return { queued: { session, ticket: shared.carrier ?? ticket, outbox, records: [] } };
+}
+
+function claimedBy(by: string, task: Task, key: string): AgentqError {
+  const command = spell("wait", { all: true, leaveUnsubmitted: true });
+  return new AgentqError(
+    "task-taken",
+    `nothing was queued: ${by} is repairing ${describeTask(task)}, which has this key`,
+    {
+      hint: `Leave it to that agent. To wait for the outcome, run ${command}`,
+      details: { key, ...fieldsFor(task), command },
+    },
+  );
+}
+
+function secondTask(task: Task, key: string): AgentqError {
+  const repair = spell("submit", { key, replace: argumentFor(task) });
+  return new AgentqError(
+    "key-conflict",
+    `nothing was queued: ${describeTask(task)} has the key ${
+      JSON.stringify(key)
+    }, and has not landed`,
+    {
+      hint:
+        `If yours is different work, submit it with another key.\nIf it is the whole of that job, run ${repair}`,
+      details: { key, ...fieldsFor(task), repair },
+    },
+  );
 }
 
 function conflictWith(

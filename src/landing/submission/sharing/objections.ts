@@ -3,6 +3,7 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
+import { isEnabled, type Requirement } from "../../checks/requires.ts";
 import { holds } from "../../tasks/holdings.ts";
 import { describeTask, fieldsFor, wordsFor } from "../../tasks/naming.ts";
 import { isHeld } from "../../tasks/relate.ts";
@@ -61,11 +62,13 @@ export function objectionOfOthers(
   clone: Repository,
   { related }: Stack,
   candidate: Oid,
+  branch: Requirement,
 ): AgentqError | null {
   for (const one of related) {
     const { task, relation, state, isNamed, isIncluded } = one;
     const staysOut = relation === "after" || relation === "ask" ||
       relation === "unrelated" && !isHeld(one);
+    if (isIncluded && isVetoed(task) && isEnabled(branch, "lastingCancels")) return vetoOf(task);
     if (isIncluded || staysOut && !isNamed) continue;
     if (isVetoed(task)) return vetoOf(task);
     const isGoing = state === "waiting" || state === "landed";

@@ -53,6 +53,14 @@ export const parentIn = (
 ): SharedTask | undefined =>
   parent === undefined ? undefined : tasks.find(({ id }) => id === parent);
 
+export const isAboveCancelled = (ledger: Pick<Ledger, "tasks">, task: SharedTask): boolean =>
+  isUnfinished(task) && parentIn(ledger, task)?.state === "closed";
+
+export const offerWithoutParent = (ledger: Pick<Ledger, "tasks">, task: SharedTask): string =>
+  `If task ${task.number} should land without task ${parentIn(ledger, task)!.number}, run ${
+    spell("reopen", task.number)
+  }`;
+
 /** A repair's commit has a subject of its own, and its ticket names the title. */
 export const titleOfShared = ({ rows }: SharedTask): string => rows.at(-1)!.title;
 

@@ -52,12 +52,14 @@ function parseRecord(text: string): DraftRecord | null {
   }
 }
 
+function nextName({ refs }: Repository): string {
+  const taken = refs.list(REFS).map(({ name }) => Number(name.slice(REFS.length + 1)) || 0);
+  return `d${Math.max(0, ...taken) + 1}`;
+}
+
 /** Stores the commit and chooses a name. The switch that takes the work away creates the ref. */
 export function newDraft(repository: Repository, files: Oid, record: DraftRecord): Draft {
-  const taken = repository.refs.list(REFS).map(({ name }) =>
-    Number(name.slice(REFS.length + 1)) || 0
-  );
-  const name = `d${Math.max(0, ...taken) + 1}`;
+  const name = nextName(repository);
   const message = `${SUBJECT}${JSON.stringify(withWorktreeId(repository.commonDir, record))}\n`;
   const commit = backupCommit(repository, files, [record.position.head], message);
   return { ...record, name, ref: REFS + name, commit, files };
@@ -82,4 +84,10 @@ export function retireDraft(repository: Repository, { ref, commit }: Draft): str
   updateRef(repository, { ref: saved, new: commit });
   updateRef(repository, { ref, old: commit, new: null });
   return saved;
+}
+
+/** Undoes {@link retireDraft}. */
+export function reinstateDraft(repository: Repository, commit: Oid): void {
+  if (listDrafts(repository).some((draft) => draft.commit === commit)) return;
+  updateRef(repository, { ref: REFS + nextName(repository), old: null, new: commit });
 }

@@ -51,7 +51,16 @@ export const notesSchema = z.object({
     /** A task of which the draft has a newer version. It is queued from there. */
     editedInDraft: z.optional(z.string()),
     resolving: z.optional(resolvingSchema),
+    /** The drafts that `--carry` has brought into the repair, and the fields above as they were before that. */
+    carried: z.optional(z.object({
+      drafts: z.array(oid),
+      from: positionSchema,
+      draft: z.nullable(oid),
+      editedInDraft: z.optional(z.string()),
+    })),
   })),
+  /** The `submissionMark` of each task that the worktree had at its last `start`. */
+  beforeStart: z.optional(z.array(z.string())),
   /** A submit with this message has moved on to `head`, with a draft or on the branch. Its repeat must not queue that. */
   restored: z.optional(
     z.object({

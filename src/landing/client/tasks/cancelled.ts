@@ -1,0 +1,46 @@
+/** Somebody else's cancel fails every `wait`, until the task's agent has given the task up too. */
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { requirementOf } from "../../submission/admit/requirement.ts";
+import { vetoOf } from "../../submission/sharing/objections.ts";
+import { markTask } from "../../tasks/events.ts";
+import {
+  hasUnseenRefusal,
+  isUnacknowledged,
+  isVetoed,
+  lastTicket,
+  type Task,
+} from "../../tasks/task.ts";
+import { ownTasks } from "./find.ts";
+import type { WaitDocument } from "./schemas.ts";
+
+/** Null if the worktree has no such task. */
+export function adviceOnCancelled(context: Context): Pick<WaitDocument, "hint" | "command"> | null {
+  const task = ownTasks(context).find(isUnacknowledged);
+  if (task === undefined) return null;
+  const { message, hint, details } = vetoOf(task);
+  return { hint: `${message}\n${hint}`, command: String(details!.command) };
+}
+
+/** @param isLeft by default, those whose cancellation the agent has been shown */
+export async function acknowledgeCancelled(
+  context: Context,
+  isLeft = (task: Task): boolean => lastTicket(task).seen === true,
+): Promise<void> {
+  for (const { name } of ownTasks(context).filter(isUnacknowledged).filter(isLeft)) {
+    await markTask(tasksOf(context), name, "given-up");
+  }
+}
+
+/** An upgrade also covers the tasks from before it whose cancellation is still news. */
+export async function noteRequirement(
+  context: Context,
+  session: LandingSession,
+  tasks: readonly Task[],
+): Promise<void> {
+  for (const task of tasks.filter((one) => isVetoed(one) && hasUnseenRefusal(one))) {
+    const requirement = await requirementOf(context, session);
+    await tasksOf(context).update(task.name, (now) => ({ ...now, ...requirement }));
+  }
+}

@@ -1,0 +1,79 @@
+/** A submit without a change takes no ticket, because "nothing to land" would pass for a finished task. */
+import { AgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { isEnabled } from "../../checks/requires.ts";
+import { parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { isMerge, orElse, unlandedCommits } from "../../tasks/holdings.ts";
+import { describeTask, submissionMark } from "../../tasks/naming.ts";
+import { isInQueue, isOnBranch, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { readNotes } from "../../working-copy/switch/notes.ts";
+import type { PipelineOptions, Prepared, Queued } from "../types.ts";
+import { upstreamOf } from "./clone-view.ts";
+import { assertSameKey } from "./key-rule.ts";
+import type { Admission } from "./types.ts";
+
+/**
+ * The ticket to report in its place: that of the task which this worktree has submitted since its last `start`.
+ * Null if the submit has a change, or repeats an open task.
+ * @throws `nothing-to-commit` if there is no such task, `key-conflict`
+ */
+export function answerToEmpty(
+  admission: Admission,
+  { request, isRepair, isRepeat, conflictAdvice }: Prepared,
+  { noWait, idempotent }: PipelineOptions,
+): Queued | null {
+  const { context, session, outbox, place, replace } = admission;
+  const { candidate, merge, restore, createBranch } = request;
+  const isPlain = !isRepair && !conflictAdvice && !idempotent && replace === undefined &&
+    !merge && !restore && !createBranch;
+  if (!isPlain || !isEnabled(admission, "emptySubmits")) return null;
+  const tip = upstreamOf(admission);
+  if (tip === null || session?.snapshot.tip === null) return null;
+
+  const store = tasksOf(context);
+  const { clone } = store;
+  const tasks = store.list().filter((task) => isInQueue(task, place));
+  const own = tasks.filter(({ worktree }) => worktree === (request.worktree ?? null));
+  if (own.some(({ mark }) => mark === "reopened")) return null;
+  const same = own.findLast(({ head }) => head === candidate);
+  const warn = (task: Task): void =>
+    admission.warn(`there is no new change, so this reports ${describeTask(task)}`);
+  if (same && taskState(same) === "waiting" && admission.namesOtherWork) warn(same);
+  if (same && (taskState(same) !== "landed" || candidate !== clone.head().oid)) return null;
+  if (!same && !orElse(false, () => changesNothing(clone, tasks, candidate, tip))) return null;
+
+  const { beforeStart = [] } = readNotes(clone);
+  const task = (same ? [same] : own).findLast((one) => !beforeStart.includes(submissionMark(one)));
+  const last = task && lastTicket(task);
+  // An agent that knows of the landing, and waits for other work, must not get exit 0.
+  const isOver = task &&
+    (taskState(task) === "given-up" || isOnBranch(last!) && last!.seen && !noWait && !isRepeat);
+  if (!last || last.ticket === null || isOver) {
+    throw new AgentqError(
+      "nothing-to-commit",
+      "nothing was queued, because there is no change to submit",
+    );
+  }
+  assertSameKey(admission, request, task);
+  warn(task);
+  return session && { session, ticket: last.ticket, outbox, records: [] };
+}
+
+/** A change that somebody else has landed meanwhile is still a change. Its result is "nothing to land". */
+function changesNothing(
+  clone: Repository,
+  tasks: readonly Task[],
+  candidate: Oid,
+  tip: Oid,
+): boolean {
+  const isSameAs = (commit: Oid): boolean =>
+    summaryOf(clone.objects, commit).tree === summaryOf(clone.objects, candidate).tree;
+  const commits = unlandedCommits(clone, tasks, candidate, tip);
+  if (commits.length === 0) return true;
+  if (tasks.some(({ head }) => commits.includes(head))) return false;
+  const [base] = parentsOf(clone.objects, commits[0]!);
+  if (commits.every((oid) => isMerge(clone, oid))) return isSameAs(tip);
+  return base !== undefined && isSameAs(base) && !commits.some((oid) => isMerge(clone, oid));
+}

@@ -1,0 +1,63 @@
+/** Finds out which version the branch requires. The origin's tip decides, because a clone may not have fetched an upgrade. */
+import { isAgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import type { Context } from "../../call/context.ts";
+import { type LandingSession, placeOfQueue } from "../../call/session.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
+import { NEWEST, type Requirement, requiresAtLeast } from "../../checks/requires.ts";
+import { orElse } from "../../tasks/holdings.ts";
+import { upstreamOf, type View } from "./clone-view.ts";
+
+/** The steps of one call ask about the same tip, which is fetched at most once. */
+const resolved = new WeakMap<Origin, { tip: Oid; requirement: Requirement | null }>();
+
+/** @param candidate stands in for a branch of which nothing is known */
+export async function resolveRequirement(view: View, candidate: Oid | null): Promise<Requirement> {
+  const { context, session } = view;
+  const { objects } = context.repository();
+  const inClone = (commit: Oid | null): Requirement | null =>
+    commit === null ? null : orElse(null, () => requirementAt(objects, commit));
+  const upstream = upstreamOf(view);
+  const seen = inClone(upstream);
+  const tip = session?.snapshot.tip;
+  // No upgrade can go beyond the newest version, so such a clone saves the request.
+  if (seen && (upstream === tip || requiresAtLeast(seen, NEWEST))) return seen;
+  const current = tip ? await readAtTip(context, session.origin, tip) : null;
+  return current ?? seen ?? inClone(candidate) ?? { requires: null };
+}
+
+/** The same for a command that submits nothing. Without a clone, only an origin on disk can be read. */
+export async function requirementOf(
+  context: Context,
+  session: LandingSession,
+): Promise<Requirement> {
+  const { origin, queue, snapshot: { tip } } = session;
+  const clone = context.repositoryOrNull();
+  if (clone === null) return tip && await readAtTip(context, origin, tip) || { requires: null };
+  const view = { context, session, place: placeOfQueue(context, queue) };
+  return await resolveRequirement(view, orElse(null, () => clone.head().oid));
+}
+
+const requirementAt = (objects: ObjectReader, commit: Oid): Requirement => ({
+  requires: branchConfigAt(objects, commit).requires,
+});
+
+/** Leaves the clone as it is. Null if the settings cannot be read, which a lander reports. */
+async function readAtTip(context: Context, origin: Origin, tip: Oid): Promise<Requirement | null> {
+  const known = resolved.get(origin);
+  if (known?.tip === tip) return known.requirement;
+  const read = (objects: ObjectReader): Requirement => requirementAt(objects, tip);
+  const [direct, clone] = [origin.objects(), context.repositoryOrNull()];
+  let requirement: Requirement | null = null;
+  try {
+    if (direct) requirement = read(direct);
+    else if (clone) {
+      const { peek } = await import("../../../git/history/shallow-fetch.ts");
+      requirement = await peek(origin, clone, read, context.signal);
+    }
+  } catch (error) {
+    if (!isAgentqError(error) || context.signal.aborted) throw error;
+  }
+  resolved.set(origin, { tip, requirement });
+  return requirement;
+}
