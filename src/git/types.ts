@@ -96,6 +96,8 @@ export type PushOutcome =
     readonly refs: readonly { ref: string; reason: string }[];
     /** Set if the server sent only this HTTP status and the refs have not moved. */
     readonly httpStatus?: number;
+    /** Set if the server could not store the pack, so that it never considered the refs. */
+    readonly unpackFailed?: boolean;
     /** Advice that is more specific than the server's output. */
     readonly hint?: string;
   }

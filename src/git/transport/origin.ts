@@ -150,6 +150,8 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
   const limits = { connectMs: connect, idleMs: idle, totalMs: total };
   const newLimiter = async () =>
     (await import("./protocol/rate-limit.ts")).createRateLimiter(options.rateLimit, options.note);
+  const retrying = async (origin: Origin): Promise<Origin> =>
+    (await import("./protocol/retrying-origin.ts")).retryingOrigin(origin);
   const streamOrigin = async (dial: Dial, firstMs: number | null = idle) =>
     (await import("./stream/origin.ts")).openStreamOrigin(dial, printable, {
       limits: { ...limits, firstMs, limiter: await newLimiter() },
@@ -183,7 +185,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         ...shown,
         localHaves,
       });
-      return tokenWithheld ? { ...origin, tokenWithheld } : origin;
+      return retrying(tokenWithheld ? { ...origin, tokenWithheld } : origin);
     }
     case "ssh": {
       const { sshDial } = await import("./ssh/dial.ts");
@@ -195,11 +197,11 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         connectMs: connect,
       });
       // A person who is asked for a passphrase may take any time.
-      return streamOrigin(dial, dial.interactive ? null : connect + idle);
+      return retrying(await streamOrigin(dial, dial.interactive ? null : connect + idle));
     }
     case "git": {
       const { daemonDial } = await import("./daemon/dial.ts");
-      return streamOrigin(daemonDial(location.url, printable, limits));
+      return retrying(await streamOrigin(daemonDial(location.url, printable, limits)));
     }
   }
 }

@@ -31,7 +31,7 @@ export interface Retry {
 const STUCK_AFTER = 25;
 const UNKNOWN_AFTER = 6;
 
-/** The pause after a push gets an HTTP error status. */
+/** The pause after a push gets an HTTP error status, or another failure of the server. */
 const BUSY_MS = 250;
 /** The longest `Retry-After` that is honoured. */
 const MAX_RETRY_AFTER_MS = 10_000;
@@ -108,7 +108,7 @@ export function createRetry(
           fault ? { cause: fault, ...(fault.details && { details: fault.details }) } : {},
         );
       }
-      const busy = fault && isTurnedDown(fault) ? BUSY_MS : 0;
+      const busy = fault && (isTurnedDown(fault) || fault.code === "server-error") ? BUSY_MS : 0;
       const minimum = Math.min(retryAfterMs(fault) ?? busy, MAX_RETRY_AFTER_MS);
       await clock.sleep(Math.max(minimum, clock.random() * bound()), signal);
     },

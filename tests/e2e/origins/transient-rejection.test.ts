@@ -17,7 +17,7 @@ scenario(
     try {
       await runJson(agent, ["init", "--verify-cmd", "true"]);
       for (
-        const [ref, reason, output, exit] of [
+        const [ref, reason, output, exit, unpack = "ok"] of [
           ["refs/heads/main", "Internal Server Error", "", 0],
           [
             "refs/weave/main/queue",
@@ -25,6 +25,7 @@ scenario(
             "GitLab: Internal API unreachable",
             0,
           ],
+          ["refs/heads/main", "unpacker error", "fatal: write error", 0, "index-pack failed"],
           ["refs/heads/main", "pre-receive hook declined", "Internal Server Error", 2],
         ]
       ) {
@@ -32,7 +33,9 @@ scenario(
           if (!url.endsWith("/git-receive-pack") || !body.includes(` ${ref}`)) return false;
           server.intercept = null;
           const refs = body.toString("latin1").match(/refs\/[a-z/]+/g);
-          const report = ["unpack ok\n", ...refs.map((one) => `ng ${one} ${reason}\n`)].map(packet);
+          const report = [`unpack ${unpack}\n`, ...refs.map((one) => `ng ${one} ${reason}\n`)].map(
+            packet,
+          );
           response.setHeader("Content-Type", "application/x-git-receive-pack-result");
           response.end(`${packet(`\x02${output}\n`)}${packet(`\x01${report.join("")}0000`)}0000`);
           return true;

@@ -28,7 +28,7 @@ export function isTransient(error: unknown): error is AgentqError {
     case "protocol-error":
       return true;
     case "server-error":
-      return error.details?.status !== undefined;
+      return error.details?.status !== undefined || error.details?.hostFailed === true;
     case "origin-unreachable":
       return CUT.has(String(error.details?.errno));
     default:

@@ -152,7 +152,9 @@ export async function refusedOrLost(
   const refs = report.refused.length > 0
     ? report.refused.map((one) => explained(one, remoteOutput))
     : updates.map(({ ref }) => ({ ref, reason: `unpack ${report.unpack}` }));
+  if (report.unpack !== "ok") {
+    return { status: "refused", message: report.unpack, remoteOutput, refs, unpackFailed: true };
+  }
   const first = refs[0]!;
-  const message = report.unpack === "ok" ? `${first.ref}: ${first.reason}` : report.unpack;
-  return { status: "refused", message, remoteOutput, refs };
+  return { status: "refused", message: `${first.ref}: ${first.reason}`, remoteOutput, refs };
 }

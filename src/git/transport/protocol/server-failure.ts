@@ -4,21 +4,25 @@
  */
 import type { PushReport } from "./receive-pack.ts";
 
-/** The name of an HTTP status, as the reason for a ref. */
-const REASON =
-  /^(5\d\d )?(internal server error|bad gateway|service (temporarily )?unavailable|gateway time-?out)\.?$/i;
+/** The name of an HTTP status 5xx, or a failure of the host's internal API. A remark in parentheses may follow. */
+const FAILURE =
+  /^(5\d\d )?(internal (server|API) ((connection )?error|unreachable)|bad gateway|service (temporarily )?unavailable|gateway time-?out)( \((?!4\d\d\)).*\))?\.?$/i;
 
-const LINES = [
-  // GitHub's storage.
-  /^fatal error in commit_refs\w*$/,
-  // These hosts' own hooks decline a push if their API fails.
-  /^GitLab: Internal API (unreachable|error \(5\d\d\))$/,
-  /^(Gitea|Forgejo): Internal Server (Connection )?Error$/i,
-];
+/** What hosts put before a message of their own: their name, a severity, or the internal calls that failed. */
+const LABELS = /^((GitLab|Gitea|Forgejo|error|fatal|[^:]* endpoint): )+/i;
+
+const GITHUB_STORAGE = /^fatal error in commit_refs\w*$/;
+
+/** Returns the line of a server's output in which the host reports its own failure, or null. */
+export function failureLine(output: string): string | null {
+  const lines = output.split("\n").map((line) => line.replace(/^remote: /, "").trim());
+  return lines.find((line) =>
+    GITHUB_STORAGE.test(line) || LABELS.test(line) && FAILURE.test(line.replace(LABELS, ""))
+  ) ?? null;
+}
 
 /** Returns the host's words, or null if the rejection may be about the push. */
 export function serverFailure({ refused, remoteOutput }: PushReport): string | null {
-  const lines = remoteOutput().split("\n").map((line) => line.replace(/^remote: /, "").trim());
-  return refused.map(({ reason }) => reason.trim()).find((reason) => REASON.test(reason)) ??
-    lines.find((line) => LINES.some((pattern) => pattern.test(line))) ?? null;
+  return refused.map(({ reason }) => reason.trim()).find((reason) => FAILURE.test(reason)) ??
+    failureLine(remoteOutput());
 }

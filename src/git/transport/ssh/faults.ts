@@ -3,10 +3,11 @@
  *
  *   255   ssh itself; OpenSSH's message, which is never localized, says why
  *   127   no such command    126   the command cannot be run
- *   else  the command: git-upload-pack found no repository, or access was denied
+ *   else  the command: git-upload-pack found no repository, access was denied, or the host's backend failed
  */
 import { AgentqError } from "../../../errors.ts";
 import { temporaryRefusal } from "../protocol/rate-limit.ts";
+import { failureLine } from "../protocol/server-failure.ts";
 
 export interface SshEnd {
   /** The exit status of ssh, or null if a signal ended it. */
@@ -58,6 +59,12 @@ export function sshFault(end: SshEnd): AgentqError {
   if (exit === null) {
     return new AgentqError("origin-unreachable", `ssh to ${name} was ended by ${end.killedBy}.`, {
       details,
+    });
+  }
+  const failure = failureLine([...marked, ...last].join("\n"));
+  if (failure !== null) {
+    return new AgentqError("server-error", `${name} failed: ${JSON.stringify(failure)}.`, {
+      details: { ...details, hostFailed: true },
     });
   }
   return new AgentqError("origin-not-found", `${name} did not provide the repository${said}.`, {

@@ -126,7 +126,10 @@ function advertisementError(
   service: Service,
   channel: Channel,
 ): unknown {
-  if (isAgentqError(error, "server-error") && !error.details?.rateLimited) {
+  if (
+    isAgentqError(error, "server-error") && !error.details?.rateLimited &&
+    !error.details?.hostFailed
+  ) {
     const remoteOutput = String(error.details?.remoteOutput ?? "");
     const said = JSON.stringify(remoteOutput.slice(0, 1000));
     const details = { remoteOutput };

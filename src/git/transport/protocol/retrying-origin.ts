@@ -1,0 +1,68 @@
+/**
+ * Retries the failures of a network origin that look final, but that a host also produces when its backend fails:
+ *
+ * - The server cannot unpack a push.
+ * - An origin that has just worked denies the repository.
+ *
+ * Neither has changed a ref. A failure that persists is reported as it is. A rejected login is never repeated, because
+ * that can lock the account.
+ */
+import { isAgentqError } from "../../../errors.ts";
+import { type Clock, systemClock } from "../../../platform/clock.ts";
+import type { Origin, PushOutcome } from "../../types.ts";
+import { retryAfterMs } from "./again.ts";
+
+const PAUSES_MS = [200, 600, 1800];
+
+/** Git's words for a pack that is itself at fault. Uploading it again would only take time. */
+const BAD_PACK = /fsck error|exceeds maximum allowed size/;
+
+function isDenial(error: unknown): boolean {
+  return isAgentqError(error, "origin-not-found", "forbidden", "ssh-command-missing") &&
+    retryAfterMs(error) === null;
+}
+
+function mayUnpackLater(outcome: PushOutcome): boolean {
+  return outcome.status === "refused" && outcome.unpackFailed === true &&
+    !BAD_PACK.test(outcome.remoteOutput);
+}
+
+export function retryingOrigin(origin: Origin, clock: Clock = systemClock): Origin {
+  let hasJustWorked = false;
+
+  async function retry<T>(
+    request: () => Promise<T>,
+    signal: AbortSignal | undefined,
+    isWorthRetrying: (result: T) => boolean = () => false,
+  ): Promise<T> {
+    for (const pause of PAUSES_MS) {
+      try {
+        const result = await request();
+        hasJustWorked = true;
+        if (!isWorthRetrying(result)) return result;
+      } catch (error) {
+        if (!hasJustWorked || !isDenial(error)) throw error;
+      }
+      await clock.sleep(pause * (0.5 + clock.random()), signal);
+    }
+    // If the last try fails too, a caller that polls through the outage sends each further request only once.
+    hasJustWorked = false;
+    const result = await request();
+    hasJustWorked = true;
+    return result;
+  }
+
+  const { shallow, login } = origin;
+  return {
+    ...origin,
+    ...shallow && { shallow: (signal) => retry(() => shallow(signal), signal) },
+    ...login && { login: (signal) => retry(() => login(signal), signal) },
+    refs: (prefixes, signal) => retry(() => origin.refs(prefixes, signal), signal),
+    readCommits: (oids, signal, generations) =>
+      retry(() => origin.readCommits(oids, signal, generations), signal),
+    fetch: (wants, into, options) =>
+      retry(() => origin.fetch(wants, into, options), options?.signal),
+    push: (updates, objects, options) =>
+      retry(() => origin.push(updates, objects, options), options?.signal, mayUnpackLater),
+  };
+}
