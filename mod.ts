@@ -77,6 +77,6 @@ export type * from "./src/queuefs/contract.ts";
 export { openBackend } from "./src/queuefs/open.ts";
 export { type NamedQueue, namedQueue } from "./src/queuefs/named-queue.ts";
 export { startWorker, type Worker, type WorkerOptions } from "./src/queuefs/worker.ts";
-export { PermanentFailure } from "./src/queuefs/worker/reason.ts";
+export { PauseRequest, PermanentFailure } from "./src/queuefs/worker/reason.ts";
 export { isAllComplete, waitComplete } from "./src/queuefs/completion.ts";
 export { type QueueFs, queueFs } from "./src/queuefs/control.ts";

@@ -20,7 +20,7 @@ import { requireContent, requireProgram, whyNotRun } from "./command-program.ts"
 import { checkQueueName, quoted } from "./names.ts";
 import type { Handler } from "./worker.ts";
 import { makeLogDirectory, openAttemptLog } from "./worker/attempt-log.ts";
-import { excerpt, failureReason, ProgramFailure } from "./worker/reason.ts";
+import { excerpt, failureReason, PauseRequest, ProgramFailure } from "./worker/reason.ts";
 
 /** The signals that stop a worker, and the exit statuses with which a shell reports them. */
 const STOP_SIGNALS: readonly unknown[] = ["SIGHUP", "SIGINT", "SIGTERM", 129, 130, 143];
@@ -31,6 +31,8 @@ export interface CommandHandlerOptions {
   readonly timeoutMs?: number;
   /** The exit status that makes the message a dead letter at once, from 1 to 255. By default, none does. */
   readonly failStatus?: number | undefined;
+  /** The exit status that pauses the worker and uses no attempt, like a `PauseRequest`. By default, none does. */
+  readonly pauseStatus?: number | undefined;
   /** Keeps the output and exit status of each attempt in `QUEUE/ID.TIME.ATTEMPT.log` below this directory. */
   readonly logDir?: string | undefined;
   /** Receives the program's output. Returning a promise applies backpressure; see `runCommand`. */
@@ -50,12 +52,9 @@ export function commandHandler(
 ): Handler {
   const program = argv[0] ?? "";
   const command = `exec ${argv.map(shellWord).join(" ")}`;
-  const { cwd = currentDirectory(), timeoutMs = Infinity, onOutput, failStatus } = options;
-  if (!z.optional(z.int().check(z.gte(1), z.lte(255))).safeParse(failStatus).success) {
-    throw new AgentqError("usage", `a program cannot fail with the exit status ${failStatus}`, {
-      hint: "Choose a status from 1 to 255.",
-    });
-  }
+  const { cwd = currentDirectory(), timeoutMs = Infinity, onOutput, failStatus, pauseStatus } =
+    options;
+  checkStatuses(options);
   requireProgram(program, cwd);
   const logs = options.logDir === undefined ? null : prepareLogs(options.logDir, queue);
   const warn = (text: string): void => void onOutput?.(Buffer.from(`agentq: ${text}\n`), "stderr");
@@ -96,12 +95,32 @@ export function commandHandler(
     const output = Buffer.from(result.tail).toString("utf8").replace(/\r\n/g, "\n").trim();
     const reason = output === "" ? how : excerpt(`${how}: ${output}`);
     if (result.timedOut) throw new Error(reason);
+    if (result.exit === pauseStatus) throw new PauseRequest(reason);
     throw new ProgramFailure(
       reason,
       STOP_SIGNALS.includes(result.exit ?? result.killedBy),
       result.exit === failStatus,
     );
   };
+}
+
+function checkStatuses({ failStatus, pauseStatus }: CommandHandlerOptions): void {
+  for (const status of [failStatus, pauseStatus]) {
+    if (!z.optional(z.int().check(z.gte(1), z.lte(255))).safeParse(status).success) {
+      throw new AgentqError("usage", `a program cannot fail with the exit status ${status}`, {
+        hint: "Choose a status from 1 to 255.",
+      });
+    }
+  }
+  if (pauseStatus !== undefined && pauseStatus === failStatus) {
+    throw new AgentqError(
+      "usage",
+      `the exit status ${pauseStatus} cannot both fail a job and pause the worker`,
+      {
+        hint: "Choose two different statuses.",
+      },
+    );
+  }
 }
 
 /** Creates the directory for the logs of a queue, and returns its path. */

@@ -7,6 +7,7 @@
  *             ├─ handler throws, attempts left ─▶ requeue with a delay, counted
  *             ├─ handler throws, none left ─────▶ dead letter with the reason
  *             ├─ the failure is permanent ──────▶ the same
+ *             ├─ handler asks for a pause ──────▶ given back, uncounted (worker/pause.ts)
  *             ├─ lease lost (renew says stale) ─▶ aborted, nothing is settled: it is another's now
  *             └─ stopped and grace over ────────▶ aborted ─▶ given back, uncounted
  * ```
@@ -180,7 +181,7 @@ export function startWorker(
       outage.over();
       batch.settled(turn.settlements);
       for (const delivery of turn.deliveries) {
-        if (stopping.signal.aborted) jobs.release(delivery);
+        if (stopping.signal.aborted || jobs.allowance === 0) jobs.release(delivery);
         else jobs.begin(delivery);
       }
       return turn.deliveries.length;
@@ -195,6 +196,9 @@ export function startWorker(
     }
   };
 
+  const isFinished = async (): Promise<boolean> =>
+    untilEmpty && held.size === 0 && await backend.complete([queue]);
+
   const run = async () => {
     const endRenewal = every(Math.max(1, leaseMs / 3), renewAll, (error) => outage.failed(error));
     const endRecovery = every(leaseMs, recover, (error) => outage.failed(error));
@@ -207,14 +211,20 @@ export function startWorker(
         looking();
         const ending = stopping.signal.aborted || fatal !== null;
         if (ending && !jobs.busy) break;
-        const room = Math.min(concurrency - jobs.running, MAX_WAITING + concurrency - held.size);
+        const room = Math.min(
+          concurrency - jobs.running,
+          MAX_WAITING + concurrency - held.size,
+          jobs.allowance,
+        );
         const free = ending || shortage.ms > 0 ? 0 : Math.max(0, room);
-        if (free === 0 && endings.due === 0) {
-          await pause(shortage.ms > 0 ? Math.min(idleMs, shortage.ms) : idleMs);
-          continue;
-        }
         const begunAt = performance.now();
         try {
+          if (free === 0 && endings.due === 0) {
+            // Other workers may complete the queue while this one is paused.
+            if (!ending && jobs.allowance === 0 && await isFinished()) break;
+            await pause(shortage.ms > 0 ? Math.min(idleMs, shortage.ms) : idleMs);
+            continue;
+          }
           if (first && !ending) {
             // Look first, because creating takes the write lock.
             if (create && !(await backend.list(queue)).includes(queue)) await backend.create(queue);
@@ -229,7 +239,7 @@ export function startWorker(
           if (free === 0) continue;
           idle = taken > 0 ? 0 : idle + 1;
           if (taken > 0 || endings.due > 0) continue;
-          if (untilEmpty && held.size === 0 && await backend.complete([queue])) break;
+          if (await isFinished()) break;
           await pause(Math.min(idleMs, 5 * 2 ** Math.min(idle, 10)));
         } catch (error) {
           if (!isTransient(error)) {

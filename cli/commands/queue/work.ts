@@ -29,6 +29,7 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
     const run = commandHandler(queue, command, {
       ...(timeoutMs === undefined ? {} : { timeoutMs }),
       failStatus: flags["fail-status"] as number | undefined,
+      pauseStatus: flags["pause-status"] as number | undefined,
       logDir: flags["log-dir"] as string | undefined,
       onOutput: (chunk, from) => {
         // A chunk may end in the middle of a character, so stdout is forwarded as raw bytes.
@@ -132,6 +133,14 @@ function report(context: Context, event: WorkerEvent, hints: Set<string>): void 
       );
     case "failed":
       return progress.line(`${event.id}: moved to the dead letters: ${shortReason(event.reason)}`);
+    case "paused":
+      return progress.line(
+        `${event.id}: ${shortReason(event.reason)}; the worker is paused, and tries one job in ${
+          event.afterMs / 1000
+        } s`,
+      );
+    case "resumed":
+      return progress.line("the worker has resumed");
     case "lost":
       return progress.line(`${event.id}: lease lost: the message was recovered or removed`);
     case "recovered":

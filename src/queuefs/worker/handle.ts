@@ -11,7 +11,8 @@ import type { OutcomeBuffer } from "./outcome-buffer.ts";
 import type { WorkerMetrics } from "../metrics.ts";
 import type { Handler, WorkerEvent } from "./types.ts";
 import { MAX_DELAY_MS } from "../arguments.ts";
-import { failureReason, isPermanent, ProgramFailure } from "./reason.ts";
+import { createPause } from "./pause.ts";
+import { failureReason, isPermanent, PauseRequest, ProgramFailure } from "./reason.ts";
 
 /** A service manager signals a worker and its jobs in any order. The worker waits this long for its own signal. */
 const STOP_LAG_MS = 1000;
@@ -31,8 +32,10 @@ export interface JobRunner {
   readonly running: number;
   /** True while any message is held or being released. */
   readonly busy: boolean;
+  /** How many jobs may begin now. It is `Infinity` unless a job has asked for a pause. */
+  readonly allowance: number;
   begin(delivery: Delivery): void;
-  /** Releases a message that was dequeued after the worker began to stop, without counting an attempt. */
+  /** Releases a message that was dequeued after the worker began to stop or pause, without counting an attempt. */
   release(delivery: Delivery): void;
 }
 
@@ -80,6 +83,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
   const held = new Map<string, Held>();
   const tasks = new Set<Promise<void>>();
   const streak = createFailureStreak(options.maxFailures, broken);
+  const pause = createPause(tell);
   let running = 0;
 
   /** Settles a delivery in the next step. If the backend keeps failing, the lease is left to expire. */
@@ -147,6 +151,8 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       );
     }
     tell({ type: "started", id: delivery.id, attempt });
+    const job = pause.start(delivery.id);
+    let wantsPause = false;
     let reason: string | null = null;
     // Set if the handler's program cannot start. That is not the message's fault, so no attempt is counted.
     let unable: AgentqError | null = null;
@@ -157,6 +163,7 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       await handler(delivery, { signal: abort.signal, attempt });
     } catch (error) {
       reason = failureReason(error);
+      wantsPause = error instanceof PauseRequest;
       isLast ||= isPermanent(error);
       const never = isAgentqError(error, "command-not-started", "current-directory-gone");
       unable = never ? error : null;
@@ -178,14 +185,17 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
       return tell({ type: "lost", id: delivery.id });
     }
     if (reason === null) {
+      job.finished();
       streak.succeeded();
       if (!await settle(delivery, { how: "ack" })) return;
       metrics.processed++;
       return tell({ type: "acked", id: delivery.id });
     }
-    if (unable !== null || !begins || isStopped || abort.signal.aborted) {
+    if (wantsPause && !stopping.aborted) job.requestedPause(reason);
+    if (wantsPause || unable !== null || !begins || isStopped || abort.signal.aborted) {
       return await release(delivery);
     }
+    job.finished();
     metrics.error_count++;
     streak.failed(delivery.id);
     if (isLast) await giveUp(one, reason);
@@ -215,6 +225,9 @@ export function createJobRunner(options: JobRunnerOptions): JobRunner {
     },
     get busy() {
       return tasks.size > 0;
+    },
+    get allowance() {
+      return pause.allowance();
     },
     begin,
     release: (delivery) => track(release(delivery), () => {}),

@@ -38,6 +38,24 @@ export class PermanentFailure extends Error {
   override readonly name: string = "PermanentFailure";
 }
 
+/**
+ * A handler throws this if no job can run for now, as under a usage limit. The message returns to its place without
+ * using an attempt. The worker pauses, and tries one job at growing intervals of up to five minutes.
+ *
+ * @example
+ * ```ts
+ * import { type Job, PauseRequest } from "agentq";
+ *
+ * export async function handler(job: Job): Promise<void> {
+ *   const response = await fetch(job.text());
+ *   if (response.status === 429) throw new PauseRequest("the quota is spent");
+ * }
+ * ```
+ */
+export class PauseRequest extends Error {
+  override readonly name: string = "PauseRequest";
+}
+
 export const isPermanent = (error: unknown): boolean =>
   error instanceof PermanentFailure || error instanceof ProgramFailure && error.isPermanent;
 

@@ -7,6 +7,7 @@ import type { WorkerMetrics } from "../metrics.ts";
 /**
  * Handles one message. Returning acknowledges it, and throwing counts a failed attempt. After a
  * `PermanentFailure`, there is no further one. These errors instead give the message back without counting an attempt:
+ * - `PauseRequest` pauses the worker.
  * - `command-not-started` and `current-directory-gone` stop the worker. It only pauses if `details.errno` shows a
  *   resource shortage (EAGAIN, EMFILE, ENFILE, ENOMEM) or that the program is being written (ETXTBSY).
  * - `interrupted` means that the job never started.
@@ -37,6 +38,15 @@ export type WorkerEvent =
   | { readonly type: "failed"; readonly id: string; readonly reason: string }
   | { readonly type: "lost"; readonly id: string }
   | { readonly type: "released"; readonly id: string }
+  /** A job has asked for a pause. The worker tries one job after `afterMs`. */
+  | {
+    readonly type: "paused";
+    readonly id: string;
+    readonly reason: string;
+    readonly afterMs: number;
+  }
+  /** A job that was tried during the pause has succeeded or failed. */
+  | { readonly type: "resumed"; readonly id: string }
   | { readonly type: "recovered"; readonly recovered: Recovered }
   /** The outcome could not be recorded. The message returns when its lease expires, unless its queue was removed. */
   | { readonly type: "unsettled"; readonly id: string; readonly error: unknown }

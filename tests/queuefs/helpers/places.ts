@@ -1,8 +1,10 @@
 /** Fresh backends of each kind, for tests that run on all of them. */
+import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { after } from "node:test";
 import { openBackend } from "../../../src/queuefs/open.ts";
 import { workerOwner } from "../../../src/queuefs/owner.ts";
+import { CLI_ARGUMENTS, CLI_PROGRAM } from "../../helpers/cli.ts";
 import { tempDir } from "../../helpers/git.ts";
 import { bytes, type ServerOptions, startRedis } from "./redis.ts";
 
@@ -31,4 +33,12 @@ export function places(server: ServerOptions = {}) {
       contents: async () => (await backend.messages("q")).map(({ data }) => String(data)),
     };
   };
+}
+
+/** Runs `agentq queue ARGS` on a backend. */
+export function queueCommand(url: string, ...args: string[]) {
+  return spawnSync(CLI_PROGRAM, [...CLI_ARGUMENTS, "queue", ...args], {
+    env: { ...process.env, AGENTQ_BACKEND: url, AGENTQ_STATE: tempDir() },
+    encoding: "utf8",
+  });
 }

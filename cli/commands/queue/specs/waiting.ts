@@ -113,6 +113,14 @@ export const WAITING_SPECS: readonly CommandSpec[] = [
         description: "move a message to the dead letters at once if the program exits with N",
       },
       {
+        name: "pause-status",
+        kind: "integer",
+        value: "N",
+        min: 1,
+        argvOnly: true,
+        description: "pause the worker, and use no attempt, if the program exits with N",
+      },
+      {
         name: "max-failures",
         kind: "integer",
         value: "N",
