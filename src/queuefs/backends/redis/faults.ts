@@ -319,8 +319,9 @@ export function foreignKey(
   const whose = queue === "" ? "the list of queues" : `the queue ${quoted(queue)}`;
   return new AgentqError("backend-error", `${label}: ${whose}: ${ofOtherType(key, wanted, is)}`, {
     cause,
-    hint: "Another program created this key. Rename it (RENAME), or delete it (DEL) if it is " +
-      "not needed.",
+    hint:
+      "Another program created this key, and may keep its jobs there. If that is OpenViking, its version is not supported. " +
+      "Give agentq keys of its own with ?prefix=NAME in the address.",
     details: { queue, key },
   });
 }
