@@ -35,6 +35,31 @@ export function savedLines(bytes: Uint8Array): Uint8Array[] {
     .map((line) => Buffer.from(line, "latin1"));
 }
 
+/**
+ * Returns a function that takes the chunks of a file in order, and returns how many lines {@link savedLines} will find
+ * at least. Only LF ends a line here, because the meaning of a lone CR depends on the rest of the file.
+ */
+export function createLineCounter(): (chunk: Uint8Array) => number {
+  let start: Uint8Array = new Uint8Array();
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let count = 0;
+  let isLineCounted = false;
+  return (chunk) => {
+    if (decoder === undefined) {
+      chunk = start = Buffer.concat([start, chunk]);
+      if (start.length < 2) return 0;
+      decoder = new TextDecoder(encodingOf(start));
+    }
+    for (const [index, part] of decoder.decode(chunk, { stream: true }).split("\n").entries()) {
+      if (index > 0) isLineCounted = false;
+      if (isLineCounted || !/[^ \t\r\ufeff]/.test(part)) continue;
+      isLineCounted = true;
+      count++;
+    }
+    return count;
+  };
+}
+
 function encodingOf([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe || first && second === 0) return "utf-16le";
   if (first === 0xfe && second === 0xff || first === 0 && second) return "utf-16be";

@@ -125,6 +125,7 @@ const SCHEMAS = {
       "can only delay a counted attempt",
     ),
   ),
+  cancelOptions: options({ running: z.optional(z.boolean("must be true or false")) }),
   openOptions: options({ signal, busyTimeoutMs: number }),
   queueOptions: options({ onEnqueue: unlessFalsy(callback), handler: unlessFalsy(callback) }),
   waitOptions: options({ signal, timeoutMs: number }),
@@ -164,7 +165,8 @@ export function withArgumentChecks(backend: QueueBackend): QueueBackend {
     dequeue: async (queue, options) =>
       await backend.dequeue(queue, check("dequeueOptions", options)),
     ...cancel && {
-      cancel: async (queue, id) => await cancel(queue, checkMessageId(check("id", id))),
+      cancel: async (queue, id, options) =>
+        await cancel(queue, checkMessageId(check("id", id)), check("cancelOptions", options)),
     },
     ack: async (queue, receipts) => await backend.ack(queue, check("receipts", receipts)),
     requeue: async (queue, receipts, options = {}) =>

@@ -163,6 +163,16 @@ export interface RequeueOptions {
   readonly delayMs?: number;
 }
 
+export interface CancelOptions {
+  /** Also removes the message if it is being processed. Its worker aborts the job when it next renews the lease. */
+  readonly running?: boolean;
+}
+
+export interface PeekOptions {
+  /** Called for each message that is skipped because its payload is unreadable. */
+  readonly onUnreadable?: (id: string, problem: string) => void;
+}
+
 export interface RecoverOptions {
   /**
    * Treats deliveries that nobody renews as expired after this many milliseconds. They come from a command that has
@@ -187,6 +197,8 @@ export interface Recovered {
 export interface DeadLetters {
   /** The queue's dead letters, oldest first, without loading more than `limit`. */
   list(queue: string, limit?: number): Promise<DeadLetter[]>;
+  /** The number of dead letters in each of these existing queues. Every built-in backend has this method. */
+  counts?(queues: readonly string[]): Promise<number[]>;
   /** Throws `message-not-found`. */
   show(queue: string, failedId: string): Promise<DeadLetter>;
   /**
@@ -251,7 +263,7 @@ export interface QueueBackend {
     endings: readonly Ending[],
     options: DequeueOptions,
   ): Promise<Turn>;
-  peek(queue: string): Promise<Message | null>;
+  peek(queue: string, options?: PeekOptions): Promise<Message | null>;
   status(queue: string): Promise<QueueCounts>;
   /**
    * Returns the counts of `queues` (by default all) from one snapshot. When counting all queues, `unreadable` gets an
@@ -267,9 +279,10 @@ export interface QueueBackend {
   messages(queue: string): Promise<UnackedMessage[]>;
   /**
    * Removes the waiting message with this id, whether it is ready, delayed or waiting for a retry. Returns false if there
-   * is none. A message that is being processed is left alone. Every built-in backend has this method, but v1 refuses it.
+   * is none. A message that is being processed is left alone, unless `running` is set. Every built-in backend has this
+   * method, but v1 refuses it.
    */
-  cancel?(queue: string, id: string): Promise<boolean>;
+  cancel?(queue: string, id: string, options?: CancelOptions): Promise<boolean>;
   /** Removes every unacknowledged message, those being processed too; returns how many. */
   clear(queue: string): Promise<number>;
   /**

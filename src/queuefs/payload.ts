@@ -41,6 +41,9 @@ export function messageDocument(
   return { id: message.id, data: null, data_base64: Buffer.from(message.data).toString("base64") };
 }
 
+/** The problem with a payload, where no more is known. */
+export const UNREADABLE = "the payload is missing or unreadable";
+
 /** The maximum size of an envelope in bytes. JavaScript strings and Redis values are limited to twice as much. */
 export const MAX_ENVELOPE_BYTES = 256 * 1024 * 1024;
 /** The maximum size of a binary payload. Each byte takes up to four characters in the envelope. */

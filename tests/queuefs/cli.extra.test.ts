@@ -67,7 +67,7 @@ test("the hint for a missing queue gives a create command for the same backend",
   };
   for (const place of ["store:it's here", "sqlite:$x y.db", "v1:one"]) {
     const size = ["queue", "size", "jobs", "--backend", place];
-    follow(hint(inPlace(size)), "other");
+    follow(hint(inPlace(["queue", "ls", "--backend", place])), "other");
     const missing = inPlace(size);
     assert.match(missing.err, /there is no queue "jobs"/, place);
     assert.match(
@@ -80,7 +80,7 @@ test("the hint for a missing queue gives a create command for the same backend",
   assert.deepEqual(existsSync(join(state, "store")), false);
   // The hint omits --backend when the command did not use it.
   const own = ["queue", "size", "jobs", "--state", join(state, "a b")];
-  follow(hint(inPlace(own)), "jobs");
+  follow(hint(inPlace(own)));
   assert.equal(inPlace(own).code, 0);
   const set = inPlace(["queue", "size", "none"], { AGENTQ_BACKEND: "store:it's here" });
   assert.match(hint(set), /`agentq queue create none`, or list the queues with `agentq queue ls`/);
@@ -189,6 +189,7 @@ describe("the queue commands", () => {
         pending: 2,
         processing: 0,
         unacked: 2,
+        deadLetters: 0,
         complete: false,
       });
       assert.deepEqual(json("dequeue", "jobs"), { id, data: "hello" });

@@ -14,7 +14,9 @@ test("input is accepted up to the backend's limit", () => {
   const cases = [
     ["store", false, "a\n", 16],
     ["store", true, "a", 32],
-    ["store", true, "a\n", 100],
+    ["store", true, `${"a".repeat(20_000)}\n`, 100],
+    ["store", true, "a\n", 0],
+    ["sqlite", true, "a\n", 100],
     ["store", true, "a\r", 100],
     ["v1", false, " ", 64],
     ["sqlite", false, 255, 64],
@@ -30,6 +32,17 @@ test("input is accepted up to the backend's limit", () => {
       assert.equal(error.code, "limit-exceeded");
     }
     assert.equal(accepted, expected, JSON.stringify([kind, lines, fill]));
+  }
+});
+
+test("the store accepts exactly 10,000 lines, in any encoding and in any chunks", () => {
+  for (const encoding of ["utf8", "utf16le"]) {
+    const check = inputCheck("store", true);
+    // In UTF-16, one byte of this character equals LF.
+    const input = Buffer.from(`\ufeff\n${"a上b\r\n \r\n".repeat(10_000)}`, encoding);
+    check(input.subarray(0, 1));
+    for (let at = 1; at < input.length; at += 37) check(input.subarray(at, at + 37));
+    assert.throws(() => check(Buffer.from("c\n", encoding)), { code: "limit-exceeded" });
   }
 });
 

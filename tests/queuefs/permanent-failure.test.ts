@@ -65,3 +65,13 @@ test("a status that no program can have is refused before a job runs", async () 
   );
   assert.deepEqual(letters, []);
 });
+
+for (const kind of ["memory", "store", "sqlite", "redis", "v1"]) {
+  test(`${kind}: dead letters are counted for each queue`, async () => {
+    const { backend, put, take } = await open(kind);
+    await backend.create("other");
+    for (const id of "abc") await put(id);
+    await backend.fail("q", await take(2), "no");
+    assert.deepEqual(await backend.failed.counts(["other", "q"]), [0, 2]);
+  });
+}

@@ -1,6 +1,6 @@
 /** A worker reports and counts unreadable messages that are dead-lettered. */
 import assert from "node:assert/strict";
-import { readdirSync, truncateSync } from "node:fs";
+import { readdirSync, rmSync, truncateSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -8,7 +8,10 @@ import type { QueueBackend } from "../../src/queuefs/contract.ts";
 import { openBackend } from "../../src/queuefs/open.ts";
 import { startWorker } from "../../src/queuefs/worker.ts";
 import { tempDir } from "../helpers/git.ts";
+import { places, queueCommand } from "./helpers/places.ts";
 import { bytes, startRedis } from "./helpers/redis.ts";
+
+const open = places();
 
 /** Enqueues two messages, corrupts the one called `bad` and runs a worker. */
 async function works(backend: QueueBackend, spoil: () => void): Promise<void> {
@@ -32,6 +35,9 @@ async function works(backend: QueueBackend, spoil: () => void): Promise<void> {
   // A plain dequeue reports the message through onUnreadable.
   await backend.enqueue("q", [{ id: "bad", data: bytes("spoiled") }]);
   spoil();
+  const skipped: string[] = [];
+  assert.equal(await backend.peek("q", { onUnreadable: (id) => skipped.push(id) }), null);
+  assert.deepEqual(skipped, ["bad"]);
   const seen: string[] = [];
   assert.deepEqual(
     await backend.dequeue("q", {
@@ -74,6 +80,39 @@ test(
       const key = server.cli("keys", "*:msg:bad").trim();
       assert.equal(server.cli("set", key, "no JSON").trim(), "OK");
     });
+    const other = await openBackend(`redis://127.0.0.1:${server.port}?prefix=other`);
+    const lose = () => server.cli("del", "{other}:ov:queue:q:msg:bad");
+    await other.create("q");
+    await other.enqueue("q", [{ id: "bad", data: bytes("x") }]);
+    lose();
+    assert.equal(await other.cancel("q", "bad"), true);
+    await works(other, lose);
     await server.kill();
   },
 );
+
+test("commands warn of a missing payload, and status counts its dead letter", async () => {
+  const { url, put } = await open("store");
+  await put("a");
+  const objects = join(url.slice("store:".length), ".fs-safe-queue-v2/objects");
+  for (const name of readdirSync(objects)) rmSync(join(objects, name, "payload.json"));
+  for (const command of ["peek q", "messages q", "fs read q/peek", "dequeue q"]) {
+    const { status, stderr } = queueCommand(url, ...command.split(" "));
+    assert.match(stderr, /^warning: the message "a" .*(missing|no longer exists).*\n$/, command);
+    assert.equal(status, 0);
+  }
+  for (const which of ["q", "--all"]) {
+    assert.equal(JSON.parse(queueCommand(url, "status", which).stdout).deadLetters, 1);
+  }
+});
+
+test("redis: the hint for another layout of OpenViking's keys leaves them alone", async () => {
+  const server = await startRedis();
+  const url = `redis://127.0.0.1:${server.port}`;
+  server.cli("sadd", "{default}:ov:queue:names", "q");
+  server.cli("zadd", "{default}:ov:queue:q:pending", "1", "a");
+  const { stderr } = queueCommand(url, "dequeue", "q");
+  await server.kill();
+  assert.match(stderr, /sorted set.*OpenViking.*\?prefix=NAME/s);
+  assert.doesNotMatch(stderr, /delete|rename/i);
+});

@@ -29,12 +29,18 @@ function defaultStore(context: Context): string {
 /**
  * Opens the backend that the flags name, runs `work`, and always closes the backend. A signal aborts any wait for a
  * store's lock. A `long` command must still settle its messages after a signal, so only its opening is aborted.
+ * If the backend does not exist, the error says how to create `queue`.
  */
 export async function withBackend<T>(
   context: Context,
   flags: Flags,
   work: (backend: QueueBackend) => Promise<T>,
-  options: { create?: boolean; long?: boolean; open?: typeof openBackend } = {},
+  options: {
+    create?: boolean;
+    long?: boolean;
+    open?: typeof openBackend;
+    queue?: string | undefined;
+  } = {},
 ): Promise<T> {
   const url = String(flags.backend ?? `store:${defaultStore(context)}`);
   if (url.startsWith("memory:")) {
@@ -55,9 +61,10 @@ export async function withBackend<T>(
     ...(recoverStale ? { recoverStale } : {}),
     ...(options.long === true ? { openingSignal: context.signal } : { signal: context.signal }),
   }).catch((error) => {
+    const hinted = withCreateHint(context, flags, error, options.queue);
     throw flags.backend === undefined
-      ? asStateUnavailable(context.stateDirectory, withCreateHint(context, flags, error))
-      : whereSet(flags, withCreateHint(context, flags, error));
+      ? asStateUnavailable(context.stateDirectory, hinted)
+      : whereSet(flags, hinted);
   });
   try {
     // A signal may have arrived while the backend was being opened. Nothing has changed yet, so stop here.

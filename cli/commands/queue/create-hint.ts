@@ -10,14 +10,21 @@ import { stateOption } from "../../state.ts";
 
 /**
  * Replaces the error's default hint with commands that name the same backend. A custom hint is kept. A server's address
- * is not shown, because it may contain a password.
+ * is not shown, because it may contain a password. `wanted` is the queue that the command names.
  */
-export function withCreateHint(context: Context, flags: Flags, error: unknown): unknown {
+export function withCreateHint(
+  context: Context,
+  flags: Flags,
+  error: unknown,
+  wanted?: string,
+): unknown {
   if (!isAgentqError(error, "backend-missing", "queue-not-found")) return error;
   const { code, message, retryable, details } = error;
   if (error.hint !== ERROR_KINDS[code].hint) return error;
-  const hint = hintFor(context, flags, code, details?.queue);
-  return new AgentqError(code, message, {
+  const hint = hintFor(context, flags, code, details?.queue ?? wanted);
+  // The default store is created with the first queue, so its users need not know of it.
+  const isFirstQueue = wanted !== undefined && flags.backend === undefined;
+  return new AgentqError(code, isFirstQueue ? `there is no queue ${quoted(wanted)}` : message, {
     cause: error.cause ?? error,
     hint,
     retryable,
@@ -33,14 +40,19 @@ function hintFor(
 ): string {
   const { where, also } = placeOf(context, flags);
   const create = (name: string) => `\`agentq queue create ${name}${where}\`${also}`;
+  const isInvalid = typeof queue === "string" &&
+    /^store:/.test(String(flags.backend ?? "store:")) && !isQueueName(queue);
   if (code === "backend-missing") {
-    return `Create a queue there with ${create("NAME")}, or correct --backend.`;
+    const step = typeof queue === "string" && !isInvalid
+      ? `Create the queue with ${create(shellWord(queue))}`
+      : `Create a queue with ${create("NAME")}`;
+    return flags.backend === undefined ? `${step}.` : `${step}, or correct --backend.`;
   }
   const list = `\`agentq queue ls${where}\`${also}`;
   if (typeof queue !== "string") {
     return `Create it with ${create("NAME")}, or list the queues with ${list}.`;
   }
-  if (/^store:/.test(String(flags.backend ?? "store:")) && !isQueueName(queue)) {
+  if (isInvalid) {
     return `${quoted(queue)} is not a valid queue name for a store (use a-z 0-9 . _ - and no ` +
       `Windows device name). List the queues with ${list}.`;
   }

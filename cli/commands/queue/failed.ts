@@ -42,14 +42,14 @@ export const ls: Run = (context, [name], flags) =>
       }
     }
     return 0;
-  });
+  }, { queue: name });
 
 export const show: Run = (context, [name, failedId], flags) =>
   withBackend(context, flags, async (backend) => {
     const letter = await backend.failed.show(name!, failedId!);
     printLines(context, [document(letter)]);
     return 0;
-  });
+  }, { queue: name });
 
 export const retry: Run = (context, [name, ...failedIds], flags) =>
   withBackend(context, flags, async (backend) => {
@@ -71,7 +71,7 @@ export const retry: Run = (context, [name, ...failedIds], flags) =>
       () => retried.map(shownName).join("\n"),
     );
     return 0;
-  });
+  }, { queue: name });
 
 /**
  * Retries every dead letter that can be retried. If several share an id, only the oldest is retried, because one would
@@ -157,4 +157,4 @@ export const prune: Run = (context, [name, ...failedIds], flags) =>
       () => String(pruned),
     );
     return 0;
-  });
+  }, { queue: name });

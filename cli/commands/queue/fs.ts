@@ -10,6 +10,7 @@ import {
   withBackend,
 } from "./common.ts";
 import { inputCheck } from "./input-limit.ts";
+import { withPayloadWarnings } from "./unreadable.ts";
 import { safeJson, shownName } from "../../output/escape.ts";
 import { writeOut } from "../../output/write.ts";
 
@@ -17,7 +18,10 @@ type Run = CommandModule["run"];
 
 export const read: Run = (context, [path], flags) =>
   withBackend(context, flags, async (backend) => {
-    const fs = queueFs(backend, { owner: ownerOf(flags), leaseMs: milliseconds(flags, "lease")! });
+    const fs = queueFs(withPayloadWarnings(context, backend), {
+      owner: ownerOf(flags),
+      leaseMs: milliseconds(flags, "lease")!,
+    });
     const print = (content: Uint8Array) =>
       writeOut(`${safeJson(JSON.parse(new TextDecoder().decode(content)))}\n`);
     const { queue, operation } = controlPath(path!);

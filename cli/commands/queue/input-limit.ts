@@ -2,6 +2,8 @@
 import { AgentqError } from "../../../src/errors.ts";
 import type { BackendKind } from "../../../src/queuefs/contract.ts";
 import { MAX_BINARY_BYTES, MAX_ENVELOPE_BYTES } from "../../../src/queuefs/payload.ts";
+import { createLineCounter } from "../../../src/platform/text.ts";
+import { DEFAULT_LIMITS } from "../../../src/store/platform.ts";
 
 /** Receives each chunk of the input in order. @throws `limit-exceeded` */
 export type InputCheck = (chunk: Uint8Array) => void;
@@ -16,12 +18,28 @@ export function inputCheck(kind: BackendKind, lines: boolean): InputCheck {
   if (!isFile) return lines ? () => {} : envelopeCheck();
   // Input can shrink on its way: v1 removes the white space of JSON, and lines may be UTF-16.
   const most = MAX_FILE_BYTES * (kind === "v1" ? 4 : lines ? 2 : 1);
+  const countLines = createLineCounter();
   let size = 0;
   return (chunk) => {
+    if (lines) checkLineCount(kind, countLines(chunk));
     const end = lines ? Math.max(chunk.lastIndexOf(10), chunk.lastIndexOf(13)) : -1;
     size = end < 0 ? size + chunk.length : chunk.length - end - 1;
     if (size > most) throw tooLarge(MAX_FILE_BYTES, "");
   };
+}
+
+/** @throws `limit-exceeded` if this many messages do not fit even in an empty backend */
+export function checkLineCount(kind: BackendKind, count: number): void {
+  const limit = DEFAULT_LIMITS.maxSlots;
+  if (kind !== "store" || count <= limit) return;
+  throw new AgentqError(
+    "limit-exceeded",
+    `the input has more lines than the store's limit of ${limit} messages`,
+    {
+      hint: "Nothing was enqueued. Send fewer lines at a time, or use the sqlite or redis backend.",
+      details: { slots: count, limit },
+    },
+  );
 }
 
 /** In SQLite and Redis, the limit depends on whether the input is text, and on what JSON has to escape in it. */

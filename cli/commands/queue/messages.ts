@@ -16,7 +16,8 @@ import {
   withBackend,
 } from "./common.ts";
 import { placeOf } from "./create-hint.ts";
-import { inputCheck } from "./input-limit.ts";
+import { checkLineCount, inputCheck } from "./input-limit.ts";
+import { withPayloadWarnings } from "./unreadable.ts";
 import { MAX_DELAY_MS } from "../../../src/queuefs/arguments.ts";
 
 type Run = CommandModule["run"];
@@ -30,6 +31,7 @@ export const enqueue: Run = (context, [name, given], flags) =>
     const messages = flags.lines === true
       ? savedLines(data).map((line) => ({ data: line }))
       : [{ data, ...(typeof flags.id === "string" ? { id: flags.id } : {}) }];
+    checkLineCount(backend.kind, messages.length);
     const delayMs = delayOf(flags);
     const ids = await backend.enqueue(name!, messages.map((message) => ({ ...message, delayMs })));
     if (flags.lines !== true) {
@@ -38,7 +40,7 @@ export const enqueue: Run = (context, [name, given], flags) =>
       printLines(context, ids.map((id) => ({ schema: "agentq.queue-enqueue/1", queue: name, id })));
     } else context.print(null, () => ids.join("\n"));
     return 0;
-  });
+  }, { queue: name });
 
 export const dequeue: Run = (context, [name], flags) =>
   withBackend(context, flags, async (backend) => {
@@ -46,7 +48,7 @@ export const dequeue: Run = (context, [name], flags) =>
       backend,
       queue: name!,
       take: () =>
-        backend.dequeue(name!, {
+        withPayloadWarnings(context, backend).dequeue(name!, {
           owner: ownerOf(flags),
           leaseMs: milliseconds(flags, "lease")!,
           count: Number(flags.count ?? 1),
@@ -65,30 +67,30 @@ export const dequeue: Run = (context, [name], flags) =>
       ids: (deliveries) => deliveries.map(({ id }) => id),
     });
     return 0;
-  });
+  }, { queue: name });
 
 export const peek: Run = (context, [name], flags) =>
   withBackend(context, flags, async (backend) => {
-    const message = await backend.peek(name!);
+    const message = await withPayloadWarnings(context, backend).peek(name!);
     printLines(context, [message === null ? {} : messageDocument(message)]);
     return 0;
-  });
+  }, { queue: name });
 
 export const messages: Run = (context, [name], flags) =>
   withBackend(context, flags, async (backend) => {
-    const all = await backend.messages(name!);
+    const all = await withPayloadWarnings(context, backend).messages(name!);
     printLines(
       context,
       all.map(({ state, dueAt, ...rest }) => ({ ...messageDocument(rest), state, dueAt })),
     );
     return 0;
-  });
+  }, { queue: name });
 
 export const ack: Run = (context, [name, ...ids], flags) =>
   withBackend(context, flags, async (backend) => {
     const receipts = receiptsOf(ids, flags);
     return settled(context, "ack", name!, receipts, await backend.ack(name!, receipts));
-  });
+  }, { queue: name });
 
 export const requeue: Run = (context, [name, ...ids], flags) =>
   withBackend(context, flags, async (backend) => {
@@ -97,32 +99,36 @@ export const requeue: Run = (context, [name, ...ids], flags) =>
       delayMs: delayOf(flags),
     });
     return settled(context, "requeue", name!, receipts, settlements);
-  });
+  }, { queue: name });
 
 export const fail: Run = (context, [name, id], flags) =>
   withBackend(context, flags, async (backend) => {
     const receipts = receiptsOf([id!], flags);
     const reason = String(flags.reason ?? "failed by hand");
     return settled(context, "fail", name!, receipts, await backend.fail(name!, receipts, reason));
-  });
+  }, { queue: name });
 
 export const cancel: Run = (context, [name, id], flags) =>
   withBackend(context, flags, async (backend) => {
-    if (!await backend.cancel!(name!, id!)) {
+    const running = flags.running === true;
+    if (!await backend.cancel!(name!, id!, { running })) {
       const { where, also } = placeOf(context, flags);
+      const stop = running ? "" : "If it is being processed, add --running to stop its job. ";
       throw new AgentqError(
         "message-not-found",
-        `${quoted(name!)} has no waiting message ${quoted(id!)}`,
+        `${quoted(name!)} has no ${running ? "waiting or running" : "waiting"} message ${
+          quoted(id!)
+        }`,
         {
-          hint: "A message cannot be cancelled while it is being processed. To see the state of " +
-            `each message, run \`agentq queue messages ${name}${where}\`${also}.`,
+          hint:
+            `${stop}To see the state of each message, run \`agentq queue messages ${name}${where}\`${also}.`,
           details: { queue: name, id },
         },
       );
     }
     context.print({ schema: "agentq.queue-cancel/1", queue: name, id }, () => id!);
     return 0;
-  });
+  }, { queue: name });
 
 function delayOf(flags: Flags): number {
   const delayMs = milliseconds(flags, "delay") ?? 0;

@@ -39,5 +39,5 @@ export function metrics(
       })),
     );
     return 0;
-  });
+  }, { queue: name });
 }

@@ -1,7 +1,7 @@
 /** `queue create|ls|rm|clear|size|status`: commands on whole queues. */
 import { AgentqError } from "../../../src/errors.ts";
 import { noQueue } from "../../../src/queuefs/backends/shared.ts";
-import { isInTree } from "../../../src/queuefs/names.ts";
+import { isInTree, isQueueName } from "../../../src/queuefs/names.ts";
 import type { QueueBackend, QueueCounts } from "../../../src/queuefs/contract.ts";
 import { removeMetrics } from "../../../src/queuefs/metrics-files.ts";
 import type { Context } from "../../context.ts";
@@ -74,7 +74,7 @@ export const clear: Run = (context, [name], flags) =>
       () => String(cleared),
     );
     return 0;
-  });
+  }, { queue: name });
 
 export const size: Run = (context, [name], flags) =>
   withBackend(context, flags, async (backend) => {
@@ -84,7 +84,7 @@ export const size: Run = (context, [name], flags) =>
       () => String(pending),
     );
     return 0;
-  });
+  }, { queue: name });
 
 export const status: Run = (context: Context, [name], flags: Flags) =>
   withBackend(context, flags, async (backend) => {
@@ -100,7 +100,7 @@ export const status: Run = (context: Context, [name], flags: Flags) =>
     for (const { message } of more) context.progress.line(message);
     if (fault !== undefined) throw fault;
     return 0;
-  });
+  }, { queue: name });
 
 async function statusDocuments(
   backend: QueueBackend,
@@ -116,8 +116,18 @@ async function statusDocuments(
     });
     const wanted = [...every].filter(([queue]) => isWanted(queue));
     if (name !== undefined && wanted.length + faults.length === 0) throw noQueue(name);
-    return wanted.map(([queue, counts]) => statusDocument(counts, queue));
+    // A queue whose name agentq rejects cannot have dead letters.
+    const names = wanted.map(([queue]) => queue).filter(isQueueName);
+    const failed = new Map(
+      (await backend.failed.counts!(names)).map((count, i) => [names[i], count]),
+    );
+    return wanted.map(([queue, counts]) => ({
+      ...statusDocument(counts, queue),
+      deadLetters: failed.get(queue) ?? 0,
+    }));
   }
   if (name === undefined) throw new AgentqError("usage", "name a queue, or pass --all");
-  return [statusDocument(await backend.status(name))];
+  const counts = await backend.status(name);
+  const [deadLetters] = await backend.failed.counts!([name]);
+  return [{ ...statusDocument(counts), deadLetters }];
 }

@@ -58,6 +58,8 @@ export const QUEUE_DOCUMENTS = {
     ...counts,
     /** True if `unacked` is 0 in this snapshot. */
     complete: z.boolean(),
+    /** Present only with `queue status`. They are counted just after the snapshot. */
+    deadLetters: z.optional(count),
   }),
   "agentq.queue-create/1": z.strictObject({
     schema: z.literal("agentq.queue-create/1"),

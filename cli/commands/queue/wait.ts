@@ -27,7 +27,7 @@ export const wait: Run = (context, [name], flags) => {
     if (flags["fail-on-dead-letters"]) await assertNoDeadLetters(backend, name!);
     context.print(statusDocument({ pending: 0, processing: 0 }), () => `${name} is complete`);
     return 0;
-  }, { open: openWithin(timeoutMs, context.signal) });
+  }, { queue: name, open: openWithin(timeoutMs, context.signal) });
 };
 
 /** How long one call may wait for a database lock. The wait blocks the process, including timers and signals. */
@@ -100,4 +100,4 @@ export const recover: Run = (context, [name], flags) =>
       () => String(recovered.length),
     );
     return 0;
-  });
+  }, { queue: name });

@@ -102,7 +102,7 @@ export function work(context: Context, args: readonly string[], flags: Flags): P
       context.print({ schema: "agentq.queue-work/1", queue, ...worker.metrics }, () => "");
     }
     return context.signal.aborted ? STOPPED : 0;
-  }, { long: true });
+  }, { queue: name, long: true });
 }
 
 function backoffOf(flags: Flags): Backoff {
@@ -142,7 +142,9 @@ function report(context: Context, event: WorkerEvent, hints: Set<string>): void 
     case "resumed":
       return progress.line("the worker has resumed");
     case "lost":
-      return progress.line(`${event.id}: lease lost: the message was recovered or removed`);
+      return progress.line(
+        `${event.id}: lease lost: the message was cancelled, recovered or removed`,
+      );
     case "recovered":
       return progress.line(`${event.recovered.id}: recovered (${event.recovered.why})`);
     case "away":

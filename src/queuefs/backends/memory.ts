@@ -210,11 +210,12 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
         ...list([...queue.pending.values()], "pending"),
       ];
     },
-    cancel: async (name, id) => {
-      const { pending } = open(name);
+    cancel: async (name, id, { running = false } = {}) => {
+      const { pending, processing } = open(name);
       const entry = pending.get(id);
       if (entry) entry.gone = true;
-      return pending.delete(id);
+      const wasRunning = running && processing.delete(id);
+      return pending.delete(id) || wasRunning;
     },
     clear: async (name) => {
       const queue = open(name);
@@ -241,6 +242,7 @@ export function memoryBackend(options: { clock?: LeaseClock } = {}): QueueBacken
       }),
     failed: {
       list: async (name, limit = Infinity) => [...open(name).failed.values()].slice(0, limit),
+      counts: async (names) => names.map((name) => open(name).failed.size),
       show: async (name, failedId) => {
         const letter = open(name).failed.get(failedId);
         if (letter === undefined) throw noDeadLetter(name, failedId);

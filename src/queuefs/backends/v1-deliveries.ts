@@ -1,14 +1,19 @@
 /** Dequeues and settles v1 messages. They are handled one at a time, because v1 has no batch commit. */
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { V1Queue } from "../../store/v1/adapter.ts";
-import type { Delivery, Ending, Settlement } from "../contract.ts";
+import type { Delivery, DequeueOptions, Ending, Settlement } from "../contract.ts";
 import { fromV1Payload } from "./v1-payload.ts";
+import { UNREADABLE } from "../payload.ts";
 import { toMessage } from "../message.ts";
 
 const LEASE = "v1";
 
 /** Dequeues up to `count` messages. Unreadable ones become dead letters. */
-export async function take(queue: V1Queue, count: number): Promise<Delivery[]> {
+export async function take(
+  queue: V1Queue,
+  count: number,
+  onUnreadable?: DequeueOptions["onUnreadable"],
+): Promise<Delivery[]> {
   const deliveries: Delivery[] = [];
   // v1 cannot release a claim, so after an error the messages that were already claimed are still returned.
   const orTaken = async <T>(step: Promise<T>, failed: T): Promise<T> => {
@@ -28,7 +33,9 @@ export async function take(queue: V1Queue, count: number): Promise<Delivery[]> {
       if (data === null) unreadable.push(id);
       else deliveries.push(toMessage({ id, data, lease: LEASE, attempts: 0 }));
     }
-    for (const id of unreadable) await orTaken(queue.fail(id), undefined);
+    for (const id of unreadable) {
+      await orTaken(queue.fail(id).then(() => onUnreadable?.(id, UNREADABLE)), undefined);
+    }
     if (claims.length < want) break;
   }
   return deliveries;

@@ -15,7 +15,13 @@ import { absolutePath, withoutLinks } from "../../platform/fs/directory.ts";
 import { openV1Queue, type V1Queue } from "../../store/v1/adapter.ts";
 import { readBytes } from "../../store/v1/leftovers.ts";
 import { refuseStore } from "../../store/v2-marks.ts";
-import type { DeadLetter, Delivery, QueueBackend, QueueCounts } from "../contract.ts";
+import type {
+  DeadLetter,
+  Delivery,
+  DequeueOptions,
+  QueueBackend,
+  QueueCounts,
+} from "../contract.ts";
 import { checkMessageId, isInTree, quoted } from "../names.ts";
 import { noDeadLetter, noQueue, realPlace } from "./shared.ts";
 import {
@@ -35,6 +41,7 @@ import {
 import { settle, take } from "./v1-deliveries.ts";
 import { inTurn } from "../../platform/fs/directory-lock.ts";
 import { inPart, readJson, toV1Payload } from "./v1-payload.ts";
+import { UNREADABLE } from "../payload.ts";
 import { toMessage } from "../message.ts";
 import { withArgumentChecks } from "../arguments.ts";
 
@@ -125,10 +132,15 @@ export function v1Backend(
     };
   };
 
-  const dequeue = async (name: string, count: number): Promise<Delivery[]> => {
+  const dequeue = async (
+    name: string,
+    { count = 1, onUnreadable }: DequeueOptions,
+  ): Promise<Delivery[]> => {
     const queue = await open(name);
     passed.clear();
-    return count === 0 ? [] : await asConsumer(queue.directory, () => take(queue, count), signal);
+    return count === 0
+      ? []
+      : await asConsumer(queue.directory, () => take(queue, count, onUnreadable), signal);
   };
 
   const noWayBack = cannot("requeue a message", AGAIN);
@@ -168,14 +180,14 @@ export function v1Backend(
       }
       return enqueued;
     },
-    dequeue: (name, { count = 1 }) => dequeue(name, count),
+    dequeue,
     // v1 cannot do both in one commit, so it settles first and then dequeues.
-    settleAndDequeue: async (name, endings, { count = 1 }) => {
+    settleAndDequeue: async (name, endings, options) => {
       if (endings.some(({ how }) => how === "requeue" || how === "release")) {
         return await noWayBack();
       }
       const settlements = await settle(await open(name), endings);
-      return { settlements, deliveries: await dequeue(name, count) };
+      return { settlements, deliveries: await dequeue(name, options) };
     },
     ack: async (name, receipts) =>
       settle(await open(name), receipts.map((receipt) => ({ how: "ack", receipt }))),
@@ -183,11 +195,13 @@ export function v1Backend(
     fail: async (name, receipts) =>
       settle(await open(name), receipts.map((receipt) => ({ how: "fail", receipt }))),
     renew: cannot("renew a lease, because they have no leases"),
-    peek: async (name) => {
+    peek: async (name, options) => {
       const queue = await open(name);
       for (const id of queue.pending()) {
         const data = readJson(queue.filesOf(id), "pending");
         if (data !== null) return toMessage({ id, data });
+        // A file that is gone has been taken by a consumer.
+        if (existsSync(queue.filesOf(id).pending)) options?.onUnreadable?.(id, UNREADABLE);
       }
       return null;
     },
@@ -226,6 +240,7 @@ export function v1Backend(
         const queue = await open(name);
         return queue.failed().slice(0, limit).map((id) => show(queue, name, id));
       },
+      counts: (names) => Promise.all(names.map(async (name) => (await open(name)).failed().length)),
       show: async (name, failedId) => show(await open(name), name, failedId),
       retry: cannot("retry a dead letter"),
       prune: cannot("prune dead letters"),

@@ -88,3 +88,12 @@ scenario("a job program that cannot start leaves its message pending", async () 
   const status = await runJson(agent, ["queue", "status", "jobs"]);
   assert.equal(status.pending, 1);
 });
+
+scenario("before the first queue exists, enqueue says how to create the one it names", async () => {
+  const agent = makeAgent(makeOrigin());
+  const enqueue = ["queue", "enqueue", "mail", "a"];
+  const { code, message, hint } = (await runJson(agent, enqueue, 2)).error;
+  assert.deepEqual([code, message], ["backend-missing", 'there is no queue "mail"']);
+  await runJson(agent, /`agentq (.*)`/.exec(hint)[1].split(" "));
+  await runJson(agent, enqueue);
+});

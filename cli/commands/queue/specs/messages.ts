@@ -120,12 +120,18 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
   },
   {
     path: ["queue", "cancel"],
-    summary: "Remove one waiting message",
+    summary: "Remove one message, or stop its job",
     details:
       "The message may be ready, delayed or waiting for a retry. A message that is being processed\n" +
-      "is left alone.",
+      "is left alone, unless you pass --running. Its worker then stops the job within a third of\n" +
+      "its --lease, and the job is not tried again.",
     arguments: [NAME, argument("id", "the message's id")],
-    flags: COMMON,
+    flags: [...COMMON, {
+      name: "running",
+      kind: "boolean",
+      argvOnly: true,
+      description: "also remove the message if it is being processed, which stops its job",
+    }],
     examples: ["agentq queue cancel jobs 3f0c…"],
     load: from(messages, "cancel"),
   },

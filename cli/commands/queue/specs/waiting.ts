@@ -23,7 +23,7 @@ export const WAITING_SPECS: readonly CommandSpec[] = [
   },
   {
     path: ["queue", "status"],
-    summary: "Print the pending, processing and unacknowledged counts",
+    summary: "Count pending and processing messages, and dead letters",
     arguments: [argument("name", "the queue", { required: false })],
     flags: [...COMMON, {
       name: "all",

@@ -35,6 +35,8 @@ export function redisDeadLetters(
       await assertMaster(role);
       return groups(reply, 4).map((each) => deadLetter(queue, each));
     },
+    counts: (queues) =>
+      Promise.all(queues.map(async (queue) => Number(await run(letters.FAILED_COUNT, queue, [])))),
     show: async (queue, failedId) => {
       const { bytes: _, ...letter } = await show(queue, failedId);
       return letter;

@@ -91,15 +91,16 @@ export function redisReading(
       if (complete === 1 || role === REPLICA) await assertMaster(role);
       return complete === 1;
     },
-    peek: async (queue) => {
+    peek: async (queue, options) => {
       for (let place = 0;;) {
         const reply = await run(queues.PEEK, queue, [place, asks]) as Reply[];
         if (reply.length === 1) {
           await assertMaster(reply[0]);
           return null;
         }
-        const decoded = decodeEnvelope(reply[2] as Uint8Array);
+        const decoded = decodeEnvelope(reply[2] as Uint8Array | null);
         if ("data" in decoded) return toMessage({ id: text(reply[1]), data: decoded.data });
+        options?.onUnreadable?.(text(reply[1]), decoded.problem);
         place = Number(reply[0]) + 1;
       }
     },

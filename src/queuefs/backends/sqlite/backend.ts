@@ -8,7 +8,7 @@ import { checkQueueName } from "../../names.ts";
 import { recoverWatching } from "../../watch.ts";
 import { dueAfter, noQueue, realPlace } from "../shared.ts";
 import { openDatabase, type SqliteOptions } from "./database.ts";
-import { listFailed, pruneFailed, retryFailed, showFailed } from "./dead-letters.ts";
+import { countFailed, listFailed, pruneFailed, retryFailed, showFailed } from "./dead-letters.ts";
 import { cancel, enqueue } from "./enqueue.ts";
 import * as look from "./queries.ts";
 import { recover } from "./recover.ts";
@@ -82,7 +82,7 @@ export function sqliteBackend(
       }),
     renew: async (queue, receipts, leaseMs) =>
       settle.renew(db, name(queue), receipts, leaseMs, clock),
-    peek: async (queue) => look.peek(db, name(queue), clock().wall),
+    peek: async (queue, options) => look.peek(db, name(queue), clock().wall, options),
     status: async (queue) => look.counts(db, name(queue)),
     statuses: async (queues) =>
       db.read(() =>
@@ -92,7 +92,7 @@ export function sqliteBackend(
       ),
     complete: async (queues) => look.complete(db, queues.map(name)),
     messages: async (queue) => look.messages(db, name(queue)),
-    cancel: async (queue, id) => cancel(db, name(queue), id),
+    cancel: async (queue, id, options) => cancel(db, name(queue), id, options?.running),
     clear: async (queue) =>
       db.run(() => {
         const removed = Number(
@@ -110,6 +110,7 @@ export function sqliteBackend(
     },
     failed: {
       list: async (queue, limit = -1) => listFailed(db, known(queue), limit),
+      counts: async (queues) => countFailed(db, queues),
       show: async (queue, failedId) => showFailed(db, known(queue), failedId),
       retry: async (queue, failedIds) => retryFailed(db, known(queue), failedIds, Date.now()),
       prune: async (queue, which = {}) => pruneFailed(db, known(queue), which),

@@ -50,6 +50,11 @@ export function listFailed(db: Database, queue: string, limit: number): DeadLett
   );
 }
 
+export function countFailed(db: Database, queues: readonly string[]): number[] {
+  const count = "SELECT count(*) AS n FROM agentq_failed WHERE queue_name = ?1";
+  return db.read(() => queues.map((queue) => Number(db.sql(count).get(queue)!.n)));
+}
+
 export function showFailed(db: Database, queue: string, failedId: string): DeadLetter {
   const row = db.run(() => db.sql(`${SELECT} AND failed_id = ?2`).get(queue, failedId));
   if (row === undefined) throw noDeadLetter(queue, failedId);

@@ -17,6 +17,8 @@ const INSERT =
   FROM queue_metadata WHERE queue_name = ?1`;
 const DELETE_WAITING = `DELETE FROM queue_messages INDEXED BY idx_queue_message_id
   WHERE queue_name = ?1 AND message_id = ?2 AND (status = 'pending' OR agentq_due IS NOT NULL)`;
+const DELETE_ANY = `DELETE FROM queue_messages INDEXED BY idx_queue_message_id
+  WHERE queue_name = ?1 AND message_id = ?2`;
 
 const RECORD = "INSERT OR IGNORE INTO queue_metadata (queue_name) VALUES (?1)";
 
@@ -59,10 +61,10 @@ export function enqueue(
   return rows.map(({ id }) => id);
 }
 
-/** Removes the id's waiting message. Returns false if there is none. */
-export function cancel(db: Database, queue: string, id: string): boolean {
+/** Removes the id's waiting message and, with `running`, the one being processed. Returns false if there is none. */
+export function cancel(db: Database, queue: string, id: string, running = false): boolean {
   return db.write(() => {
     requireQueue(db, queue);
-    return db.sql(DELETE_WAITING).run(queue, id).changes !== 0;
+    return db.sql(running ? DELETE_ANY : DELETE_WAITING).run(queue, id).changes !== 0;
   });
 }

@@ -1,5 +1,5 @@
 /** Read-only queries on queues and their messages. */
-import type { Message, QueueCounts, UnackedMessage } from "../../contract.ts";
+import type { Message, PeekOptions, QueueCounts, UnackedMessage } from "../../contract.ts";
 import { decodeEnvelope } from "../../payload.ts";
 import { noQueue } from "../shared.ts";
 import type { Database } from "./database.ts";
@@ -112,13 +112,19 @@ export function messages(db: Database, queue: string): UnackedMessage[] {
 const PEEK_DUE = `SELECT message_id, CAST(data AS BLOB) AS data ${DUE_ROWS} LIMIT 1 OFFSET ?3`;
 
 /** Returns the next readable message. Unreadable ones are skipped; a dequeue moves them to the dead letters. */
-export function peek(db: Database, queue: string, now: number = Date.now()): Message | null {
+export function peek(
+  db: Database,
+  queue: string,
+  now: number = Date.now(),
+  options?: PeekOptions,
+): Message | null {
   return db.run(() => {
     for (let last = 0;;) {
       const [row] = nextPending(db, queue, last, 1);
       if (row === undefined) break;
       const decoded = decodeEnvelope(row.data);
       if ("data" in decoded) return toMessage({ id: row.messageId, data: decoded.data });
+      options?.onUnreadable?.(row.messageId, decoded.problem);
       last = row.id;
     }
     for (let skipped = 0;; skipped++) {
@@ -126,7 +132,8 @@ export function peek(db: Database, queue: string, now: number = Date.now()): Mes
       if (row === undefined) break;
       const id = String(row.message_id);
       const decoded = decodeEnvelope(row.data as Uint8Array | null);
-      if ("data" in decoded && db.sql(BLOCKED).get(queue, id)?.agentq_due !== null) {
+      if ("problem" in decoded) options?.onUnreadable?.(id, decoded.problem);
+      else if (db.sql(BLOCKED).get(queue, id)?.agentq_due !== null) {
         return toMessage({ id, data: decoded.data });
       }
     }

@@ -122,13 +122,17 @@ export async function storeBackend(
     // A renewal keeps the claim's original owner, whoever requests it.
     renew: (queue, receipts, leaseMs) =>
       renew(queue, receipts, (owner) => leaseNote(owner, leaseMs, clock())),
-    peek: async (queue) => {
+    peek: async (queue, options) => {
       checkQueueName(queue);
+      const skipped = new Set<string>();
       for (let count = 1;; count *= 4) {
         const claims = await store.peek(queue, { count });
         for (const claim of claims) {
           const decoded = fromClaim(claim);
-          if ("data" in decoded) return toMessage({ id: claim.receipt.id, data: decoded.data });
+          const { id } = claim.receipt;
+          if ("data" in decoded) return toMessage({ id, data: decoded.data });
+          if (!skipped.has(id)) options?.onUnreadable?.(id, decoded.problem);
+          skipped.add(id);
         }
         if (claims.length < count) break;
       }
@@ -174,8 +178,8 @@ export async function storeBackend(
         ...list("pending").sort((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0)),
       ];
     },
-    cancel: async (queue, id) => {
-      const removed = await store.clear(checkQueueName(queue), { id });
+    cancel: async (queue, id, { running = false } = {}) => {
+      const removed = await store.clear(checkQueueName(queue), { id, claimed: running });
       if (removed === 0) await requireQueue(queue);
       return removed > 0;
     },

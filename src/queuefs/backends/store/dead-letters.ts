@@ -18,6 +18,10 @@ export function storeDeadLetters(
       if (letters.length === 0) await requireQueue(queue);
       return letters.map(deadLetter);
     },
+    counts: async (queues) => {
+      const letters = await store.failed.list();
+      return queues.map((name) => letters.filter(({ queue }) => queue === name).length);
+    },
     show: async (queue, failedId) => {
       checkQueueName(queue);
       try {

@@ -22,6 +22,13 @@ return answer
   { readOnly: true },
 );
 
+/** ARGV: queue. Returns the number of dead letters, which is 0 if the queue has just been removed. */
+export const FAILED_COUNT = queueScript(
+  "failed-count",
+  "return redis.call('ZCARD', failed_order)",
+  { readOnly: true, asksItself: true },
+);
+
 /** ARGV: queue, dead letter, whether to query the role. Returns FAILED_LIST's four values, or {role} if not found. */
 export const FAILED_SHOW = queueScript(
   "failed-show",

@@ -254,14 +254,29 @@ return answer
 `,
 );
 
-/** ARGV: queue, id. Removes the id's waiting message. Returns 1, or 0 if there is none. */
+/** ARGV: queue, id, "1" to include a delivery. Removes the id's waiting message. Returns 1, or 0 if there is none. */
 export const CANCEL = queueScript(
   "cancel",
   `
 masters_word()
 local id = ARGV[2]
 local retry, later, ready = drop_retry(id), drop_delayed(id), drop_pending(id)
-return (retry or later or ready) and 1 or 0
+-- drop_pending overlooks a message whose payload is missing.
+if not ready and redis.call('LREM', pending, 0, id) > 0 then
+  ready = true
+  if not is_out(id) then redis.call('HDEL', deliveries, id) end
+end
+local running = false
+if ARGV[3] == '1' then
+  -- Another program's delivery has no record that names its owner.
+  for _, member in ipairs(redis.call('ZRANGE', processing, 0, -1)) do
+    if string.match(member, '^[^|]*') == id then
+      superseded(id, member)
+      running = true
+    end
+  end
+end
+return (retry or later or ready or running) and 1 or 0
 `,
 );
 

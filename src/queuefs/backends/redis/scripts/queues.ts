@@ -253,7 +253,7 @@ while true do
   if not id then break end
   if redis.call('HEXISTS', held, id) == 0 or is_retry(record(id)) then
     local payload = payload_of(id)
-    if payload then return { place, id, payload } end
+    return { place, id, payload }
   end
   place = place + 1
 end
