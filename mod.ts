@@ -45,6 +45,7 @@ export type {
   SyncDocument,
 } from "./src/landing/working-copy/mod.ts";
 export type { TaskDocument, WaitDocument } from "./src/landing/client/tasks/schemas.ts";
+export type { TaskStatusDocument } from "./src/landing/tasks/ledger/schema.ts";
 export type { InitDocument, TryDocument } from "./src/landing/setup/schemas.ts";
 
 // The parts that the client is built from.

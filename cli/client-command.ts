@@ -12,7 +12,7 @@ import { createShortOutput, failureExcerpt, MAX_LINES } from "./output/short.ts"
 import { inStateWords, isRoutine } from "./output/states.ts";
 import { isOutputComplete } from "./output/write.ts";
 
-interface Run {
+export interface Run {
   readonly context: Context;
   readonly client: Client;
   readonly args: readonly string[];
@@ -69,7 +69,9 @@ export function command(
         namesBranch,
       );
       const options = Object.fromEntries(
-        Object.entries(flags).filter(([name]) => !GLOBAL_FLAGS.some((flag) => flag.name === name))
+        Object.entries(flags).filter(([name, value]) =>
+          value !== undefined && !GLOBAL_FLAGS.some((flag) => flag.name === name)
+        )
           .map(([name, value]) => [name.replace(/-(.)/g, (_, next) => next.toUpperCase()), value]),
       );
       const print: Run["print"] = (document, human) => {

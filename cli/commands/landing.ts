@@ -31,19 +31,25 @@ function waiting(
 export const submit: CommandModule = waiting((client, options) => client.submit(options));
 
 const waitForTicket: CommandModule = waiting((client, options, ticket) => {
-  const { all: _all, leaveUnsubmitted: _leave, ...rest }: typeof options & {
+  const { all: _all, leaveUnsubmitted: _leave, key, ...rest }: typeof options & {
+    key?: string;
     all?: boolean;
     leaveUnsubmitted?: boolean;
   } = options;
-  return client.wait(ticketOrTask(ticket), rest);
+  return key === undefined
+    ? client.wait(ticketOrTask(ticket), rest)
+    : client.wait({ ...rest, key });
 });
 
 export const wait: CommandModule = {
   async run(context, args, flags) {
-    if (args[0] === undefined) {
+    const named = [args[0], flags.key].filter((one) => one !== undefined);
+    if (named.length === 0) {
       return await (await import("./tasks.ts")).wait.run(context, args, flags);
     }
-    if (flags.all) throw new AgentqError("usage", "wait takes either a task or --all");
+    if (flags.all || named.length > 1) {
+      throw new AgentqError("usage", "wait takes either a task, --key or --all");
+    }
     return await waitForTicket.run(context, args, flags);
   },
 };

@@ -2,13 +2,26 @@
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import type { ResultDetails } from "../../src/landing/client/mod.ts";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
-import { command } from "../client-command.ts";
+import { command, ticketOrTask } from "../client-command.ts";
 import { describeSubmissions } from "../output/status-own.ts";
 import { describeStatus } from "../output/status.ts";
 import { terminalColumns } from "../output/table.ts";
 
 export const { run }: CommandModule = command(
-  async ({ context, client, flags, options, print }) => {
+  async ({ context, client, args: [task], flags, options, print }) => {
+    const key = flags.key as string | undefined;
+    if (task !== undefined || key !== undefined) {
+      if (task !== undefined && key !== undefined || flags.watch || flags.worktrees) {
+        throw new AgentqError(
+          "usage",
+          "status takes only one of a task, --key, --watch and --worktrees",
+        );
+      }
+      const { describeTaskStatus } = await import("../output/task-status.ts");
+      const document = await client.task(key === undefined ? ticketOrTask(task) : { key });
+      print(document, () => describeTaskStatus(document).join("\n"));
+      return 0;
+    }
     if (flags.worktrees) {
       if (flags.watch) {
         throw new AgentqError("usage", "--worktrees cannot be combined with --watch");

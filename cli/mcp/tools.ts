@@ -3,6 +3,7 @@ import type { ToolAnnotations } from "@modelcontextprotocol/server";
 import { Buffer } from "node:buffer";
 // The SDK needs the full build of zod, whose schemas can describe themselves as JSON Schema.
 import * as z from "zod";
+import { AgentqError } from "../../src/errors.ts";
 import type { Client, ClientOptions } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import type { Flags } from "../args/spec.ts";
@@ -41,6 +42,7 @@ const ticketOrCommit = z.union([z.int().nonnegative(), z.string()]).describe(
 const optionalText = (description: string) => z.string().optional().describe(description);
 const optionalList = (description: string) => z.array(z.string()).optional().describe(description);
 const optionalFlag = (description: string) => z.boolean().optional().describe(description);
+const key = optionalText("The key that a task was submitted with.");
 const offset = z.int().optional().describe(
   "Where the page starts: page.nextOffset of the previous result, or a negative number to read the end.",
 );
@@ -60,6 +62,11 @@ const TICKET_INPUTS = {
     "Change paths that agentq.json protects. Only if your task requires it.",
   ),
 };
+
+function assertNotBoth(number: unknown, key: unknown): void {
+  if (number === undefined || key === undefined) return;
+  throw new AgentqError("usage", "name a task either by its number or by its key");
+}
 
 function withShortLog(result: ResultDocument): ResultDocument {
   const { outcome, report, ticket } = result;
@@ -130,6 +137,7 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       inputSchema: z.strictObject({
         message: optionalText("First commit all changes in the work tree with this message."),
         background: optionalFlag("Return once it is queued, so that you can work on."),
+        key: optionalText("The job's id, if you were given one. A repeat with it lands only once."),
         candidate: optionalText("The commit to land. Default: HEAD."),
         pr: z.int().positive().optional().describe("Land the head of this pull request instead."),
         include: optionalList("Commits of cancelled or refused tickets that should land too."),
@@ -152,12 +160,15 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         'Wait for all tasks of the worktree, or for one ticket, landing queued tickets meanwhile. Repeat it while the outcome is "queued".',
       inputSchema: z.strictObject({
         ticket: ticket.optional(),
+        key,
         all: optionalFlag("Wait for everybody's tasks instead."),
         leaveUnsubmitted: optionalFlag("Only if the unsubmitted work should not land."),
       }),
       annotations: { idempotentHint: true },
-      async run({ ticket, ...scope }, waitTimeout, options) {
+      async run({ ticket, key, ...scope }, waitTimeout, options) {
         const all = { ...lander, waitTimeout, ...options };
+        assertNotBoth(ticket, key);
+        if (key !== undefined) return forAgent(await client.wait({ ...all, key }), options);
         if (ticket !== undefined) return forAgent(await client.wait(ticket, all), options);
         const document = await client.wait({ ...all, ...scope });
         return { ...document, results: document.results.map(withShortLog) };
@@ -205,12 +216,22 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       name: "status",
       description:
         "Show the waiting tickets and their stages, who is landing them, and what holds them up. " +
-        "If it lists finishedRuns, call wait.",
+        "If it lists finishedRuns, call wait. With task, key or since, say what became of those tasks instead.",
       inputSchema: z.strictObject({
+        task: ticket.optional(),
+        key,
+        since: optionalText("List the open tasks, and those that changed in a period such as 12h."),
         limit: z.int().nonnegative().default(20).describe("The most tickets to list."),
       }),
       annotations: { readOnlyHint: true },
-      run: (input, _, options) => client.status({ ...input, ...options }),
+      async run({ task, key, since, limit }, _, options) {
+        assertNotBoth(task, key);
+        if (task !== undefined || key !== undefined) {
+          return await client.task(task ?? { key: key! }, options);
+        }
+        if (since !== undefined) return { tasks: await client.tasks({ since, ...options }) };
+        return await client.status({ limit, ...options });
+      },
     }),
     tool({
       name: "show",
@@ -227,10 +248,10 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
     }),
     tool({
       name: "cancel",
-      description: "Cancel a waiting ticket. If it has a result already, that result is returned.",
-      inputSchema: z.strictObject({ ticket }),
+      description: "End a task for every clone. If it has landed, its result is returned.",
+      inputSchema: z.strictObject({ ticket, reason: optionalText("Why, for the task's author.") }),
       annotations: { idempotentHint: true },
-      run: ({ ticket }, _, options) => client.cancel(ticket, options),
+      run: ({ ticket, reason }, _, options) => client.cancel(ticket, { reason, ...options }),
     }),
     tool({
       name: "sync",

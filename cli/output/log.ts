@@ -1,10 +1,9 @@
 /** The text output of `log`. */
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
+import { type TaskStatusDocument, wordForReason } from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
-import { groupBy } from "../../src/platform/group-by.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";
-import { wordForReason } from "./states.ts";
 import { fittedTable, shortAge, table } from "./table.ts";
 
 /** One line of `log`. */
@@ -31,29 +30,29 @@ const summaryCells = (
   shortAge(endedAt, now),
 ];
 
-const sourceOf = ({ worktree, author }: ResultDocument): string => worktree ?? author ?? "-";
+const sourceOf = ({ worktree, author }: ResultDocument | TaskStatusDocument): string =>
+  worktree ?? author ?? "-";
 
-/** On a terminal: each task with its landing, or else with its newest result. */
+/** On a terminal: one row for each task. */
 export function describeTaskResults(
-  results: readonly ResultDocument[],
+  tasks: readonly TaskStatusDocument[],
   now: number,
   columns: number,
 ): string[] {
-  const rows = [...groupBy(results, ({ number, ticket }) => number ?? ticket)].map(
-    ([number, tries]) => {
-      const result = tries.find(({ landed }) => landed) ?? tries[0]!;
-      const overrides = result.drops.length + (result.accepts?.length ?? 0);
-      const remarks = [];
-      if (tries.at(-1)!.ticket !== number) remarks.push(`${tries.length + 1}+ tries`);
-      else if (tries.length > 1) remarks.push(`${tries.length} tries`);
-      if (overrides > 0) remarks.push(overrides === 1 ? "1 override" : `${overrides} overrides`);
-      const ending = remarks.length > 0 ? ` (${remarks.join(", ")})` : "";
-      return [...summaryCells(result, now), sourceOf(result), {
-        text: result.subject ?? "-",
-        ending,
-      }];
-    },
-  );
+  const rows = tasks.map((task) => {
+    const { number, state, landed, removed, tickets, updatedAt, title } = task;
+    const overrides = tickets.find(({ ticket }) => ticket === task.ticket)?.overrides ?? 0;
+    const remarks = tickets.length > 1 ? [`${tickets.length} tries`] : [];
+    if (overrides > 0) remarks.push(overrides === 1 ? "1 override" : `${overrides} overrides`);
+    return [
+      String(number),
+      removed ? "removed" : state,
+      landed?.slice(0, COMMIT_DIGITS) ?? "-",
+      shortAge(updatedAt, now),
+      sourceOf(task),
+      { text: title || "-", ending: remarks.length > 0 ? ` (${remarks.join(", ")})` : "" },
+    ];
+  });
   const heading = ["TASK", "RESULT", "LANDED AS", "AGE", "FROM", "TITLE"];
   return rows.length === 0 ? [] : fittedTable([heading, ...rows], columns, { name: 4, title: 5 });
 }

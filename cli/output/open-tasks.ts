@@ -1,8 +1,7 @@
 /** The list of open tasks in `status` and `wait --all`: one row for each, under a heading that says what it needs. */
-import type { OpenTask } from "../../src/landing/client/presentation.ts";
+import type { TaskStatusDocument } from "../../src/landing/client/presentation.ts";
 import { formatDuration, widthOf } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
-import { wordForReason } from "./states.ts";
 import { fittedTable, shortAge } from "./table.ts";
 
 const HEADINGS = {
@@ -27,8 +26,8 @@ export interface TaskRow {
 }
 
 /** The tasks that have no ticket in the queue. */
-export function stoppedRows(all: readonly OpenTask[], now: number): TaskRow[] {
-  function sectionOf({ needs, parent, number }: OpenTask): TaskRow["section"] {
+export function stoppedRows(all: readonly TaskStatusDocument[], now: number): TaskRow[] {
+  function sectionOf({ needs, parent, number }: TaskStatusDocument): TaskRow["section"] {
     const below = needs === "parent" && all.find((one) => one.number === parent && parent < number);
     if (below) return sectionOf(below);
     return needs === "person" || needs === "approval" ? "person" : "repair";
@@ -36,7 +35,7 @@ export function stoppedRows(all: readonly OpenTask[], now: number): TaskRow[] {
   return all.filter(({ needs }) => needs !== null).map((task) => ({
     section: sectionOf(task),
     number: task.number,
-    state: task.claimedBy === null ? wordForReason(task.reason!) : "reopened",
+    state: task.state,
     from: task.worktree ?? task.author ?? "-",
     title: task.title,
     since: task.endedAt,
@@ -44,7 +43,10 @@ export function stoppedRows(all: readonly OpenTask[], now: number): TaskRow[] {
   }));
 }
 
-function nextFor({ claimedBy, reservedUntil, command, parent }: OpenTask, now: number): string {
+function nextFor(
+  { claimedBy, reservedUntil, command, parent }: TaskStatusDocument,
+  now: number,
+): string {
   if (claimedBy === null) return command ?? `waits for task ${parent}`;
   return `${claimedBy.replace(/ <.*/, "")} is repairing it, for up to ${
     formatDuration(reservedUntil! - now)

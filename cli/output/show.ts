@@ -9,13 +9,15 @@ import type {
 import {
   describeDecision,
   HOST,
+  isBlockedBy,
   isMergeRefusal,
   REASONS,
+  wordForReason,
 } from "../../src/landing/client/presentation.ts";
 import { escapeLine } from "./escape.ts";
-import { describeResult, flagsNote, short } from "./landing.ts";
-import { wordForReason } from "./states.ts";
+import { describeResult, flagsNote } from "./landing.ts";
 import { splitReport } from "./steps.ts";
+import { describeFate, remarksOn } from "./task-status.ts";
 
 export function describeTicket(shown: ShowDocument): string {
   const time = (ms: number | null) => {
@@ -27,7 +29,6 @@ export function describeTicket(shown: ShowDocument): string {
   const later = undone?.how ?? shown.decision?.kind;
   const state = later ? `${first}, then ${later}` : first;
   const fields: [string, string | null][] = [
-    ["task", describeFate(shown, state)],
     ["built on", shown.parent === undefined ? null : `task ${shown.parent}`],
     ["overrides", shown.overrides?.join(" ") ?? null],
     ["ticket", `${shown.ticket} (${state})${flagsNote(shown)}`],
@@ -58,7 +59,7 @@ export function describeTicket(shown: ShowDocument): string {
   const head = fields.flatMap(([name, value]) =>
     value === null ? [] : [`${name}: ${value.replace(/\n/g, "\n  ")}`]
   );
-  return head.join("\n") +
+  return [...describeItsTask(shown), ...head].join("\n") +
     (shown.result ? `\n${describeResult(withCurrentAdvice(shown, shown.result))}` : "");
 }
 
@@ -69,28 +70,38 @@ function stateOfTicket({ result, state, checking }: ShowDocument): string {
 }
 
 /** What has become of the task, which may have gone on under another ticket. */
-function describeFate({ number, latest, checking }: ShowDocument, ownState: string): string | null {
-  if (number === undefined) return null;
-  if (latest === undefined) return `${number} (${ownState})`;
-  const { ticket, reason, landed, undone } = latest;
-  if (landed) {
-    return `${number} (landed as ${short(landed)} with ticket ${ticket}${
-      undone ? `, then ${undone}` : ""
-    })`;
-  }
-  const waiting = checking ? "checking" : "queued";
-  return `${number} (${reason === null ? waiting : wordForReason(reason)}, with ticket ${ticket})`;
+function describeItsTask({ taskStatus: task, checking, latest, result }: ShowDocument): string[] {
+  if (task === undefined) return [];
+  const attempts = task.tickets.length === 1
+    ? []
+    : task.tickets.map(({ ticket, state, repairedBy }) =>
+      escapeLine(`  ticket ${ticket}: ${state}${repairedBy ? `, from ${repairedBy}` : ""}`)
+    );
+  const state = checking ? "checking" : latest?.undone ?? result?.undone?.how;
+  return [describeFate(task, state), ...remarksOn(task), ...attempts];
 }
 
 /** The steps in a stored report were for its submitter, at the time. */
 function withCurrentAdvice(
-  { latest, decision, parent }: ShowDocument,
+  { latest, decision, parent, taskStatus }: ShowDocument,
   result: ResultDocument,
 ): ResultDocument {
   if (result.outcome !== "refused") return result;
   const { body, steps } = splitReport(result);
+  // The output of a failure that has been repaired is only of interest with `--log`.
+  if (latest?.landed && result.machine) {
+    return { ...result, report: "", broken: undefined, command: undefined };
+  }
   if (latest || decision) return { ...result, report: body, broken: undefined, command: undefined };
   const { number, reason, blame } = result;
+  if (isBlockedBy(reason) && taskStatus?.needs === "person" && taskStatus.parent !== null) {
+    return {
+      ...result,
+      report: `${body}\nIf it should land without task ${parent}, run ${
+        spell("reopen", taskStatus.number)
+      }`,
+    };
+  }
   if (number !== undefined && parent !== undefined && reason === REASONS.blocked) {
     return {
       ...result,

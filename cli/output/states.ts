@@ -1,6 +1,6 @@
-/** The one word by which text calls each state of a task. Documents keep their own values, on which programs rely. */
-import { REASONS, WITHDRAWAL } from "../../src/landing/client/presentation.ts";
+/** The words for what a task's document leaves out: the stages of a queued ticket, and what only its clone knows. */
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
+import { wordForReason } from "../../src/landing/client/presentation.ts";
 
 export type Stage = StatusDocument["tickets"][number]["stage"];
 
@@ -17,28 +17,12 @@ export const STAGE_WORDS: Readonly<Record<Stage, string>> = {
   refused: "refused",
 };
 
-const REASON_WORDS: ReadonlyMap<string, string> = new Map([
-  [REASONS.landed, "landed"],
-  [REASONS.nothing, "empty"],
-  [REASONS.merge, "conflict"],
-  [REASONS.verify, "failed"],
-  [REASONS.timeout, "failed"],
-  [REASONS.blocked, "blocked"],
-  [REASONS.holdsCancelled, "blocked"],
-  [REASONS.approval, "approval"],
-  [REASONS.cancelled, "cancelled"],
-  [WITHDRAWAL, "reopened"],
-]);
-
 const RECORD_WORDS: ReadonlyMap<string, string> = new Map([
   ["unqueued", "unsent"],
   ["waiting", "queued"],
   ["needs approval", "approval"],
   ["given-up", "cancelled"],
 ]);
-
-/** The state of a task whose last result has this reason. */
-export const wordForReason = (reason: string): string => REASON_WORDS.get(reason) ?? "refused";
 
 /** The state of one of this clone's tasks. */
 export function wordForTask(

@@ -41,7 +41,7 @@ export function frame(
   const queue = fit(describeQueue(status, now), Math.max(3, Math.floor(rows / 3)))
     .map((line, i) => paint(line, i === 0 ? "bold" : undefined));
   const top = paragraphs([notices, queue]);
-  const results = describeTaskResults(status.recent ?? [], now, columns).map((line, i) =>
+  const results = describeTaskResults(status.recentTasks ?? [], now, columns).map((line, i) =>
     paint(line, i === 0 ? "dim" : /^\d+ +landed/.test(line) ? "green" : "red")
   );
   const tasks = describeTasks(status, now, columns);

@@ -59,6 +59,13 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
         description: "land until the queue is empty, and exit 0 only if nobody's task is open",
       },
       {
+        name: "key",
+        kind: "text",
+        value: "JOB",
+        argvOnly: true,
+        description: "wait for the task that was submitted with this key, from any clone",
+      },
+      {
         name: "leave-unsubmitted",
         kind: "boolean",
         argvOnly: true,

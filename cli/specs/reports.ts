@@ -17,7 +17,19 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
     summary: "List the open tasks, and what each needs",
     details:
       "Problems come first. A queued task has its age and an estimate of the remaining wait.",
+    arguments: [{
+      name: "task",
+      description: "say what became of this task instead",
+      required: false,
+    }],
     flags: [
+      {
+        name: "key",
+        kind: "text",
+        value: "JOB",
+        argvOnly: true,
+        description: "say what became of the task that was submitted with this key",
+      },
       {
         name: "limit",
         kind: "integer",
@@ -50,6 +62,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
     ],
     examples: [
       "agentq status",
+      "agentq status --key job-41 --json",
       "agentq status --watch",
       "agentq status --worktrees",
       "agentq status --json --remote https://host/repo.git",
@@ -86,6 +99,13 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
           "only the tasks whose last ticket was refused or needs approval, and that nobody gave up",
       },
       {
+        name: "tasks",
+        kind: "boolean",
+        argvOnly: true,
+        description:
+          "list every task instead; with --follow, print each change, after those of --since",
+      },
+      {
         name: "long",
         kind: "boolean",
         description:
@@ -112,6 +132,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
       "agentq log --since 12h --long",
       "agentq log --open",
       "agentq log --follow --json",
+      "agentq log --tasks --follow --since 1h --json",
     ],
     load: () => import("../commands/log.ts"),
   },

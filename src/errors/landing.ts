@@ -141,6 +141,9 @@ export const LANDING_ERRORS = {
   "ticket-unknown": {
     ...hintOf(advice`Run ${command("status")} or ${command("log")} to list the tickets.`),
   },
+  "task-unknown": {
+    ...hintOf(advice`Check the branch. To list its tasks, run ${command("log", { tasks: true })}`),
+  },
   "key-conflict": {
     hint: "Another change has this key. Give different work a key of its own.",
     exit: 1,

@@ -83,6 +83,10 @@ export const ticketSchema = z.looseObject({
     task: z.optional(text),
     /** The job of `submit --key`. */
     key: z.optional(text),
+    /** The whole message of the task's commit, if it says more than the title. Later tickets need not repeat it. */
+    description: z.optional(text),
+    /** The landed ticket that this one undoes. Only `revert` sets it. */
+    reverts: z.optional(count),
     follows: z.optional(followsSchema),
     /** It was submitted under `requires` 0.7, so other clones may finish its task unasked. */
     shared: z.optional(z.boolean()),

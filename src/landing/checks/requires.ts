@@ -84,6 +84,8 @@ const FEATURES = {
   keyAdmission: "0.8",
   /** `cancel` asks about a number that two branches have. */
   cancelQuestion: "0.8",
+  /** A ticket records its task's whole message. An older `purge` would leave that behind. */
+  recordedMessages: "0.8",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -15,7 +15,7 @@ import { requirementOf } from "../submission/admit/requirement.ts";
 import { cancelIn, closeTask } from "../submission/deliver/cancel.ts";
 import { dependentsOfCancelled } from "../submission/deliver/dependents.ts";
 import {
-  ledgerFrom,
+  ledgerSince,
   mayBeShared,
   taskOfTicket,
   withNewSnapshot,
@@ -112,7 +112,7 @@ async function cancelTask(
   const now = await withNewSnapshot(context, session);
   const newest = (await taskOfTicket(context, now, ticket))!;
   if (newest.last.ticket !== ticket) return await cancelTask(context, now, newest, reason);
-  const ledger = await ledgerFrom(context, now, task.number);
+  const ledger = await ledgerSince(context, now, task.number);
   for (const above of ledger.tasks.filter((one) => one.parent === newest.id)) {
     if (isAboveCancelled(ledger, above)) context.progress.remedy(offerWithoutParent(ledger, above));
   }

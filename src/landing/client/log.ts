@@ -3,11 +3,12 @@ import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import { documentOfResult } from "../documents.ts";
 import { endedSince, finished, finishedTickets, resultPages } from "../reports/history.ts";
-import { openAmong } from "../reports/open-tasks.ts";
+import { resultsOfOpen } from "../reports/open-tasks.ts";
+import { startOfPeriod } from "../reports/period.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { type Call, flag, integer, seconds, text } from "../call/options.ts";
-import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
-import { LEDGER_WINDOW } from "../tasks/ledger/read.ts";
+import { type LandingSession, openSession } from "../call/session.ts";
+import { openTasksIn } from "../tasks/ledger/document.ts";
 
 export const OPTIONS = z.object({
   /** Default: 20, or all with `since` or `open`. */
@@ -25,7 +26,6 @@ type Options = Omit<z.output<typeof OPTIONS>, "follow" | "open"> & {
 };
 
 const DEFAULT_NUMBER = 20;
-const UNIT_SECONDS = { s: 1, m: 60, h: 3600, d: 86_400, w: 604_800 } as const;
 
 export async function run(
   context: Call<ResultDocument>,
@@ -50,45 +50,31 @@ async function select(
 ): Promise<ResultDocument[]> {
   if (follow) {
     throw new AgentqError("usage", "--follow cannot be combined with --since or --open", {
-      hint: "--follow prints only new results. List the earlier ones with a separate command.",
+      hint:
+        "--follow prints only new results. List the earlier ones with a separate command, or add --tasks.",
     });
   }
   const { signal } = context;
-  const from = since === undefined ? null : Date.now() - periodMs(since);
-  const { queue, snapshot } = await openSession(context, { cached: true });
-  const all = finishedTickets(
-    queue.chains,
-    snapshot,
-    from === null ? LEDGER_WINDOW : Infinity,
-    signal,
-  );
-  const recent = [];
-  for await (const ticket of from === null ? all : endedSince(all, from)) recent.push(ticket);
-  if (from === null && snapshot.next > LEDGER_WINDOW) {
-    context.progress.line(`Searched the last ${LEDGER_WINDOW} results. --since can reach further.`);
+  const from = since === undefined ? 0 : startOfPeriod(since);
+  const session = await openSession(context, { cached: true });
+  const { queue, snapshot } = session;
+  const selected: ResultDocument[] = [];
+  if (open) {
+    const { ledgerFrom, readerOf } = await import("../submission/sharing/lookup.ts");
+    const tasks = openTasksIn(await ledgerFrom(context, session), readerOf(context, queue))
+      .filter(({ endedAt }) => endedAt !== null && endedAt >= from);
+    for (const { result, status, ...facts } of await resultsOfOpen(session, tasks, signal)) {
+      selected.push({ ...documentOfResult(result), ...facts, needs: status.needs! });
+    }
+  } else {
+    const all = finishedTickets(queue.chains, snapshot, Infinity, signal);
+    for await (const { result, ...facts } of endedSince(all, from)) {
+      selected.push({ ...documentOfResult(result), ...(long && facts) });
+    }
   }
-  const selected = open
-    ? await openAmong({ queue, snapshot }, recent, { state: stateOrNull(context), signal })
-    : recent;
-  const results = selected.slice(0, number).map(({ result, ...facts }) => ({
-    ...documentOfResult(result),
-    ...((long || open) && facts),
-    // Below `requires` 0.7, a task goes by its name.
-    ...(open && { number: result.message.agentq?.number }),
-  }));
+  const results = selected.slice(0, number);
   for (const document of results) await context.report(document, { total: selected.length });
   return results;
-}
-
-/** @throws `usage` */
-function periodMs(period: string): number {
-  const [, amount, unit] = /^(\d{1,9}(?:\.\d{1,9})?)([smhdw])$/.exec(period) ?? [];
-  if (amount !== undefined) {
-    return Number(amount) * UNIT_SECONDS[unit as keyof typeof UNIT_SECONDS] * 1000;
-  }
-  throw new AgentqError("usage", `--since ${JSON.stringify(period.slice(0, 80))} is not a period`, {
-    hint: "Give a number followed by s, m, h, d or w, such as 12h.",
-  });
 }
 
 /** Reports new results until the call is aborted, or until the caller fails to receive one. */

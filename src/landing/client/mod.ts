@@ -28,6 +28,7 @@ import {
   validate,
 } from "../call/options.ts";
 import type { ResultDocument, ShowCommitDocument, ShowDocument } from "../schemas.ts";
+import type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
 
 export type { CallOptions, ClientOptions, ProgressEvent, ResultDetails } from "../call/options.ts";
 export type { Review } from "./review/approve.ts";
@@ -79,8 +80,9 @@ export interface Client {
   readonly scrub: QueueMethod<typeof import("./scrub.ts")>;
   /** Writes `agentq.json` and instructions for agents into the work tree. */
   readonly init: QueueMethod<typeof import("./init.ts")>;
-  /** Waits for a ticket's result, or without one for all tasks of the worktree. It lands tickets meanwhile. */
+  /** Waits for the result of a ticket or a key, or else for all tasks of the worktree. It lands tickets meanwhile. */
   readonly wait:
+    & ((options: Options<typeof import("./tasks/wait-key.ts")>) => Promise<ResultDocument>)
     & QueueMethod<typeof import("./tasks/wait.ts")>
     & TicketMethod<typeof import("./wait.ts")>;
   /** Begins an independent task at the tip of the branch. Unfinished work is kept as a draft. */
@@ -97,6 +99,13 @@ export interface Client {
   readonly flush: QueueMethod<typeof import("./flush.ts")>;
   /** Reads the queue and this machine's submissions. */
   readonly status: QueueMethod<typeof import("./status.ts")>;
+  /** Says what has become of one task, as `status N` and `status --key` do. */
+  readonly task: (
+    task: number | `t${number}` | { readonly key: string },
+    options?: CallOptions<TaskStatusDocument>,
+  ) => Promise<TaskStatusDocument>;
+  /** Returns the tasks, newest first, as `log --tasks` does. With `follow`, passes each change to `onResult`. */
+  readonly tasks: QueueMethod<typeof import("./overview/task-log.ts")>;
   /** Lists the clone's worktrees, as `status --worktrees` does. */
   readonly worktrees: QueueMethod<typeof import("./overview/worktrees.ts")>;
   /** Returns results, newest first. With `follow`, passes each new one to `onResult` until `signal` aborts. */
@@ -236,6 +245,17 @@ export function createClient(
     return result;
   }
 
+  const isKeyed = (given: unknown): given is { key: unknown } =>
+    (given as { key?: unknown } | null | undefined)?.key !== undefined;
+  function wait(ticket?: unknown, options?: object): Promise<unknown> {
+    if (isKeyed(ticket)) {
+      return call(() => import("./tasks/wait-key.ts"), 0, { ...options, ...ticket });
+    }
+    return options === undefined && (ticket === undefined || typeof ticket === "object")
+      ? call(() => import("./tasks/wait.ts"), 0, ticket)
+      : call(() => import("./wait.ts"), ticket, options);
+  }
+
   const workingCopy = () => import("./working-copy.ts");
   return {
     clone: (url, options) => call(async () => (await workingCopy()).clone, 0, { ...options, url }),
@@ -246,11 +266,7 @@ export function createClient(
     try: (options) => call(() => import("./try.ts"), 0, options),
     scrub: (options) => call(() => import("./scrub.ts"), 0, options),
     init: (options) => call(() => import("./init.ts"), 0, options),
-    wait:
-      ((ticket?: unknown, options?: object) =>
-        options === undefined && (ticket === undefined || typeof ticket === "object")
-          ? call(() => import("./tasks/wait.ts"), 0, ticket)
-          : call(() => import("./wait.ts"), ticket, options)) as Client["wait"],
+    wait: wait as Client["wait"],
     start: (options) => call(() => import("./tasks/start.ts"), 0, options),
     reopen: (task, options) => call(() => import("./tasks/reopen.ts"), 0, { ...options, task }),
     abandon: (task, options) => call(() => import("./tasks/abandon.ts"), 0, { ...options, task }),
@@ -258,6 +274,11 @@ export function createClient(
     land: (options) => call(() => import("./land.ts"), 0, options),
     flush: (options) => call(() => import("./flush.ts"), 0, options),
     status: (options) => call(() => import("./status.ts"), 0, options),
+    task: (task, options) =>
+      isKeyed(task)
+        ? call(() => import("./overview/task.ts"), 0, { ...options, ...task })
+        : call(() => import("./overview/task.ts"), task, options),
+    tasks: (options) => call(() => import("./overview/task-log.ts"), 0, options),
     worktrees: (options) => call(() => import("./overview/worktrees.ts"), 0, options),
     log: (options) => call(() => import("./log.ts"), 0, options),
     show: (ticket: number | string, options?: object) =>

@@ -11,14 +11,16 @@ import { readControl } from "../lease/control.ts";
 import { branchFailure, recentResults, runsInProgress } from "../reports/activity.ts";
 import { gapAtTip, gapsBetween } from "../reports/gaps.ts";
 import { type Finished, finishedTickets } from "../reports/history.ts";
-import { openAmong } from "../reports/open-tasks.ts";
+import { resultsOfOpen } from "../reports/open-tasks.ts";
 import { renderPage } from "../reports/page.ts";
 import { createTally } from "../reports/stats.ts";
 import { type Row, rowOfFinished, rowOfWaiting } from "../reports/timeline.ts";
 import type { ReportDocument } from "../schemas.ts";
 import { oldestTickets } from "../status.ts";
 import { type Call, integer, text } from "../call/options.ts";
-import { openSession, stateOrNull } from "../call/session.ts";
+import { openSession } from "../call/session.ts";
+import { ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
+import { documentOfTask, openTasksIn } from "../tasks/ledger/document.ts";
 import { bypassedIn } from "./commits/bypassed.ts";
 
 /** The page takes about 1 KB for a ticket. */
@@ -57,13 +59,16 @@ export async function run(
     signal,
   });
   const rows: Row[] = waiting.reverse().map((ticket) => rowOfWaiting(ticket, runs, now));
+  const ledger = await ledgerFrom(context, session, { from: Math.max(0, snapshot.next - last) });
+  const reader = readerOf(context, queue);
   const tally = createTally();
   const finished: Finished[] = [];
   for await (const ticket of finishedTickets(queue.chains, snapshot, last, signal)) {
     tally.add(ticket);
     const message = { ...ticket.result.message, report: "" };
     finished.push({ ...ticket, result: { ...ticket.result, message } });
-    rows.push(rowOfFinished(ticket));
+    const task = ledger.taskOf(message.ticket);
+    rows.push(rowOfFinished(ticket, task && documentOfTask(ledger, task, reader)));
   }
   const stats = tally.document(queue, snapshot);
   const newest = gapAtTip(
@@ -74,7 +79,7 @@ export async function run(
   const gaps = [newest ?? [], gapsBetween(finished.map(({ result }) => result.message))].flat();
   const bypassed = await bypassedIn(context, session, gaps, context.progress.warn);
   const page = renderPage(stats, rows, now, bypassed, {
-    open: await openAmong(session, finished, { state: stateOrNull(context), signal }),
+    open: await resultsOfOpen(session, openTasksIn(ledger, reader), signal),
     branchFailure: branchFailure(await recentResults(queue.chains, snapshot, signal), snapshot),
     paused: control.paused,
   });

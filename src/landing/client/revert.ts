@@ -80,7 +80,8 @@ export async function run(
     );
     session = await openSession(context);
   }
-  const prepared = { request, isRepeat, session, conflictAdvice };
+  const reverts = typeof ticket === "number" ? ticket : undefined;
+  const prepared = { request: { ...request, reverts }, isRepeat, session, conflictAdvice };
   return await runSubmit(createPipeline(context, options, warnings), prepared);
 }
 

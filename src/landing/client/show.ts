@@ -130,6 +130,7 @@ async function showTicket(
   if (document.result?.landed && document.result.landed !== snapshot.tip) {
     const { howUndone } = await import("../submission/conclude/standing.ts");
     const undone = await howUndone(context, session, {
+      ticket: number,
       tip: result!.message.tip,
       landed: document.result.landed,
     });

@@ -23,7 +23,8 @@ import type { Bypassed, StatusDocument } from "../schemas.ts";
 import { stateWithoutTicket, statusOf, type TipConfig } from "../status.ts";
 import { taskDirectories } from "../tasks/directories.ts";
 import type { Context } from "../call/context.ts";
-import { openTasksIn, readUnfinished } from "../tasks/ledger/open.ts";
+import { openTasksIn } from "../tasks/ledger/document.ts";
+import { readUnfinished } from "../tasks/ledger/open.ts";
 import type { jobsReader } from "./hosted/jobs.ts";
 import { type Call, flag, integer, seconds } from "../call/options.ts";
 import { warnOfElsewhere } from "../submission/deliver/warnings.ts";
@@ -66,9 +67,10 @@ export async function run(
     await context.report(document, { queueFlags: queue.options, inputs });
     return document;
   }
-  const [{ watchStatus }, { newestResults }] = await Promise.all([
+  const [{ watchStatus }, { newestResults }, { tasksOfResults }] = await Promise.all([
     import("../reports/watch.ts"),
     import("./log.ts"),
+    import("./overview/task-documents.ts"),
   ]);
   const { signal } = context;
   // Warnings are part of each document. They would otherwise be repeated at every read.
@@ -90,7 +92,8 @@ export async function run(
       );
       const recent = [];
       for await (const result of results) recent.push(result);
-      return { ...document, recent };
+      const recentTasks = await tasksOfResults(context, { queue, snapshot }, recent);
+      return { ...document, recent, recentTasks };
     },
     report: (document, summary) =>
       context.report(document, { queueFlags: queue.options, ...(summary && { summary }) }),
@@ -195,7 +198,7 @@ export function statusReader(
       const flags = hasCommands
         ? (await import("../submission/sharing/lookup.ts")).flagsForNumbers(context, queue)
         : {};
-      document.open = openTasksIn(unfinished, flags, Date.now()).tasks;
+      document.open = openTasksIn(unfinished, { branch: document.branch, flags, now: Date.now() });
       if (unfinished.from > 0) document.openFrom = unfinished.from;
       if (document.open.some(({ reservedUntil }) => reservedUntil !== null)) repeatable = false;
     } catch (error) {

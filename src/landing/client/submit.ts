@@ -1,6 +1,7 @@
 /** `submit`: enqueues a commit, then waits until it is landed or refused. */
 import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
+import { assertValidKey } from "../call/key.ts";
 import type { TicketFlags } from "../outbox/request.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
@@ -18,8 +19,6 @@ const taskOrTicket = z.optional(
   ),
 );
 
-const KEY_RULE = "must have 1 to 200 characters, and no control character";
-
 export const OPTIONS = z.object({
   ...waitOptions.shape,
   ...requestOptions.shape,
@@ -31,7 +30,7 @@ export const OPTIONS = z.object({
   replace: taskOrTicket,
   after: taskOrTicket,
   idempotent: flag,
-  key: z.optional(z.string().check(z.regex(/^[^\p{Cc}]+$/u, KEY_RULE), z.maxLength(200, KEY_RULE))),
+  key: z.optional(z.string()),
   urgent: flag,
   allowProtected: flag,
   restore: flag,
@@ -50,6 +49,7 @@ type Options =
   & TicketFlags;
 
 export function run(context: Call<ResultDocument>, options: Options): Promise<ResultDocument> {
+  assertValidKey(options.key);
   const noWait = options.noWait || options.background === true;
   return aroundSubmit(context, options, () => submit(context, { ...options, noWait }));
 }

@@ -25,7 +25,9 @@ export const OPTIONS = waitOptions;
 
 export async function run(
   context: Call<ResultDocument>,
-  options: z.output<typeof OPTIONS> & Pick<PipelineOptions, "stopsAt" | "offersReopen">,
+  options: z.output<typeof OPTIONS> & Pick<PipelineOptions, "stopsAt" | "offersReopen"> & {
+    readonly openQueue?: () => Promise<LandingSession>;
+  },
   ticket: number,
 ): Promise<ResultDocument> {
   recoverUpdate(context);
@@ -33,13 +35,16 @@ export async function run(
   const pipeline = createPipeline(context, { ...options, attempts: 1 });
   const submissions = await outboxOrNull(context);
   const listed = await submissions?.list({ undelivered: true });
-  const session = await openSessionOfTicket(context, ticket, { cached: true });
+  const session =
+    await (options.openQueue?.() ?? openSessionOfTicket(context, ticket, { cached: true }));
   const { queue } = session;
   const { budget } = pipeline;
   const { snapshot } = submissions
     ? await deliverOutbox(context, session, submissions, { budget, listed })
     : session;
-  ticket = await currentTicket(context, { queue, snapshot }, ticket);
+  ticket = await currentTicket(context, { queue, snapshot }, ticket, {
+    followsCarrier: !options.offersReopen,
+  });
   // Fail before waiting if the ticket number now belongs to another submission.
   const records = submissions ? await ownOf(context, session, submissions, snapshot, ticket) : [];
   const [own] = records;

@@ -208,6 +208,7 @@ function purgedTicket(ticket: Ticket, candidate: Oid, stands: boolean): Ticket {
       ...agentq,
       title: stands ? redacted(agentq.title) : null,
       subject: stands ? redacted(agentq.subject) : undefined,
+      description: undefined,
       ...(candidate !== ticket.candidate && { purged: ticket.candidate }),
     },
   };

@@ -87,6 +87,8 @@ const recordSchema = z.object({
   follows: z.optional(followsSchema),
   shared: flag,
   unattended: flag,
+  description: z.optional(z.string()),
+  reverts: z.optional(count),
   key: z.optional(z.string()),
   keyFreeBelow: z.optional(z.int()),
   after: z.optional(z.array(afterSchema)),

@@ -50,10 +50,12 @@ export interface SubmitRequest extends TicketFlags {
   readonly includes?: readonly Oid[] | undefined;
   /** The id of the task. */
   readonly task?: string | undefined;
-  /** These three are as in a ticket. See chain/message-schemas.ts. */
+  /** These five are as in a ticket. See chain/message-schemas.ts. */
   readonly follows?: Follows | undefined;
   readonly shared?: boolean | undefined;
   readonly unattended?: boolean | undefined;
+  readonly description?: string | undefined;
+  readonly reverts?: number | undefined;
   /** The unlanded tickets below the candidate, whose commits it must not land. */
   readonly after?: readonly After[] | undefined;
   /** No ticket below this number has the key. It is not part of the ticket. */
@@ -101,10 +103,14 @@ export function flagsOf(
   };
 }
 
-type Sharing = Pick<SubmitRequest, "follows" | "shared" | "unattended">;
+type Sharing = Pick<SubmitRequest, "follows" | "shared" | "unattended" | "description" | "reverts">;
 
-/** What other clones need in order to finish the task. Fields that are not set are left out. */
-export const sharingOf = ({ follows, shared, unattended }: Sharing): Sharing => ({
+/** What other clones need in order to report and finish the task. Fields that are not set are left out. */
+export const sharingOf = (
+  { follows, shared, unattended, description, reverts }: Sharing,
+): Sharing => ({
+  ...(description && { description }),
+  ...(reverts !== undefined && { reverts }),
   ...(follows && { follows }),
   ...(shared && { shared }),
   ...(unattended && { unattended }),

@@ -17,7 +17,7 @@ export interface Attention {
   readonly bypassed?: Bypassed | undefined;
 }
 
-const needsApproval = ({ needs }: OpenResult): boolean => needs === "approval";
+const needsApproval = ({ status }: OpenResult): boolean => status.needs === "approval";
 
 export function attentionSection(
   { open = [], branchFailure, paused, bypassed }: Attention,
@@ -65,17 +65,17 @@ function taskSection(
 
 function taskRow(finished: OpenResult, now: number): Markup {
   const {
-    result: { message: { ticket, reason, files = [] } },
+    result: { message: { ticket, files = [] } },
     subject,
     worktree,
     author,
-    number,
+    status: { number, state },
     endedAt,
   } = finished;
   const cells = [
     subject ?? "",
     [worktree ?? author, `task ${number}`].filter(Boolean).join(" · "),
-    needsApproval(finished) ? files.join(", ") : reason,
+    needsApproval(finished) ? files.join(", ") : state,
     endedAt === null ? "" : `${formatDuration(now - endedAt)} ago`,
   ].map((text) => markup`<span>${text.slice(0, MAX_LABEL)}</span>`);
   const next = spell(needsApproval(finished) ? "approve" : "show", ticket);

@@ -24,33 +24,25 @@ const identityOf = ({ message }: ResultEntry): string =>
 const position = ({ message: { ticket, agentq } }: ResultEntry): number =>
   agentq?.overtook === undefined ? ticket : agentq.overtook - 0.5;
 
-/** The results after `start`, oldest first, until the signal aborts. Transient failures are retried. */
-export async function* followResults(
+/** Yields what `read` makes of each new snapshot, until the signal aborts. Transient failures are retried. */
+export async function* pollQueue<T>(
   queue: Queue,
   start: Snapshot,
   { pollMs, signal, onWarning }: FollowOptions,
-): AsyncGenerator<ResultEntry, never> {
-  const known = [...start.done ? [start.done] : [], ...start.early ?? []];
-  const seen = new Map(known.map((entry) => [numberOf(entry), identityOf(entry)]));
+  read: (now: Snapshot, before: Snapshot) => Promise<T>,
+): AsyncGenerator<T, never> {
   const longestPause = queue.origin.objects() ? FIRST_PAUSE_MS : LONGEST_PAUSE_MS;
-  let { next } = start;
+  let before = start;
   let pause = FIRST_PAUSE_MS;
   let isFailing = false;
   for (;;) {
     await systemClock.sleep(pollMs ?? pause, signal);
     pause = Math.min(2 * pause, longestPause);
-    const found: ResultEntry[] = [];
     try {
       const now = await readSnapshot(queue, signal);
-      const inOrder = { ...now, early: [] };
-      for await (
-        const page of resultPages(queue.chains, inOrder, Math.max(0, now.next - next), signal)
-      ) {
-        found.push(...page);
-      }
-      found.reverse().push(...now.early ?? []);
-      if (now.unacked > 0 || now.next !== next) pause = FIRST_PAUSE_MS;
-      next = now.next;
+      yield await read(now, before);
+      if (now.unacked > 0 || now.next !== before.next) pause = FIRST_PAUSE_MS;
+      before = now;
       isFailing = false;
     } catch (error) {
       signal.throwIfAborted();
@@ -59,13 +51,32 @@ export async function* followResults(
         onWarning(`the queue cannot be read, and will be read again: ${error.message}`);
       }
       isFailing = true;
-      continue;
     }
+  }
+}
+
+/** The results after `start`, oldest first. */
+export async function* followResults(
+  queue: Queue,
+  start: Snapshot,
+  options: FollowOptions,
+): AsyncGenerator<ResultEntry> {
+  const known = [...start.done ? [start.done] : [], ...start.early ?? []];
+  const seen = new Map(known.map((entry) => [numberOf(entry), identityOf(entry)]));
+  async function read(now: Snapshot, { next }: Snapshot): Promise<ResultEntry[]> {
+    for (const ticket of seen.keys()) if (ticket < next - MAX_LAG) seen.delete(ticket);
+    const found: ResultEntry[] = [];
+    const [inOrder, count] = [{ ...now, early: [] }, Math.max(0, now.next - next)];
+    for await (const page of resultPages(queue.chains, inOrder, count, options.signal)) {
+      found.push(...page);
+    }
+    return [...found.reverse(), ...now.early ?? []];
+  }
+  for await (const found of pollQueue(queue, start, options, read)) {
     for (const result of found.sort((a, b) => position(a) - position(b))) {
       if (seen.get(numberOf(result)) === identityOf(result)) continue;
       seen.set(numberOf(result), identityOf(result));
       yield result;
     }
-    for (const ticket of seen.keys()) if (ticket < next - MAX_LAG) seen.delete(ticket);
   }
 }

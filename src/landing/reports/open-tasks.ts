@@ -1,28 +1,26 @@
-/** Selects the results of open tasks, for `log --open` and the report. */
-import { numberOf } from "../chain/chain.ts";
-import type { Need } from "../tasks/ledger/derive.ts";
-import {
-  type LedgerOptions,
-  type QueueView,
-  readLedger,
-  windowStart,
-} from "../tasks/ledger/read.ts";
-import type { Finished } from "./history.ts";
+/** Reads the last results of the open tasks, for `log --open` and the report. */
+import { findResult } from "../chain/early.ts";
+import type { QueueView } from "../tasks/ledger/read.ts";
+import type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
+import { type Finished, finished } from "./history.ts";
 
-export type OpenResult = Finished & { readonly number: number; readonly needs: Need };
+export type OpenResult = Finished & { readonly status: TaskStatusDocument };
 
-/** @param finished the newest results of the snapshot, newest first */
-export async function openAmong(
-  view: QueueView,
-  finished: readonly Finished[],
-  options: LedgerOptions,
+/** Those that need something, newest first. */
+export async function resultsOfOpen(
+  { queue, snapshot }: QueueView,
+  open: readonly TaskStatusDocument[],
+  signal: AbortSignal,
 ): Promise<OpenResult[]> {
-  if (finished.length === 0) return [];
-  const from = Math.min(windowStart(view.snapshot), numberOf(finished.at(-1)!.result));
-  const ledger = await readLedger(view, { ...options, from });
-  return finished.flatMap((one) => {
-    const task = ledger.taskOf(numberOf(one.result));
-    if (!task?.needs || task.last.ticket !== numberOf(one.result)) return [];
-    return { ...one, number: task.number, needs: task.needs };
-  });
+  const results: OpenResult[] = [];
+  for (const status of open.filter(({ needs }) => needs).sort((a, b) => b.ticket - a.ticket)) {
+    const result = await findResult(queue, snapshot, status.ticket, signal);
+    if (result === null) continue;
+    // A result from weave repeats nothing of its ticket.
+    const ticket = result.message.agentq?.submittedAt === undefined
+      ? await queue.chains.find("queue", snapshot.queue!, status.ticket, signal)
+      : undefined;
+    results.push({ ...finished(result, ticket), status });
+  }
+  return results;
 }

@@ -3,6 +3,8 @@
  * policy forbids every request.
  */
 import { formatDuration } from "../../platform/format.ts";
+import { groupBy } from "../../platform/group-by.ts";
+import { wordForReason } from "../tasks/ledger/states.ts";
 import { type Attention, attentionSection } from "./attention.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
@@ -118,9 +120,7 @@ ${attentionSection({ ...attention, bypassed }, now)}
   }</dl>
 <div class="cards wide">
 <section><h2>Results over time</h2>${chart(stats, rows)}</section>
-<section id="refusals"><h2>Refusal reasons</h2>${
-    counts(refusals.map(({ reason, count }) => [reason, count]))
-  }</section>
+<section id="refusals"><h2>Refusal reasons</h2>${counts(refusalsByState(refusals))}</section>
 <section id="flaky"><h2>Flaky checks</h2>${
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
@@ -141,6 +141,14 @@ function counts(entries: readonly [Markup | string, number][]): Markup {
       markup`<tr><td>${name}</td><td class="number">${count}</td></tr>`
     )
   }</table>`;
+}
+
+/** The word "refused" stands for many rules, so those keep their reasons. */
+function refusalsByState(refusals: StatsDocument["refusals"]): [string, number][] {
+  const nameOf = (reason: string): string =>
+    wordForReason(reason) === "refused" ? reason : wordForReason(reason);
+  return [...groupBy(refusals, ({ reason }) => nameOf(reason))]
+    .map(([name, same]) => [name, same.reduce((sum, { count }) => sum + count, 0)]);
 }
 
 function chart({ from, to }: StatsDocument, rows: readonly Row[]): Markup {

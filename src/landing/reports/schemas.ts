@@ -9,7 +9,7 @@ import {
   unconfirmedFailure,
 } from "../result-schema.ts";
 import { breakageSchema, decisionSchema } from "../chain/message-schemas.ts";
-import { openTaskSchema } from "../tasks/ledger/open.ts";
+import { taskStatusDocument } from "../tasks/ledger/schema.ts";
 import { STAGES } from "../train/states.ts";
 import { taskSummary, worktreesDocument } from "./worktrees/schemas.ts";
 
@@ -164,8 +164,8 @@ export const statusDocument = z.object({
     task: z.optional(z.string()),
   })),
   /** Everybody's tasks on this branch that have neither landed nor been given up. Absent if they could not be read. */
-  open: z.optional(z.array(openTaskSchema)),
-  /** Set if the tasks whose last ticket is below this number were not searched. */
+  open: z.optional(z.array(taskStatusDocument)),
+  /** Set if the origin lacks the tickets below this number, whose tasks are then not listed. */
   openFrom: z.optional(count),
   /** The detached waiters that `submit --background` has left on this machine, while their tickets wait. */
   waiters: z.optional(
@@ -182,6 +182,8 @@ export const statusDocument = z.object({
   tasks: z.optional(z.array(taskSummary)),
   /** With `--watch`: the newest results, as `log --long` returns them. */
   recent: z.optional(z.array(resultDocument)),
+  /** With `--watch`: the tasks of those results. */
+  recentTasks: z.optional(z.array(taskStatusDocument)),
   warnings: z.optional(z.array(z.string())),
 });
 export type StatusDocument = z.infer<typeof statusDocument>;
@@ -211,6 +213,8 @@ export const showDocument = z.object({
       undone: z.optional(z.enum(["reverted", "removed"])),
     }),
   ),
+  /** What has become of its task. `state` above is only that of this ticket. */
+  taskStatus: z.optional(taskStatusDocument),
   /** A run is checking the task now. */
   checking: z.optional(z.boolean()),
   /** The number of the task that it was stacked on. */
@@ -325,6 +329,7 @@ export type ReportDocument = z.infer<typeof reportDocument>;
 
 export const REPORT_DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
   "agentq.status/1": statusDocument,
+  "agentq.task-status/1": taskStatusDocument,
   "agentq.worktrees/1": worktreesDocument,
   "agentq.show/1": showDocument,
   "agentq.show-commit/1": showCommitDocument,

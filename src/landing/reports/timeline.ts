@@ -8,6 +8,8 @@ import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { PastRun } from "../chain/message-schemas.ts";
+import type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
+import { type StateWord, wordForReason } from "../tasks/ledger/states.ts";
 import type { RunInProgress } from "./activity.ts";
 import { between, type Finished, type TicketFacts, validTime } from "./history.ts";
 import { formatTime, type Markup, markup, percent } from "./html.ts";
@@ -26,6 +28,8 @@ export interface Row extends TicketFacts {
   readonly submitter: string;
   readonly state: "landed" | "refused" | "running" | "waiting";
   readonly reason: string;
+  /** What `status` calls its state. */
+  readonly word?: StateWord;
   /** The files and the report of a refusal, and flaky checks. */
   readonly details: string;
   /** The run that decided the ticket, or that covers it now. */
@@ -34,7 +38,11 @@ export interface Row extends TicketFacts {
   readonly otherRuns?: readonly PastRun[] | undefined;
 }
 
-export function rowOfFinished({ result: { message }, ...facts }: Finished): Row {
+/** @param task gives the row its state, if this ticket decides that task */
+export function rowOfFinished(
+  { result: { message }, ...facts }: Finished,
+  task?: TaskStatusDocument,
+): Row {
   const { ticket, candidate, submitter, landed, reason, files = [], agentq } = message;
   const details = [
     ...(agentq?.flaky ?? []).map((command) => `Failed, then passed: ${command}`),
@@ -49,6 +57,9 @@ export function rowOfFinished({ result: { message }, ...facts }: Finished): Row 
     submitter,
     state: landed ? "landed" : "refused",
     reason,
+    word: task?.ticket === ticket
+      ? task.state
+      : task?.tickets.find((one) => one.ticket === ticket)?.state ?? wordForReason(reason),
     details: details.length <= MAX_REPORT ? details : [
       details.slice(0, MAX_REPORT / 2),
       `[… ${spell("show", ticket)} prints the rest …]`,
@@ -261,7 +272,7 @@ function ticketRow(row: Row, section: readonly Row[], axis: Axis | null): Markup
     row.subject ?? row.candidate.slice(0, 12),
     // The worktrees of one clone have the same author, and the column shows only the start.
     row.worktree ? `${row.worktree} (${row.author ?? row.submitter})` : row.author ?? row.submitter,
-    row.reason,
+    row.word === "refused" ? `refused: ${row.reason}` : row.word ?? row.reason,
   ].map((text) => text.slice(0, MAX_LABEL)) as [string, string, string];
   const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endedAt)];
   const facts = [

@@ -71,7 +71,7 @@ function maskKey(whole: string, begin: string, body: string, at: number, text: s
 }
 
 /** The fields of the queue's messages that hold output or prose. The others identify things, and must not change. */
-const TEXT_FIELDS = new Set(["report", "text", "why", "warnings"]);
+const TEXT_FIELDS = new Set(["report", "text", "why", "warnings", "description"]);
 
 /** Serializes a message of the queue with its free text redacted. Every entry that agentq publishes comes from here. */
 export function publishedJson(message: object): string {

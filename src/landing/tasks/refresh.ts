@@ -8,8 +8,8 @@ import { isSameOrigin } from "../storage/same-origin.ts";
 import { alternativesIn } from "./alternatives.ts";
 import { noteIncluded, noteOutcome, outcomeOf, taskQueueOf } from "./events.ts";
 import { union } from "./inherit.ts";
-import type { SharedTask } from "./ledger/derive.ts";
-import type { Ledger, QueueView } from "./ledger/read.ts";
+import type { Ledger, SharedTask } from "./ledger/derive.ts";
+import type { QueueView } from "./ledger/read.ts";
 import type { TicketRow } from "./ledger/rows.ts";
 import { ticketNumbers } from "./naming.ts";
 import type { TaskStore } from "./store.ts";
@@ -53,15 +53,16 @@ export async function refreshTasks(
   let hasNews = false;
   for (const task of unsettled) {
     if (
-      currentTickets(task).every(stillWaits) || oldestOpenQuestion(task) > numberOf(snapshot.queue)
+      currentTickets(task).every(stillWaits) ||
+      Math.min(...openQuestions(task)) > numberOf(snapshot.queue)
     ) continue;
     hasNews = true;
     if (!await noteLanding(store, view, task, signal)) stale.push(task);
   }
   if (stale.length > 0) {
-    const { readLedger } = await import("./ledger/read.ts");
-    const from = Math.min(...stale.map(oldestOpenQuestion));
-    const ledger = await readLedger(view, { from, state: store.state, signal });
+    const { readSince } = await import("./ledger/recall.ts");
+    const tickets = stale.flatMap(openQuestions);
+    const ledger = await readSince(view, tickets, { state: store.state, signal });
     for (const task of stale) await copyFromLedger(store, view, ledger, task, signal);
   }
   return hasNews ? list() : tasks;
@@ -84,14 +85,12 @@ function currentTickets({ tickets }: Task): Attempt[] {
   return tickets.filter((one) => one.reason === null || newest.includes(one));
 }
 
-/** The lowest ticket that can change what the record says. */
-const oldestOpenQuestion = (task: Task): number =>
-  Math.min(
-    ...currentTickets(task).flatMap(({ ticket, since = Infinity, after = [] }) => [
-      ticket ?? since,
-      ...after.map((one) => one.ticket),
-    ]),
-  );
+/** Only these tickets, and later ones, can change what the record says. */
+const openQuestions = (task: Task): number[] =>
+  currentTickets(task).flatMap(({ ticket, since = Infinity, after = [] }) => [
+    ticket ?? since,
+    ...after.map((one) => one.ticket),
+  ]);
 
 /** Most tasks land with the ticket that the clone knows, which one result shows. */
 async function noteLanding(

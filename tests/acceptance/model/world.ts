@@ -95,9 +95,13 @@ export class Clone {
 
   /** The document of a command that changes nothing. It stays out of the transcript. */
   async read(...args: string[]) {
+    return (await this.readAll(...args)).at(-1);
+  }
+
+  async readAll(...args: string[]) {
     const options = { cwd: this.dir, env: { ...this.env, PATH: toolPath() } };
     const { text } = await runInProcess([...args, "--json"], options);
-    return JSON.parse(text.trimEnd().split("\n").at(-1));
+    return text.split("\n").filter((line) => line.startsWith("{")).map((line) => JSON.parse(line));
   }
 
   /** Like {@link run}, for a command that must succeed. */

@@ -5,7 +5,6 @@ import { type Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
 import { type TicketEntry } from "../../chain/chain-entry.ts";
 import { numberOf } from "../../chain/chain.ts";
-import { WITHDRAWAL } from "../../chain/decisions.ts";
 import { findResult } from "../../chain/early.ts";
 import { type Ticket } from "../../chain/message-schemas.ts";
 import { nullIfGap } from "../../chain/messages.ts";
@@ -14,13 +13,15 @@ import { readControl } from "../../lease/control.ts";
 import { runsInProgress } from "../../reports/activity.ts";
 import { type ShowDocument } from "../../reports/schemas.ts";
 import { localRuns } from "../../reports/surroundings.ts";
-import { mayBeShared, taskOfTicket } from "../../submission/sharing/lookup.ts";
+import { mayBeShared } from "../../submission/sharing/lookup.ts";
 import { union } from "../../tasks/inherit.ts";
-import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
+import { parentLink } from "../../tasks/ledger/derive.ts";
+import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
+import { tasksOfResults } from "./task-documents.ts";
 
 type TaskFacts = Pick<
   ShowDocument,
-  "number" | "continuesAs" | "latest" | "checking" | "parent" | "overrides"
+  "number" | "continuesAs" | "latest" | "checking" | "parent" | "overrides" | "taskStatus"
 >;
 
 export async function taskFactsOf(
@@ -42,12 +43,18 @@ export async function taskFactsOf(
   }
 
   const hasStopped = state === "refused" || state === "cancelled";
-  const mayGoOn = hasStopped && ticket < numberOf(snapshot.queue) &&
-    (terms?.task !== undefined || mayBeShared(snapshot));
-  const task = mayGoOn ? await taskOfTicket(context, session, ticket) : undefined;
-  if (task?.row.shared && task.last.ticket !== ticket) facts.continuesAs = task.last.ticket;
-  const deciding = task?.carrier ?? task?.last.ticket ?? ticket;
-  if (deciding !== ticket) facts.latest = await latestOf(context, session, task!, deciding);
+  // A ticket without a task has one only if somebody has taken it over.
+  const mayGoOn = hasStopped && ticket < numberOf(snapshot.queue) && mayBeShared(snapshot);
+  const [task] = terms?.task !== undefined || mayGoOn
+    ? await tasksOfResults(context, session, [message])
+    : [];
+  if (task) facts.taskStatus = task;
+  const deciding = hasStopped && task ? task.ticket : ticket;
+  if (task && deciding !== ticket) {
+    const own = task.includedIn === null ? deciding : task.tickets.at(-1)!.ticket;
+    if (own !== ticket && (await termsOf(own))?.shared) facts.continuesAs = own;
+    facts.latest = await latestOf(context, session, task);
+  }
 
   const overrides = union(overridesIn(terms), facts.latest && overridesIn(await termsOf(deciding)));
   if (overrides.length > 0) facts.overrides = overrides;
@@ -64,20 +71,17 @@ const overridesIn = (terms: Ticket["agentq"]): string[] => [
 async function latestOf(
   context: Context,
   session: LandingSession,
-  { state, last }: SharedTask,
-  ticket: number,
+  { ticket, state, reason, landed }: TaskStatusDocument,
 ): Promise<TaskFacts["latest"]> {
-  const result = (await findResult(session.queue, session.snapshot, ticket, context.signal))
-    ?.message;
-  if (result?.landed) {
-    const { tip, landed, reason } = result;
-    const { howUndone } = await import("../../submission/conclude/standing.ts");
-    const undone = await howUndone(context, session, { tip, landed });
-    return { ticket, reason, landed, ...(undone && { undone: undone.how }) };
+  if (landed === null) {
+    return { ticket, reason: state === "cancelled" ? REASONS.cancelled : reason, landed };
   }
-  if (state === "closed") return { ticket, reason: REASONS.cancelled, landed: null };
-  const isWithdrawn = ticket === last.ticket && last.withdrawn;
-  return { ticket, reason: isWithdrawn ? WITHDRAWAL : result?.reason ?? null, landed: null };
+  // Only the branch's history shows a revert that bypassed the queue.
+  const { tip } =
+    (await findResult(session.queue, session.snapshot, ticket, context.signal))!.message;
+  const { howUndone } = await import("../../submission/conclude/standing.ts");
+  const undone = await howUndone(context, session, { ticket, tip, landed });
+  return { ticket, reason, landed, ...(undone && { undone: undone.how }) };
 }
 
 async function isChecking(

@@ -3,7 +3,7 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import type { Queue, Snapshot } from "../../chain/snapshot.ts";
 import { newestTicket } from "../../tasks/ledger/derive.ts";
-import { readLedger } from "../../tasks/ledger/read.ts";
+import { readSince } from "../../tasks/ledger/recall.ts";
 
 /** @throws `ticket-replaced` if the same work has a later ticket, other than this ticket's approval */
 export async function assertNotReplaced(
@@ -12,7 +12,7 @@ export async function assertNotReplaced(
   ticket: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const task = (await readLedger({ queue, snapshot }, { from: ticket, state: null, signal }))
+  const task = (await readSince({ queue, snapshot }, [ticket], { state: null, signal }))
     .taskOf(ticket)!;
   const newest = task.carrier ?? newestTicket(task);
   if (newest === ticket) return;

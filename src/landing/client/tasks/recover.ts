@@ -56,7 +56,7 @@ async function importDamaged(context: Context): Promise<void> {
     const view = { ...await openQueue(origin, { namespace, branch, remote, signal }), remote };
     const damaged = store.damaged();
     // The ledger has parents first.
-    for (const task of (await ledgerFrom(context, view)).tasks) {
+    for (const task of (await ledgerFrom(context, view, { from: 0 })).tasks) {
       for (const { name, head } of damaged) {
         const row = task.rows.findLast(({ candidate }) => candidate === head);
         if (row && !store.get(name)) {

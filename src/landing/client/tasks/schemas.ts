@@ -1,7 +1,7 @@
 /** The `--json` documents of the commands that work on tasks. */
 import * as z from "zod/mini";
 import { count, nullableOid, resultDocument } from "../../result-schema.ts";
-import { openTaskSchema } from "../../tasks/ledger/open.ts";
+import { taskStatusDocument } from "../../tasks/ledger/schema.ts";
 
 const warnings = z.array(z.string());
 
@@ -60,7 +60,7 @@ const waitDocument = z.object({
     state: z.string(),
   })),
   /** With `all`: everybody's open tasks, as in `status`. */
-  all: z.optional(z.array(openTaskSchema)),
+  all: z.optional(z.array(taskStatusDocument)),
   /** With `requires` 0.7: the work that is in no task, beside `drafts`, and the commands that submit it or leave it. */
   unsubmitted: z.optional(
     z.object({

@@ -13,9 +13,13 @@ import { findInLedger, importStack } from "../../submission/sharing/import.ts";
 import { ledgerFrom, withNewSnapshot } from "../../submission/sharing/lookup.ts";
 import { isFenced } from "../../submit/fence.ts";
 import { isBlockedBy } from "../../tasks/alternatives.ts";
-import { liveClaim, type SharedTask } from "../../tasks/ledger/derive.ts";
-import { isUnfinished, parentIn, reservedUntil } from "../../tasks/ledger/open.ts";
-import type { Ledger } from "../../tasks/ledger/read.ts";
+import {
+  isUnfinished,
+  type Ledger,
+  liveClaim,
+  type SharedTask,
+} from "../../tasks/ledger/derive.ts";
+import { parentIn, reservedUntil } from "../../tasks/ledger/open.ts";
 import { describeTask, wordsFor } from "../../tasks/naming.ts";
 import { lastTicket, type Task, tasksAbove } from "../../tasks/task.ts";
 import type { Outcome } from "./document.ts";

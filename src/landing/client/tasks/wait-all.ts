@@ -13,15 +13,12 @@ import { documentOfResult } from "../../documents.ts";
 import { waitForTicket } from "../../lander/wait-for-ticket.ts";
 import type { ResultDocument } from "../../result-schema.ts";
 import { assertNotRewound } from "../../submission/admit/rewound.ts";
-import { flagsForNumbers, ledgerFrom, withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { ledgerFrom, readerOf, withNewSnapshot } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
-import {
-  isAboveCancelled,
-  offerWithoutParent,
-  type OpenTask,
-  openTasksIn,
-} from "../../tasks/ledger/open.ts";
-import type { Ledger } from "../../tasks/ledger/read.ts";
+import type { Ledger } from "../../tasks/ledger/derive.ts";
+import { openTasksIn } from "../../tasks/ledger/document.ts";
+import { isAboveCancelled, offerWithoutParent } from "../../tasks/ledger/open.ts";
+import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
 import { describeWindow } from "../../tasks/ledger/window-text.ts";
 import { describeTask } from "../../tasks/naming.ts";
 import { refreshTasks, sharedTaskOf } from "../../tasks/refresh.ts";
@@ -69,7 +66,7 @@ export async function waitForAll(
 
     const ledger = await ledgerFrom(context, session);
     const own = hasClone ? await refreshTasks(tasksOf(context), session, signal) : [];
-    const { tasks } = openTasksIn(ledger, flagsForNumbers(context, queue), Date.now());
+    const tasks = openTasksIn(ledger, readerOf(context, queue));
     const verdict = isEmpty ? verdictOn(context, ledger, tasks, own) : null;
     if (verdict === null && msLeft() > 0) {
       const until = Math.min(...tasks.map(({ reservedUntil }) => reservedUntil ?? Infinity));
@@ -112,7 +109,7 @@ function timeIsUp(context: Context, { tasks }: Ledger): Verdict {
 function verdictOn(
   context: Context,
   ledger: Ledger,
-  tasks: readonly OpenTask[],
+  tasks: readonly TaskStatusDocument[],
   known: readonly Task[],
 ): Verdict | null {
   const refuse = (text: string, command: string): Verdict => ({

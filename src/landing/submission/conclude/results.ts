@@ -57,7 +57,7 @@ async function currentDocument(
   const { describeUndone, howUndone, isByAnother } = await import("./standing.ts");
   // A clone that has only caught up with somebody else's landing must not be advised to land that again.
   if (isHere && landed === candidate && isByAnother(context, candidate)) return document;
-  const undone = await howUndone(context, session, { tip, landed });
+  const undone = await howUndone(context, session, { ticket, tip, landed });
   if (undone === null) return document;
   const [report, { how }] = [describeUndone(ticket, undone), undone];
   const command = undone.why === undefined ? undone.command : spell("sync");

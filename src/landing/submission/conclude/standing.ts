@@ -3,7 +3,8 @@ import { isAgentqError } from "../../../errors.ts";
 import { parseIdentity } from "../../../git/objects/identity.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { landingsOf } from "../../chain/early.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { hasResult, landingsOf } from "../../chain/early.ts";
 import { readRemoved } from "../../chain/removed.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { branchConfigAt } from "../../checks/branch-config.ts";
@@ -12,18 +13,65 @@ import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
 import { revertOf, survivorOf, undoesOnly } from "../../integrate/provenance/reverts.ts";
 import type { Undone } from "../../result-schema.ts";
 import { taskQueueOf } from "../../tasks/events.ts";
+import { revertInEffect } from "../../tasks/ledger/document.ts";
+import { titleOfShared } from "../../tasks/ledger/open.ts";
 import { findTasks, isInQueue } from "../../tasks/task.ts";
 import { userEmail } from "../../working-copy/rebuild/choice.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, reaches, worktreeOf } from "../../call/session.ts";
 import { spell } from "../../../advice/spell.ts";
+import { ledgerSince } from "../sharing/lookup.ts";
 
-/** How the landing was undone. Null if it stands, or if the branch cannot be read here. */
+interface Landed {
+  readonly ticket: number;
+  readonly tip: Oid;
+  readonly landed: Oid;
+}
+
+/** How the landing was undone. Null if it stands. Without the branch's history, only the queue's records count. */
 export async function howUndone(
   context: Context,
   session: LandingSession,
-  { tip: before, landed }: { readonly tip: Oid; readonly landed: Oid },
+  landing: Landed,
+): Promise<Undone | null> {
+  const { origin, snapshot } = session;
+  const clone = context.repositoryOrNull();
+  const hasHistory = origin.objects() !== null || clone?.shallow.size === 0;
+  if (hasHistory) return await undoneInHistory(context, session, landing);
+  const recorded = await recordedRevert(context, session, landing.ticket);
+  const mayShowMore = snapshot.removedHead !== undefined || clone?.objects.has(landing.landed);
+  return recorded ?? (mayShowMore ? await undoneInHistory(context, session, landing) : null);
+}
+
+async function recordedRevert(
+  context: Context,
+  session: LandingSession,
+  landedAs: number,
+): Promise<Undone | null> {
+  const { snapshot } = session;
+  if (landedAs >= numberOf(snapshot.queue) || !hasResult(snapshot, landedAs)) return null;
+  const ledger = await ledgerSince(context, session, landedAs);
+  const task = ledger.taskOf(landedAs);
+  const revert = task && revertInEffect(ledger, task);
+  if (!revert) return null;
+  const { ticket, landed: commit = null } = revert.last;
+  const revive = revert.row.shared && !isOwnTicket(context, session, ticket);
+  const why = revive && `${revert.row.author ?? "Somebody"}: ${titleOfShared(revert)}`;
+  return {
+    how: "reverted",
+    ticket,
+    commit,
+    command: spell("revert", ticket, { revive }),
+    ...(why && { why }),
+  };
+}
+
+/** Null also if the branch cannot be read here. */
+async function undoneInHistory(
+  context: Context,
+  session: LandingSession,
+  { tip: before, landed }: Landed,
 ): Promise<Undone | null> {
   const { signal } = context;
   const { origin, snapshot } = session;

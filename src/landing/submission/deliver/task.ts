@@ -1,6 +1,8 @@
 /** Keeps the record of a task in step with the delivery of its request. */
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import type { After, Follows } from "../../chain/message-schemas.ts";
@@ -14,8 +16,9 @@ import {
   recordClaim,
   type TaskClaim,
 } from "../../tasks/claim.ts";
-import { holds } from "../../tasks/holdings.ts";
+import { holds, orElse } from "../../tasks/holdings.ts";
 import { describeTask, firstTicket, ticketNumbers } from "../../tasks/naming.ts";
+import { subjectsOf } from "../../tasks/new-work.ts";
 import { openTasks, type TaskStore } from "../../tasks/store.ts";
 import { isOnBranch, lastTicket, type Task, taskState } from "../../tasks/task.ts";
 import { nameOfUser } from "../../working-copy/identity.ts";
@@ -29,6 +32,7 @@ import { cloneOf } from "./record-clone.ts";
 
 /** A ticket names at most this many of the nearest tickets below it. */
 const MAX_AFTER = 256;
+const MAX_DESCRIPTION = 16_000;
 
 /**
  * Records the task, delivers the request with its `task` and `after`, and notes the ticket.
@@ -46,14 +50,17 @@ export async function deliverAsTask<T>(
   const { candidate } = request;
   const store = tasksOf(context);
   const before = claim.name === null ? null : store.get(claim.name);
-  // The tasks below a saved request may have no numbers yet. It is admitted again before its push.
-  const after = how === "push" ? ticketsBelow(admission, store, claim, request) : request.after;
   const since = how === "push" ? numberOf(session!.snapshot.queue) + 1 : undefined;
-  const follows = how === "push" && before ? followsOf(admission, before) : undefined;
+  // The tasks below a saved request may have no numbers yet. It is admitted again before its push.
+  const { after, follows } = how === "push"
+    ? linksOf(admission, store, claim, request)
+    : { after: request.after, follows: undefined };
   const shared = isEnabled(admission, "sharedTasks") || undefined;
   const author = before?.imported?.author ?? request.author;
   // Other clones list a task under this subject, and that of a merge says nothing about it.
   const needsSubject = shared && !request.title && isPlaceholder(request.subject ?? "");
+  const description = isEnabled(admission, "recordedMessages") &&
+    descriptionOf(store.clone, claim, before);
   request = {
     ...request,
     ...(needsSubject && { subject: claim.title }),
@@ -61,6 +68,7 @@ export async function deliverAsTask<T>(
     shared,
     unattended: shared && request.unattended,
     ...(author && { author }),
+    ...(description && { description }),
   };
   const { name, id } = await recordClaim(store, claim, request, place, { since, again, requires });
 
@@ -86,6 +94,41 @@ export async function deliverAsTask<T>(
     await (await import("./cancel.ts")).cancelIfClosed(context, session!, ticket, follows);
   }
   return delivered;
+}
+
+/** The fields by which a ticket names the earlier ones of its task, and those below it. */
+export function linksOf(
+  admission: Admission,
+  store: TaskStore,
+  claim: TaskClaim,
+  request: SubmitRequest,
+): Pick<SubmitRequest, "after" | "follows"> {
+  const task = claim.name === null ? null : store.get(claim.name);
+  return {
+    after: ticketsBelow(admission, store, claim, request),
+    follows: task ? followsOf(admission, task) : undefined,
+  };
+}
+
+/** The message of the commit that gives the task its title. Undefined if the queue needs no copy of it. */
+function descriptionOf(
+  clone: Repository,
+  { commits, title }: TaskClaim,
+  before: Task | null,
+): string | undefined {
+  const isFirst = before === null || ticketNumbers(before).length === 0;
+  const subjects = subjectsOf(clone, commits);
+  const commit = commits[subjects.indexOf(title)] ??
+    (isFirst ? commits[subjects.findIndex((subject) => !isPlaceholder(subject))] : undefined);
+  if (commit === undefined || !isFirst && before.commits.includes(commit)) return undefined;
+  const message = orElse(
+    title,
+    () => commitMessage(parseCommit(clone.objects.read(commit).data, commit)),
+  ).trim();
+  const isReworded = !isFirst && title !== before.title;
+  return message === title && !isReworded
+    ? undefined
+    : message.slice(0, MAX_DESCRIPTION).toWellFormed();
 }
 
 /** Undefined for a task's first ticket in this queue. */

@@ -3,7 +3,7 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { formatDuration } from "../../../platform/format.ts";
 import type { Context } from "../../call/context.ts";
-import { stateOrNull, worktreeOf } from "../../call/session.ts";
+import { worktreeOf } from "../../call/session.ts";
 import { changeClaims, type RepairClaim } from "../../chain/claims.ts";
 import { union } from "../../tasks/inherit.ts";
 import type { QueueView } from "../../tasks/ledger/read.ts";
@@ -11,6 +11,7 @@ import { describeTask, labelOf, ticketNumbers } from "../../tasks/naming.ts";
 import type { Task } from "../../tasks/task.ts";
 import { ELSEWHERE, isOrphaned, worktreeId } from "../../tasks/worktree-id.ts";
 import { nameOfUser } from "../../working-copy/identity.ts";
+import { ledgerFrom } from "./lookup.ts";
 
 const CLAIM_MS = 30 * 60_000;
 /** Each time the claims have grown by this many, those of finished tasks are dropped. */
@@ -53,13 +54,10 @@ async function changeClaim(
       if (changed === old) return claims;
       let others = claims.filter((one) => one !== old);
       if (old === none && others.length % PRUNE_EVERY === PRUNE_EVERY - 1) {
-        const { readLedger } = await import("../../tasks/ledger/read.ts");
-        const ledger = await readLedger({ queue, snapshot: now }, {
-          state: stateOrNull(context),
-          signal,
-        });
+        const ledger = await ledgerFrom(context, { queue, snapshot: now });
+        // The ledger has every unfinished task.
         others = others.filter((one) =>
-          !["landed", "closed"].includes(ledger.taskOf(one.ticket)?.state ?? "")
+          !["landed", "closed"].includes(ledger.taskOf(one.ticket)?.state ?? "closed")
         );
       }
       return [...others, changed];

@@ -10,14 +10,14 @@ import { isClosing, readDecisions } from "../../chain/decisions.ts";
 import { unknownTicket } from "../../chain/snapshot.ts";
 import { importTask, recordOfShared, stackAround } from "../../tasks/import.ts";
 import { union } from "../../tasks/inherit.ts";
-import type { SharedTask } from "../../tasks/ledger/derive.ts";
-import { type Ledger, type QueueView, windowStart } from "../../tasks/ledger/read.ts";
+import type { Ledger, SharedTask } from "../../tasks/ledger/derive.ts";
+import type { QueueView } from "../../tasks/ledger/read.ts";
 import { refreshTasks } from "../../tasks/refresh.ts";
 import type { Task } from "../../tasks/task.ts";
 import { deepenToForks } from "../../storage/deepen.ts";
 import { ledgerFrom, mayBeShared } from "./lookup.ts";
 
-/** The whole ledger, and the task of a ticket in it. @throws `ticket-unknown` */
+/** The unfinished tasks, and the task of a ticket. @throws `ticket-unknown` */
 export async function findInLedger(
   context: Context,
   view: QueueView,
@@ -27,7 +27,7 @@ export async function findInLedger(
   if (ticket > numberOf(snapshot.queue)) throw unknownTicket(ticket, snapshot);
   const { message } = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
   const below = message.agentq?.after?.map((one) => one.ticket) ?? [];
-  const ledger = await ledgerFrom(context, view, Math.min(windowStart(snapshot), ticket, ...below));
+  const ledger = await ledgerFrom(context, view, { tickets: [ticket, ...below] });
   const task = ledger.taskOf(ticket);
   if (task === undefined) throw unknownTicket(ticket, snapshot);
   return { ledger, task };

@@ -18,7 +18,6 @@ import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
-import { REASONS } from "../../chain/reasons.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { shortIds } from "../../integrate/earlier-work.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
@@ -26,7 +25,7 @@ import { originalOf } from "../../tasks/alternatives.ts";
 import { ownChange, taskHistory } from "../../tasks/change.ts";
 import { endOf, holdingsAt, holds, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
 import { union } from "../../tasks/inherit.ts";
-import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
+import { hasKey, parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
 import { argumentFor, describeTask, fieldsFor } from "../../tasks/naming.ts";
 import { findTasks, type Task } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
@@ -67,11 +66,8 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
     return { admission, request };
   }
   const { tip, queue: newest } = session.snapshot;
-  const ledger = await ledgerFrom(context, session);
-  // An attempt that changed nothing does not use the key up.
-  const shared = ledger.tasks.findLast(({ rows, last }) =>
-    rows.some((row) => row.key === key) && (last.reason !== REASONS.nothing || rows.length > 1)
-  );
+  const ledger = await ledgerFrom(context, session, { key });
+  const shared = ledger.tasks.findLast((task) => hasKey(task, key!));
   request = { ...request, keyFreeBelow: numberOf(newest) + 1 };
   if (shared === undefined) return { admission, request };
   if (reopened) {

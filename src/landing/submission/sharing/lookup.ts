@@ -9,18 +9,41 @@ import { nullIfGap } from "../../chain/messages.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
 import { readControl } from "../../lease/control.ts";
 import { originalOf } from "../../tasks/alternatives.ts";
-import type { SharedTask } from "../../tasks/ledger/derive.ts";
-import type { Ledger, QueueView } from "../../tasks/ledger/read.ts";
+import type { Ledger, SharedTask } from "../../tasks/ledger/derive.ts";
+import type { Reader } from "../../tasks/ledger/document.ts";
+import type { LedgerOptions, QueueView } from "../../tasks/ledger/read.ts";
+import type { Selection } from "../../tasks/ledger/recall.ts";
 
-/** The ledger from a ticket on. */
+const ledgerOptionsOf = (context: Context): LedgerOptions => ({
+  state: stateOrNull(context),
+  signal: context.signal,
+});
+
+/** The unfinished tasks, and the selected ones. */
 export async function ledgerFrom(
   context: Context,
   view: QueueView,
-  from?: number,
+  selection: Selection = {},
 ): Promise<Ledger> {
-  const { readLedger } = await import("../../tasks/ledger/read.ts");
-  return await readLedger(view, { from, state: stateOrNull(context), signal: context.signal });
+  const { readLedger } = await import("../../tasks/ledger/recall.ts");
+  return await readLedger(view, { ...selection, ...ledgerOptionsOf(context) });
 }
+
+/** See `readSince`. */
+export async function ledgerSince(
+  context: Context,
+  view: QueueView,
+  ticket: number,
+): Promise<Ledger> {
+  const { readSince } = await import("../../tasks/ledger/recall.ts");
+  return await readSince(view, [ticket], ledgerOptionsOf(context));
+}
+
+export const readerOf = (context: Context, queue: Queue): Reader => ({
+  branch: queue.names.branchName,
+  flags: flagsForNumbers(context, queue),
+  now: Date.now(),
+});
 
 export async function withNewSnapshot<View extends QueueView>(
   context: Context,
@@ -41,7 +64,7 @@ export async function taskOfTicket(
     nullIfGap,
   );
   const from = originalOf({ ticket, after: entry?.message.agentq?.after })!;
-  return (await ledgerFrom(context, view, from)).taskOf(ticket);
+  return (await ledgerSince(context, view, from)).taskOf(ticket);
 }
 
 /** The ticket that says what has become of a ticket's task. Below `requires` 0.7, a number stands for its own ticket. */
@@ -49,6 +72,7 @@ export async function currentTicket(
   context: Context,
   view: QueueView,
   ticket: number,
+  { followsCarrier = false } = {},
 ): Promise<number> {
   const { queue, snapshot } = view;
   const { signal } = context;
@@ -58,7 +82,8 @@ export async function currentTicket(
     ? !result.message.landed
     : (await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket);
   const task = hasStopped && mayBeShared(snapshot) && await taskOfTicket(context, view, ticket);
-  return task && task.row.shared ? task.last.ticket : ticket;
+  if (!task || !task.row.shared) return ticket;
+  return followsCarrier ? task.carrier ?? task.last.ticket : task.last.ticket;
 }
 
 /** False if the newest ticket shows that the branch does not require 0.7. That spares such a queue the ledger. */

@@ -9,9 +9,13 @@ import { requestOf } from "../../outbox/request.ts";
 import { isFenced } from "../../submit/fence.ts";
 import { participantId } from "../../submit/participant.ts";
 import { pushTicket } from "../../submit/push.ts";
-import { liveClaim, newestTicket, type SharedTask } from "../../tasks/ledger/derive.ts";
+import {
+  type Ledger,
+  liveClaim,
+  newestTicket,
+  type SharedTask,
+} from "../../tasks/ledger/derive.ts";
 import { titleOfShared } from "../../tasks/ledger/open.ts";
-import type { Ledger } from "../../tasks/ledger/read.ts";
 import { quoteTitle } from "../../tasks/naming.ts";
 import { cancelIfClosed } from "../deliver/cancel.ts";
 import { ledgerFrom, mayBeShared } from "./lookup.ts";

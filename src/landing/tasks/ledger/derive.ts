@@ -3,10 +3,11 @@ import type { Oid } from "../../../git/types.ts";
 import { groupBy } from "../../../platform/group-by.ts";
 import type { RepairClaim } from "../../chain/claims.ts";
 import { describeClosing } from "../../chain/decision-text.ts";
-import { type Decision, isClosing, isWithdrawal } from "../../chain/decisions.ts";
+import { type Closing, type Decision, isClosing, isWithdrawal } from "../../chain/decisions.ts";
 import type { After } from "../../chain/message-schemas.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { alternativesIn, decidingAmong, originalOf } from "../alternatives.ts";
+import { ticketNumbers } from "../naming.ts";
 import { type Attempt, type Fate, fateOf } from "../task.ts";
 import type { ResultRow, TicketRow } from "./rows.ts";
 
@@ -37,6 +38,10 @@ export interface SharedTask {
   readonly last: Attempt & { readonly ticket: number };
   readonly row: TicketRow;
   readonly result: ResultRow | undefined;
+  /** The decision that has ended it. */
+  readonly closing: Closing | undefined;
+  /** The landed tickets that undo its landing. They may have been undone in turn. */
+  readonly reverts: number[];
   /** Its latest claim, which may have ended. */
   readonly claim: RepairClaim | undefined;
   /** `included`: another task, which has not landed yet, carries its commits. */
@@ -49,11 +54,39 @@ export interface SharedTask {
   needs?: Need | undefined;
 }
 
+export interface Ledger {
+  readonly tasks: readonly SharedTask[];
+  /** Tickets below this number were not read. */
+  readonly from: number;
+  taskOf(ticket: number): SharedTask | undefined;
+}
+
+export function ledgerOf(tasks: readonly SharedTask[], from: number): Ledger {
+  const byTicket = new Map(
+    tasks.flatMap((task) => [task.number, ...ticketNumbers(task)].map((one) => [one, task])),
+  );
+  return { tasks, from, taskOf: (ticket) => byTicket.get(ticket) };
+}
+
+export const isUnfinished = ({ state, needs }: SharedTask): boolean =>
+  state === "waiting" || needs !== undefined;
+
 /** The nearest ticket below. One that a resolution merges is not its parent. */
 export const parentLink = (after: readonly After[] = []): After | undefined =>
   after.findLast(({ original }) => original === undefined);
 
 export const newestTicket = ({ rows }: SharedTask): number => rows.at(-1)!.ticket;
+
+/** The ticket that the task is meant to undo. */
+export const revertedTicket = ({ rows, number }: SharedTask): number | undefined =>
+  rows.find(({ reverts = Infinity }) => reverts < number)?.reverts;
+
+export const keyOfTask = ({ rows }: SharedTask): string | undefined =>
+  rows.findLast(({ key }) => key)?.key;
+
+/** An attempt that changed nothing does not use its key up. */
+export const hasKey = ({ rows, last }: SharedTask, key: string): boolean =>
+  rows.some((row) => row.key === key) && (last.reason !== REASONS.nothing || rows.length > 1);
 
 export function liveClaim(task: SharedTask, now: number): RepairClaim | undefined {
   const { claim } = task;
@@ -119,6 +152,8 @@ export function deriveTasks(records: Records): SharedTask[] {
       ...{ id, rows, tickets, last, row, claim },
       number: rows[0]!.follows?.first ?? rows[0]!.ticket,
       result: results.get(last.ticket),
+      closing: last.closed ? decisions.get(last.ticket) as Closing : undefined,
+      reverts: [],
       state: fateOf(last),
       parent: ids.get(parentLink(row.after)?.ticket ?? -1),
     };
@@ -126,6 +161,11 @@ export function deriveTasks(records: Records): SharedTask[] {
   const carriers = settleIncluded(tasks);
   const byId = new Map(tasks.map((task) => [task.id, task]));
   for (const task of tasks) {
+    const undone = revertedTicket(task);
+    const hasLanded = (carriers.get(task) ?? task).last.landed;
+    if (undone !== undefined && hasLanded) {
+      byId.get(ids.get(undone) ?? "")?.reverts.push(task.last.ticket);
+    }
     const parent = byId.get(task.parent ?? "");
     task.needs = needOf(task, parent && (carriers.get(parent) ?? parent).state, records.tip);
   }

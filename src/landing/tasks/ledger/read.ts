@@ -1,22 +1,18 @@
-/** Reads the ledger of a queue: all tasks that have a ticket in a window of its chains. */
+/** Reads the tickets and results of a queue from some number on. */
 import type { Oid, Origin } from "../../../git/types.ts";
 import { expectMuchWork } from "../../../platform/jit.ts";
 import { createChainReader, type Entry, type NumberedChain, numberOf } from "../../chain/chain.ts";
 import { readClaims } from "../../chain/claims.ts";
-import { readDecisions } from "../../chain/decisions.ts";
 import { nullIfGap } from "../../chain/messages.ts";
 import { standingResult } from "../../chain/overwritten.ts";
 import { readAhead } from "../../chain/read-ahead.ts";
 import type { Queue, Snapshot } from "../../chain/snapshot.ts";
 import { readControl } from "../../lease/control.ts";
-import { ticketNumbers } from "../naming.ts";
 import { ledgerFile } from "./cache.ts";
-import { deriveTasks, type SharedTask } from "./derive.ts";
+import type { Records } from "./derive.ts";
 import { type ChainRange, prefetchRanges } from "./prefetch.ts";
 import { type ResultRow, resultRow, type Row, type TicketRow, ticketRow } from "./rows.ts";
 
-/** How many results the ledger covers by default, beside all waiting tickets. */
-export const LEDGER_WINDOW = 1000;
 /** A shorter range is read through the queue's own caches, and is not worth a file. */
 const SHORT = 32;
 
@@ -25,16 +21,7 @@ export interface QueueView {
   readonly snapshot: Snapshot;
 }
 
-export interface Ledger {
-  readonly tasks: readonly SharedTask[];
-  /** The oldest ticket that it covers. */
-  readonly from: number;
-  taskOf(ticket: number): SharedTask | undefined;
-}
-
 export interface LedgerOptions {
-  /** Default: see {@link windowStart}. */
-  readonly from?: number | undefined;
   /** The state directory, for the cache. */
   readonly state: string | null;
   readonly signal?: AbortSignal | undefined;
@@ -46,12 +33,21 @@ interface Cached {
   readonly done: readonly ResultRow[];
 }
 
-export const windowStart = ({ next }: Snapshot): number => Math.max(0, next - LEDGER_WINDOW);
+export interface Range {
+  readonly records: Omit<Records, "decisions">;
+  /** It is higher than was asked for if the origin lacks the older entries. */
+  readonly first: number;
+  /** The same queue, with what was fetched at hand. */
+  readonly queue: Queue;
+}
 
 /** @throws `corrupt-chain` */
-export async function readLedger(view: QueueView, options: LedgerOptions): Promise<Ledger> {
+export async function readRange(
+  view: QueueView,
+  from: number,
+  { state, signal }: LedgerOptions,
+): Promise<Range> {
   const { snapshot } = view;
-  const { from = windowStart(snapshot), state, signal } = options;
   const isLong = numberOf(snapshot.queue) - from > SHORT;
   const file = ledgerFile<Cached>(isLong ? state : null, view.queue, "rows");
   const stored = file.read();
@@ -83,14 +79,13 @@ export async function readLedger(view: QueueView, options: LedgerOptions): Promi
     return rows.reverse();
   }
 
-  const [tickets, results, decided, claims, { cancelled }] = await Promise.all([
+  const [tickets, results, claims, { cancelled }] = await Promise.all([
     rowsOf("queue", cached.queue, ticketRow),
     rowsOf(
       "done",
       cached.done,
       async (entry) => resultRow(await standingResult(chains, snapshot.earlyHead, entry, signal)),
     ),
-    readDecisions(queue, snapshot, signal),
     readClaims(queue, snapshot, signal),
     readControl(view.queue, snapshot.lock, signal),
   ]);
@@ -101,22 +96,17 @@ export async function readLedger(view: QueueView, options: LedgerOptions): Promi
     results[0]?.ticket ?? Math.min(from, snapshot.next),
   );
   if (tickets.at(-1) !== cached.queue.at(-1) || results.at(-1) !== cached.done.at(-1)) {
-    const kept = Math.max(covered, Math.min(from, windowStart(snapshot)));
+    const kept = covered;
     file.write({ queue: since(tickets, kept), done: since(results, kept) });
   }
 
   const first = Math.max(from, covered);
-  const tasks = deriveTasks({
+  const records = {
     tickets: since(tickets, first),
-    results: [...results, ...(snapshot.early ?? []).map(resultRow)],
-    ...{ cancelled, claims, decisions: decided.decisions, tip: snapshot.tip },
-  });
-  // Nothing says any more whether such a task was given up.
-  for (const task of tasks) if (task.last.ticket < decided.from) task.needs = undefined;
-  const byTicket = new Map(
-    tasks.flatMap((task) => [task.number, ...ticketNumbers(task)].map((one) => [one, task])),
-  );
-  return { tasks, from: Math.max(first, decided.from), taskOf: (ticket) => byTicket.get(ticket) };
+    results: [...since(results, first), ...(snapshot.early ?? []).map(resultRow)],
+    ...{ cancelled, claims, tip: snapshot.tip },
+  };
+  return { records, first, queue };
 }
 
 /** The queue, with the ranges at hand. They may not fit into the memory cache of its own reader. */

@@ -1,4 +1,4 @@
-/** What the derivation of tasks needs from a ticket and from a result. A thousand of each are cheap to cache. */
+/** What the derivation of tasks needs from a ticket and from a result.  */
 import type { Oid } from "../../../git/types.ts";
 import type { ResultEntry, TicketEntry } from "../../chain/chain-entry.ts";
 import type { Ticket } from "../../chain/message-schemas.ts";
@@ -29,8 +29,13 @@ export interface TicketRow extends
     | "worktree"
     | "shared"
     | "unattended"
+    | "description"
+    | "reverts"
   > {
   readonly title: string;
+  readonly submittedAt: number;
+  /** How many findings and paths its `--accept` and `--drop` name. */
+  readonly overrides: number;
 }
 
 export interface ResultRow extends Row {
@@ -41,11 +46,17 @@ export interface ResultRow extends Row {
   readonly endedAt: number;
 }
 
-export function ticketRow({ oid, message: { ticket, candidate, agentq } }: TicketEntry): TicketRow {
+export function ticketRow(
+  { oid, seconds, message: { ticket, candidate, agentq } }: TicketEntry,
+): TicketRow {
   const { task, key, follows, after, includes, pr, shared, unattended } = agentq ?? {};
   return {
     ...{ oid, ticket, candidate, task, key, follows, after, includes, pr, shared, unattended },
     title: (agentq?.title || agentq?.subject || "").slice(0, MAX_TEXT),
+    description: agentq?.description,
+    reverts: agentq?.reverts,
+    submittedAt: agentq?.submittedAt ?? seconds * 1000,
+    overrides: (agentq?.accepts?.length ?? 0) + (agentq?.drops?.length ?? 0),
     author: agentq?.author?.slice(0, MAX_TEXT),
     worktree: agentq?.worktree?.slice(0, MAX_TEXT),
   };

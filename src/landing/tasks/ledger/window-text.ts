@@ -1,7 +1,4 @@
 /** Says that a list of open tasks may lack old ones. */
-import { spell } from "../../../advice/spell.ts";
 
 export const describeWindow = (from: number): string =>
-  `Tasks whose last ticket is below ${from} were not searched. To reach further, run ${
-    spell("log", { open: true, since: "52w" })
-  }`;
+  `The origin lacks the tickets below ${from}, so their tasks are not listed.`;

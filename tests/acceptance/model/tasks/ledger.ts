@@ -24,6 +24,8 @@ export interface Task {
   /** What agentq calls it, once it has said so. */
   name?: string;
   key?: string;
+  /** The commit that it became. */
+  landed?: string;
   /** Somebody other than its author has cancelled it, or has had it checked out. */
   isCancelled?: boolean;
   isTaken?: boolean;
@@ -96,6 +98,6 @@ export class Ledger {
     const isTitled = agentq.subject === task.title && subjects.includes(task.title) &&
       (this.method !== "squash" || subjects.length === 1);
     assert.ok(isTitled, `${task.title} has landed as "${agentq.subject}", with [${subjects}].`);
-    task.state = "landed";
+    Object.assign(task, { state: "landed", landed });
   }
 }

@@ -4,9 +4,9 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { git } from "../../../helpers/git.ts";
 import { choose } from "../turn.ts";
-import type { Clone } from "../world.ts";
+import { Clone } from "../world.ts";
 import type { Turn } from "./actions.ts";
-import { BRANCHES, type Ledger } from "./ledger.ts";
+import { BRANCHES, type Ledger, type Task } from "./ledger.ts";
 import { Worker } from "./worker.ts";
 
 const openOn = async (clone: Clone, branch: string) =>
@@ -84,17 +84,51 @@ export const STRANGERS = {
   },
 };
 
-/** A machine without any record lists exactly the wanted tasks, and each in the state that its author sees. */
+const FATES = {
+  "landed": "landed",
+  "cancelled": "given up",
+  "empty": "empty",
+  "reverted": "reverted",
+};
+
+/** The documents of a branch say what the story did. A task that was given up may never have been sent. */
+function assertDocuments(tasks: readonly Task[], documents): void {
+  const said = documents.map(({ title, state, key, landed, ended }) =>
+    [title, FATES[state] ?? "wanted", key, landed, ended?.reason].join("|")
+  );
+  for (
+    const { title, state, key, landed, isCancelled } of tasks.filter(({ state }) =>
+      state !== "draft"
+    )
+  ) {
+    const done = [title, state, key, landed, isCancelled ? "Not wanted" : null].join("|");
+    assert.ok(
+      said.includes(done) || state === "given up" && !isCancelled,
+      `No document says ${done}: ${said}`,
+    );
+    if (said.includes(done)) said.splice(said.indexOf(done), 1);
+  }
+  assert.ok(said.length === 0, `The story has no such task: ${said}`);
+}
+
+/** A fresh shallow clone lists exactly the wanted tasks, and each in the state that its author sees. */
 export async function assertSameEverywhere(
   ledger: Ledger,
   owner: Clone,
   workers: readonly Worker[],
 ): Promise<void> {
-  const state = join(owner.world.dir, "fresh");
+  const { world } = owner;
+  const container = new Clone("fresh", world);
+  fs.rmSync(join(world.dir, "fresh"), { recursive: true, force: true });
+  fs.mkdirSync(container.dir, { recursive: true });
+  await container.read("clone", `${world.url}/origin.git`, ".", "--depth", "1");
   const fresh = [];
   for (const branch of new Set(ledger.tasks.map((task) => task.branch))) {
-    fs.rmSync(state, { recursive: true, force: true });
-    fresh.push(...(await owner.read("status", "--branch", branch, "--state", state)).open);
+    fresh.push(...await openOn(container, branch));
+    assertDocuments(
+      ledger.tasks.filter((task) => task.branch === branch),
+      await container.readAll("log", "--tasks", "--branch", branch),
+    );
   }
   const titlesOf = (tasks) => tasks.map(({ title }) => title).sort();
   const wanted = ledger.tasks.filter((task) => task.state === "wanted");

@@ -1,0 +1,120 @@
+/** Says what has become of a task. Everything that states a task's fate starts from here. It does no I/O. */
+import type { Flags } from "../../../advice/command.ts";
+import { spell } from "../../../advice/spell.ts";
+import { REASONS, WITHDRAWAL } from "../../chain/reasons.ts";
+import type { Attempt } from "../task.ts";
+import { isUnfinished, keyOfTask, type Ledger, liveClaim, type SharedTask } from "./derive.ts";
+import { isAboveCancelled, parentIn, reservedUntil, titleOfShared } from "./open.ts";
+import type { TaskStatusDocument } from "./schema.ts";
+import { type StateWord, wordForReason } from "./states.ts";
+
+export interface Reader {
+  readonly branch: string;
+  /** Those that a command needs for the queue. */
+  readonly flags: Flags;
+  readonly now: number;
+}
+
+/** The task whose ticket carries this one's commits, or else this one. */
+const carrierOf = (ledger: Ledger, task: SharedTask): SharedTask =>
+  ledger.taskOf(task.carrier ?? -1) ?? task;
+
+const revertsOf = (ledger: Ledger, task: SharedTask): SharedTask[] =>
+  carrierOf(ledger, task).reverts.map((ticket) => ledger.taskOf(ticket)!)
+    .filter(({ number }) => number > task.number);
+
+/** The task that has reverted this one, unless that was reverted too. */
+export const revertInEffect = (ledger: Ledger, task: SharedTask): SharedTask | undefined =>
+  revertsOf(ledger, task).findLast((revert) => !revertInEffect(ledger, revert));
+
+/** The task, and the later ones that its fate depends on. */
+export const tasksDeciding = (ledger: Ledger, task: SharedTask): SharedTask[] => [
+  task,
+  carrierOf(ledger, task),
+  ...revertsOf(ledger, task).flatMap((revert) => tasksDeciding(ledger, revert)),
+];
+
+const reasonOf = ({ withdrawn, reason }: Attempt): string | null => withdrawn ? WITHDRAWAL : reason;
+
+export function documentOfTask(
+  ledger: Ledger,
+  task: SharedTask,
+  { branch, flags, now }: Reader,
+): TaskStatusDocument {
+  const { number, rows } = task;
+  const deciding = carrierOf(ledger, task);
+  const { last, needs = null } = deciding;
+  const revert = revertInEffect(ledger, task);
+  const parent = isUnfinished(task) ? parentIn(ledger, task) : undefined;
+  const claim = needs === null ? undefined : liveClaim(deciding, now);
+  const times = tasksDeciding(ledger, task)
+    .flatMap((
+      one,
+    ) => [one.rows.at(-1)!.submittedAt, one.result?.endedAt ?? 0, one.closing?.at ?? 0]);
+  return {
+    schema: "agentq.task-status/1",
+    number,
+    branch,
+    key: keyOfTask(task) ?? null,
+    state: revert ? "reverted" : stateOf(deciding, claim !== undefined),
+    landed: last.landed ?? null,
+    ticket: last.ticket,
+    reason: reasonOf(last),
+    endedAt: deciding.result?.endedAt ?? null,
+    updatedAt: Math.max(...times),
+    title: titleOfShared(task),
+    message: rows.findLast(({ description }) => description)?.description ?? titleOfShared(task),
+    author: rows[0]!.author ?? null,
+    worktree: rows[0]!.worktree ?? null,
+    needs,
+    parent: parent && parent.state !== "landed" ? parent.number : null,
+    includedIn: deciding === task ? null : deciding.number,
+    claimedBy: claim?.by ?? null,
+    reservedUntil: reservedUntil(deciding, now),
+    takeovers: task.claim?.takeovers ?? 0,
+    command: claim ? null : commandFor(ledger, deciding, flags),
+    ended: endOf(task, revert),
+    tickets: task.tickets.map((attempt, index) => ({
+      ticket: attempt.ticket!,
+      candidate: attempt.candidate,
+      state: wordForReason(reasonOf(attempt)),
+      reason: reasonOf(attempt),
+      submittedAt: rows[index]!.submittedAt,
+      repairedBy: attempt.by ?? null,
+      overrides: rows[index]!.overrides,
+    })),
+  };
+}
+
+export const openTasksIn = (ledger: Ledger, reader: Reader): TaskStatusDocument[] =>
+  ledger.tasks.filter(isUnfinished).map((task) => documentOfTask(ledger, task, reader));
+
+function stateOf({ state, last }: SharedTask, isClaimed: boolean): StateWord {
+  if (state === "closed") return "cancelled";
+  if (isClaimed) return "reopened";
+  // A stranger's repair that left nothing to land may have dropped the work.
+  if (state === "refused" && last.reason === REASONS.nothing) return "refused";
+  return wordForReason(reasonOf(last));
+}
+
+function endOf(
+  { state, closing }: SharedTask,
+  revert: SharedTask | undefined,
+): TaskStatusDocument["ended"] {
+  if (revert) {
+    const [by, at] = [revert.rows[0]!.author ?? null, revert.result?.endedAt ?? null];
+    return { by, reason: titleOfShared(revert), at, task: revert.number };
+  }
+  const { by = null, reason = null, at = null } = closing ?? {};
+  return state === "closed" ? { by, reason, at, task: null } : null;
+}
+
+function commandFor(ledger: Ledger, task: SharedTask, flags: Flags): string | null {
+  const { needs, number, last } = task;
+  // An approval is for one commit, so it names the ticket.
+  if (needs === "approval") return spell("approve", last.ticket, flags);
+  if (needs === "repair" || needs === "requeue" || needs && isAboveCancelled(ledger, task)) {
+    return spell("reopen", number, flags);
+  }
+  return needs === "person" || needs === "branch" ? spell("show", last.ticket, flags) : null;
+}
