@@ -41,6 +41,7 @@ import { admit } from "./admit/mod.ts";
 import { trackBranch } from "./conclude/results.ts";
 import { deliver } from "./deliver/mod.ts";
 import { NOT_ADMITTED } from "./deliver/saved-record.ts";
+import { deliverStack, type SavedTask, saveTask } from "./deliver/stack.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
 import { createPipeline } from "./pipeline.ts";
 import { describeCandidate } from "./prepare/candidate.ts";
@@ -73,6 +74,14 @@ export async function requeue(
   const store = tasksOf(context);
   const { clone } = store;
   const done: Requeued = { queued: [], tickets: [], stuck: [] };
+  function noteQueued(task: Task, ticket: Queued): void {
+    progress.line(`queued ${describeTask(task)} again, as ticket ${ticket.ticket}`);
+    done.queued.push(store.get(task.name)!);
+    done.tickets.push(ticket);
+  }
+  // Only the fence of shared tasks makes one push for all of them safe.
+  const isTogether = wanted.length > 1 && wanted.every(({ shared }) => shared);
+  const saved: SavedTask[] = [];
   for (const { name } of wanted) {
     session = { ...session, snapshot: await readSnapshot(session.queue, signal) };
     const { tip } = session.snapshot;
@@ -85,7 +94,8 @@ export async function requeue(
       continue;
     }
     const parent = tasksBelow(tasks, task).find(isOpen);
-    if (parent && !canLand(tasks, parent)) continue;
+    const isParentSaved = saved.some(({ before }) => before.name === parent?.name);
+    if (parent && !isParentSaved && !canLand(tasks, parent)) continue;
 
     if (!clone.objects.has(tip)) await session.origin.fetch([tip], clone.objects, { signal });
     const head = ignoresHead ? null : clone.head().oid;
@@ -116,19 +126,20 @@ export async function requeue(
     const replayed = await fetchingInto(context, session, replay);
     const commit = replayed ??
       (keepsConflicts && holds(clone, onto, task.base!) ? task.head : null);
-    const ticket = commit && await queueAgain(context, session, task, commit).catch((error) => {
-      if (isFenced(error)) return "fenced" as const;
-      if (!isAgentqError(error, "resolution-refused", ...NOT_ADMITTED)) throw error;
-      progress.warn(`${describeTask(task)}: ${error.message}`);
-    });
+    const ticket = commit &&
+      await queueAgain(context, session, task, commit, isTogether).catch((error) => {
+        if (isFenced(error)) return "fenced" as const;
+        if (!isAgentqError(error, "resolution-refused", ...NOT_ADMITTED)) throw error;
+        progress.warn(`${describeTask(task)}: ${error.message}`);
+      });
     if (ticket === "fenced") continue;
-    if (!ticket) {
-      done.stuck.push(task);
-      continue;
-    }
-    progress.line(`queued ${describeTask(task)} again, as ticket ${ticket.ticket}`);
-    done.queued.push(store.get(name)!);
-    done.tickets.push(ticket);
+    if (!ticket) done.stuck.push(task);
+    else if ("admitted" in ticket) saved.push(ticket);
+    else noteQueued(task, ticket);
+  }
+  const tickets = saved.length > 0 ? await deliverStack(context, session, saved) : [];
+  for (const [index, ticket] of tickets.entries()) {
+    if (ticket) noteQueued(saved[index]!.before, ticket);
   }
   return done;
 }
@@ -138,7 +149,8 @@ async function queueAgain(
   session: LandingSession,
   task: Task,
   commit: Oid,
-): Promise<Queued> {
+  onlySaves: boolean,
+): Promise<Queued | SavedTask> {
   const options = { ...waitOptions.parse({}), attempts: 1, noWait: true };
   // Nothing is reported, and the cancellation of the old ticket is no news.
   const call: Call<ResultDocument> = Object.create(context);
@@ -156,6 +168,7 @@ async function queueAgain(
   const prepared = { request, session, isRepair: true };
   const { admission } = await openTarget(pipeline, prepared);
   const admitted = await withdrawReplaced(await admit({ ...admission, isRequeue: true }, request));
+  if (onlySaves && !admitted.objection) return await saveTask(admitted, task);
   const queued = await deliver(pipeline, admitted, prepared, undefined);
   if ("failure" in queued) throw queued.failure;
   queued.outbox!.setReported(queued.records[0]!, true);

@@ -64,7 +64,10 @@ export async function withdrawAll(
  * Saves a task below the candidate, which is delivered before it. The old ticket of a rebased task cannot stay
  * instead: later commits that edit its lines would conflict with it.
  */
-async function saveRequeued(admission: Admission, claimed: Claimed): Promise<void> {
+export async function saveRequeued(
+  admission: Admission,
+  claimed: Claimed,
+): Promise<SubmissionRecord> {
   const { context: { signal }, place, outbox } = admission;
   const options = {
     clock: systemClock,
@@ -80,6 +83,7 @@ async function saveRequeued(admission: Admission, claimed: Claimed): Promise<voi
     () => null,
   );
   outbox!.setReported(record, true);
+  return record;
 }
 
 /** A queue that was made anew gives a ticket's number to another, which must not be cancelled. */

@@ -1,0 +1,164 @@
+/**
+ * Queues the replayed tasks of a stack in one push.
+ *
+ *     save each in the outbox ─▶ push all ─▶ note the tickets
+ *                                   └─ anything unusual ─▶ deliver them one by one
+ *
+ * After a kill, any later command delivers the saved ones, or finds their tickets by their submission ids.
+ */
+import { isAgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import type { TicketEntry } from "../../chain/chain-entry.ts";
+import { numberOf } from "../../chain/chain.ts";
+import { pushOnce } from "../../chain/push.ts";
+import { readSnapshot } from "../../chain/snapshot.ts";
+import type { Draft } from "../../outbox/request.ts";
+import { draftOf, type SubmissionRecord } from "../../outbox/record.ts";
+import { beforePush } from "../../submit/before-push.ts";
+import { isFenced, objectionOfFence } from "../../submit/fence.ts";
+import { withdraw } from "../../submit/resume.ts";
+import { ticketCommits } from "../../submit/ticket-commits.ts";
+import { noteTicket } from "../../tasks/claim.ts";
+import { updateTicket } from "../../tasks/events.ts";
+import { inMemory } from "../../tasks/store.ts";
+import { type Task, taskState } from "../../tasks/task.ts";
+import type { Admitted } from "../admit/types.ts";
+import type { Queued } from "../types.ts";
+import { cancelIfClosed } from "./cancel.ts";
+import { deliverOne } from "./saved-record.ts";
+import { linksOf } from "./task.ts";
+import { saveRequeued } from "./withdraw.ts";
+
+/** After this many lost races, the tasks go one by one, with the usual back-off. */
+const ATTEMPTS = 3;
+
+export interface SavedTask {
+  readonly admitted: Admitted;
+  readonly record: SubmissionRecord;
+  /** Its record before it was replayed. */
+  readonly before: Task;
+}
+
+export async function saveTask(admitted: Admitted, before: Task): Promise<SavedTask> {
+  const { admission, request, task } = admitted;
+  return { admitted, before, record: await saveRequeued(admission, { request, task: task! }) };
+}
+
+/**
+ * @param saved parents first
+ * @returns the ticket of each, or null for one that has none from this call
+ */
+export async function deliverStack(
+  context: Context,
+  session: LandingSession,
+  saved: readonly SavedTask[],
+): Promise<(Queued | null)[]> {
+  const store = tasksOf(context);
+  const entries = await pushTogether(context, session, saved).catch((error) => {
+    if (!isAgentqError(error) || context.signal.aborted) throw error;
+    return null;
+  });
+  const queued: (Queued | null)[] = [];
+  const dropped: string[] = [];
+  for (
+    const [index, { admitted: { admission, request, task }, record, before }] of saved.entries()
+  ) {
+    const outbox = admission.outbox!;
+    async function drop(): Promise<undefined> {
+      dropped.push(before.name);
+      if (await withdraw(session.queue, record, { submissions: outbox, signal: context.signal })) {
+        await store.update(before.name, () => before);
+      }
+    }
+    let ticket = entries?.[index]!.message.ticket;
+    if (ticket !== undefined) await outbox.exclusively(record, (_, learn) => learn.ticket(ticket!));
+    else if (task!.below.some(({ name }) => dropped.includes(name))) await drop();
+    else {
+      const delivery = deliverOne(context, session, outbox, record);
+      ticket = (await delivery.catch((error) => isFenced(error) ? drop() : Promise.reject(error)))
+        ?.ticket;
+    }
+    if (ticket === undefined) {
+      queued.push(null);
+      continue;
+    }
+    await noteTicket(store, before.name, { ticket, candidate: record.candidate });
+    const submitted = { request, session, isRepair: true };
+    queued.push({
+      session,
+      ticket,
+      entry: entries?.[index],
+      outbox,
+      records: [{ ...record, ticket }],
+      submitted,
+    });
+  }
+  const now = entries && await readSnapshot(session.queue, context.signal);
+  if (now && now.decisionsHead !== session.snapshot.decisionsHead) {
+    for (const [index, { message: { ticket, agentq } }] of entries.entries()) {
+      await cancelIfClosed(context, session, ticket, agentq!.follows!)
+        .catch((error) => isFenced(error) ? queued[index] = null : Promise.reject(error));
+    }
+  }
+  return queued;
+}
+
+/** Null unless the push has certainly succeeded. */
+async function pushTogether(
+  context: Context,
+  { queue, origin }: LandingSession,
+  saved: readonly SavedTask[],
+): Promise<TicketEntry[] | null> {
+  const { signal, progress, remote } = context;
+  const store = tasksOf(context);
+  const { clone } = store;
+  const upload = beforePush(clone, {
+    url: origin.url,
+    remotes: [remote],
+    signal,
+    onNote: progress.line,
+    onWarning: progress.warn,
+  });
+  for (const { admitted, record: { candidate }, before } of saved) {
+    const { snapshot } = admitted.admission.session!;
+    await upload(candidate, snapshot.tip, origin);
+    await updateTicket(store, before, { ticket: null, candidate }, {
+      since: numberOf(snapshot.queue) + 1,
+    });
+  }
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    const snapshot = await readSnapshot(queue, signal);
+    // Each ticket names those below it, by the numbers that they get if this push wins.
+    const planned = inMemory(store);
+    const drafts: Draft[] = [];
+    for (const { admitted: { admission, request, task }, record, before: { name } } of saved) {
+      const draft = { ...draftOf(record), ...linksOf(admission, planned, task!, request) };
+      // The fence also sees a ticket that another process has made from the outbox, but has not noted yet.
+      const isUnsent = taskState(planned.get(name)!) === "unqueued";
+      if (!isUnsent || !draft.follows || await objectionOfFence(queue, snapshot, draft, signal)) {
+        return null;
+      }
+      drafts.push(draft);
+      await noteTicket(planned, name, {
+        ticket: numberOf(snapshot.queue) + drafts.length,
+        candidate: draft.candidate,
+      });
+    }
+    const { commits, entries } = await ticketCommits(queue, snapshot, drafts, {
+      clock: systemClock,
+      signal,
+    });
+    const { status } = await pushOnce(queue, {
+      updates: [{ ref: queue.names.queue, old: snapshot.queueHead, new: commits.at(-1)!.oid }],
+      commits,
+      objects: clone.objects,
+      remoteHas: [snapshot.tip, snapshot.queueHead].filter((oid) => oid !== null),
+      signal,
+    });
+    if (status !== "lost") return status === "won" ? entries : null;
+  }
+  return null;
+}
