@@ -14,6 +14,7 @@ import { openOutbox } from "../outbox/submissions.ts";
 import { participantId } from "../submit/participant.ts";
 import type { OpenHost } from "../workspace/hosted.ts";
 import type { Workspace } from "../workspace/workspace.ts";
+import { startCheckpoint } from "./checkpoint.ts";
 import type { Context } from "./context.ts";
 import type { landerOptions } from "./options.ts";
 import { type LandingSession, recentRepository, stateOrNull } from "./session.ts";
@@ -43,6 +44,7 @@ export function landerOptionsOf(
       }),
     signal: context.signal,
     ...livenessOf(context, session.queue),
+    onCheckpointDue: () => startCheckpoint(context, session.queue),
     onProgress: context.progress.update,
     onWarning: context.progress.warn,
   };

@@ -29,6 +29,13 @@ export const decisionsRef = ({ namespace, branchName }: QueueNames): string =>
 export const claimsRef = ({ namespace, branchName }: QueueNames): string =>
   `${namespace}/${branchName}/spec/repairs`;
 
+/** Which old entries a reader of tasks needs. See tasks/ledger/checkpoint.ts. */
+export const checkpointRef = ({ namespace, branchName }: QueueNames): string =>
+  `${namespace}/${branchName}/spec/checkpoint`;
+
+/** Whoever publishes a multiple of this many results writes a checkpoint. */
+export const CHECKPOINT_EVERY = 32;
+
 export interface QueueNames {
   readonly namespace: string;
   /** Short name, `main`. */

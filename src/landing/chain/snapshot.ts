@@ -20,6 +20,7 @@ import type { EntryCache } from "./entry-cache.ts";
 import { corruptChain, isBehindGap } from "./messages.ts";
 import {
   assertNoCollision,
+  checkpointRef,
   claimsRef,
   decisionsRef,
   earlyRef,
@@ -67,6 +68,8 @@ export interface Snapshot {
   readonly decisionsHead?: Oid;
   /** Set once a task was reopened. See claims.ts. */
   readonly claimsHead?: Oid;
+  /** Set once a checkpoint of the tasks was written. */
+  readonly checkpointHead?: Oid;
   /** The decoded heads. Null for a chain that does not exist or has only its genesis commit. */
   readonly queue: TicketEntry | null;
   readonly done: ResultEntry | null;
@@ -226,7 +229,9 @@ async function interpret(
   const removedHead = refs.get(removedRef(names));
   const decisionsHead = refs.get(decisionsRef(names));
   const claimsHead = refs.get(claimsRef(names));
+  const checkpointHead = refs.get(checkpointRef(names));
   return {
+    ...(checkpointHead && { checkpointHead }),
     ...(claimsHead && { claimsHead }),
     ...(removedHead && { removedHead }),
     ...(decisionsHead && { decisionsHead }),

@@ -6,6 +6,7 @@
  * live for a long time and serve concurrent calls. A method's code is loaded on its first call.
  */
 import * as z from "zod/mini";
+import { finishBackgroundWork } from "../call/background-work.ts";
 import { flagsOfCall } from "../call/caller.ts";
 import { withCallerFlags } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
@@ -224,6 +225,7 @@ export function createClient(
     } catch (error) {
       throw toAgentqError(error);
     } finally {
+      await finishBackgroundWork(context);
       for (const signal of signals) signal.removeEventListener("abort", stop);
       context.close();
       if (!shared) repository.close();

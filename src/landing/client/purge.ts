@@ -5,6 +5,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { commitInfo, type CommitReader } from "../../git/history/history.ts";
 import type { Oid } from "../../git/types.ts";
 import { systemClock } from "../../platform/clock.ts";
+import { startCheckpoint } from "../call/checkpoint.ts";
 import { hasResult, newestResult } from "../chain/early.ts";
 import { afterPush, pushOnce } from "../chain/push.ts";
 import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
@@ -58,6 +59,7 @@ export async function run(
   const document = apply
     ? await applyPurge(context, session, objects)
     : (await survey(context, queue, session.snapshot, objects)).document;
+  if (document.applied && session.snapshot.checkpointHead) startCheckpoint(context, queue);
   for (const warning of document.warnings) context.progress.warn(warning);
   await context.report(document);
   return document;

@@ -20,6 +20,8 @@ export interface CommonOptions {
   readonly signal: AbortSignal;
   readonly onProgress?: (text: string) => void;
   readonly onResult?: (entry: ResultEntry) => void;
+  /** This lander's results have taken `done` past a multiple of `CHECKPOINT_EVERY`. */
+  readonly onCheckpointDue?: () => void;
 }
 
 /** How a process takes part in landing. */

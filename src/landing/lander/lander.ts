@@ -10,6 +10,7 @@
  */
 import { type AgentqError, isAgentqError } from "../../errors.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
+import { CHECKPOINT_EVERY } from "../chain/names.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { numberOf } from "../chain/chain.ts";
 import { describeMove } from "./base-moved.ts";
@@ -69,10 +70,12 @@ export async function runLander(
   const pace = polling.createPace(queue, options);
   let snapshot = first;
   let resultsSeen = 0;
+  const noteProgress = watchForCheckpoint(session);
   try {
     for (let isFirst = true;; isFirst = false) {
       const now = clock.wall();
       if (!isFirst || snapshot === null) snapshot = await read();
+      noteProgress(snapshot);
       try {
         // Whoever publishes a result answers the tickets that it dooms.
         if (session.results > resultsSeen && options.max === undefined) {
@@ -101,6 +104,18 @@ export async function runLander(
   } finally {
     await Promise.all([release(session), snapshot && leave(session, snapshot)]);
   }
+}
+
+/** Returns a function that takes each new snapshot. */
+function watchForCheckpoint(session: Session): (snapshot: Snapshot) => void {
+  let before = { period: Infinity, results: 0 };
+  return ({ next }) => {
+    const now = { period: Math.floor(next / CHECKPOINT_EVERY), results: session.results };
+    if (now.period > before.period && now.results > before.results) {
+      session.options.onCheckpointDue?.();
+    }
+    before = now;
+  };
 }
 
 /** Observes, decides and performs until the refs have to be read again. */

@@ -5,21 +5,51 @@
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf } from "../chain/chain.ts";
+import { readDecisions } from "../chain/decision-log.ts";
 import { describeClosing } from "../chain/decision-text.ts";
-import { type Closing, isClosing, readDecisions } from "../chain/decisions.ts";
+import { type Closing, isClosing } from "../chain/decisions.ts";
 import type { Follows } from "../chain/message-schemas.ts";
+import { CHECKPOINT_EVERY } from "../chain/names.ts";
 import { ticketsFrom } from "../chain/read-ahead.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Draft } from "../outbox/request.ts";
 import { originalOf } from "../tasks/alternatives.ts";
+import type { QueueView } from "../tasks/ledger/read.ts";
+import type { Selection } from "../tasks/ledger/recall.ts";
+import type { TicketRow } from "../tasks/ledger/rows.ts";
 
 const PAGE = 250;
-/** How many finished tickets are searched for the key of a submission that was saved offline. */
-const KEY_WINDOW = 1000;
 
 /** Whether another clone has repaired the task or given it up, so that this one's ticket was not queued. */
 export const isFenced = (error: unknown): boolean =>
   isAgentqError(error, "task-taken", "task-cancelled");
+
+type Terms = Pick<TicketRow, "ticket" | "task" | "key" | "follows">;
+
+/** The first matching ticket from `first` on. Far back, only the selected tasks are searched. */
+async function findTicket(
+  { queue, snapshot }: QueueView,
+  first: number,
+  selection: Selection,
+  matches: (terms: Terms) => boolean,
+  signal: AbortSignal | undefined,
+): Promise<number | undefined> {
+  if (snapshot.checkpointHead && snapshot.next - first > CHECKPOINT_EVERY) {
+    const { readLedger } = await import("../tasks/ledger/recall.ts");
+    const { records } = await readLedger({ queue, snapshot }, {
+      ...selection,
+      state: null,
+      signal,
+    });
+    return records.tickets.find((row) => row.ticket >= first && matches(row))?.ticket;
+  }
+  for (; first <= numberOf(snapshot.queue); first += PAGE) {
+    const found = (await ticketsFrom(queue, snapshot, first, PAGE, signal))
+      .find(({ message: { ticket, agentq } }) => matches({ ...agentq, ticket }));
+    if (found) return numberOf(found);
+  }
+  return undefined;
+}
 
 export async function objectionOfFence(
   queue: Queue,
@@ -29,18 +59,18 @@ export async function objectionOfFence(
 ): Promise<AgentqError | null> {
   const { task, follows } = draft;
   if (follows === undefined) return await objectionToKey(queue, snapshot, draft, signal);
-  for (let first = follows.last + 1; first <= numberOf(snapshot.queue); first += PAGE) {
-    const later = (await ticketsFrom(queue, snapshot, first, PAGE, signal))
-      .find(({ message: { agentq } }) =>
-        agentq?.task === task || agentq?.follows?.first === follows.first
-      );
-    if (later === undefined) continue;
+  const ticket = await findTicket(
+    { queue, snapshot },
+    follows.last + 1,
+    { tickets: [follows.first] },
+    (later) => later.task === task || later.follows?.first === follows.first,
+    signal,
+  );
+  if (ticket !== undefined) {
     return new AgentqError(
       "task-taken",
-      `nothing was queued: task ${follows.first} has just been queued again from elsewhere, as ticket ${
-        numberOf(later)
-      }`,
-      { details: { ticket: numberOf(later) } },
+      `nothing was queued: task ${follows.first} has just been queued again from elsewhere, as ticket ${ticket}`,
+      { details: { ticket } },
     );
   }
   const closing = await closingOf(queue, snapshot, follows, signal);
@@ -57,23 +87,18 @@ export async function objectionOfFence(
 async function objectionToKey(
   queue: Queue,
   snapshot: Snapshot,
-  { task, key, keyFreeBelow = Math.max(0, snapshot.next - KEY_WINDOW) }: Draft,
+  { task, key, keyFreeBelow = 0 }: Draft,
   signal?: AbortSignal,
 ): Promise<AgentqError | null> {
   if (key === undefined) return null;
-  for (let first = keyFreeBelow; first <= numberOf(snapshot.queue); first += PAGE) {
-    const tickets = await ticketsFrom(queue, snapshot, first, PAGE, signal);
-    const ticket = tickets.find(({ message }) =>
-      message.agentq?.key === key && message.agentq.task !== task
-    )?.message.ticket;
-    if (ticket === undefined) continue;
-    return new AgentqError(
-      "task-taken",
-      `nothing was queued: ticket ${ticket} has the key ${JSON.stringify(key)}`,
-      { details: { ticket } },
-    );
-  }
-  return null;
+  const isRival = (other: Terms): boolean => other.key === key && other.task !== task;
+  const ticket = await findTicket({ queue, snapshot }, keyFreeBelow, { key }, isRival, signal);
+  if (ticket === undefined) return null;
+  return new AgentqError(
+    "task-taken",
+    `nothing was queued: ticket ${ticket} has the key ${JSON.stringify(key)}`,
+    { details: { ticket } },
+  );
 }
 
 /** The decision that has ended the task, unless the new ticket revives it. It may name any alternative of the ticket. */
@@ -85,7 +110,8 @@ export async function closingOf(
 ): Promise<Closing | null> {
   const newest = Math.min(last, numberOf(snapshot.queue));
   if (ticket === undefined || ticket > newest) return null;
-  const { decisions } = await readDecisions(queue, snapshot, signal);
+  const range = Array.from({ length: newest - first + 1 }, (_, index) => first + index);
+  const { decisions } = await readDecisions(queue, snapshot, signal, range);
   const closings = decisions.filter(isClosing)
     .filter((one) => first <= one.ticket && one.ticket <= newest);
   if (closings.length === 0) return null;

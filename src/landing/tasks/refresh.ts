@@ -62,7 +62,12 @@ export async function refreshTasks(
   if (stale.length > 0) {
     const { readSince } = await import("./ledger/recall.ts");
     const tickets = stale.flatMap(openQuestions);
-    const ledger = await readSince(view, tickets, { state: store.state, signal });
+    // A push that succeeded unnoticed can have given any later number.
+    const unnoted = stale.flatMap(currentTickets).flatMap(({ ticket, since }) =>
+      ticket === null ? since ?? [] : []
+    );
+    const from = unnoted.length > 0 ? Math.min(...unnoted) : undefined;
+    const ledger = await readSince(view, tickets, { from, state: store.state, signal });
     for (const task of stale) await copyFromLedger(store, view, ledger, task, signal);
   }
   return hasNews ? list() : tasks;

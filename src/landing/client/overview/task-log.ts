@@ -5,7 +5,7 @@ import type { Context } from "../../call/context.ts";
 import { type Call, flag, integer, seconds, text } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { numberOf } from "../../chain/chain.ts";
-import { readDecisions } from "../../chain/decisions.ts";
+import { readDecisions } from "../../chain/decision-log.ts";
 import type { Snapshot } from "../../chain/snapshot.ts";
 import { pollQueue } from "../../reports/follow.ts";
 import { endedSince, finishedTickets } from "../../reports/history.ts";
@@ -90,7 +90,10 @@ async function changedSince(
   ) {
     from = Math.min(from, numberOf(result));
   }
-  const { decisions } = await readDecisions(queue, snapshot, signal);
+  let { decisions } = await readDecisions(queue, snapshot, signal);
+  if (decisions.every(({ at }) => at >= time)) {
+    ({ decisions } = await readDecisions(queue, snapshot, signal, "all"));
+  }
   const decided = decisions.filter(({ at }) => at >= time).map(({ ticket }) => ticket);
   return (await changedFrom(context, view, from, decided))
     .filter((task) => isOpen(task) || task.endedAt === null || task.updatedAt >= time);

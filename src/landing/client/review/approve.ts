@@ -9,13 +9,8 @@ import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { type Call, callback, flag, waitOptions } from "../../call/options.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import {
-  type Decision,
-  decisionOn,
-  prepareDecision,
-  readDecisions,
-  recordDecision,
-} from "../../chain/decisions.ts";
+import { prepareDecision } from "../../chain/decision-log.ts";
+import { type Decision, decisionOn, recordDecision } from "../../chain/decisions.ts";
 import { describeClosing } from "../../chain/decision-text.ts";
 import { findResult } from "../../chain/early.ts";
 import type { Approval } from "../../chain/message-schemas.ts";
@@ -133,9 +128,6 @@ async function earlierApproval(
   if (decision) throw nothingToApprove(describeClosing(decision), again);
   if (entry.message.candidate !== result.candidate) {
     throw nothingToApprove(`the commit of ticket ${ticket} was purged from the origin`, again);
-  }
-  if (ticket < (await readDecisions(queue, snapshot, signal)).from) {
-    throw nothingToApprove(`ticket ${ticket} is too old to tell whether it was declined`, again);
   }
   await assertNotReplaced(queue, snapshot, ticket, signal);
   return null;

@@ -6,13 +6,15 @@ import type { Context } from "../../call/context.ts";
 import { type LandingSession, printableRemote } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
-import { isClosing, readDecisions } from "../../chain/decisions.ts";
+import { readDecisions } from "../../chain/decision-log.ts";
+import { isClosing } from "../../chain/decisions.ts";
 import { unknownTicket } from "../../chain/snapshot.ts";
 import { importTask, recordOfShared, stackAround } from "../../tasks/import.ts";
 import { union } from "../../tasks/inherit.ts";
 import type { Ledger, SharedTask } from "../../tasks/ledger/derive.ts";
 import type { QueueView } from "../../tasks/ledger/read.ts";
 import { refreshTasks } from "../../tasks/refresh.ts";
+import { inMemory } from "../../tasks/store.ts";
 import type { Task } from "../../tasks/task.ts";
 import { deepenToForks } from "../../storage/deepen.ts";
 import { ledgerFrom, mayBeShared } from "./lookup.ts";
@@ -65,13 +67,25 @@ export async function importStack(
   return recordOfShared(store, queue, task)!;
 }
 
+/** The record of a task that is over. A cancelled one is not stored, because `--revive` would need its commits. */
+export function importWithoutCommits(
+  context: Context,
+  session: LandingSession,
+  task: SharedTask,
+): Promise<Task> {
+  const store = task.state === "landed"
+    ? { ...tasksOf(context), isCopy: true }
+    : inMemory(tasksOf(context));
+  return importTask(store, { ...session, remote: printableRemote(context) }, task, context.signal);
+}
+
 /** Records the ended tasks that had one of these commits, so that a clone which got them by git cannot revive them. */
 export async function importCancelled(
   context: Context,
   session: LandingSession,
   commits: readonly Oid[],
 ): Promise<void> {
-  const { decisions } = await readDecisions(session.queue, session.snapshot, context.signal);
+  const { decisions } = await readDecisions(session.queue, session.snapshot, context.signal, "all");
   for (const { ticket, candidate } of decisions.filter(isClosing)) {
     if (!commits.includes(candidate) || ticket > numberOf(session.snapshot.queue)) continue;
     const { ledger, task } = await findInLedger(context, session, ticket);

@@ -15,32 +15,32 @@ import { listPaths } from "../../../git/paths/path-quote.ts";
 import { updateRef } from "../../../git/refs/ref-update.ts";
 import { type Oid } from "../../../git/types.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { startCheckpoint } from "../../call/checkpoint.ts";
 import { worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { shortIds } from "../../integrate/earlier-work.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
-import { originalOf } from "../../tasks/alternatives.ts";
-import { ownChange, taskHistory } from "../../tasks/change.ts";
 import { endOf, holdingsAt, holds, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
-import { union } from "../../tasks/inherit.ts";
-import { hasKey, parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
+import { recordOfShared } from "../../tasks/import.ts";
+import { hasKey, type SharedTask } from "../../tasks/ledger/derive.ts";
+import { NEARBY, resultsBeyond } from "../../tasks/ledger/recall.ts";
 import { argumentFor, describeTask, fieldsFor } from "../../tasks/naming.ts";
 import { findTasks, type Task } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
 import type { Admission } from "../admit/types.ts";
 import { reopenedTask } from "../prepare/task.ts";
-import { fetchingInto, moveWorktree } from "../requeue.ts";
+import { moveWorktree } from "../requeue.ts";
 import { resolvingTask } from "../resolution/admit.ts";
 import type { Queued } from "../types.ts";
 import { rivalClaim } from "./claims.ts";
-import { editsOf, isSameEdit } from "./edits.ts";
-import { importStack } from "./import.ts";
+import { importStack, importWithoutCommits } from "./import.ts";
 import { ledgerFrom } from "./lookup.ts";
 import { vetoOf } from "./objections.ts";
 import { noteRefusedKey } from "./refused-key.ts";
+import { compareWithTask } from "./same-job.ts";
 
 type Found = { readonly queued: Queued } | {
   readonly admission: Admission;
@@ -67,6 +67,8 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   }
   const { tip, queue: newest } = session.snapshot;
   const ledger = await ledgerFrom(context, session, { key });
+  // Older landers write no checkpoint.
+  if (resultsBeyond(ledger, session.snapshot) >= NEARBY) startCheckpoint(context, session.queue);
   const shared = ledger.tasks.findLast((task) => hasKey(task, key!));
   request = { ...request, keyFreeBelow: numberOf(newest) + 1 };
   if (shared === undefined) return { admission, request };
@@ -85,15 +87,20 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
     );
   }
 
-  const task = await importStack(context, session, ledger, shared);
+  const store = tasksOf(context);
+  const { clone } = store;
+  // Nobody works on a task that is over, so a shallow clone need not fetch the history down to it.
+  const isRemote = clone.shallow.size > 0 && ["landed", "closed"].includes(shared.state) &&
+    !recordOfShared(store, session.queue, shared);
+  const task = isRemote
+    ? await importWithoutCommits(context, session, shared)
+    : await importStack(context, session, ledger, shared);
   const isOwnRepeat = task.worktree !== ELSEWHERE && task.head === candidate &&
     shared.state !== "landed";
   const isNamed = admission.replace !== undefined &&
     findTasks([task], admission.replace).length > 0;
   if (isOwnRepeat || isNamed && shared.state !== "landed") return { admission, request };
 
-  const store = tasksOf(context);
-  const { clone } = store;
   const below = holdingsAt(clone, store.list(), candidate, tip).findLast((one) =>
     one.task.id !== task.id
   );
@@ -108,36 +115,15 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   if (shared.state === "closed") refuse(vetoOf(task));
 
   const { ticket } = shared.last;
-  const original = originalOf(shared.row)!;
-  const { message } = await session.queue.chains.find("queue", newest!, original, context.signal);
-  const queued = {
-    base: parentLink(message.agentq?.after)?.commit ?? null,
-    head: message.candidate,
-  };
-  const [ours, theirs] = await fetchingInto(context, session, () => {
-    const others = taskHistory(clone.objects, store.list().filter(({ id }) => id !== task.id));
-    return Promise.resolve(
-      [
-        editsOf(others, ownChange(others, { base, head: candidate }, tip)),
-        editsOf(
-          others,
-          ownChange(others, queued, message.agentq?.base ?? message.agentq?.tip ?? tip),
-        ),
-      ] as const,
-    );
-  });
-  // On top of its own landing, a job finds some or all of its edits made.
-  const paths = shared.state === "landed" || ours.size === 0
-    ? [...ours.keys()]
-    : union([...ours.keys()], [...theirs.keys()]);
-  const differing = paths.filter((path) => !isSameEdit(ours.get(path), theirs.get(path)));
+  const change = { base, head: candidate };
+  const { isEmpty, differing } = await compareWithTask(context, session, change, shared, isRemote);
   const isRefused = shared.state === "refused" || shared.state === "blocked";
   const isHere = isStrict && task.worktree === (request.worktree ?? null);
   const unlessContinued = (error: AgentqError): Found => ({
     admission: { ...admission, keyOwner: { id: task.id, refuse: () => refuse(error) } },
     request,
   });
-  if (isRefused && ours.size > 0 && (shared.needs !== "approval" || differing.length > 0)) {
+  if (isRefused && !isEmpty && (shared.needs !== "approval" || differing.length > 0)) {
     const rival = isStrict && shared.claim && rivalClaim(context, [shared.claim], task);
     if (rival) refuse(claimedBy(rival.by, task, key!));
     if (isHere && request.subject !== task.title) return unlessContinued(secondTask(task, key!));
@@ -152,7 +138,7 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   const { worktree = null } = worktreeOf(context);
   await store.update(task.name, (now) => now.worktree === ELSEWHERE ? { ...now, worktree } : now);
   // The second copy must not land with this worktree's next task.
-  if (ours.size > 0) {
+  if (!isEmpty) {
     if (candidate !== task.head && !isReadOnly(clone.commonDir)) {
       const ref = BACKUP_REFS + candidate.slice(0, 12);
       updateRef(clone, { ref, new: candidate });

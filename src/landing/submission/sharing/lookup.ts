@@ -12,7 +12,7 @@ import { originalOf } from "../../tasks/alternatives.ts";
 import type { Ledger, SharedTask } from "../../tasks/ledger/derive.ts";
 import type { Reader } from "../../tasks/ledger/document.ts";
 import type { LedgerOptions, QueueView } from "../../tasks/ledger/read.ts";
-import type { Selection } from "../../tasks/ledger/recall.ts";
+import type { Recalled, Selection } from "../../tasks/ledger/recall.ts";
 
 const ledgerOptionsOf = (context: Context): LedgerOptions => ({
   state: stateOrNull(context),
@@ -24,7 +24,7 @@ export async function ledgerFrom(
   context: Context,
   view: QueueView,
   selection: Selection = {},
-): Promise<Ledger> {
+): Promise<Recalled> {
   const { readLedger } = await import("../../tasks/ledger/recall.ts");
   return await readLedger(view, { ...selection, ...ledgerOptionsOf(context) });
 }

@@ -1,5 +1,6 @@
 /** Reads the tickets and results of a queue from some number on. */
 import type { Oid, Origin } from "../../../git/types.ts";
+import { systemClock } from "../../../platform/clock.ts";
 import { expectMuchWork } from "../../../platform/jit.ts";
 import { createChainReader, type Entry, type NumberedChain, numberOf } from "../../chain/chain.ts";
 import { readClaims } from "../../chain/claims.ts";
@@ -15,6 +16,8 @@ import { type ResultRow, resultRow, type Row, type TicketRow, ticketRow } from "
 
 /** A shorter range is read through the queue's own caches, and is not worth a file. */
 const SHORT = 32;
+/** Between so many rows, a lander in the same process gets its turn. */
+const ROWS_AT_ONCE = 100;
 
 export interface QueueView {
   readonly queue: Queue;
@@ -33,7 +36,7 @@ interface Cached {
   readonly done: readonly ResultRow[];
 }
 
-export interface Range {
+export interface RowRange {
   readonly records: Omit<Records, "decisions">;
   /** It is higher than was asked for if the origin lacks the older entries. */
   readonly first: number;
@@ -46,7 +49,7 @@ export async function readRange(
   view: QueueView,
   from: number,
   { state, signal }: LedgerOptions,
-): Promise<Range> {
+): Promise<RowRange> {
   const { snapshot } = view;
   const isLong = numberOf(snapshot.queue) - from > SHORT;
   const file = ledgerFile<Cached>(isLong ? state : null, view.queue, "rows");
@@ -74,6 +77,7 @@ export async function readRange(
       const index = numberOf(at) - (known[0]?.ticket ?? 0);
       if (known[index]?.oid === at.oid) return [...known.slice(0, index + 1), ...rows.reverse()];
       rows.push({ ...await toRow(at), oid: at.oid });
+      if (rows.length % ROWS_AT_ONCE === 0) await systemClock.sleep(0, signal);
       at = numberOf(at) === from ? null : await chains.before(chain, at, signal).catch(nullIfGap);
     }
     return rows.reverse();
@@ -96,7 +100,7 @@ export async function readRange(
     results[0]?.ticket ?? Math.min(from, snapshot.next),
   );
   if (tickets.at(-1) !== cached.queue.at(-1) || results.at(-1) !== cached.done.at(-1)) {
-    const kept = covered;
+    const kept = snapshot.checkpointHead ? Math.max(covered, from) : covered;
     file.write({ queue: since(tickets, kept), done: since(results, kept) });
   }
 

@@ -1,0 +1,17 @@
+/** Writes the checkpoint of the tasks in the background of a call. */
+import { createChainReader } from "../chain/chain.ts";
+import { type Queue, readSnapshot } from "../chain/snapshot.ts";
+import { startBackgroundWork } from "./background-work.ts";
+import type { Context } from "./context.ts";
+import { stateOrNull } from "./session.ts";
+
+export function startCheckpoint(context: Context, shared: Queue): void {
+  startBackgroundWork(context, "writing the checkpoint", async (signal) => {
+    const { writeCheckpoint } = await import("../tasks/ledger/summarize.ts");
+    // A lander trims the cache of its own reader at any time.
+    const known = { get: shared.chains.commits.get, put() {}, save() {} };
+    const queue = { ...shared, chains: createChainReader(shared.origin, known) };
+    const snapshot = await readSnapshot(queue, signal);
+    await writeCheckpoint({ queue, snapshot }, { state: stateOrNull(context), signal });
+  });
+}
