@@ -15,7 +15,7 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-for (const version of ["0.2.0", "0.4.0", "0.5.0", "0.6.0"]) {
+for (const version of ["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -43,7 +43,9 @@ scenario(
   },
 );
 
-for (const [requires, version] of [["0.5", "0.4.0"], ["0.6", "0.5.0"], ["0.7", "0.6.0"]]) {
+const TOO_OLD = [["0.5", "0.4.0"], ["0.6", "0.5.0"], ["0.7", "0.6.0"], ["0.8", "0.7.0"]];
+
+for (const [requires, version] of TOO_OLD) {
   scenario(
     `where ${requires} is required, ${version} queues and reads results but lands nothing`,
     async () => {

@@ -24,12 +24,13 @@ const REFUSED_STACK = "cd ../ben && echo Bye > greeting.txt && agentq submit -m 
 const COLLISION = "cd ../ada && echo Ada > app.py && agentq submit -m Ada --no-wait && " +
   "cd ../ben && echo Ben > app.py && agentq submit -m Ben --no-wait";
 /** An example needs a command that ends by itself, and whose result does not depend on the version. */
-const COMPARED = /^agentq (?!init|self-test|log --follow)/m;
+const COMPARED = /^agentq (?!init|self-test|log --follow|queue \w+ night)/m;
 /** These set-ups differ from the shared ones because `init` has run, or because the example is newer than 0.4. */
 const OWN_SETUPS = [
-  [/agentq (reopen|abandon) t1/, REFUSED_STACK],
-  [/agentq reopen t3 --with/, COLLISION],
-  [/agentq reopen t3/, `${COLLISION} && agentq land`],
+  [/agentq (reopen|abandon) t?1|reopen --next/, REFUSED_STACK],
+  [/agentq reopen t?3 --with/, COLLISION],
+  [/agentq cancel 41/, COLLISION],
+  [/agentq reopen t?3/, `${COLLISION} && agentq land`],
   [/agentq start --branch/, "cd ../ada && git push -q origin HEAD:refs/heads/release"],
   [/--set-aside/, WORK],
   [/agentq revert 8/, `${WORK} && agentq submit`],
@@ -96,6 +97,8 @@ function compareExample(release: Version, block: string): void {
   const script = block.replace(/3f9c2d41|1f3c9a7be042/g, "$(git rev-parse HEAD)")
     .replace(/(?<=(agentq (wait|show|cancel)|--with) )7/g, "1")
     .replace("reopen t3", "reopen t1")
+    .replace("reopen 3", "reopen 2")
+    .replace("cancel 41", "cancel 1")
     .replace("# edit more files", "echo search > search.txt")
     .replace("# fix it", "echo Hello again > greeting.txt")
     .replace(/^(?=agentq submit -m "Fix the crash")/m, "echo fixed > crash.txt\n");
@@ -105,16 +108,16 @@ function compareExample(release: Version, block: string): void {
   assertSameResults(release, `${INIT} && cd ../empty && ${setup ?? "cd ../ada"}`, stepsIn);
 }
 
-for (
-  const [previous, release, tourStep] of [["0.4.0", "0.5.0", 1], ["0.5.0", "0.6.0", 3]] as const
-) {
+const RELEASES = [["0.4.0", "0.5.0"], ["0.5.0", "0.6.0"], ["0.6.0", "0.7.0"]] as const;
+
+for (const [previous, release] of RELEASES) {
   /** A script that both manuals show runs only once. */
   const seen = new Set<string>();
   const isNew = (script: string) => !seen.has(script) && seen.add(script);
 
   for (const manual of [previous, release]) {
     const subject = `settings of ${release}, manual of ${manual}`;
-    for (const [page, setup] of sample(toursOf(manual), tourStep)) {
+    for (const [page, setup] of sample(toursOf(manual), 3)) {
       test(`${subject}: the steps of ${page}`, LIMIT, () => {
         const steps = stepsOf(pagesOf(manual).get(page));
         const script = steps.map(({ command }) => command).join("\n");

@@ -22,7 +22,7 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"];
+const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"];
 const isBefore = (a: string, b: string): boolean => VERSIONS.indexOf(a) < VERSIONS.indexOf(b);
 
 /** Returns a function that defines a test for each version from `first` on. */
@@ -250,6 +250,34 @@ since("0.6.0")("decisions: each one stands, and the open ticket can be approved"
   assert.match(json(["approve", "2", "--yes"], { ...clone, status: 2 }).error.message, /gave up/);
   json(["approve", "3", "--yes"], clone);
   assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "approved.sql", "open.sql"]);
+});
+
+since("0.7.0")("keys: a new clone finds the landed job, and repairs the refused one", (version) => {
+  const { dir, json } = unpack(`${version}/shared-tasks`);
+  const origin = join(dir, "origin.git");
+  const first = git(origin, "rev-parse", "main^");
+  const repeat = (key: string) => {
+    git(dir, "clone", "-q", "origin.git", key);
+    git(join(dir, key), "remote", "set-url", "origin", "/mnt/origin.git");
+    git(join(dir, key), "reset", "-q", "--hard", first);
+    commit(join(dir, key), "Second attempt", { [`${key}.txt`]: "good\n" });
+    return json(["submit", "--key", key], { cwd: key });
+  };
+
+  assert.equal(repeat("landed").ticket, 0);
+  assert.equal(repeat("refused").number, 1);
+  assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "landed.txt", "refused.txt"]);
+});
+
+since("0.7.0")("claim: the withdrawn task is open to others, and its repair lands", (version) => {
+  const { dir, json } = unpack(`${version}/shared-tasks`);
+  const open = () =>
+    json(["status", "--remote", "/mnt/origin.git"]).open.map(({ number }) => number);
+
+  assert.deepEqual(open(), [1, 2]);
+  json(["submit"], { cwd: "clone" });
+  assert.equal(git(join(dir, "origin.git"), "show", "main:claimed.txt"), "fixed");
+  assert.deepEqual(open(), [1]);
 });
 
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {

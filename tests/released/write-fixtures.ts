@@ -1,9 +1,9 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
- * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0) and
- * ea6c0734 (0.6.0). Never write them again to make a test pass.
+ * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
+ * ea6c0734 (0.6.0) and feb46023 (0.7.0). Never write them again to make a test pass.
  *
- *   git worktree add ../released ea6c0734 && ../released/compile.sh
+ *   git worktree add ../released feb46023 && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -198,6 +198,23 @@ function writeDecisions(): void {
   archive("decisions", dir, "origin.git", "clone", "state");
 }
 
+/**
+ * Each task has its file's name as its key. Task 0 landed, and 1 failed its check. Task 2 was reopened while it waited,
+ * so only the claim on its repair tells that it was not cancelled. Its fix is not yet committed.
+ */
+function writeSharedTasks(): void {
+  const settings = { requires: "0.7", verify: [{ run: "! grep bad *.txt" }], method: "squash" };
+  const { dir, clone, submit, agentq } = landingPlace({ "agentq.json": JSON.stringify(settings) });
+  for (const [key, text] of [["landed", "good"], ["refused", "bad"], ["claimed", "good"]]) {
+    submit({ [`${key}.txt`]: `${text}\n` }, ["--no-wait", "--key", key]);
+  }
+  agentq(["reopen", "2"]);
+  agentq(["land"]);
+  writeFileSync(join(clone, "claimed.txt"), "fixed\n");
+  assert.match(git(join(dir, "origin.git"), "log", "refs/weave/main/spec/repairs"), /"claims"/);
+  archive("shared-tasks", dir, "origin.git", "clone", "state");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -265,6 +282,7 @@ writeTaskNotes();
 writeCopies();
 writeTasks();
 writeDecisions();
+writeSharedTasks();
 writeOutbox();
 writeRefusal();
 writeVerdict();

@@ -21,7 +21,7 @@ import { C_PROJECT, read, served } from "./project.ts";
 const SKILL_FILE = ".agents/skills/agentq/SKILL.md";
 const APPLY = ["init", "--upgrade", "--apply"];
 
-for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]) {
+for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]) {
   scenario(`the files of ${version} become today's, and land`, async () => {
     const { agent } = await served(C_PROJECT);
     const old = { binary: releasedBinary(version) };
@@ -98,7 +98,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
   });
 }
 
-for (const version of ["0.4.0", "0.5.0"]) {
+for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0"]) {
   scenario(
     `the instructions of ${version} for approvals and labels stay of their kind`,
     async () => {

@@ -13,6 +13,34 @@ export const RELEASED_LABEL = "e5a1fca9";
 
 export const RELEASED: readonly (Instructions & { version: string; route: Route })[] = [
   {
+    version: "0.7",
+    route: "direct",
+    section: "63b5ff35 3c0c4f19 4e80250a 78a990b9 bf41db77 1b708971 2e203fac 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb 6a04d513 a2536b66 a285cf46 a5c735f5 ccf49cdf 380fd3eb 3f102a91 fd8dab4c d4d5e656 7877ed5c a3d95c5b 417620d4 59ce212e",
+  },
+  {
+    version: "0.7",
+    route: "github",
+    section: "63b5ff35 3c0c4f19 babc579d 3f473c43 beb598c6 4e711e25 e769b4a1 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb 2389b3b9 5d5ef9c0 3f473c43 4b92f81f 76960a3f a285cf46 16c657b4 ccf49cdf 380fd3eb 3f102a91 fd8dab4c d4d5e656 7877ed5c a3d95c5b 417620d4 59ce212e",
+  },
+  {
+    version: "0.7",
+    route: "gitlab",
+    section: "63b5ff35 3c0c4f19 babc579d 890a3861 beb598c6 4e711e25 e769b4a1 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb 2389b3b9 5d5ef9c0 890a3861 4b92f81f 76960a3f a285cf46 16c657b4 ccf49cdf 380fd3eb 3f102a91 fd8dab4c d4d5e656 7877ed5c a3d95c5b 417620d4 59ce212e",
+  },
+  {
+    version: "0.7",
+    route: "gitea",
+    section: "63b5ff35 3c0c4f19 babc579d 59083a5e beb598c6 4e711e25 e769b4a1 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb 2389b3b9 5d5ef9c0 59083a5e 4b92f81f 76960a3f a285cf46 16c657b4 ccf49cdf 380fd3eb 3f102a91 fd8dab4c d4d5e656 7877ed5c a3d95c5b 417620d4 59ce212e",
+  },
+  {
     version: "0.6",
     route: "direct",
     section: "63b5ff35 3c0c4f19 4e80250a 78a990b9 bf41db77 00057a1a 2e203fac 30fb236c",
