@@ -10,7 +10,7 @@
 set -eu
 cd "$(dirname "$0")"
 
-targets="linux-x64 linux-arm64 linux-x64-musl linux-arm64-musl android-arm64 darwin-x64 darwin-arm64 windows-x64"
+targets="linux-x64 linux-arm64 linux-x64-musl linux-arm64-musl android-x64 android-arm64 darwin-x64 darwin-arm64 windows-x64"
 usage() {
   echo "usage: ./compile.sh [--target NAME]... [--all]   (NAME: $targets)" >&2
   exit 64

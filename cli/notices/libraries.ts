@@ -1,4 +1,4 @@
-/** Where the notices of Bun and of its libraries come from. The names are those in Bun's own notice. */
+/** Where the notices of Bun and of its libraries come from. The names are those in Bun's own notice or Cargo.lock. */
 
 export interface Upstream {
   readonly name: string;
@@ -43,6 +43,7 @@ export const UPSTREAMS: readonly Upstream[] = [
   upstream("lsquic", "litespeedtech/lsquic", "v4.9.3", ["LICENSE", "LICENSE.chrome"]),
   upstream("mimalloc", "oven-sh/mimalloc", "1beadf9651a7bfdec6b5367c380ecc3fe1c40d1a", ["LICENSE"], /^libmimalloc\d/),
   upstream("picohttp", "h2o/picohttpparser", "f8326098f63eefabfa2b6ec595d90e9ed5ed958a", ["picohttpparser.c"]),
+  upstream("rust-argon2", "sru-systems/rust-argon2", "ed81866f163f0c7026aa6fd8388adf37242eb32a", ["LICENSE-MIT", "LICENSE-APACHE"]),
   upstream("Tigerbeetle's IO code", "tigerbeetle/tigerbeetle", "532c8b70b9142c17e07737ab6d3da68d7500cbca"),
   upstream("tinycc", "oven-sh/tinycc", "29985a3b59898861442fa3b43f663fc1af2591d7", ["libtcc.c", "COPYING"], /^tcc$/),
   upstream("uSockets", "uNetworking/uSockets", "v0.8.8", ["src/libusockets.h", "LICENSE"]),

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { parse as parseJsonc, type ParseError } from "jsonc-parser";
 import { parse as parseToml } from "smol-toml";
 import * as z from "zod";
-import { POLYFILLS } from "../../cli/notices/libraries.ts";
+import { POLYFILLS, UPSTREAMS } from "../../cli/notices/libraries.ts";
 import { downloadText, type Servers } from "./download.ts";
 
 export interface LockedPackage {
@@ -44,11 +44,18 @@ const bunLock = z.object({
 
 const npmRelease = identity.extend({ dist: z.object({ integrity }) });
 
+/** A crate without a source is Bun's own, or a vendored copy whose notice must come from its repository. */
+function assertCovered({ name, version }: z.output<typeof identity>): void {
+  const isOwn = /^bun[_-]/.test(name) || version === "0.0.0";
+  if (isOwn || UPSTREAMS.some((upstream) => upstream.name === name.replaceAll("_", "-"))) return;
+  throw new Error(`Bun vendors ${name} ${version}, which UPSTREAMS does not list`);
+}
+
 /** A lock file does not say which crates are linked, so this includes those that only build or test Bun. */
 export function cratesIn(lock: string, servers: Servers): LockedPackage[] {
-  // The crates without a source are in Bun's own tree.
-  const crates = cargoLock.parse(parseToml(lock)).package.filter(({ source }) => source);
-  return crates.map(({ name, version, source, checksum }) => {
+  const crates = cargoLock.parse(parseToml(lock)).package;
+  crates.filter(({ source }) => !source).forEach(assertCovered);
+  return crates.filter(({ source }) => source).map(({ name, version, source, checksum }) => {
     if (source !== CRATES_IO) throw new Error(`${name} has the unsupported source ${source}`);
     if (!checksum) throw new Error(`${name} has no checksum`);
     return {

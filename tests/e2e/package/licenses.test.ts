@@ -181,6 +181,7 @@ for (
     ["a crate without a checksum", CARGO_LOCK, cargoLock.replace(/checksum.*/, ""), /no checksum/],
     ["a crate from git", CARGO_LOCK, cargoLock.replace("registry+", "git+"), /unsupported source/],
     ["a crate without a licence", CARGO_LOCK, unlicensed, /states no licence/],
+    ["a new vendored crate", CARGO_LOCK, cargoLock.replace("lol_html", "other"), /vendors other/],
     ["an empty Cargo.lock", CARGO_LOCK, "", /expected array/],
     ["a truncated bun.lock", BUN_LOCK, bunLock.slice(0, -3), /not valid JSON/],
     ["a path as a name", BUN_LOCK, bunLock.replace("util@", "../util@"), /must match pattern/],

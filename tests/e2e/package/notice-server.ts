@@ -57,6 +57,8 @@ for (const { repository, ref, files } of UPSTREAMS) {
 
 const crates = [
   { name: "bun_core", version: "0.0.0" },
+  { name: "lol_html", version: "2.7.2" },
+  { name: "rust-argon2", version: "3.0.0" },
   await publishCrate("dual", "1.0.0", { license: "MIT OR Apache-2.0" }, {
     "LICENSE-MIT": "Crate terms: MIT",
     "LICENSE-APACHE": "Crate terms: Apache",
