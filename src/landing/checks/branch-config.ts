@@ -148,7 +148,8 @@ const PROTECTIVE_KEYS = ["verify", "verifyTimeout", "ticketCommands", "sandbox"]
 export const STOP_OLD_LANDERS: string =
   `Write a check in ${CONFIG_FILE} as an object, such as "verify": [{"run": "npm test"}]. That stops landers older than 0.3.`;
 
-const UPGRADE = "Upgrade agentq on this machine. Tickets stay queued.";
+const UPGRADE =
+  "Upgrade agentq on this machine. Then restart any lander or MCP server, because it keeps running the old version. Tickets stay queued.";
 
 /** The tree entry of `agentq.json`, or null if the tree has none. */
 export function branchConfigEntry(

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { commit, git } from "../../helpers/git.ts";
-import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
-import { makeOrigin } from "../harness/origin.ts";
-import { scenario } from "../harness/scenario.ts";
+import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
+import { results } from "../harness/chains.ts";
+import { makeOrigin, pushOutside } from "../harness/origin.ts";
+import { scenario, until } from "../harness/scenario.ts";
 
 const config = (settings) => ({ "agentq.json": JSON.stringify({ requires: "0.4", ...settings }) });
 const doctorWarnings = async (agent) =>
@@ -101,4 +102,20 @@ scenario("a declared cache is kept although it is not ignored", async () => {
     agentCommit(agent, { [name]: "" });
     await runJson(agent, ["submit"]);
   }
+});
+
+scenario("a running lander that meets a newer requires says to restart it", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin);
+  const lander = start(makeAgent(origin), ["land", "--watch"]);
+  agentCommit(agent, { a: "" });
+  await runJson(agent, ["submit", "--no-wait"]);
+  await until("the first landing", () => results(origin).length === 1);
+
+  pushOutside(origin, config({ requires: "99.0", verify: [{ run: "true" }] }));
+  agentCommit(agent, { b: "" });
+  await runJson(agent, ["submit", "--no-wait"]);
+  const { status, stderr } = await lander.done;
+  assert.match(stderr, /requires agentq 99.0[^]*restart any lander/);
+  assert.deepEqual([status, results(origin).length], [2, 1]);
 });
