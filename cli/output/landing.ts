@@ -59,6 +59,9 @@ export function describeResult(
     ...result.unchecked && result.outcome === "landed"
       ? [skipped.length > 0 ? "no check ran" : "no check ran, because the branch requires none"]
       : [],
+    ...result.checksIgnored && result.outcome === "landed"
+      ? ["warning: weave landed this, so any checks in agentq.json did not run"]
+      : [],
     ...skipped.length > 0
       ? [`skipped, because no matching path changed: ${skipped.join(", ")}`]
       : [],

@@ -11,12 +11,20 @@ import type { ResultDocument, ShowDocument } from "./schemas.ts";
 import type { Snapshot } from "./chain/snapshot.ts";
 import { adviseOnBreakage } from "./train/broken/advice.ts";
 
+/** The fields which say that a ticket landed without checks. Empty for any other result. */
+export function missingChecks(
+  { landed, agentq }: ResultEntry["message"],
+): Pick<ResultDocument, "unchecked" | "checksIgnored"> {
+  if (!landed) return {};
+  if (agentq === undefined) return { checksIgnored: true };
+  // A result without a tree does not say whether checks ran.
+  return agentq.tree && !agentq.verify && !agentq.run ? { unchecked: true } : {};
+}
+
 export function documentOfResult({ message }: ResultEntry): ResultDocument {
   const landed = message.landed ?? null;
   const { warnings, accepts, blame, flaky, method, run, skipped, urgent, allowProtected } =
     message.agentq ?? {};
-  // A result without a tree does not say whether checks ran.
-  const isUnchecked = landed !== null && !!message.agentq?.tree && !message.agentq.verify && !run;
   return {
     schema: "agentq.result/1",
     ticket: message.ticket,
@@ -38,7 +46,7 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     ...(message.agentq?.broken && adviseOnBreakage(message.ticket, message.agentq.broken)),
     ...(flaky && { flaky }),
     ...(skipped && { skipped }),
-    ...(isUnchecked && { unchecked: true }),
+    ...missingChecks(message),
     ...(urgent && { urgent }),
     ...(allowProtected && { allowProtected }),
     ...(message.agentq?.approvedBy && { approvedBy: message.agentq.approvedBy }),

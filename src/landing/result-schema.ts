@@ -98,6 +98,8 @@ export const resultDocument = z.object({
   skipped: z.optional(z.array(z.string())),
   /** The ticket landed, and no check ran on it. */
   unchecked: z.optional(z.boolean()),
+  /** weave landed the ticket. It runs the ticket's own command, but not the checks in `agentq.json`. */
+  checksIgnored: z.optional(z.boolean()),
   /** The ticket was submitted with `--urgent`. */
   urgent: z.optional(z.boolean()),
   /** The ticket was submitted with `--allow-protected`. */

@@ -6,7 +6,8 @@ import { holderOf } from "../../src/landing/lease/held-lock.ts";
 import type { LanderLiveness } from "../../src/landing/lease/lander-liveness.ts";
 import { acquireLock } from "../../src/landing/lease/lock.ts";
 import { readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import { scene } from "./scene.ts";
+import { chainCommit } from "./chain-fixture.ts";
+import { LOCK, scene } from "./scene.ts";
 
 const TTL = 120_000;
 
@@ -112,4 +113,24 @@ test("a lander that cannot release the lock marks its liveness file as left", as
   known.life = "gone";
   await turn(TTL);
   assert.deepEqual(calls, ["show new", "tidy", "leave"]);
+});
+
+test("a holder renews within weave's 30 seconds once a ticket of weave's waits", async () => {
+  const { queue, world, run, submit, fake } = await scene();
+  const candidate = await submit("ahead");
+  const clock = world.clock("me");
+  const held = await acquireLock(queue, await readSnapshot(queue), { clock, me: "me", ttl: TTL });
+  async function renewsWithin(ms: number): Promise<boolean> {
+    const before = fake.refs.get(LOCK);
+    await run(clock.sleep(ms));
+    return fake.refs.get(LOCK) !== before;
+  }
+  assert.deepEqual([await renewsWithin(39_000), await renewsWithin(2000)], [false, true]);
+
+  const ticket = { kind: "ticket", ticket: 1, candidate, submitter: "weave" };
+  const { content } = chainCommit([fake.refs.get(queue.names.queue), candidate], ticket, 0);
+  fake.refs.set(queue.names.queue, fake.write("commit", content));
+  await submit("behind");
+  for (let i = 0; i < 5; i++) assert.ok(await renewsWithin(16_000));
+  await run(held.release());
 });

@@ -7,6 +7,7 @@ import type { NewCommit } from "../chain/chain-commit.ts";
 import { type Control, lockCommit, readControl } from "./control.ts";
 import { pushOnce } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { watchWeaveTickets, WEAVE_TTL_MS } from "./weave.ts";
 
 /** How often a holder checks for a takeover, cancellation or pause between renewals. */
 const POLL_MS = 5000;
@@ -25,7 +26,7 @@ export interface LockOptions {
   readonly clock: Clock;
   /** The participant id of this process, which is unique. */
   readonly me: string;
-  /** The lease ttl in milliseconds. The lock is renewed every third of it. */
+  /** The lease ttl in milliseconds. The lock is renewed every third of it, or sooner while weave waits. */
   readonly ttl: number;
 }
 
@@ -92,6 +93,8 @@ export function hold(
   let attempt: Control["published"] = null;
   let renewedAt = state.started;
   let readAt = -Infinity;
+  let observed: Snapshot | null = null;
+  const mayWeaveWait = watchWeaveTickets(queue);
   let listener: ((control: Control) => void) | null = null;
   let turn: Promise<unknown> = Promise.resolve();
   /** Whether the origin's lock is known to no longer name us. */
@@ -143,6 +146,7 @@ export function hold(
     },
     async observe(snapshot) {
       if (lost.signal.aborted) return false;
+      observed = snapshot;
       if (snapshot.lockHead === head) return true;
       if (holderOf(snapshot.lock) !== me) {
         isReleased = true;
@@ -256,14 +260,22 @@ export function hold(
     }
   }
 
+  async function isDueForWeave(): Promise<boolean> {
+    if (stop.signal.aborted || observed === null) return false;
+    return clock.monotonic() - renewedAt >= WEAVE_TTL_MS / 3 && await mayWeaveWait(observed);
+  }
+
   void (async () => {
     let due = clock.monotonic() + ttl / 3;
     while (!stop.signal.aborted) {
       await clock.sleep(Math.max(0, Math.min(POLL_MS, due - clock.monotonic())), stop.signal);
       await lock.exclusive(async () => {
         if (stop.signal.aborted) return;
-        if (clock.monotonic() < due) await poll();
-        else due = clock.monotonic() + await renew();
+        if (clock.monotonic() < due) {
+          await poll();
+          if (!await isDueForWeave()) return;
+        }
+        due = clock.monotonic() + await renew();
       });
     }
   })().catch(() => {/* stopped */});

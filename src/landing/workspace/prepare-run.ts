@@ -165,6 +165,8 @@ export function createPreparer(
         CI: process.env.CI ?? "true",
         AGENTQ_TIP: base ?? repository.objects.format.zero,
         AGENTQ_REPO: landerDirectory,
+        WEAVE_LAND_ONTO: base ?? repository.objects.format.zero,
+        WEAVE_LAND_HEAD: commit,
         WEAVE_LAND_REPO: place?.clone?.workTree ?? landerDirectory,
       }).map(([name, value]) => [name, value ?? null]);
       const secrets = secretsIn(process.env, [

@@ -1,5 +1,6 @@
 /** One queue, two tools: chains written and read by a client that knows only the shared fields. */
 import assert from "node:assert/strict";
+import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
 import { git } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { entries, readChain, results } from "../harness/chains.ts";
@@ -64,6 +65,8 @@ scenario(
       candidate,
       "weavehost-1-lander",
     ]);
+    assert.equal(one.checksIgnored, true);
+    assert.match((await run(a, ["wait", "0"])).stdout, /checks in agentq.json did not run/);
     assert.equal(
       (await runJson(b, ["submit"])).ticket,
       1,
@@ -72,6 +75,20 @@ scenario(
     checkLaws(origin);
   },
 );
+
+scenario("a check of weave's sees its change between its two variables", async () => {
+  const settings = initialSettings({ verify: [{ run: "true" }] }, null, false);
+  const origin = makeOrigin({ files: { "agentq.json": JSON.stringify(settings) } });
+  const verifyCmd = "PATH=/usr/bin:/bin; " +
+    "! git diff --name-only $WEAVE_LAND_ONTO $WEAVE_LAND_HEAD | grep bad && " +
+    'test "$WEAVE_LAND_HEAD" = "$(git rev-parse HEAD)"';
+  for (const name of ["bad", "good"]) {
+    const agent = makeAgent(origin);
+    weaveSubmit(origin, agent.dir, agentCommit(agent, { [name]: "x\n" }), { verifyCmd });
+  }
+  assert.equal((await runJson(makeAgent(origin), ["wait", "1"])).checksIgnored, undefined);
+  assert.deepEqual(results(origin).map((r) => r.reason), ["verify command failed", "landed"]);
+});
 
 scenario("both tools take turns on one queue", async () => {
   const origin = makeOrigin();
