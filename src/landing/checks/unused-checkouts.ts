@@ -3,7 +3,8 @@
  * file that names the repository which used it last.
  */
 import fs from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { ownerLiveness, readLock } from "../../git/transport/file/ref-lock.ts";
 import { emptyWorktree } from "../../git/worktree/worktree-empty.ts";
 import { takeWorktreeLock } from "../../git/worktree/worktree-lock.ts";
 import { systemClock } from "../../platform/clock.ts";
@@ -87,8 +88,7 @@ function retire(pool: string, name: string): string | false {
   const [path, retired] = [join(pool, name), join(pool, REMOVED + randomBytes(8).toString("hex"))];
   const isCheckout = fs.lstatSync(join(path, ".git"), { throwIfNoEntry: false })?.isFile();
   if (!isCheckout && fs.readdirSync(path).length > 0) return false;
-  // The death of an owner on another machine cannot be proven.
-  if (isUnused(pool, name)) fs.rmSync(`${path}.lock`, { force: true });
+  if (hasExpiredLock(pool, name)) fs.rmSync(`${path}.lock`, { force: true });
   const lock = takeWorktreeLock(pool, name);
   if (lock === null) return false;
   try {
@@ -102,10 +102,27 @@ function retire(pool: string, name: string): string | false {
   }
 }
 
+/**
+ * The death of an owner on another machine cannot be proven, so its lock expires. The file system tells the time,
+ * because it has dated the heartbeat, and this process's clock may be ahead.
+ */
+function hasExpiredLock(pool: string, name: string): boolean {
+  const owner = readLock(join(pool, `${name}.lock`));
+  if (owner === "absent") return false;
+  if (owner !== "foreign" && ownerLiveness(owner, pool) === "alive") return false;
+  const probe = join(pool, `${name}.now`);
+  try {
+    fs.writeFileSync(probe, "");
+    return isUnused(pool, name, fs.statSync(probe).mtimeMs);
+  } finally {
+    fs.rmSync(probe, { force: true });
+  }
+}
+
 function removePool(pool: string): void {
-  const isIdle = idleTime(pool) > UNUSED_MS;
   for (const name of fs.readdirSync(pool)) {
-    if (isIdle || !name.endsWith(".lock")) fs.unlinkSync(join(pool, name));
+    const isHeld = name.endsWith(".lock") && !hasExpiredLock(pool, basename(name, ".lock"));
+    if (!isHeld) fs.unlinkSync(join(pool, name));
   }
   fs.rmdirSync(pool);
 }
@@ -125,8 +142,8 @@ export function removeCheckout(path: string, hasTime?: () => boolean): boolean {
 }
 
 /** A checkout's heartbeat file is touched when it is locked, and while a check runs. */
-const isUnused = (pool: string, name: string): boolean =>
-  timeSince(["", ".lock", ".beat"].map((ending) => join(pool, name + ending))) > UNUSED_MS;
+const isUnused = (pool: string, name: string, now?: number): boolean =>
+  timeSince(["", ".lock", ".beat"].map((ending) => join(pool, name + ending)), now) > UNUSED_MS;
 
 function idleTime(pool: string): number {
   const entries = attempt(() => fs.readdirSync(pool, { withFileTypes: true })) ?? [];
@@ -135,8 +152,8 @@ function idleTime(pool: string): number {
 }
 
 /** The milliseconds since the latest change to one of these files. */
-function timeSince(paths: readonly string[]): number {
-  return Date.now() -
+function timeSince(paths: readonly string[], now: number = Date.now()): number {
+  return now -
     Math.max(...paths.map((path) => attempt(() => fs.lstatSync(path).mtimeMs) ?? 0));
 }
 

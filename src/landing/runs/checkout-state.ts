@@ -56,6 +56,30 @@ export function listUntracked(checkout: FilledCheckout, cache: Check["cache"]): 
   return found;
 }
 
+export interface RemovalWatch {
+  /** Whether the checkout was deleted or emptied, even if another directory has taken its place. */
+  wasRemoved(): boolean;
+  close(): void;
+}
+
+/** Keeps the directory open where the system allows that, so that no new directory can get its inode. */
+export function watchRemoval(path: string): RemovalWatch {
+  let fd: number | undefined;
+  quietly(() => fd = fs.openSync(path, "r"));
+  return {
+    wasRemoved() {
+      let isRemoved = !fs.existsSync(path);
+      // A check may have made the directory unreadable.
+      quietly(() => {
+        isRemoved ||= fd !== undefined && fs.fstatSync(fd).ino !== fs.statSync(path).ino;
+        isRemoved ||= fs.readdirSync(path).length === 0;
+      });
+      return isRemoved;
+    },
+    close: () => void quietly(() => fd !== undefined && fs.closeSync(fd)),
+  };
+}
+
 /** Call this before anything that may undo the last setup. */
 export function forgetSetup(gitDir: string): void {
   fs.rmSync(setupStampPath(gitDir), { force: true, recursive: true });

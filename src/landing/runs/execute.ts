@@ -2,7 +2,6 @@
  * Executes the checks of one run in a prepared checkout. Detached runs, tied runs and `Workspace.verify`
  * all come here. A job is plain JSON, so that it can be sent to another process.
  */
-import { existsSync } from "node:fs";
 import { commandName } from "../../advice/command.ts";
 import { isAgentqError } from "../../errors.ts";
 import type { KeepRule } from "../../git/checkout/clean.ts";
@@ -27,7 +26,7 @@ import type { HistoryDownload } from "../storage/full-history.ts";
 import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
-import { beginSetup, forgetSetup, listUntracked } from "./checkout-state.ts";
+import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
 import { failureDigest } from "./failure-names.ts";
 import { leaveCheckout } from "./handover.ts";
 import { openLog } from "./logs.ts";
@@ -127,7 +126,15 @@ export async function execute(
   let stoppedAt = Infinity;
   const noteStop = () => stoppedAt = systemClock.monotonic();
 
+  const checkout = watchRemoval(job.path);
+
+  /** A check that finds no files can exit with any code, even 0. */
+  function assertNotRemoved(): void {
+    if (checkout.wasRemoved()) throw new Interruption("the checkout was removed during the run");
+  }
+
   async function runCheck(check: Step): Promise<CommandResult> {
+    assertNotRemoved();
     const result = await runCommand(check.command, {
       cwd: job.path,
       env: environmentOf(job, check),
@@ -139,6 +146,7 @@ export async function execute(
       onSuspend: () => wasSuspended = true,
       onOutput: blocks.add,
     }).finally(blocks.flush);
+    assertNotRemoved();
     if (result.exit === 0 || result.timedOut) return result;
     if (result.exit === null || result.exit > 128) await systemClock.sleep(SHUTDOWN_MS, signal);
     await assertSandboxWorks(check.sandbox, job.path, hide, signal);
@@ -261,7 +269,6 @@ export async function execute(
   function assertNotInterrupted(failure: Failure): void {
     const { timedOut, exit, killedBy } = failure.result;
     assertHadSpace(failure);
-    if (!existsSync(job.path)) throw new Interruption("the checkout was removed during the run");
     if (!timedOut && (exit === KILLED || killedBy === "SIGKILL")) {
       throw new Interruption(describeFailure(failure));
     }
@@ -349,6 +356,7 @@ export async function execute(
     throw error;
   } finally {
     signal.removeEventListener("abort", noteStop);
+    checkout.close();
     removeLocalFiles(job.path, job.localFiles);
     emptyIfFull(job.path, warn);
     detachCheckRepository(job.path, job.gitDir);

@@ -186,7 +186,8 @@ scenario(
       `rm -rf dir && ln -s ${outside} dir`,
       `rm -f gone shared.txt && mkdir -p gone/x litter && : > gone/x/y && : > litter/z`,
       `: > .git/index.lock 2>/dev/null; rm -f .git; mkdir .git; : > .git/HEAD`,
-      `cd /; rm -rf "$OLDPWD"`,
+      // A run without its checkout gives no verdict, so only the first one deletes it.
+      `cd /; mkdir ${tempDir()}/once && rm -rf "$OLDPWD"`,
       `chmod 0 dir/file; chmod 500 dir`,
       `/usr/bin/git rm -q --cached shared.txt; /usr/bin/git commit -q --allow-empty -m trick; true`,
     ];

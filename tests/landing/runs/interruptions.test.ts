@@ -79,3 +79,14 @@ test("a check that fails after a suspension runs again", async () => {
     Date.now = now;
   }
 });
+
+test("a check that exits 0 without its checkout gives no verdict", async () => {
+  for (const rest of ["", '; mkdir "$PWD"', '; mkdir -p "$PWD/out"']) {
+    const { check } = await machine();
+    assert.equal((await check(`rm -rf "$PWD"${rest}`)).kind, "interrupted", rest);
+    assert.equal((await check("true")).failed, null);
+  }
+  const { check } = await machine();
+  assert.equal((await check("find . -mindepth 1 -delete")).kind, "interrupted");
+  assert.equal((await check("rm .git")).failed, null);
+});

@@ -80,3 +80,27 @@ test("a removal that was interrupted is finished", () => {
   sweepState(tempDir(), pool);
   assert.equal(fs.existsSync(path), false);
 });
+
+test("a checkout in use stays although the clock is 15 days ahead", () => {
+  const state = tempDir();
+  const pool = join(state, "checkouts/000000000000-aaaaaa");
+  const ages = { living: 15, beating: 0, silent: 15 };
+  fs.mkdirSync(pool, { recursive: true });
+  const lock = takeWorktreeLock(pool, "living");
+  for (const [name, days] of Object.entries(ages)) {
+    const path = checkout(pool, days, { name });
+    if (name !== "living") write(pool, `${name}.lock`, "an unknown owner");
+    const { mtime } = fs.statSync(path);
+    fs.lutimesSync(`${path}.lock`, mtime, mtime);
+  }
+  const now = Date.now;
+  Date.now = () => now() + 15 * 24 * 3600_000;
+  try {
+    sweepState(state, tempDir());
+  } finally {
+    Date.now = now;
+    lock.release();
+  }
+  const kept = Object.keys(ages).filter((name) => fs.existsSync(join(pool, name, "node_modules")));
+  assert.deepEqual(kept, ["living", "beating"]);
+});
