@@ -47,6 +47,7 @@ test("installing becomes the setup, unless it builds the project", () => {
       "bun run test",
     ],
     [{ ...npm(), "go.mod": "", "a.go": "" }, "npm ci", "npm test", "go test ./..."],
+    [{ "Cargo.toml": "", "Cargo.lock": "" }, "cargo fetch --locked", "cargo test"],
     [{ "Cargo.toml": "[workspace]\n", Makefile: "test:\n" }, null, "cargo test --workspace"],
     [
       { "tests/test_a.py": "", "requirements.txt": "" },
@@ -221,7 +222,7 @@ test("a given command replaces the checks, but not the installs, caches and lock
     "Cargo.toml": "",
     "Cargo.lock": "",
   }, "make ci");
-  assert.deepEqual([setup.run, verify, cache], ["npm ci", [
+  assert.deepEqual([setup.run, verify, cache], ["npm ci && cargo fetch --locked", [
     'export PATH="$PWD"/node_modules/.bin:"$PATH" && make ci',
   ], [
     "node_modules",

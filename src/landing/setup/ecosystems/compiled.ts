@@ -16,6 +16,10 @@ export function cargo({ has, read }: Project): Package | null {
   const isWorkspace = /^\[workspace[\].]/m.test(read("Cargo.toml"));
   const scope = isWorkspace ? " --workspace" : "";
   return {
+    // Without `--locked`, cargo updates a stale lock file in the checkout, and the tests pass.
+    install: has("Cargo.lock")
+      ? { run: "cargo fetch --locked", inputs: ["**/Cargo.toml", "/Cargo.lock"] }
+      : undefined,
     test: `cargo test${scope}`,
     compile: `cargo check${scope}`,
     cache: ["/target"],
