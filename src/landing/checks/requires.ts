@@ -86,6 +86,8 @@ const FEATURES = {
   cancelQuestion: "0.8",
   /** A ticket records its task's whole message. An older `purge` would leave that behind. */
   recordedMessages: "0.8",
+  /** Python's bytecode is a finding. */
+  strayBytecode: "0.8",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

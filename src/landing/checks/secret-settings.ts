@@ -16,12 +16,14 @@ import { isEnabled } from "./requires.ts";
 export interface GuardSettings extends SecretSettings {
   readonly requires05: boolean;
   readonly requires06: boolean;
+  readonly requires08: boolean;
 }
 
 const settingsOf = (config: BranchConfig): GuardSettings => ({
   ...config.secrets,
   requires05: isEnabled(config, "extendedGuard"),
   requires06: isEnabled(config, "agentAccidents"),
+  requires08: isEnabled(config, "strayBytecode"),
 });
 
 /** Nobody knows what unreadable settings allow, and a publication cannot be undone. */
@@ -31,6 +33,7 @@ const UNREADABLE: GuardSettings = {
   variables: [],
   requires05: false,
   requires06: false,
+  requires08: false,
 };
 
 const STRICTEST_FIRST = ["refuse", "warn", "off"] as const;
@@ -54,6 +57,7 @@ export function secretSettingsAt(
     variables: [...new Set(all.flatMap(({ variables }) => variables))],
     requires05: all.some(({ requires05 }) => requires05),
     requires06: all.some(({ requires06 }) => requires06),
+    requires08: all.some(({ requires08 }) => requires08),
   };
 }
 

@@ -104,9 +104,11 @@ export function findingsIn(commit: Oid, search: Search): Finding[] {
     isAllowed,
     wasRejected: search.wasRejected ?? (() => false),
   });
-  // Accepting a file for its size or its owner must not accept a token in it.
+  // Accepting a file for its size, its owner or its folder must not accept a token in it.
   const covered = new Set(
-    suspects.flatMap(({ category, path }) => ["size", "private"].includes(category) ? [] : path),
+    suspects.flatMap(({ category, path }) =>
+      ["size", "private", "bytecode"].includes(category) ? [] : path
+    ),
   );
   const isCovered = (path: string): boolean =>
     covered.has(path) || path.includes("/") && isCovered(path.slice(0, path.lastIndexOf("/")));

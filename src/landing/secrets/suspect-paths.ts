@@ -13,6 +13,7 @@ const DEPENDENCY_FOLDER =
   /^(?:.*?\/)??(?:node_modules|bower_components|\.pnpm-store|_cacache|\.venv|\.tox|\.terraform|site-packages)(?=\/)/s;
 /** The file that marks a Python virtual environment, whatever its folder is called. */
 const VIRTUAL_ENVIRONMENT = /^(.+)\/pyvenv\.cfg$/s;
+const BYTECODE = /^((?:.*\/)?__pycache__)\/[^/]+\.py[co]$/s;
 
 const PRIVATE_AGENT_FILE =
   /(?:^|\/)(?:CLAUDE\.local\.md|\.claude\/(?:settings\.local\.json|scheduled_tasks\.lock)|\.codex\/auth\.json|\.gemini\/oauth_creds\.json|\.aider\.(?:chat\.history\.md|input\.history|tags\.cache[^/]*\/.+))$/;
@@ -55,6 +56,9 @@ export function mayBeSource(path: string): boolean {
 export function isSettingsFile(path: string): boolean {
   return SETTINGS_FILE.test(path) && !ENV_TEMPLATE.test(path);
 }
+
+/** The folder of a file that Python has cached, or null. Bytecode in any other folder was put there on purpose. */
+export const bytecodeFolder = (path: string): string | null => BYTECODE.exec(path)?.[1] ?? null;
 
 export const isPrivateAgentFile = (path: string): boolean => PRIVATE_AGENT_FILE.test(path);
 

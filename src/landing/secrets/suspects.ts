@@ -14,6 +14,7 @@ import { hash } from "../../platform/hash.ts";
 import { floodsAmong } from "./floods.ts";
 import { jsonHoldsSecret } from "./settings-files.ts";
 import {
+  bytecodeFolder,
   credentialKind,
   CREDENTIALS,
   DEPENDENCIES,
@@ -57,6 +58,7 @@ const SINCE = {
   private: "requires06",
   placeholder: "requires06",
   deletion: "requires06",
+  bytecode: "requires08",
 } as const;
 
 export type Category = keyof typeof SINCE;
@@ -87,7 +89,7 @@ const MIN_REJECTED_BYTES = MIB / 4;
 /** Whether the guard has this category under these settings. */
 export function isGuarded(
   category: Category,
-  settings: Readonly<Record<"requires05" | "requires06", boolean>>,
+  settings: Readonly<Record<"requires05" | "requires06" | "requires08", boolean>>,
 ): boolean {
   const since = SINCE[category];
   return since === null || settings[since];
@@ -127,6 +129,10 @@ export function suspectsIn(change: Change): Suspect[] {
         report({ ...verdict, mayBeMoved }, leaf.path, [leaf.path], blob);
       }
     }
+  }
+  for (const [folder, files] of groupBy(ordinary, ({ path }) => bytecodeFolder(path))) {
+    if (folder === null || change.hadFolder(folder) || files.every(moves.keepsContent)) continue;
+    report({ kind: "Python's bytecode", category: "bytecode", mayBeWork: false }, folder, [folder]);
   }
   for (const { path, paths, count } of floodsAmong(ordinary, change.hadFolder, moves.mayBeMoved)) {
     report({ kind: `${count} new files`, category: "size", mayBeWork: true }, path, paths);

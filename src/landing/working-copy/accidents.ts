@@ -51,7 +51,7 @@ export function findAccidents(
 ): { leftOut: string[]; warnings: string[] } {
   if (added.length === 0) return { leftOut: [], warnings: [] };
   const settings = secretSettingsIn(workTree);
-  const { guard, allow, requires05, requires06 } = settings;
+  const { guard, allow, requires05 } = settings;
   const earlier = readLeftOut(gitDir);
   const isStaged = holder(staged);
   const suspects = suspectsIn({
@@ -61,9 +61,11 @@ export function findAccidents(
     hadFolder: holder(committed),
     isAllowed: pathMatcher(allow),
     wasRejected: (path) => earlier.has(path),
-  }).filter(({ category, mayBeWork }) =>
-    requires06 || category !== "private" && !(category === "placeholder" && mayBeWork)
-  );
+  }).filter(({ category, mayBeWork }) => {
+    const needsGuard = category === "private" || category === "bytecode" ||
+      category === "placeholder" && mayBeWork;
+    return !needsGuard || isGuarded(category, settings);
+  });
 
   function staysOut({ id, category, mayBeWork, mayBeMoved }: Suspect, path: string): boolean {
     if (accepts.includes(id) || named.some(selector([path]))) return false;

@@ -112,3 +112,24 @@ scenario("a revert may delete what its ticket added", async () => {
   await runJson(ada, ["revert", "0"]);
   assert.deepEqual(files(), []);
 });
+
+const BYTECODE = "tools/__pycache__/a.cpython-312.pyc";
+
+scenario("bytecode stays out, and the guard stops what git has committed", async () => {
+  const { ada, files } = newWorld({ ...SETTINGS, requires: "0.8" });
+  for (const path of [BYTECODE, "fixture.pyc", "tools/a.py"]) write(ada.dir, path, `\0${path}`);
+  const { warnings } = await runJson(ada, ["submit", "-m", "Work"]);
+  assert.match(warnings.join(), /left out tools\/__pycache__ \(Python's bytecode\)/);
+  await runJson(ada, ["wait"]);
+  agentCommit(ada, { work: "w\n" });
+  const { details } = await refusal(ada, ["submit"]);
+  await follow(ada, `${details.command} && agentq submit`);
+  assert.deepEqual(files(), ["fixture.pyc", "tools/a.py", "work"]);
+});
+
+scenario("bytecode lands with requires 0.7", async () => {
+  const { ada, files } = newWorld({ ...SETTINGS, requires: "0.7" });
+  write(ada.dir, BYTECODE, "\0");
+  await runJson(ada, ["submit", "-m", "Work"]);
+  assert.deepEqual(files(), [BYTECODE]);
+});
