@@ -1,6 +1,7 @@
 /** `agentq init` */
 import { spell } from "../../src/advice/spell.ts";
 import type { InitDocument } from "../../src/landing/client/schemas.ts";
+import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
@@ -8,11 +9,14 @@ import { failureExcerpt } from "../output/short.ts";
 
 const EXIT = { passed: 0, failed: 1, unchecked: 3 } as const;
 const MAX_REPORT_LINES = 30;
-const JOBS_NOTE =
-  'A machine runs one check at a time. If the checks can run side by side, set "jobs" in agentq.json; "parallel" limits all machines together.';
 
-export const init: CommandModule = command(async ({ client, options, print }) => {
-  const document = await client.init(options);
+export const init: CommandModule = command(async ({ client, flags, options, print }) => {
+  // A command in the environment or in git config is meant for tickets, so nobody expects it to be stored.
+  const isDefault = sourceOf(flags, "verify-cmd") !== null;
+  const document = await client.init(
+    flags.upgrade && isDefault ? { ...options, verifyCmd: undefined } : options,
+  );
+  if (isDefault) delete document.checkStored;
   const { upgrade, trial } = document;
   print(
     document,
@@ -21,7 +25,7 @@ export const init: CommandModule = command(async ({ client, options, print }) =>
         ? upgradeLines(document, upgrade)
         : [...setupLines(document), ...trialLines(document), ...nextSteps(document)]).join("\n"),
   );
-  if (document.hook?.protects === false) return EXIT.failed;
+  if (document.hook?.protects === false || document.checkStored === false) return EXIT.failed;
   return trial ? EXIT[trial.outcome] : 0;
 }, "no check output");
 
@@ -35,7 +39,6 @@ function setupLines(
     ...files.filter(({ action }) => !trial || action !== "kept").map(fileLine),
     ...hook ? [fileLine(hook)] : [],
     ...checks.map((check) => `Required check: ${escapeLine(check)}`),
-    ...checks.length > 0 && files[0]?.action === "created" ? [JOBS_NOTE] : [],
     ...hosted
       ? [
         `Required on ${hosted.host}: ${
@@ -74,7 +77,10 @@ function trialLines({ trial, hosted }: InitDocument): string[] {
   ];
 }
 
-function nextSteps({ files, checks, hosted, origin, hook, trial }: InitDocument): string[] {
+function nextSteps(
+  { files, checks, hosted, origin, hook, trial, checkStored }: InitDocument,
+): string[] {
+  if (checkStored === false) return ['Your check was not stored. Edit "verify" in agentq.json.'];
   const land = hosted?.needsApproval
     ? `land them as AGENTS.md says: open a pull request, have it approved, and run ${
       spell("submit", { pr: "NUMBER" })
@@ -120,19 +126,11 @@ function upgradeLines(
   ];
 }
 
-const MAX_LEFT_OUT = 15;
-const MAX_STEP_LENGTH = 70;
-
-function leftOutLines(leftOut: NonNullable<InitDocument["leftOut"]>): string[] {
-  if (leftOut.length === 0) return [];
-  const lines = leftOut.slice(0, MAX_LEFT_OUT).map(({ source, step, reason }) => {
-    const shown = step.length > MAX_STEP_LENGTH ? `${step.slice(0, MAX_STEP_LENGTH)}…` : step;
-    return `  ${escapeLine(`${source}: ${shown}`)} (${reason})`;
-  });
-  const more = leftOut.length - lines.length;
+function leftOutLines({ length }: NonNullable<InitDocument["leftOut"]>): string[] {
+  if (length === 0) return [];
+  const steps = length === 1 ? "1 test or CI step" : `${length} test or CI steps`;
   return [
-    'Left out of the checks. Add what every lander can run to "verify" in agentq.json:',
-    ...lines,
-    ...more > 0 ? [`  and ${more} more, which ${spell("init", { json: true })} lists`] : [],
+    `The checks leave out ${steps}. For the list, run:`,
+    `  ${spell("init", { json: true })}`,
   ];
 }

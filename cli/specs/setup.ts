@@ -13,12 +13,13 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
     summary: "Set up a project: write agentq.json and instructions for agents",
     details:
       "Finds the project's packages, also in subfolders, and makes their tests required checks in agentq.json,\n" +
-      "with the type, lint and build commands that its CI runs. It lists the tests and linters that it left out.\n" +
+      "with the type, lint and build commands that its CI runs. --json lists the steps that it left out.\n" +
       "The file also gets the method squash. Adds instructions to AGENTS.md, CLAUDE.md and GEMINI.md,\n" +
       "and a skill in .agents/skills/agentq, and in .claude/skills/agentq if the project uses Claude Code.\n" +
       "If the host protects the branch, the checks that it requires replace the detected ones.\n" +
       "In a repository without a remote, it creates a bare origin inside .git and adds it as the remote.\n" +
       "It keeps your edits and commits nothing, so you can run it again.\n" +
+      "With --verify-cmd, it exits 1 unless agentq.json then has that check.\n" +
       "With --hook, it exits 1 unless every worktree is protected.\n" +
       "Exit codes with --try: 0 passed, 1 failed, 2 error, 3 no check could run here.",
     flags: [{

@@ -61,11 +61,12 @@ export async function run(
       hint: `Run ${spell("init")} in a clone. agentq clone URL makes one.`,
     });
   }
-  if (options.upgrade ? options.workflow || options.hook || options.try : options.apply) {
+  const setsUp = options.verifyCmd || options.workflow || options.hook || options.try;
+  if (options.upgrade ? setsUp : options.apply) {
     throw new AgentqError(
       "usage",
       options.upgrade
-        ? "--upgrade cannot be combined with --workflow, --hook or --try"
+        ? "--upgrade cannot be combined with --verify-cmd, --workflow, --hook or --try"
         : "--apply needs --upgrade",
       {
         hint: `Run ${spell("init", { upgrade: true })} for a preview, and then ${
@@ -187,10 +188,8 @@ async function writeFiles(
     warnings.push(`${problem}. ${remedy}`);
   }
   const [given] = plan.settings.verify;
-  if (
-    verifyCmd !== undefined &&
-    !required.checks.some((run) => run === verifyCmd || run === given!.run)
-  ) {
+  const checkStored = required.checks.some((run) => run === verifyCmd || run === given?.run);
+  if (verifyCmd !== undefined && !checkStored) {
     warnings.push(
       `${CONFIG_FILE} was not changed. Add ${JSON.stringify(given)} to its "verify".`,
     );
@@ -199,6 +198,7 @@ async function writeFiles(
     schema: "agentq.init/1",
     directory: top,
     ...required,
+    ...(verifyCmd !== undefined && { checkStored }),
     ...(origin && { origin }),
     files,
     ...(isPlanned && plan.leftOut.length > 0 && { leftOut: [...plan.leftOut] }),

@@ -8,6 +8,8 @@ export const initDocument = z.object({
   directory: z.string(),
   /** The required checks in `agentq.json`. */
   checks: z.array(z.string()),
+  /** With `--verify-cmd`: whether that command is among them. If not, see `warnings`. */
+  checkStored: z.optional(z.boolean()),
   hosted: z.optional(z.object({
     host: z.string(),
     /** The checks that the host's CI must pass now, by `agentq.json` or by the branch's rules. If it is empty, all must pass. */

@@ -208,3 +208,17 @@ scenario("its files land, and the detected check then refuses a broken commit", 
   agentCommit(agent, { broken: "" });
   assert.equal((await runJson(agent, ["try"], 1)).reason, "verify command failed");
 });
+
+scenario("it counts what it left out, and fails on a check that it does not store", async () => {
+  const ci = "on: push\njobs:\n  a:\n    steps:\n      - run: ./test.sh\n      - run: ./lint.sh\n";
+  const agent = makeAgent(makeOrigin({ files: { ...node, ".github/workflows/ci.yml": ci } }));
+  const { stdout } = await run(agent, ["init"]);
+  assert.match(stdout, /leave out 2 test or CI steps.*\n {2}agentq init --json\n/);
+  assert.equal((await runJson(agent, ["init"])).leftOut.length, 2);
+
+  assert.equal((await runJson(agent, ["init", "--verify-cmd", "npm test"])).checkStored, true);
+  assert.equal((await runJson(agent, ["init", "--verify-cmd", "other"], 1)).checkStored, false);
+  await runJson(agent, ["init", "--upgrade", "--apply", "--verify-cmd", "other"], 64);
+  git(agent.dir, "config", "agentq.verify-cmd", "other");
+  for (const flags of [[], ["--upgrade"]]) await runJson(agent, ["init", ...flags]);
+});
