@@ -25,8 +25,31 @@ export function splitConflict(
   }));
 }
 
-/** Shows each run of conflicts that lie close together as one conflict, with the lines between them on both sides. */
-export function joinConflicts(hunks: readonly Hunk[]): Hunk[] {
+/**
+ * Whether the sides add two different blocks at one place. If one block has all the lines of the other in their
+ * order, it is rather a later version of that block.
+ */
+export function addsTwoBlocks(hunk: Hunk, oursIds: Int32Array, theirsIds: Int32Array): boolean {
+  if (hunk.take !== "conflict" || hunk.baseCount > 0) return false;
+  const [ours, theirs] = sidesOf(hunk, oursIds, theirsIds);
+  return !isSubsequence(ours, theirs) && !isSubsequence(theirs, ours);
+}
+
+function isSubsequence(part: Int32Array, whole: Int32Array): boolean {
+  let found = 0;
+  for (const line of whole) if (line === part[found]) found++;
+  return found === part.length;
+}
+
+/**
+ * Shows each run of conflicts that lie close together as one conflict, with the lines between them on both sides.
+ * @param apart the conflicts that join no other
+ */
+export function joinConflicts(hunks: readonly Hunk[], apart?: ReadonlySet<Hunk>): Hunk[] {
+  const mayJoin = (hunk: Hunk | undefined): hunk is Hunk =>
+    hunk?.take === "conflict" && !apart?.has(hunk);
+  const belongTogether = (above: Hunk | undefined, below: Hunk | undefined): boolean =>
+    mayJoin(above) && mayJoin(below) && below.ours - (above.ours + above.oursCount) <= MARKER_LINES;
   const firsts = hunks.filter((hunk, i) => !belongTogether(hunks[i - 1], hunk));
   const lasts = hunks.filter((hunk, i) => !belongTogether(hunk, hunks[i + 1]));
   return firsts.map((first, run) => {
@@ -40,11 +63,6 @@ export function joinConflicts(hunks: readonly Hunk[]): Hunk[] {
       theirsCount: span("theirs"),
     };
   });
-}
-
-function belongTogether(above: Hunk | undefined, below: Hunk | undefined): boolean {
-  return above?.take === "conflict" && below?.take === "conflict" &&
-    below.ours - (above.ours + above.oursCount) <= MARKER_LINES;
 }
 
 /** Leaves out of a conflict the lines with which both sides begin and end. The base range stays whole. */

@@ -2,7 +2,7 @@
  * Three-way text merge. Start here: diff.ts compares each side with the base, diff3.ts combines the two lists of
  * changes, and conflicts.ts decides which lines go between the markers.
  */
-import { joinConflicts, splitConflict, withoutSharedEnds } from "./conflicts.ts";
+import { addsTwoBlocks, joinConflicts, splitConflict, withoutSharedEnds } from "./conflicts.ts";
 import { diffLines } from "./diff.ts";
 import { type Hunk, unstableChunks } from "./diff3.ts";
 import { classifyLines, type Lines, splitLines } from "./lines.ts";
@@ -22,6 +22,8 @@ export interface TextMergeOptions {
   markerSize?: number;
   /** Resolves conflicts without markers. `both` takes ours followed by theirs. */
   favor?: "ours" | "theirs" | "both";
+  /** The result is the base of another merge, so nobody will resolve its conflicts. */
+  isBase?: boolean;
   /** @deprecated It has no effect. */
   algorithm?: DiffAlgorithm;
   /** @deprecated It has no effect. */
@@ -59,7 +61,7 @@ export function mergeTexts(
 }
 
 /** The places where a side differs from the base, with the conflicts shaped for the style. */
-function findHunks(texts: Texts, { style = "merge" }: TextMergeOptions): Hunk[] {
+function findHunks(texts: Texts, { style = "merge", favor, isBase }: TextMergeOptions): Hunk[] {
   const { ids, tables } = classifyLines([texts.base, texts.ours, texts.theirs]);
   const [base, ours, theirs] = ids as [Int32Array, Int32Array, Int32Array];
   // Each side has its own budget, so that swapping the sides does not change their diffs.
@@ -70,13 +72,22 @@ function findHunks(texts: Texts, { style = "merge" }: TextMergeOptions): Hunk[] 
     theirs,
   );
   if (style === "diff3") return hunks;
-  if (style === "zdiff3") return hunks.map((hunk) => withoutSharedEnds(hunk, ours, theirs));
+
+  // Whoever deletes the markers around two added blocks must get both, with the lines that they share.
+  // Two new files are versions of one text instead.
+  const keepsBlocks = favor === undefined && !isBase && base.length > 0;
+  const whole = new Set(hunks.filter((hunk) => keepsBlocks && addsTwoBlocks(hunk, ours, theirs)));
+  if (style === "zdiff3") {
+    return hunks.map((hunk) => whole.has(hunk) ? hunk : withoutSharedEnds(hunk, ours, theirs));
+  }
 
   const budget = newBudget();
   const parts = hunks.flatMap((hunk) =>
-    splitConflict(hunk, ours, theirs, (a, b) => diffLines(a, b, tables, budget))
+    whole.has(hunk)
+      ? [hunk]
+      : splitConflict(hunk, ours, theirs, (a, b) => diffLines(a, b, tables, budget))
   );
-  return joinConflicts(parts);
+  return joinConflicts(parts, whole);
 }
 
 /** Writes our text, with each hunk replaced by the lines that it takes or by a conflict. */

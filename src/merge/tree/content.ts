@@ -56,6 +56,7 @@ export function* mergeFileContent(
     labels,
     markerSize,
     style: options.style,
+    isBase: depth > 0,
     ...method === "union" && { favor: "both" },
   });
   const resolver = depth === 0 ? options.resolveConflict : options.resolveConflict?.forBases;
