@@ -140,7 +140,7 @@ for (const dialect of [github, gitlab]) {
     const log = `${"noise\n".repeat(100)}\x1b[31mFAIL cart_test\x1b[0m with ${TOKENS.github}\n`;
     report("ci", "failure", { log });
     const { report: text } = await run();
-    assert.match(text, /^From the log of ci:\n(noise\n){29}FAIL cart_test with /m);
+    assert.match(text, /^From the log of ci:\nnoise \[agentq: 29 times\]\nFAIL cart_test with /m);
     assert.ok(!text.includes(TOKENS.github), text);
   });
 

@@ -3,6 +3,7 @@ import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
 import { isAgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
+import { foldRepeats } from "../runs/excerpt.ts";
 import { withoutSecrets } from "../secrets/redactor.ts";
 import type { JobReport } from "./host.ts";
 import type { Target } from "./target.ts";
@@ -33,8 +34,9 @@ export function excerptOf(log: string): string {
     )
   );
   const last = failure >= 0 ? failure : lines.findLastIndex((line) => line.startsWith("##[error]"));
-  return lines.slice(0, last >= 0 ? last + 1 : undefined).slice(-EXCERPT_LINES)
-    .map((line) => line.slice(0, LINE_LENGTH)).join("\n");
+  const shown = lines.slice(0, last >= 0 ? last + 1 : undefined).slice(-EXCERPT_LINES)
+    .map((line) => line.slice(0, LINE_LENGTH));
+  return foldRepeats(shown).join("\n");
 }
 
 /** The job's log, or else what its service says about it. */

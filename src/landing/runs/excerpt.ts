@@ -168,6 +168,20 @@ function render(chosen: ReadonlyMap<number, string>, total: number): string[] {
   return lines;
 }
 
+/** Shows a line that comes three or more times in a row once, with its count, unless that would be longer. */
+export function foldRepeats(lines: readonly string[]): string[] {
+  const runs: { text: string; count: number }[] = [];
+  for (const text of lines) {
+    if (runs.at(-1)?.text === text) runs.at(-1)!.count++;
+    else runs.push({ text, count: 1 });
+  }
+  return runs.flatMap(({ text, count }) => {
+    const folded = `${text} [agentq: ${count} times]`;
+    const isWorthIt = count >= 3 && folded.length < (text.length + 1) * count;
+    return isWorthIt ? [folded] : Array<string>(count).fill(text);
+  });
+}
+
 /** Shortens a log, or a report that is already an excerpt of one. */
 export function shortenLog(
   log: string,

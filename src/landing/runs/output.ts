@@ -4,7 +4,14 @@
  */
 import { Buffer } from "node:buffer";
 import { expectMuchWork } from "../../platform/jit.ts";
-import { chooseLines, clip, createFailureFinder, isNearStart, type Line } from "./excerpt.ts";
+import {
+  chooseLines,
+  clip,
+  createFailureFinder,
+  foldRepeats,
+  isNearStart,
+  type Line,
+} from "./excerpt.ts";
 
 export type Redact = (text: string) => string;
 
@@ -147,7 +154,7 @@ export function createExcerpt(redact: Redact): Excerpt {
       while (end.at(-1)?.text === "") count = end.pop()!.number;
       const tail = closing.slice(0, CLOSING.lines)
         .map((text) => clip(text.replaceAll("\n", " "), CLOSING.lineBytes));
-      const whole = [...end.map(({ text }) => text), ...tail];
+      const whole = [...foldRepeats(end.map(({ text }) => text)), ...tail];
       if (isComplete && whole.length <= MAX_REPORT_LINES) {
         const text = whole.join("\n");
         if (Buffer.byteLength(text) <= MAX_REPORT_SIZE) return text;
@@ -156,7 +163,7 @@ export function createExcerpt(redact: Redact): Excerpt {
         lines: MAX_REPORT_LINES - tail.length,
         bytes: MAX_REPORT_SIZE - Buffer.byteLength(tail.join("\n")),
       });
-      return [...chosen, ...tail].join("\n");
+      return [...foldRepeats(chosen), ...tail].join("\n");
     },
   };
 }

@@ -128,3 +128,16 @@ test("an excerpt of an excerpt counts the omitted lines of the whole log", () =>
     CLOSING,
   ]);
 });
+
+test("a repeated line is folded, in a whole log and in an excerpt of one", () => {
+  const line = "  one_test.go:9: wrong version";
+  const log = (count) => `--- FAIL: TestOne\n${repeat(count, () => line)}}\n}\n}\n`;
+  assert.equal(
+    reportOf(log(500)),
+    `--- FAIL: TestOne\n${line} [agentq: 500 times]\n}\n}\n}\n${CLOSING}`,
+  );
+  const report = reportOf(log(20_000));
+  const counts = report.match(/(?<=agentq: )\d+/g).map(Number);
+  assert.equal(counts.reduce((sum, count) => sum + count), 20_000);
+  assert.ok(report.split("\n").length < 10, report);
+});
