@@ -21,7 +21,7 @@ import {
   serializeTree,
   type TreeEntry,
 } from "../../src/git/objects/tree.ts";
-import { commit, git, makeRepo, tryGit } from "../helpers/git.ts";
+import { commit, git, gitIsAtLeast, makeRepo, tryGit } from "../helpers/git.ts";
 
 const corrupt = (error: unknown) => {
   assert.ok(isAgentqError(error, "repository-corrupt"), String(error));
@@ -160,8 +160,9 @@ describe("identities", () => {
         ["Plain Name", "a@b"],
         ["  spaced  ", " a@b "],
         ["New\nLine <x>", "a<>\n@b"],
-        ["'quoted.', ", "<a@b>"],
-        ["Dr. Ü.", "ü@b"],
+        ["'quoted', ", "<a@b>"],
+        ["Dr. Ü", "ü@b"],
+        ...gitIsAtLeast("2.42") ? [["'quoted.', ", "a@b."], [".NET Jr.", ".a@b"]] : [],
       ] as const
     ) {
       const env = {
@@ -173,6 +174,16 @@ describe("identities", () => {
       const line = formatIdentity({ name, email, seconds: 1700000000, timezone: "+0000" });
       assert.equal(Buffer.from(line, "latin1").toString(), wanted);
     }
+  });
+
+  test("keep the dot that ends a name", () => {
+    const line = formatIdentity({
+      name: "Ann Lee, Jr.",
+      email: "a@b",
+      seconds: 5,
+      timezone: "+0000",
+    });
+    assert.equal(line, "Ann Lee, Jr. <a@b> 5 +0000");
   });
 
   test("parseIdentity() uses defaults for missing or malformed fields", () => {

@@ -15,7 +15,7 @@ import { openConfig } from "../../src/git/config/config.ts";
 import { mergeBases } from "../../src/git/history/history.ts";
 import { refuseForeign } from "../../src/git/repository/ownership.ts";
 import { openRepository, type Repository } from "../../src/git/repository/repository.ts";
-import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
+import { commit, git, gitIsAtLeast, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
 
 /** Checks directories, bareness and HEAD against git rev-parse in the same directory. */
 function assertAsGit(start: string, options: { bare?: boolean } = {}): Repository {
@@ -204,17 +204,33 @@ describe("repository formats", () => {
     );
   });
 
-  test("reftable, unknown extensions and versions are refused by name", () => {
+  test("reftable is read through git, and refused by name if git is too old", () => {
+    if (gitIsAtLeast("2.45")) {
+      const dir = tempDir();
+      git(dir, "init", "-q", "-b", "main", "--ref-format=reftable");
+      const oid = commit(dir, "First");
+      assert.equal(openRepository(dir).head().oid, oid);
+    } else {
+      const dir = withConfig(["core.repositoryFormatVersion", "1"], [
+        "extensions.refStorage",
+        "reftable",
+      ]);
+      assert.throws(
+        () => openRepository(dir).head(),
+        refusal("repository-unsupported", "refstorage=reftable"),
+      );
+    }
+  });
+
+  test("unknown extensions and versions are refused by name", () => {
     for (
       const [name, value, part] of [
-        ["refStorage", "reftable", "refstorage=reftable"],
         ["objectFormat", "sha512", "objectformat=sha512"],
         ["compatObjectFormat", "sha256", "compatobjectformat=sha256"],
         ["fromTheFuture", "yes", "fromthefuture=yes"],
       ] as const
     ) {
       const dir = withConfig(["core.repositoryFormatVersion", "1"], [`extensions.${name}`, value]);
-      // Reftable is left to git, which the tests' git is too old for.
       assert.throws(() => openRepository(dir).head(), refusal("repository-unsupported", part));
     }
     const future = withConfig(["core.repositoryFormatVersion", "2"]);

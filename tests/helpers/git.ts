@@ -101,3 +101,9 @@ export function commit(
   git(dir, "-c", "maintenance.auto=false", "commit", "-q", "--allow-empty", "-m", message);
   return git(dir, "rev-parse", "HEAD");
 }
+
+/** Whether the git on PATH is this version or a later one. */
+export function gitIsAtLeast(version: string): boolean {
+  const [installed] = /\d+\.\d+/.exec(git("/", "--version"))!;
+  return installed.localeCompare(version, "en", { numeric: true }) >= 0;
+}

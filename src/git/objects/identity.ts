@@ -29,11 +29,11 @@ export function parseIdentity(line: string): Identity {
   };
 }
 
-/** Formats an identity line as a byte string. Like git, it strips characters that would make the line malformed. */
+/** Formats an identity line as a byte string. Like git 2.42 and later, it strips unsafe characters, but not dots. */
 export function formatIdentity(identity: Identity): string {
   const clean = (text: string) => {
-    const plain = text.replace(/[<>\n\0]/g, "").replace(/^[\s\x00-\x1f.,:;"'\\]+/, "")
-      .replace(/[\s\x00-\x1f.,:;"'\\]+$/, "");
+    const plain = text.replace(/[<>\n\0]/g, "").replace(/^[\s\x00-\x1f,:;"'\\]+/, "")
+      .replace(/[\s\x00-\x1f,:;"'\\]+$/, "");
     return Buffer.from(plain, "utf8").toString("latin1");
   };
   return `${clean(identity.name)} <${

@@ -88,6 +88,8 @@ const FEATURES = {
   recordedMessages: "0.8",
   /** Python's bytecode is a finding. */
   strayBytecode: "0.8",
+  /** The `committer` of a landing keeps the dot of a name such as "Acme Inc.". */
+  committerDots: "0.8",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;
