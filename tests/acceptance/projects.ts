@@ -140,3 +140,22 @@ __attribute__((constructor)) static void test_${name}(void) {
   ],
   command: "make test",
 };
+
+/** It needs no program but a shell. `init` cannot detect its command. */
+export const shellScripts: Project = {
+  programs: () => ({}),
+  env: {},
+  create(dir) {
+    write(dir, "check.sh", 'for file in test_*.sh; do sh -e "$file" || exit; done\n');
+    write(dir, this.module, "twice() { echo $((2 * $1)); }\n");
+  },
+  module: "twice.sh",
+  test: (name, expected, seconds) => [
+    `test_${name}.sh`,
+    `. ./twice.sh
+sleep ${seconds}
+test "$(twice 2)" = ${expected} || { echo "FAILED: ${name}"; exit 1; }
+`,
+  ],
+  command: "sh check.sh",
+};

@@ -50,7 +50,11 @@ const exec = (cwd: string, env: Place["env"], program: string, ...args: string[]
 
 function newMachine(project: Project, origin: Origin | undefined, hasGit: boolean): Place["env"] {
   const bin = tempDir();
-  const programs = { ...project.programs(), ...findPrograms("ssh", ...hasGit ? ["git"] : []) };
+  const programs = {
+    ...project.programs(),
+    ...hasGit && findPrograms("git"),
+    ...origin?.env?.GIT_SSH_COMMAND && findPrograms("ssh"),
+  };
   for (const [name, path] of Object.entries(programs)) symlinkSync(path, join(bin, name));
   return gitEnv({
     PATH: `${bin}:${toolPath()}`,
