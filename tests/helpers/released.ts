@@ -2,7 +2,6 @@
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { join, resolve } from "node:path";
-import process from "node:process";
 import { git, tempDir } from "./git.ts";
 import { needs, RELEASED_COMMITS } from "./groups.ts";
 
@@ -30,11 +29,13 @@ export function releasedBinary(version: Version = "0.2.0"): string {
   // Without the lockfile, compile.sh installs nothing and uses this checkout's dependencies.
   const paths = ["cli", "src", "scripts", "mod.ts", "package.json", "compile.sh", "LICENSE"];
   const source = releasedFiles(version, paths);
-  execFileSync("sh", ["compile.sh"], { cwd: source, stdio: "pipe" });
-
-  // Test files run side by side, so the binary must appear in one step.
+  // Test files run side by side. One of them builds the binary, which appears in one step, and the others wait.
+  const build =
+    'test -e "$0" || { sh compile.sh && cp dist/agentq "$0.part" && mv "$0.part" "$0"; }';
   fs.mkdirSync(cache, { recursive: true });
-  fs.copyFileSync(join(source, "dist/agentq"), `${binary}.${process.pid}`);
-  fs.renameSync(`${binary}.${process.pid}`, binary);
+  execFileSync("flock", [`${binary}.lock`, "sh", "-c", build, binary], {
+    cwd: source,
+    stdio: "pipe",
+  });
   return binary;
 }
