@@ -1,14 +1,14 @@
 /**
  * The test command. It runs the static checks and the tests, and ends with `N passed, N failed`.
  *
- *   npm test                          the quick suite
+ *   npm test                          the quick suite, which installs nothing
  *   npm test -- PATH... [-t PATTERN]  only these test files or folders, without the static checks
- *   npm test -- --fast                everything but the end-to-end tests
  *   npm test -- --disk                with scratch files on disk instead of in memory
  *   npm test -- --all-groups          a test that this machine cannot run counts as failed
  *   npm test -- --no-compile          with dist/agentq as it is
- *   npm run test:extra                the files that the quick suite leaves out, at their quick size
- *   npm run test:long                 every test, at its full size
+ *   npm run test:all                  everything that CI runs, after installing the programs for it
+ *   npm run test:all -- --skip-quick  only what `npm test` leaves out
+ *   npm run test:long                 the same tests, at their full size
  *
  * A skipped test counts as a failure, and a failed test is never retried. Generated cases are the
  * same in every run unless AGENTQ_TEST_SEED gives another number, or `random`.
@@ -16,15 +16,18 @@
 import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { checkJob, type Job, type Outcome, testJob } from "./test/jobs.ts";
+import { installFromCondaForge } from "./test/conda.ts";
+import { installCommand, installDebianPackages, isMissing, packagesOf } from "./test/debian.ts";
+import { checkJob, type Job, type Outcome, testJob, type TestOptions } from "./test/jobs.ts";
 import { runInLanes } from "./test/lanes.ts";
-import { needsExtraPrograms, plan, STATIC_CHECKS } from "./test/plan.ts";
-import { installDebianPackages, installFromCondaForge, installVersions } from "./test/programs.ts";
+import { plan, type PlannedTest, STATIC_CHECKS } from "./test/plan.ts";
 import { scratchRoot } from "./test/scratch.ts";
+import { LEFT_OUT, suiteOf } from "./test/suites.ts";
 
 const totals = { passed: 0, failed: 0, cpuSeconds: 0 };
 const failures: { job: Job; outcome: Outcome }[] = [];
 const notRun: string[] = [];
+let runsLeftOut = 0;
 
 /** Runs a job, counts its results, and prints its progress line and any failure at once. */
 async function report(job: Job, progress: () => string): Promise<boolean> {
@@ -54,9 +57,33 @@ function prepareEnvironment(long: boolean): void {
   env.AGENTQ_TEST_SEED ??= "20261130";
   env.PATH = join(process.cwd(), "node_modules", ".bin") + delimiter + env.PATH;
   env.NO_COLOR = "1";
+  // By default, these caches are in the home directory.
+  env.DENO_DIR = resolve("node_modules/.cache/deno");
+  env.BUN_RUNTIME_TRANSPILER_CACHE_PATH = resolve("node_modules/.cache/bun");
+  env.DENO_NO_UPDATE_CHECK = "1";
   if (long) env.AGENTQ_TEST_LONG = "1";
   // Tests assert file modes, so the mask of the calling shell must not matter.
   process.umask(0o022);
+}
+
+/** A program that cannot be installed fails only the tests that need it. */
+function prepareJob(test: PlannedTest, options: TestOptions): Job {
+  try {
+    return testJob(test, { ...options, env: installFromCondaForge(test) });
+  } catch (error) {
+    const { message } = error as Error;
+    const outcome = { passed: 0, failures: [message], output: message, cpuSeconds: 0 };
+    return { ...testJob(test, options), run: () => Promise.resolve(outcome) };
+  }
+}
+
+const mayUsePrograms = (file: string): boolean => suiteOf(file) !== "quick";
+
+function askFor(packages: readonly string[]): void {
+  if (packages.length === 0) return;
+  console.log(
+    `These tests use programs that are missing. On Debian, run:\n  ${installCommand(packages)}`,
+  );
 }
 
 async function main(): Promise<void> {
@@ -64,45 +91,42 @@ async function main(): Promise<void> {
     allowPositionals: true,
     options: {
       long: { type: "boolean" },
-      fast: { type: "boolean" },
-      extra: { type: "boolean" },
+      all: { type: "boolean" },
+      "skip-quick": { type: "boolean" },
       "all-groups": { type: "boolean" },
       "no-compile": { type: "boolean" },
       disk: { type: "boolean" },
       name: { type: "string", short: "t" },
     },
   });
-  const { long = false, fast = false, disk = false, extra, name, "all-groups": allGroups } = values;
+  const { long = false, disk = false, name, "skip-quick": skipQuick, "all-groups": allGroups } =
+    values;
   process.chdir(resolve(import.meta.dirname!, ".."));
   prepareEnvironment(long);
-  const tests = plan({ paths: positionals, long, fast, extra });
-  const extraPrograms = tests.some(needsExtraPrograms);
+  const scope = long ? "long" : values.all ? "all" : "quick";
+  const tests = plan({ paths: positionals, scope, skipQuick });
+  if (scope !== "quick") {
+    const files = tests.map(({ file }) => file).filter(mayUsePrograms);
+    askFor(installDebianPackages(packagesOf(files)));
+  } else if (positionals.length === 0 && !skipQuick) {
+    runsLeftOut = plan({ paths: [], scope: "all", skipQuick: true }).length;
+  }
 
   const scratch = scratchRoot(disk);
   console.log(`seed ${process.env.AGENTQ_TEST_SEED} (AGENTQ_TEST_SEED), scratch in ${scratch}`);
   const compiles = !values["no-compile"];
   if (compiles && !await report(checkJob("compile", ["sh", "compile.sh"]), () => "")) return;
 
-  const checks = positionals.length > 0 || name || extra ? [] : Object.entries(STATIC_CHECKS);
+  const checks = positionals.length > 0 || name || skipQuick ? [] : Object.entries(STATIC_CHECKS);
   let finished = 0;
   const progress = () => `[${++finished}/${checks.length + tests.length}] `;
-  const runAll = (jobs: Job[]) => runInLanes(jobs.map((job) => () => report(job, progress)));
-
-  // The static checks need none of the programs, so they run while those are being installed.
-  const checking = runAll(checks.map(([title, command]) => checkJob(title, command)));
-  await installDebianPackages(extraPrograms).finally(() => checking);
-  if (extraPrograms) process.env.NEW_GIT ??= installFromCondaForge("git");
-  await runAll(
-    tests.map((test) =>
-      testJob(test, {
-        scratch: scratchRoot(disk || test.disk),
-        env: installVersions(test),
-        long,
-        name,
-        allGroups,
-      })
+  const jobs = [
+    ...checks.map(([title, command]) => checkJob(title, command)),
+    ...tests.map((test) =>
+      prepareJob(test, { scratch: scratchRoot(disk || test.disk), long, name, allGroups })
     ),
-  );
+  ];
+  await runInLanes(jobs.map((job) => () => report(job, progress)));
   if (totals.passed + totals.failed + notRun.length === (compiles ? 1 : 0)) {
     throw new Error(`No test has "${name}" in its name.`);
   }
@@ -116,10 +140,16 @@ function printSummary(): void {
   for (const reason of reasons.slice(0, 20)) console.log(reason);
   if (failures.length > 0) console.log("\nFailed:");
   for (const { job } of failures) console.log(`  ${job.name}`);
+  const files = failures.flatMap(({ job }) => job.file ?? []).filter(mayUsePrograms);
+  askFor(packagesOf(files).filter(isMissing));
   for (const group of new Set(notRun)) {
     console.log(
       `Could not run ${notRun.filter((one) => one === group).length} of the tests: group ${group}.`,
     );
+  }
+  if (runsLeftOut > 0) {
+    console.log(`\nLeft out ${runsLeftOut} runs of test files: ${LEFT_OUT}.`);
+    console.log("To install their programs and run them too: npm run test:all");
   }
   const seconds = Math.round(performance.now() / 1000);
   console.log(`\nTook ${seconds} s, CPU ${Math.round(totals.cpuSeconds)} s.`);

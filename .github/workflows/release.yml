@@ -15,21 +15,18 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The tests build the earlier releases from history.
-          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
           node-version: 22
       - name: Check that the tag names this version
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
-      - name: Install the dependencies, and the programs that the tests use
-        run: npm ci && sudo node_modules/.bin/bun scripts/install-programs.ts
+      - name: Install the dependencies
+        run: npm ci
       - name: Fetch the notices of the runtime, and check that none is missing
         run: |
           node_modules/.bin/bun scripts/fetch-notices.ts
           node_modules/.bin/bun scripts/licenses.ts --complete > /dev/null
-      # The tests run as an ordinary user, and name the groups that need root.
       - name: Test
         run: npm test
       - name: Build

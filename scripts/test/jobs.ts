@@ -2,11 +2,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
-import { chmod, mkdtemp, rm } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import type { PlannedTest } from "./plan.ts";
+import { isQuick, type PlannedTest } from "./plan.ts";
 
 export interface Outcome {
   readonly passed: number;
@@ -21,6 +21,8 @@ export interface Outcome {
 
 export interface Job {
   readonly name: string;
+  /** The test file, if it runs one. */
+  readonly file?: string;
   run(): Promise<Outcome>;
 }
 
@@ -174,13 +176,23 @@ const missingGroup = (failure: string): string | undefined =>
 
 /** A test file under one runtime. A crash, or a file without tests, counts as one failure. */
 export function testJob(test: PlannedTest, options: TestOptions): Job {
-  const { file, runtime, shard, redis } = test;
-  const env = { ...options.env, AGENTQ_TEST_SHARD: shard };
+  const { file, runtime, shard, redis, newestGit } = test;
+  const env: Record<string, string | undefined> = { ...options.env, AGENTQ_TEST_SHARD: shard };
   return {
+    file,
     name: file + (runtime === "deno" ? " under Deno" : "") +
+      (newestGit ? " with the newest git" : "") +
       (redis ? ` on the newest ${redis}` : "") + (shard ? `, shard ${shard}` : ""),
     run: () =>
       withScratch(options.scratch, async (scratch) => {
+        // Other tests install packages, for which they need the user's settings.
+        if (isQuick(test)) {
+          env.HOME = join(scratch, "home");
+          await mkdir(env.HOME);
+          for (const kind of ["CACHE", "CONFIG", "DATA", "STATE"]) {
+            env[`XDG_${kind}_HOME`] = undefined;
+          }
+        }
         const report = join(scratch, "junit.xml");
         const minutes = LIMIT_MINUTES[options.long ? "long" : "quick"];
         const run = await execute(testCommand(test, report, options), scratch, minutes, env);

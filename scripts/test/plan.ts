@@ -1,6 +1,8 @@
 /** Decides what runs: which checks, which test files, under which runtime and in which order. */
 import { readdirSync, statSync } from "node:fs";
 import { join, relative } from "node:path";
+import type { CondaProgram } from "./conda.ts";
+import { isExtra, suiteOf } from "./suites.ts";
 
 /** load.ts runs on the tests' simulation, and tests have no types. */
 const TYPED_BENCHMARKS = readdirSync(join(import.meta.dirname!, "../../bench"))
@@ -16,9 +18,6 @@ export const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   "exports": ["bun", "scripts/exports.ts", "--check"],
   "generated docs": ["bun", "scripts/docs.ts", "--check"],
 };
-
-/** `npm run test:extra` runs these files. They hold slow fault matrices, unusual set-ups and rare damage. */
-const EXTRA = /\.extra\.test\.ts$/;
 
 // An entry of the lists below is the start of a path below tests/.
 
@@ -52,13 +51,17 @@ export const UNDER_DENO: readonly string[] = [
 /** These run on a real disk, where a sync takes time and inode numbers are used again. */
 export const ON_DISK: readonly string[] = ["platform/", "store/identity.", "store/store."];
 
-/** These need the newest git, or the packages that scripts/debian-packages.txt marks as `extra`. */
-export const WITH_EXTRA_PROGRAMS: readonly string[] = [
-  "e2e/origins/reftable-",
-  "e2e/package/arm64.",
-];
+/** These need a program from conda-forge. */
+export const WITH_PROGRAM: Readonly<Record<string, CondaProgram>> = {
+  "e2e/origins/reftable-": "git",
+  "services/gitea": "gitea",
+  "services/workflows.": "actionlint",
+};
 
-/** Besides Debian's Redis, these run on each of the servers at full size. `test:extra` takes the servers in turn. */
+/** These compare agentq with git. `test:all` runs them with the newest git too, and `test:long` also their extra files. */
+export const WITH_NEWEST_GIT: readonly string[] = ["git/", "merge/"];
+
+/** Besides Debian's Redis, these run on each of the servers at full size. `test:all` takes the servers in turn. */
 export const ON_NEW_SERVERS: readonly string[] = [
   "queuefs/conformance.",
   "queuefs/redis-faults.",
@@ -71,7 +74,7 @@ const NEW_SERVERS = ["valkey-server", "redis-server"];
 
 /** These run the library under several versions of Node. */
 export const UNDER_NODES: readonly string[] = ["e2e/package/install."];
-const NODES = { extra: [20, 24], long: [20, 22, 24] };
+const NODES = { all: [20, 24], long: [20, 22, 24] };
 
 /** At full size, these would pass the time limit of a file. Each runs as several processes, which divide its cases. */
 export const SHARDED: readonly string[] = ["acceptance/model.", "e2e/agents/tasks/killed."];
@@ -113,6 +116,9 @@ export interface PlannedTest {
   readonly disk: boolean;
   /** Such as `2/8`. See `shard` in tests/helpers/size.ts. */
   readonly shard?: string;
+  readonly program?: CondaProgram;
+  /** conda-forge's git takes the place of the one on PATH. */
+  readonly newestGit?: boolean;
   /** The conda-forge package that takes the place of Debian's Redis. */
   readonly redis?: string;
   /** The major versions that take the place of the Node on PATH. */
@@ -122,10 +128,10 @@ export interface PlannedTest {
 export interface Selection {
   /** Test files or folders. If there are none, the whole suite runs. */
   readonly paths: readonly string[];
-  readonly long: boolean;
-  readonly fast: boolean;
-  /** Selects the files of {@link EXTRA} in place of the others. */
-  readonly extra?: boolean;
+  /** `npm test`, `test:all` or `test:long`. The last two add runs with other versions of programs. */
+  readonly scope: "quick" | "all" | "long";
+  /** Leaves out the runs of `npm test`. */
+  readonly skipQuick?: boolean;
 }
 
 /** The place of the file's entry in the list, or -1. */
@@ -133,55 +139,57 @@ function placeIn(list: readonly string[], file: string): number {
   return list.findIndex((start) => file.startsWith(`tests/${start}`));
 }
 
-export function needsExtraPrograms({ file }: PlannedTest): boolean {
-  return placeIn(WITH_EXTRA_PROGRAMS, file) >= 0;
+/** Whether `npm test` has this run. */
+export function isQuick({ file, runtime, newestGit, redis }: PlannedTest): boolean {
+  return suiteOf(file) === "quick" && runtime === "bun" && !newestGit && !redis;
 }
 
-function selectFiles({ paths, long, fast, extra = false }: Selection): string[] {
+function selectFiles(paths: readonly string[]): string[] {
   const all = readdirSync("tests", { recursive: true }).map((name) => join("tests", String(name)))
     .filter((file) => file.endsWith(".test.ts")).sort();
-  // tests/services/ needs servers that Debian does not package: `npm run test:services`.
-  // tests/ecosystems/ installs gigabytes of compilers: `npm run test:ecosystems`.
-  // tests/scratch/ needs a repository on a host: `npm run test:scratch`.
-  const leftOut = ["services/", "ecosystems/", "scratch/", ...fast ? ["e2e/", "acceptance/"] : []];
-  const suite = all.filter((file) => placeIn(leftOut, file) < 0)
-    .filter((file) => long || EXTRA.test(file) === extra);
-  if (paths.length === 0) return suite;
+  const automatic = all.filter((file) => suiteOf(file) !== "manual");
+  if (paths.length === 0) return automatic;
   return paths.map((path) => relative(".", path)).flatMap((path) => {
-    const found = (path === "tests" ? suite : all)
+    const found = (path === "tests" ? automatic : all)
       .filter((file) => file === path || file.startsWith(`${path}/`));
     if (found.length === 0) throw new Error(`There is no test file at ${path}.`);
     return found;
   });
 }
 
-function newServersFor(file: string, { long, extra }: Selection): string[] {
+function newServersFor(file: string, long: boolean): string[] {
   const place = placeIn(ON_NEW_SERVERS, file);
   if (place < 0) return [];
-  if (long) return NEW_SERVERS;
-  return extra ? [NEW_SERVERS[place % NEW_SERVERS.length]!] : [];
+  return long ? NEW_SERVERS : [NEW_SERVERS[place % NEW_SERVERS.length]!];
+}
+
+function runsOf(file: string, scope: Selection["scope"]): PlannedTest[] {
+  const isIn = (list: readonly string[]) => placeIn(list, file) >= 0;
+  const program = Object.entries(WITH_PROGRAM).find(([start]) => isIn([start]))?.[1];
+  const plain: PlannedTest = { file, runtime: "bun", disk: isIn(ON_DISK), program };
+  const runs = [plain];
+  // The simulated systems run the binary, so the runtime of their tests does not matter.
+  if (isIn(UNDER_DENO) && !isIn(["platform/simulated/"])) runs.push({ ...plain, runtime: "deno" });
+  if (scope === "quick") return runs;
+
+  const long = scope === "long";
+  if (long && isIn(SHARDED)) {
+    return Array.from(
+      { length: SHARDS },
+      (_, index) => ({ ...plain, shard: `${index + 1}/${SHARDS}` }),
+    );
+  }
+  if (isIn(UNDER_NODES)) return [{ ...plain, nodes: NODES[scope] }];
+  if (isIn(WITH_NEWEST_GIT) && (long || !isExtra(file))) runs.push({ ...plain, newestGit: true });
+  return [...runs, ...newServersFor(file, long).map((redis) => ({ ...plain, redis }))];
 }
 
 /** Returns the test runs in the order in which they should start. */
-export function plan(selection: Selection): PlannedTest[] {
+export function plan({ paths, scope, skipQuick }: Selection): PlannedTest[] {
   const rank = (file: string) => placeIn([...SLOWEST, ""], file);
-  const files = [...new Set(selectFiles(selection))]
-    .sort((a, b) => rank(a) - rank(b) || statSync(b).size - statSync(a).size);
-  return files.flatMap((file): PlannedTest[] => {
-    const disk = placeIn(ON_DISK, file) >= 0;
-    if (selection.long && placeIn(SHARDED, file) >= 0) {
-      const shards = Array.from({ length: SHARDS }, (_, index) => `${index + 1}/${SHARDS}`);
-      return shards.map((shard) => ({ file, runtime: "bun", disk, shard }));
-    }
-    if ((selection.long || selection.extra) && placeIn(UNDER_NODES, file) >= 0) {
-      return [{ file, runtime: "bun", disk, nodes: selection.long ? NODES.long : NODES.extra }];
-    }
-    const onNewServers = newServersFor(file, selection)
-      .map((redis): PlannedTest => ({ file, runtime: "bun", disk, redis }));
-    // The simulated systems run the binary, so the runtime of their tests does not matter.
-    const isUnderDeno = placeIn(UNDER_DENO, file) >= 0 &&
-      !file.startsWith("tests/platform/simulated/");
-    const runtimes = isUnderDeno ? ["bun", "deno"] as const : ["bun"] as const;
-    return [...runtimes.map((runtime) => ({ file, runtime, disk })), ...onNewServers];
-  });
+  const runs = [...new Set(selectFiles(paths))]
+    .sort((a, b) => rank(a) - rank(b) || statSync(b).size - statSync(a).size)
+    .flatMap((file) => runsOf(file, scope));
+  if (skipQuick) return runs.filter((run) => !isQuick(run));
+  return scope === "quick" && paths.length === 0 ? runs.filter(isQuick) : runs;
 }

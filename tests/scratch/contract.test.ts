@@ -1,4 +1,4 @@
-/** `npm run test:scratch`. CONTRIBUTING.md describes its settings. */
+/** `npm run test:long -- tests/scratch`. CONTRIBUTING.md describes its settings. */
 import process from "node:process";
 import { hostContract } from "../hosts/contract.ts";
 import { scratchRepository } from "../hosts/scratch.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { relative, resolve } from "node:path";
 import { test } from "node:test";
+import { ALL_PACKAGES, packagesOf } from "../../scripts/test/debian.ts";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
 import {
@@ -10,13 +11,14 @@ import {
   SHARDED,
   UNDER_DENO,
   UNDER_NODES,
-  WITH_EXTRA_PROGRAMS,
+  WITH_NEWEST_GIT,
+  WITH_PROGRAM,
 } from "../../scripts/test/plan.ts";
+import { suiteOf, SUITES } from "../../scripts/test/suites.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
-const files = (selection) =>
-  plan({ paths: [], long: false, fast: false, ...selection })
-    .filter(({ shard = "1/1", redis }) => shard.startsWith("1/") && !redis).map(({ file }) => file);
+const runs = (selection) => plan({ paths: [], scope: "quick", ...selection });
+const files = (selection) => runs(selection).map(({ file }) => file);
 
 function run(body, runtime = "bun", options = {}) {
   const scratch = tempDir();
@@ -76,7 +78,7 @@ test("the shards of a file run each of its cases once", async () => {
     for (const name of shard([..."abcdefghij"])) test(name, () => { throw new Error("ran"); });`,
   );
   const file = relative(".", `${scratch}/one.test.ts`);
-  const shards = plan({ paths: ["tests/acceptance/model.extra.test.ts"], long: true, fast: false });
+  const shards = plan({ paths: ["tests/acceptance/model.extra.test.ts"], scope: "long" });
   assert.ok(shards.length > 1);
   const ran = [];
   for (const one of shards) {
@@ -87,7 +89,7 @@ test("the shards of a file run each of its cases once", async () => {
 });
 
 test("the lists of the plan name tests that exist", () => {
-  const all = files({ long: true });
+  const all = files({ paths: ["tests", "tests/ecosystems", "tests/scratch"] });
   for (
     const start of [
       ...UNDER_DENO,
@@ -95,28 +97,53 @@ test("the lists of the plan name tests that exist", () => {
       ...SHARDED,
       ...ON_NEW_SERVERS,
       ...UNDER_NODES,
-      ...WITH_EXTRA_PROGRAMS,
+      ...WITH_NEWEST_GIT,
+      ...Object.keys(WITH_PROGRAM),
+      ...Object.keys(SUITES),
     ]
   ) {
     assert.ok(all.some((file) => file.startsWith(`tests/${start}`)), start);
   }
 });
 
-test("each file is either quick or extra, and a wrong path is an error", () => {
-  // A folder named `extra` or `long` would not keep its files out of the quick suite.
-  assert.deepEqual(files({}).filter((file) => /[./](extra|long)[./]/.test(file)), []);
-  assert.deepEqual([...files({}), ...files({ extra: true })].sort(), files({ long: true }).sort());
+test("the two stages of CI have each run of test:all once", () => {
+  const names = (selection) => runs(selection).map((run) => testJob(run, {}).name);
+  assert.deepEqual(
+    [...names({}), ...names({ scope: "all", skipQuick: true })].sort(),
+    [...new Set(names({ scope: "all" }))].sort(),
+  );
+});
+
+test("a new file reaches CI without an entry, and a wrong path is an error", () => {
+  const suites = ["new/one", "merge/new", "merge/new.extra", "store/init"]
+    .map((name) => suiteOf(`tests/${name}.test.ts`));
+  assert.deepEqual(suites, ["rest", "quick", "rest", "rest"]);
   assert.throws(() => files({ paths: ["tests/missing"] }), /no test file/);
 });
 
-test("the extra suite samples the versions of Redis and Node, and the long suite has them all", () => {
+test("a file asks for the programs of its helpers, and CI for all programs", () => {
+  assert.deepEqual(packagesOf(["tests/git/history.test.ts"]), []);
+  assert.deepEqual(packagesOf(["tests/queuefs/depth.test.ts"]), ["redis-server", "redis-tools"]);
+  const rest = files({ scope: "all" }).filter((file) => suiteOf(file) === "rest");
+  assert.deepEqual(packagesOf(rest), ALL_PACKAGES);
+});
+
+test("CI runs the git layer and the merge with both gits, and the quick suite installs nothing", () => {
+  for (const path of ["tests/git/objects.test.ts", "tests/merge/trees.test.ts"]) {
+    const gits = runs({ paths: [path], scope: "all" }).map(({ newestGit }) => Boolean(newestGit));
+    assert.deepEqual(gits, [false, true]);
+  }
+  assert.deepEqual(runs({}).filter(({ newestGit, program }) => newestGit || program), []);
+});
+
+test("CI samples the versions of Redis and Node, and the long suite has them all", () => {
   function versions(selection) {
-    const tests = plan({ paths: [], long: false, fast: false, ...selection });
+    const tests = runs(selection);
     return [tests.filter(({ redis }) => redis).length, tests.flatMap(({ nodes = [] }) => nodes)];
   }
   assert.deepEqual(versions({}), [0, []]);
-  assert.deepEqual(versions({ extra: true }), [ON_NEW_SERVERS.length, [20, 24]]);
-  assert.deepEqual(versions({ long: true }), [2 * ON_NEW_SERVERS.length, [20, 22, 24]]);
+  assert.deepEqual(versions({ scope: "all" }), [ON_NEW_SERVERS.length, [20, 24]]);
+  assert.deepEqual(versions({ scope: "long" }), [2 * ON_NEW_SERVERS.length, [20, 22, 24]]);
 });
 
 test("the lanes start every job in order, and finish after the last one", async () => {

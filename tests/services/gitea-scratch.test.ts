@@ -1,4 +1,4 @@
-/** The repository that `npm run test:scratch` gives to the contract tests. */
+/** The repository that tests/scratch/ gives to the contract tests. */
 import assert from "node:assert/strict";
 import { after } from "node:test";
 import { scenario } from "../e2e/harness/scenario.ts";

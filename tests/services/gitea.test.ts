@@ -1,4 +1,4 @@
-/** The queue on a real hosting service. Debian has no Gitea, so this is `npm run test:services`, not `npm test`. */
+/** The queue on a real hosting service. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

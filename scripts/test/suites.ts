@@ -1,0 +1,53 @@
+/** Decides which command runs a test file. */
+
+/**
+ * - `quick`: `npm test`. Such a file needs only Node, git and a shell: no root, network or git history.
+ * - `rest`: `npm run test:all` and CI, which also run the quick files.
+ * - `manual`: only a command that names its path.
+ */
+export type Suite = "quick" | "rest" | "manual";
+
+/** A key is the start of a path below tests/, and the longest match decides. A file without a match is in `rest`. */
+export const SUITES: Readonly<Record<string, Suite>> = {
+  "acceptance/shell-http.": "quick",
+  "advice/": "quick",
+  "e2e/agents/tasks/loop.": "quick",
+  "e2e/shared-tasks/safeguards.": "quick",
+  "git/objects.": "quick",
+  "git/refs.": "quick",
+  "git/repository.": "quick",
+  "landing/": "quick",
+  "merge/": "quick",
+  "queuefs/command-handler.": "quick",
+  "queuefs/control.": "quick",
+  "queuefs/named-queue.": "quick",
+  "queuefs/sqlite-place.": "quick",
+  "queuefs/store.": "quick",
+  "queuefs/worker.": "quick",
+  "store/": "quick",
+
+  // These need namespaces, ssh-keygen and gpg, or mounts.
+  "landing/lander-liveness.": "rest",
+  "landing/methods/signing.": "rest",
+  "store/init.": "rest",
+
+  // These install gigabytes of compilers.
+  "ecosystems/": "manual",
+  // These need a repository on a host.
+  "scratch/": "manual",
+};
+
+/** The end of `npm test` prints this. */
+export const LEFT_OUT =
+  "most end-to-end and git tests, slow fault matrices, and all that need root, earlier releases or programs such as sshd and Redis";
+
+/** Such a file holds slow fault matrices, unusual set-ups or rare damage. It is never quick. */
+export const isExtra = (file: string): boolean => file.endsWith(".extra.test.ts");
+
+export function suiteOf(file: string): Suite {
+  const match = Object.keys(SUITES).filter((start) => file.startsWith(`tests/${start}`)).sort().at(
+    -1,
+  );
+  const suite = match === undefined ? "rest" : SUITES[match]!;
+  return suite === "quick" && isExtra(file) ? "rest" : suite;
+}
