@@ -138,10 +138,10 @@ function abbreviator({ config, objects }: Repository): (oid: Oid) => string {
         digits = Math.max(7, Math.ceil(bits / 2));
       } else {
         digits = integer(config, "core.abbrev") ?? 7;
-        if (digits < 4 || digits > oid.length) {
+        if (digits < 4) {
           throw new AgentqError(
             "config-invalid",
-            `core.abbrev is ${digits}, not 4 to ${oid.length}.`,
+            `core.abbrev is ${digits}, but must be at least 4.`,
             {
               details: { key: "core.abbrev" },
             },

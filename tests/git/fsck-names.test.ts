@@ -95,6 +95,8 @@ test("a submodule URL cannot be an option, carry a line break or lose its host",
     const found: string[] = [];
     checkGitmodules(Buffer.from(text), (id) => found.push(id));
     assert.deepEqual(found, faults, text);
+    // Git 2.39 refuses this URL, and 2.56 accepts it. agentq keeps to the stricter of the two.
+    if (text.includes("http::file:")) continue;
     assert.deepEqual(gitFaults(maker.blob(text)), faults, `git: ${text}`);
   }
 });

@@ -7,6 +7,7 @@ import process from "node:process";
 import fc from "fast-check";
 import { attributeLookup, type Attributes } from "../../src/git/paths/attributes.ts";
 import { makeRepo, tryGit, write } from "../helpers/git.ts";
+import { isComparable } from "./comparable-patterns.ts";
 
 /** What `git check-attr -z -a` says about each path, in the shape of our answer. */
 function checkAttr(repo: string, paths: readonly string[], ...config: string[]): Attributes[] {
@@ -169,7 +170,8 @@ describe("attributes()", () => {
       "]",
       "\xe9",
     );
-    const pattern = fc.array(piece, { minLength: 1, maxLength: 6 }).map((p) => p.join(""));
+    const pattern = fc.array(piece, { minLength: 1, maxLength: 6 }).map((p) => p.join(""))
+      .filter(isComparable);
     const name = fc.constantFrom(
       "a",
       "b",

@@ -8,6 +8,7 @@ import fc from "fast-check";
 import { ignoreLookup } from "../../src/git/paths/ignore.ts";
 import { compileSparse } from "../../src/git/paths/sparse.ts";
 import { commit, git, makeRepo, tryGit, write } from "../helpers/git.ts";
+import { isComparable } from "./comparable-patterns.ts";
 
 const runs = Number(process.env.AGENTQ_RUNS ?? 60);
 const latin1 = (text: string) => Buffer.from(text, "latin1");
@@ -46,7 +47,8 @@ const piece = fc.constantFrom(
   "[",
   "-",
 );
-const pattern = fc.array(piece, { minLength: 1, maxLength: 5 }).map((p) => p.join(""));
+const pattern = fc.array(piece, { minLength: 1, maxLength: 5 }).map((p) => p.join(""))
+  .filter(isComparable);
 const name = fc.constantFrom("a", "b", "A", "ab", "aab", "a.b", "b ", "#a", "!a", "-");
 const path = fc.array(name, { minLength: 1, maxLength: 4 }).map((p) => p.join("/"));
 

@@ -11,7 +11,7 @@ import { byteString } from "../../src/merge/state.ts";
 import { expandPlaceholders } from "../../src/merge/driver.ts";
 import { pairMerger, toMergeDocument } from "../../src/merge/merge-pair.ts";
 import { rawBlob, rawTree } from "../git/worktree-helpers.ts";
-import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
+import { commit, git, gitIsAtLeast, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
 import { gitAnswers, ownAnswer } from "./git-merge-tree.ts";
 
 type Files = Record<string, string | Uint8Array>;
@@ -242,8 +242,13 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
     const config = readFileSync(join(dir, ".git/config"));
     let refused = 0;
     for (const line of lines) {
-      writeFileSync(join(dir, ".git/config"), `${config}${line}\n`);
-      const expected = gitAnswers(dir, [["one", "two"]])[0];
+      const configure = (text) => writeFileSync(join(dir, ".git/config"), `${config}${text}\n`);
+      // A current git takes a greater length for the whole id. An older one refuses it.
+      configure(gitIsAtLeast("2.56") ? line : line.replace("abbrev = 41", "abbrev = 40"));
+      // An empty driver stops git 2.39, and is a conflict for 2.56. agentq names the setting.
+      const isEmptyDriver = line === '[merge "mine"]\ndriver =';
+      const expected = isEmptyDriver ? null : gitAnswers(dir, [["one", "two"]])[0];
+      configure(line);
       let own;
       try {
         own = ownAnswer(await pairMerger(openRepository(dir))("one", "two"));

@@ -39,7 +39,8 @@ function nameMatcher(pattern: string, ignoreCase: boolean): Matcher {
 
 /**
  * Matches a whole path. gitignore(5) gives `**` its meaning only after a slash, but `git check-ignore` shows that it
- * also spans directories wherever it is the first wildcard: `/doc**` matches `docs/a`.
+ * also spans directories wherever it is the first wildcard: `/doc**` matches `docs/a`. That holds for git 2.39, but not
+ * for 2.56. The wider reading stays, because the other would commit files that an older git ignores.
  */
 function pathMatcher(pattern: string, ignoreCase: boolean): Matcher {
   const start = /^[^*?[\\]+(?=\*\*)/.exec(pattern)?.[0];
