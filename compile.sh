@@ -35,7 +35,8 @@ if [ ! -x node_modules/.bin/bun ] || [ package-lock.json -nt node_modules/.packa
 fi
 bun=${BUN:-$PWD/node_modules/.bin/bun}
 mkdir -p dist
-notices=$("$bun" scripts/licenses.ts)
+# Bun would keep this cache in the home directory.
+notices=$(BUN_RUNTIME_TRANSPILER_CACHE_PATH=0 "$bun" scripts/licenses.ts)
 # The notices go through a file, because Linux limits an argument to 128 KiB.
 config=dist/.part-$$-bunfig.toml
 trap 'rm -f "$config"' EXIT

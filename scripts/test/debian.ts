@@ -29,6 +29,8 @@ const PACKAGES: Readonly<Record<string, readonly [provides: string, use: RegExp]
   "redis-server": ["redis-server", /redis-server/],
   "redis-tools": ["redis-cli", /redis-cli/],
   "socat": ["socat", /claude-code/],
+  // Without it, apt would install systemd for fcgiwrap.
+  "spawn-fcgi": ["spawn-fcgi", /\bfcgiwrap\b/],
   "strace": ["strace", /\bstrace\b/],
   "tinyproxy-bin": ["tinyproxy", /\btinyproxy\b/],
 };

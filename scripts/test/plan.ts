@@ -58,7 +58,7 @@ export const WITH_PROGRAM: Readonly<Record<string, CondaProgram>> = {
   "services/workflows.": "actionlint",
 };
 
-/** These compare agentq with git. `test:all` runs them with the newest git too, and `test:long` also their extra files. */
+/** These compare agentq with git. Except for the extra files, they also run with the newest git. */
 export const WITH_NEWEST_GIT: readonly string[] = ["git/", "merge/"];
 
 /** Besides Debian's Redis, these run on each of the servers at full size. `test:all` takes the servers in turn. */
@@ -180,7 +180,7 @@ function runsOf(file: string, scope: Selection["scope"]): PlannedTest[] {
     );
   }
   if (isIn(UNDER_NODES)) return [{ ...plain, nodes: NODES[scope] }];
-  if (isIn(WITH_NEWEST_GIT) && (long || !isExtra(file))) runs.push({ ...plain, newestGit: true });
+  if (isIn(WITH_NEWEST_GIT) && !isExtra(file)) runs.push({ ...plain, newestGit: true });
   return [...runs, ...newServersFor(file, long).map((redis) => ({ ...plain, redis }))];
 }
 

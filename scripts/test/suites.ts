@@ -18,7 +18,6 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   "git/repository.": "quick",
   "landing/": "quick",
   "merge/": "quick",
-  "queuefs/command-handler.": "quick",
   "queuefs/control.": "quick",
   "queuefs/named-queue.": "quick",
   "queuefs/sqlite-place.": "quick",
