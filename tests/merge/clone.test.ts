@@ -244,7 +244,9 @@ describe("a merge in a clone gives what git merge-tree gives there", () => {
     for (const line of lines) {
       const configure = (text) => writeFileSync(join(dir, ".git/config"), `${config}${text}\n`);
       // A current git takes a greater length for the whole id. An older one refuses it.
-      configure(gitIsAtLeast("2.56") ? line : line.replace("abbrev = 41", "abbrev = 40"));
+      const forGit = gitIsAtLeast("2.56") ? line : line.replace("abbrev = 41", "abbrev = 40");
+      // agentq always follows renames, as git 2.39 does. Git 2.56 lets these settings turn that off.
+      configure(forGit.replace("\nrenames = false", ""));
       // An empty driver stops git 2.39, and is a conflict for 2.56. agentq names the setting.
       const isEmptyDriver = line === '[merge "mine"]\ndriver =';
       const expected = isEmptyDriver ? null : gitAnswers(dir, [["one", "two"]])[0];
