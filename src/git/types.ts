@@ -184,6 +184,8 @@ export interface Origin {
   ): Promise<Map<Oid, Uint8Array>>;
   /** Whether the server advertises filters in protocol 2. It may still reject any filter. */
   offersFilters?(signal?: AbortSignal): Promise<boolean>;
+  /** Whether the server sends any commit by its id, with as many generations as a fetch asks for. */
+  fetchesByDepth?(signal?: AbortSignal): Promise<boolean>;
   /** Whether `readCommits` can get several generations at once without their trees. */
   filtersCommits?(signal?: AbortSignal): Promise<boolean>;
   /** For `doctor`: whether `readCommits` also downloads files for commits that no ref names. */
@@ -222,12 +224,16 @@ export interface FetchTarget extends ObjectDatabase {
   readonly isPartial?: boolean;
   /** The boundary commits of a shallow clone. */
   shallow?(): ReadonlySet<Oid>;
+  /** The directory of the `shallow` file, if a fetch may add boundary commits to it. */
+  readonly commonDir?: string | undefined;
   /** Set in agentq's private repository, which records fetched tips in refs. */
   fetched?: FetchedTips;
   /** The fetch filter of a private repository that agentq itself made partial. */
   filter?: string;
   /** Set in a private repository that lacks old commits: how many generations to fetch at first. */
   depth?: number;
+  /** Set in a private repository: the objects of the caller's clone, which can be copied instead of fetched. */
+  nearby?: FetchTarget | undefined;
 }
 
 /** A record of fetched commits whose whole history is on disk. It persists across processes. */

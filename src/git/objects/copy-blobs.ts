@@ -1,5 +1,5 @@
 /**
- * Copies blobs from a local repository into a partial one. Alternates are not used: the source may be
+ * Copies blobs from a local repository into another one. Alternates are not used: the source may be
  * deleted.
  */
 import { isAgentqError } from "../../errors.ts";
@@ -31,10 +31,8 @@ export async function copyBlobs(
   function flush(): void {
     bytes = 0;
     // `git gc` keeps promised objects only if they are in a promisor pack.
-    if (
-      storePack(into.packDirectory, from, list.splice(0), { promisor: true, level: FASTEST }) ===
-        null
-    ) return;
+    const options = { promisor: into.isPartial !== false, level: FASTEST };
+    if (storePack(into.packDirectory, from, list.splice(0), options) === null) return;
     tidyPacks(into.packDirectory, 0, into.format);
     into.refresh();
   }

@@ -50,6 +50,8 @@ export interface ObjectStoreOptions {
   promisor?: () => string | null;
   /** The boundary commits of a shallow clone. `commitInfo` caches the result until the next `refresh`. */
   shallow?: () => ReadonlySet<Oid>;
+  /** The directory of the `shallow` file. */
+  commonDir?: string;
 }
 
 export interface ObjectStore extends FetchTarget {
@@ -259,6 +261,10 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
       return (options.promisor?.() ?? null) !== null;
     },
     shallow: () => options.shallow?.() ?? new Set(),
+    get commonDir() {
+      // A pinned history must not be cut off.
+      return pinned === null ? options.commonDir : undefined;
+    },
     directories: () => sources.directories(),
     read,
     stat,

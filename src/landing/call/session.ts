@@ -241,7 +241,7 @@ export async function workingRepository(
     privateRepositoryPath(context, origin),
     shallow,
     filters ? remoteName({ clone, remote: context.remote }) : undefined,
-    mayLackHistory,
+    mayLackHistory && await origin.fetchesByDepth?.(context.signal) === true,
     await origin.objectFormat?.(context.signal) ?? undefined,
   );
   if (repository !== clone) context.defer(() => repository.close());
@@ -297,17 +297,31 @@ export function warnOnceInto(context: Context, warnings: string[]): (text: strin
   return (text) => warnings.includes(text) ? undefined : warn(text);
 }
 
-/** The clone or, if that cannot hold the history, the private repository, after fetching `commits` into it. */
+/**
+ * The clone or, if that cannot hold the history, the private repository, after fetching `commits` into it.
+ * @param open by default, history may end below the commits' forks from the branch
+ */
 export async function repositoryWith(
   context: Context,
-  { origin }: LandingSession,
+  { origin, snapshot: { tip } }: LandingSession,
   commits: readonly Oid[],
+  open: typeof recentRepository = recentRepository,
 ): Promise<Repository> {
   const { signal } = context;
   async function fetch(shallow?: readonly Oid[]): Promise<Repository> {
-    const repository = await workingRepository(context, origin, shallow);
-    const missing = commits.filter((oid) => !repository.objects.has(oid));
-    if (missing.length > 0) await origin.fetch(missing, repository.objects, { signal });
+    const repository = await open(context, origin, shallow);
+    const { objects: store } = repository;
+    if (store.depth === undefined) {
+      const missing = commits.filter((oid) => !store.has(oid));
+      if (missing.length > 0) await origin.fetch(missing, store, { signal });
+      return repository;
+    }
+    const { createWorkingObjects } = await import("../storage/working-objects.ts");
+    const { mergeBases } = await import("../../git/history/history.ts");
+    const objects = createWorkingObjects(origin, store);
+    await objects.ensure([...commits, tip ?? []].flat(), signal);
+    if (tip === null) return repository;
+    await objects.withLazyFetch(() => commits.map((oid) => mergeBases(objects, tip, oid)), signal);
     return repository;
   }
   return await fetch().catch(async (error) => {

@@ -90,6 +90,8 @@ const FEATURES = {
   strayBytecode: "0.8",
   /** The `committer` of a landing keeps the dot of a name such as "Acme Inc.". */
   committerDots: "0.8",
+  /** Without `fullHistory`, checks see only recent commits also if the server has no filters. */
+  shallowWithoutFilters: "0.8",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -7,6 +7,7 @@ import { isAncestor } from "../../git/history/history.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
 
 interface Unpushed {
   readonly clone: Repository;
@@ -21,10 +22,13 @@ export async function copyUnpushed(
   { clone, candidate, tip }: Unpushed,
   signal: AbortSignal,
 ): Promise<Origin> {
-  const boundary = [...clone.shallow].filter((oid) => isAncestor(clone.objects, oid, candidate));
+  const boundary = [...clone.shallow].filter((oid) =>
+    clone.objects.has(oid) && isAncestor(clone.objects, oid, candidate)
+  );
   const pushed = tip === null ? boundary : [tip, ...boundary];
   const missing = pushed.filter((oid) => !store.has(oid));
-  if (missing.length > 0) await origin.fetch(missing, store, { depth: store.depth, signal });
+  if (store.depth) await createWorkingObjects(origin, store).ensure(missing, signal);
+  else if (missing.length > 0) await origin.fetch(missing, store, { signal });
 
   const holder = (oid: Oid) => store.has(oid) ? store : clone.objects;
   const both: ObjectReader = {

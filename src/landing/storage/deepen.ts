@@ -1,16 +1,14 @@
 /** Finds where a shallow clone's history ends, and moves that end back. */
-import fs from "node:fs";
-import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
 import { enumerate } from "../../git/history/enumerate.ts";
 import { commitsBetween } from "../../git/history/history.ts";
+import { changeShallow } from "../../git/history/shallow-file.ts";
 import { parseCommitLinks } from "../../git/objects/commit.ts";
 import { peel } from "../../git/objects/tag.ts";
 import { storePack } from "../../git/pack/pack-store.ts";
 import { pacer } from "../../git/repository/pacer.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
 
 const FIRST_DEPTH = 8;
 const GROWTH = 4;
@@ -70,10 +68,9 @@ export async function deepenToForks(
     }
     objects.refresh();
     const present = wants.filter((oid) => objects.has(oid));
-    const boundary = await findBoundary(objects, [...clone.shallow, ...present], Infinity, signal);
-    const path = join(clone.commonDir, "shallow");
-    if (boundary.size === 0) writingTo(path, () => fs.rmSync(path, { force: true }));
-    else replaceFileDurable(path, `${[...boundary].sort().join("\n")}\n`, { mode: 0o644 });
+    const before = [...clone.shallow].filter((oid) => objects.has(oid));
+    const boundary = await findBoundary(objects, [...before, ...present], Infinity, signal);
+    changeShallow(clone.commonDir, [...boundary], before);
     objects.refresh();
     // If the history ends before this depth, the origin has no more of it.
     const nearer = await findBoundary(objects, present, depth - 1, signal);

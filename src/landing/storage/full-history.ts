@@ -90,7 +90,7 @@ export async function downloadInRun(
       const missing = tags.filter((oid) => !repository.objects.has(oid));
       await origin.fetch(missing, repository.objects, {
         haves: [tip],
-        filter: "blob:none",
+        ...repository.objects.isPartial && { filter: "blob:none" },
         signal,
       });
       return true;

@@ -25,7 +25,7 @@ const DEPTH = RECENT_LANDINGS + 1;
  * Then it is a bare repository below `directory`, which is kept for the next time.
  * @param shallow the origin's shallow boundary, if known. It is recorded in the private repository, never in a clone.
  * @param filtering the origin's remote name, if the origin supports partial clone filters
- * @param mayLackHistory the caller reads only through `WorkingObjects`, which fetch old commits on demand
+ * @param mayLackHistory the caller reads only through `WorkingObjects`, and the origin sends them old commits on demand
  * @param format the origin's object format
  */
 export function landingRepository(
@@ -59,7 +59,7 @@ export function landingRepository(
   }
   // An origin may be replaced by one with another format at the same URL.
   if (format.name !== SHA1.name) directory = directory.replace(/(\.git)?$/, `-${format.name}.git`);
-  const isRecent = mayLackHistory && isOurChoice && !shallow?.length;
+  const isRecent = mayLackHistory && !inherited && !shallow?.length;
   // Other callers, and older versions, assume that a repository has the history of all its commits.
   if (isRecent) directory = directory.replace(/\.git$/, "-recent.git");
   ensurePrivateRepository(directory, config, attributes, format);
@@ -73,6 +73,7 @@ export function landingRepository(
   if (isRecent) repository.objects.depth = DEPTH;
   else repository.objects.fetched = fetchedRefs(repository);
   if (isOurChoice) repository.objects.filter = FILTER;
+  repository.objects.nearby = clone?.objects;
   return repository;
 }
 

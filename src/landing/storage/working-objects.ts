@@ -43,7 +43,7 @@ const MAX_DEPTH = 2 ** 30;
 export function createWorkingObjects(
   origin: Origin,
   store: ObjectStore,
-  nearby?: ObjectReader,
+  nearby: ObjectReader | undefined = store.nearby,
 ): WorkingObjects {
   const direct = origin.objects() as CommitReader | null;
   const kept = new Map<Oid, RawObject>();
@@ -86,9 +86,11 @@ export function createWorkingObjects(
       const { copyBlobs } = await import("../../git/objects/copy-blobs.ts");
       oids = await copyBlobs(nearby, oids, store, signal);
     }
-    if (oids.length > 0) {
-      await origin.fetch(oids, store, { ...signal && { signal }, ...depth && { depth } });
-    }
+    if (oids.length === 0) return;
+    const options = { ...signal && { signal }, ...depth && { depth } };
+    const isPrivate = store.depth !== undefined || store.fetched !== undefined;
+    if (direct || !isPrivate || store.isPartial) return await origin.fetch(oids, store, options);
+    await (await import("./fetch-once.ts")).fetchOnce(origin, oids, store, options);
   }
 
   /** Writes individual objects to the store, copying them from memory or a local origin if possible, else fetching. */

@@ -81,7 +81,10 @@ export function createHistoryFetcher(
   function needsFullHistory({ commit, base }: CheckoutRequest): boolean {
     const [before, after] = [branchConfigAt(objects, base), branchConfigAt(objects, commit)];
     return (before.checks.length > 0 ? [before, after] : [after])
-      .some((config) => config.fullHistory ?? !isEnabled(config, "shallowChecks"));
+      .some((config) => {
+        if (!repository.objects.filter && !isEnabled(config, "shallowWithoutFilters")) return true;
+        return config.fullHistory ?? !isEnabled(config, "shallowChecks");
+      });
   }
 
   /** Stores the run's commit. Checks often diff against the base, and their git may be unable to fetch. */
@@ -150,7 +153,7 @@ export function createHistoryFetcher(
       }
       await downloadHistory(repository, origin, tip, signal);
     }
-    if (place && repository.objects.filter) {
+    if (place && (repository.objects.filter || repository.objects.depth)) {
       const { backfill } = await import("./backfill.ts");
       // The base may be a merge that the origin does not have yet.
       const sides = [

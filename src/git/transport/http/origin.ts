@@ -158,6 +158,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     objectFormat: reading.objectFormat,
     readCommits: reading.readCommits,
     offersFilters: reading.offersFilters,
+    fetchesByDepth: reading.fetchesByDepth,
     filtersCommits: reading.filtersCommits,
     fetch: reading.fetch,
     shallow: async (signal) => shallowBy(await receivePack(signal)),

@@ -12,7 +12,7 @@ import { enumerate } from "../../history/enumerate.ts";
 import { fetchedList } from "../../refs/fetched-list.ts";
 import { indexPack } from "../../pack/index-pack.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
-import type { FetchOptions, FetchTarget, ObjectReader, Oid } from "../../types.ts";
+import type { FetchOptions, FetchTarget, Oid } from "../../types.ts";
 import { aroundGaps, type Gap } from "./gaps.ts";
 import { canFilter, type FetchRequest } from "./upload-pack.ts";
 import {
@@ -60,6 +60,14 @@ export async function fetchObjects(
   let gaps: readonly Gap[] = [];
   let refusal = null as AgentqError | null;
 
+  function remember(sent: readonly Oid[]): void {
+    const commits = here(sent.slice(0, REMEMBERED)).filter((oid) =>
+      into.stat(oid).type === "commit"
+    );
+    fetched.set(into, [...commits, ...earlier].slice(0, REMEMBERED));
+    record.add(commits, [...listed.refs.values()]);
+  }
+
   async function brings(
     asked: Scope["tips"],
     haves: readonly Oid[],
@@ -88,11 +96,7 @@ export async function fetchObjects(
       }
       // Refs that were cut off at a gap are incomplete, so they are not recorded.
       if (gaps.length > 0) return missing.every((oid) => isWhole(into, oid, whole));
-      const commits = here(sent.slice(0, REMEMBERED)).filter((oid) =>
-        into.stat(oid).type === "commit"
-      );
-      fetched.set(into, [...commits, ...earlier].slice(0, REMEMBERED));
-      record.add(commits, [...listed.refs.values()]);
+      remember(sent);
       return absent().length === 0;
     } catch (error) {
       if (thin && isAgentqError(error, "protocol-error") && error.details?.base !== undefined) {
@@ -122,6 +126,12 @@ export async function fetchObjects(
   }
   let denied: Oid | undefined;
   if (named === null || missing.every((oid) => named.has(oid))) {
+    const isShallowClone = into.commonDir !== undefined && shallow.length > 0 && !promisor;
+    if (isShallowClone && !depth && absent().length === missing.length) {
+      const { fetchAboveBoundary } = await import("./shallow-clone.ts");
+      const request = { wants: missing, haves, shallow };
+      if (await fetchAboveBoundary(wire, request, into, signal)) return remember(missing);
+    }
     if (await brings(() => missing, haves)) return;
     if (refusal === null && haves.length > 0 && await brings(absent, [])) return;
     const said = String(refusal?.details?.remoteOutput);
@@ -167,12 +177,13 @@ const MAX_CHECKED = 20_000;
  * Whether `objects` has `oid` and every object between it and `haves`. Without haves, only `oid` itself is checked,
  * because packs are stored atomically and walking the whole history would be too slow.
  */
-function isWhole(objects: ObjectReader, oid: Oid, haves: readonly Oid[]): boolean {
+function isWhole(objects: FetchTarget, oid: Oid, haves: readonly Oid[]): boolean {
   if (!objects.has(oid)) return false;
   if (haves.length === 0) return true;
+  const boundary = objects.commonDir === undefined ? undefined : objects.shallow?.();
   let looked = 0;
   try {
-    for (const item of enumerate(objects, [oid], haves, objects)) {
+    for (const item of enumerate(objects, [oid], haves, objects, boundary)) {
       // The walk has read the commits and trees, but not the blobs.
       if (item.type === "blob" && !objects.has(item.oid)) return false;
       if (++looked >= MAX_CHECKED) return true;

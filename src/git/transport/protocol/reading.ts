@@ -19,6 +19,7 @@ import {
   COMMITS_ONLY,
   fetchPack,
   givesAny,
+  givesCommits,
   heldByServer,
   offered,
   refusalIn,
@@ -38,6 +39,7 @@ export interface ReadingOptions {
 export interface Reading extends Pick<Origin, "refs" | "readCommits" | "fetch"> {
   objectFormat: NonNullable<Origin["objectFormat"]>;
   offersFilters: NonNullable<Origin["offersFilters"]>;
+  fetchesByDepth: NonNullable<Origin["fetchesByDepth"]>;
   filtersCommits: NonNullable<Origin["filtersCommits"]>;
   bringsFiles: NonNullable<Origin["bringsFiles"]>;
   /** Which of the clone's commits, and of `near`, the server has. Empty if it cannot negotiate. */
@@ -202,6 +204,11 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     return version === 2 && canFilter(version, capabilities);
   }
 
+  async function fetchesByDepth(signal?: AbortSignal): Promise<boolean> {
+    const server = await wire.describe(signal);
+    return givesCommits(wire, server) && canDeepen(server.version, server.capabilities);
+  }
+
   const filtersCommits = async (signal?: AbortSignal) =>
     await offersFilters(signal) && !sendsTrees();
 
@@ -210,6 +217,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     objectFormat,
     readCommits,
     offersFilters,
+    fetchesByDepth,
     filtersCommits,
     bringsFiles: async (signal) => bringsFiles(wire, await wire.offer(signal)),
     fetch,

@@ -73,12 +73,14 @@ export const givesAny = ({ version, capabilities }: Advertisement) =>
 export const bringsFiles = (wire: UploadWire, server: Advertisement) =>
   !wire.isStateless && !givesAny(server) && !canFilter(server.version, server.capabilities);
 
+/** Over HTTP, git serves reachable commits without advertising that, because a ref may move between two requests. */
+export const givesCommits = (wire: UploadWire, server: Advertisement): boolean =>
+  givesAny(server) ||
+  wire.isStateless === true && server.capabilities.get("agent")?.startsWith("git/") === true;
+
 /** The ids that may be requested, or null for any. */
 export async function offered(wire: UploadWire, signal?: AbortSignal): Promise<Set<Oid> | null> {
-  const known = await wire.describe(signal);
-  if (givesAny(known)) return null;
-  // Over HTTP, git serves reachable commits without advertising that, because a ref may move between two requests.
-  if (wire.isStateless && known.capabilities.get("agent")?.startsWith("git/")) return null;
+  if (givesCommits(wire, await wire.describe(signal))) return null;
   const advertisement = await wire.offer(signal);
   return givesAny(advertisement) ? null : new Set(listedBy(advertisement)!.values());
 }

@@ -114,6 +114,7 @@ export function openStreamOrigin(
     objectFormat: reading.objectFormat,
     readCommits: reading.readCommits,
     offersFilters: reading.offersFilters,
+    fetchesByDepth: reading.fetchesByDepth,
     filtersCommits: reading.filtersCommits,
     bringsFiles: reading.bringsFiles,
     fetch: reading.fetch,

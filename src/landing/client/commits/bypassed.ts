@@ -41,9 +41,9 @@ async function read(
   const { origin, snapshot } = session;
   const { signal } = context;
   const tip = snapshot.tip!;
-  let objects: CommitReader | null = origin.objects();
+  const direct = origin.objects();
   // Without a full clone, fetching would bring the whole history.
-  if (objects === null && context.repositoryOrNull()?.shallow.size !== 0) {
+  if (direct === null && context.repositoryOrNull()?.shallow.size !== 0) {
     for (const generations of [8, 256]) {
       if (!await origin.filtersCommits?.(signal)) break;
       try {
@@ -53,9 +53,17 @@ async function read(
       }
     }
   }
-  objects ??= (await repositoryWith(context, session, [tip])).objects;
   // What a force-push removed may be gone.
-  return list(objects, gaps.filter(({ after, upTo }) => objects.has(after) && objects.has(upTo)));
+  const listKept = (objects: CommitReader): Bypassed =>
+    list(objects, gaps.filter(({ after, upTo }) => objects.has(after) && objects.has(upTo)));
+  if (direct) return listKept(direct);
+  const { objects: store } = await repositoryWith(context, session, [tip]);
+  if (store.depth === undefined) return listKept(store);
+  const { fetchKept } = await import("../../integrate/provenance/landed.ts");
+  const { createWorkingObjects } = await import("../../storage/working-objects.ts");
+  const objects = createWorkingObjects(origin, store);
+  await fetchKept(objects, gaps.flatMap(({ after, upTo }) => [after, upTo]), signal);
+  return await objects.withLazyFetch(() => listKept(objects), signal);
 }
 
 function list(objects: CommitReader, gaps: readonly Gap[]): Bypassed {

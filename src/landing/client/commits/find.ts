@@ -6,7 +6,7 @@ import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, repositoryWith } from "../../call/session.ts";
+import { type LandingSession, repositoryWith, workingRepository } from "../../call/session.ts";
 import { numberOf } from "../../chain/chain.ts";
 import type { Result } from "../../chain/messages.ts";
 import { unknownTicket } from "../../chain/snapshot.ts";
@@ -41,11 +41,11 @@ export async function findCommit(
 ): Promise<FoundCommit> {
   const { queue, snapshot } = session;
   const recorded = await findRecorded(session, id.toLowerCase(), context.signal);
-  const repository = await repositoryWith(
-    context,
-    session,
-    [snapshot.tip ?? [], recorded?.commit ?? []].flat(),
-  );
+  const wanted = [snapshot.tip ?? [], recorded?.commit ?? []].flat();
+  let repository = await repositoryWith(context, session, wanted);
+  if (repository.objects.depth && repository.objects.prefixed(id.toLowerCase(), 1).length === 0) {
+    repository = await repositoryWith(context, session, wanted, workingRepository);
+  }
   try {
     const commit = resolveCommit(repository, id);
     const parsed = parseCommit(repository.objects.read(commit).data, commit);

@@ -26,6 +26,7 @@ import { holds } from "../../tasks/holdings.ts";
 import { labelOf, wordsFor } from "../../tasks/naming.ts";
 import { createAssembler } from "../../train/assembler.ts";
 import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
+import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
 import type { Pipeline } from "../types.ts";
 
 /** A ticket with more than this many ahead is not examined. */
@@ -83,7 +84,10 @@ async function findConflict(
   const near = others.length === 0 ? [] : await colliding(context, session, own, others);
   if (near.length === 0) return null;
 
-  const workspace = await lander.workshop();
+  // The lander of a shallow clone would first download history.
+  const workspace = clone.shallow.size > 0
+    ? createCloneWorkspace(session.origin, clone, { noTicketCommands: false })
+    : await lander.workshop();
   const config = await workspace.config!(snapshot.tip, signal);
   const state = { snapshot, config, control: await readControl(queue, snapshot.lock, signal) };
   const places = await forecast(createAssembler(queue, workspace), state, waiting, signal);
