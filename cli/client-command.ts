@@ -31,7 +31,10 @@ export interface Run {
 /** The exit code for each outcome of a ticket. */
 export const EXIT = { landed: 0, refused: 1, queued: 3 } as const;
 
-/** What a command prints if stderr is not a terminal and no flag asks for more. */
+/**
+ * What a command prints if stderr is not a terminal and no flag asks for more. Unless that is everything,
+ * a terminal shows the output of checks in one updating line.
+ */
 type Piped = "everything" | "no check output" | "short";
 
 /** The first test avoids creating `process.stderr`, which is slow. */
@@ -44,7 +47,8 @@ export function command(
   return {
     async run(context, args, flags) {
       const { settings, signal, progress } = context;
-      const isFull = piped === "everything" || context.verbose || flags.progress || isTerminal();
+      const streams = piped === "everything" || context.verbose || flags.progress;
+      const isFull = streams || isTerminal();
       const short = !isFull && piped === "short" ? createShortOutput(progress) : null;
       if (short) whenWaiting((text) => text && short.onProgress({ kind: "line", text }));
       const warned = new Set<string>();
@@ -62,7 +66,8 @@ export function command(
             if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
             if (short) short.onProgress(event);
             else if (kind !== "stream") progress[kind](text);
-            else if (isFull) progress.stream(text, event.label);
+            else if (streams) progress.stream(text, event.label);
+            else if (isFull) progress.glimpse(text, event.label);
           },
         },
         context.repositoryOrNull,
@@ -93,8 +98,8 @@ export function command(
       try {
         return await body({ context, client, args, flags, options, print, describe });
       } catch (error) {
-        const room = short?.flush(MAX_LINES.failure);
-        if (room && isAgentqError(error, "hook-failed")) {
+        const room = short?.flush(MAX_LINES.failure) ?? MAX_LINES.failure;
+        if (!streams && isAgentqError(error, "hook-failed")) {
           // The hook's output was not streamed. The error and its hint take two more lines.
           const output = String(error.details?.output ?? "").trimEnd();
           progress.stream(failureExcerpt(output, room - 2, "--progress prints more").join("\n"));

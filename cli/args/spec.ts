@@ -121,7 +121,7 @@ export const GLOBAL_FLAGS: readonly FlagSpec[] = [
   {
     name: "progress",
     kind: "boolean",
-    description: "print all progress and the output of checks, even if stderr is not a terminal",
+    description: "print all progress and the whole output of checks",
   },
   { name: "verbose", kind: "boolean", description: "like --progress, with more detail" },
 ];

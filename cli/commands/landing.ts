@@ -1,11 +1,11 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
 import { spell } from "../../src/advice/spell.ts";
-import { AgentqError } from "../../src/errors.ts";
+import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import { stateFlags } from "../../src/landing/call/context.ts";
 import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
-import type { CommandModule } from "../args/spec.ts";
+import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command, EXIT, ticketOrCommit, ticketOrTask } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
@@ -58,7 +58,8 @@ export const revert: CommandModule = waiting((client, options, ticket) =>
   client.revert(ticketOrCommit(ticket), options)
 );
 
-export const land: CommandModule = command(async ({ client, options, print, describe }) => {
+export const land: CommandModule = command(async (run) => {
+  const { context, client, flags, options, print, describe } = run;
   let code = 0;
   await client.land({
     ...options,
@@ -68,6 +69,12 @@ export const land: CommandModule = command(async ({ client, options, print, desc
         (room) => one.schema === "agentq.result/1" ? describe(one, { room }) : "",
       ),
     onEnd: ({ why }) => code = why === "paused" || why === "left" ? 3 : 0,
+  }).catch((error) => {
+    // A signal is the usual way to end a watching lander.
+    const isSignal = isAgentqError(error, "interrupted") && error.details?.signal !== undefined;
+    if (!isSignal || !flags.watch || context.json) throw error;
+    context.progress.line("The lander has stopped.");
+    code = STOPPED;
   });
   return code;
 }, "no check output");

@@ -18,6 +18,8 @@ export interface Progress {
   remedy(text: string): void;
   /** Forwards another program's output, such as a check's, with control characters escaped. A terminal gets `label` before each line. */
   stream(text: string, label?: string): void;
+  /** Shows the last line of another program's output as the updating line. Only a terminal gets it. */
+  glimpse(text: string, label?: string): void;
   /** Removes the updating line, before something else is printed. */
   clear(): void;
 }
@@ -29,8 +31,29 @@ const SILENT: Progress = {
   warn: (text) => writeErr(`warning: ${escapeLine(text)}\n`),
   remedy: (text) => writeErr(`${escapeLine(text)}\n`),
   stream() {},
+  glimpse() {},
   clear() {},
 };
+
+/** How many characters at the end of some output are searched for its last line. */
+const GLIMPSED = 4096;
+/** No character below this one is two columns wide. */
+const FIRST_WIDE = 0x1100;
+
+/** Without colours, cursor movements and indentation. */
+const plain = (line: string): string =>
+  line.replace(/\x1b\[[\d;?]*[A-Za-z]/g, "").replace(/\s+/g, " ").trim();
+
+/** Cuts a text so that it cannot wrap, because only the last row of a line can be erased. */
+function fitted(text: string, columns: number): string {
+  let kept = "";
+  for (const character of text) {
+    columns -= character.codePointAt(0)! < FIRST_WIDE ? 1 : 2;
+    if (columns < 0) break;
+    kept += character;
+  }
+  return kept;
+}
 
 /** Creates the progress reporter for this run. */
 export function createProgress(quiet: boolean, escape: (text: string) => string): Progress {
@@ -44,6 +67,8 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
   let lastWait = "";
   /** Whether forwarded output ended in the middle of a line. */
   let open = false;
+  /** The start of a line whose rest `glimpse` has not seen yet. */
+  let unfinished: { label?: string | undefined; text: string } = { text: "" };
   const clear = () => {
     if (shown) {
       writeErr("\r\x1b[K");
@@ -61,8 +86,8 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
     if (text === last) return;
     last = text;
     if (open) clear();
-    const width = Math.max(20, (process.stderr.columns ?? 80) - 1);
-    writeErr(`\r\x1b[K${escapeLine(text).slice(0, width)}`);
+    const width = Math.max(20, (process.stderr.columns || 80) - 1);
+    writeErr(`\r\x1b[K${fitted(escapeLine(text), width)}`);
     shown = true;
   };
   const say = (text: string) => {
@@ -101,6 +126,14 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
       const lines = prefix ? escape(text).replace(/\n(?!$)/g, `\n${prefix}`) : escape(text);
       writeErr(open ? lines : prefix + lines);
       open = !text.endsWith("\n");
+    },
+    glimpse(text, label) {
+      if (waits || !knowsTerminal()) return;
+      const recent = ((label === unfinished.label ? unfinished.text : "") + text).slice(-GLIMPSED);
+      const lines = recent.split(/[\r\n]/);
+      unfinished = { label, text: lines.at(-1)! };
+      const newest = lines.map(plain).findLast((one) => one !== "");
+      if (newest) show(label ? `[${label}] ${newest}` : newest);
     },
     clear,
   };

@@ -59,14 +59,14 @@ scenario(
   },
 );
 
-scenario("a terminal shows the tickets of a run before each line of its output", async () => {
+scenario("--progress on a terminal shows the tickets of a run before each line", async () => {
   const origin = originWith(`echo building; test ! -e bad || { echo '${FAILURE}'; exit 1; }`);
   const [ada, ben] = [makeAgent(origin), makeAgent(origin)];
   agentCommit(ada, { bad: "1\n" });
   await runJson(ada, ["submit", "--no-wait"]);
   agentCommit(ben, { good: "1\n" });
   const wrapper = ["sh", "-c", 'exec /usr/bin/script -qec "$*" /dev/null', "sh"];
-  const { status, stdout } = await run(ben, ["submit"], { wrapper });
+  const { status, stdout } = await run(ben, ["submit", "--progress"], { wrapper });
   assert.equal(status, 0, stdout);
   const lines = stdout.split("\r\n").map((line) => line.split("\x1b[K").at(-1));
   assert.ok(
