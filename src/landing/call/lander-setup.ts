@@ -12,6 +12,7 @@ import { landerLiveness } from "../lease/lander-liveness.ts";
 import { isOwn } from "../outbox/matching.ts";
 import { openOutbox } from "../outbox/submissions.ts";
 import { participantId } from "../submit/participant.ts";
+import type { CloneWorkspaceOptions } from "../workspace/clone-workspace.ts";
 import type { OpenHost } from "../workspace/hosted.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import { startCheckpoint } from "./checkpoint.ts";
@@ -19,7 +20,10 @@ import type { Context } from "./context.ts";
 import type { landerOptions } from "./options.ts";
 import { type LandingSession, recentRepository, stateOrNull } from "./session.ts";
 
-type LanderOptions = z.output<typeof landerOptions> & { attempts?: number; noDetach: boolean };
+type LanderOptions =
+  & z.output<typeof landerOptions>
+  & { attempts?: number; noDetach: boolean }
+  & Pick<CloneWorkspaceOptions, "submitterOf">;
 
 /** Translates a call's options into the lander's. */
 export function landerOptionsOf(
@@ -80,6 +84,7 @@ async function openWorkspace(
     onNote: (text) => context.progress.line(text),
     onWarning: (text) => context.progress.warn(text),
     isSubmittedHere: (ticket) => isSubmittedHere(context, ticket),
+    submitterOf: options.submitterOf,
     state: stateOrNull(context),
     isDefaultState: context.isDefaultState,
     place: {

@@ -76,7 +76,7 @@ export async function openSession(
   return { origin, queue, snapshot, lastTip: () => tipOf(queue.names.branch) };
 }
 
-function isSameDirectory(a: string | undefined, b: string): boolean {
+export function isSameDirectory(a: string | undefined, b: string): boolean {
   try {
     return a !== undefined && realpathSync(a) === realpathSync(b);
   } catch {

@@ -10,6 +10,7 @@ import type { DutyOptions } from "../lander/lander-options.ts";
 import { createLockReservation, type LockReservation } from "../lease/reservation.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
 import { requirementOf } from "./admit/requirement.ts";
+import { relayWaiterWarnings } from "./background/warnings.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
 import type { UnconfirmedFailure } from "../runs/labels.ts";
 import type { Pipeline, Queued } from "./types.ts";
@@ -41,7 +42,8 @@ export async function withWaiter<T>(
 }
 
 export function awaitResult(pipeline: Pipeline, queued: Queued, waiter: Waiter): Promise<Awaited> {
-  const waiting = waitFor(pipeline, queued, waiter);
+  const waiting = waitFor(pipeline, queued, waiter)
+    .finally(() => relayWaiterWarnings(pipeline.context));
   return queued.submitted ? waiting.catch(namingTicket(queued.ticket)) : waiting;
 }
 

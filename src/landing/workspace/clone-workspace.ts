@@ -22,10 +22,18 @@ import type { LanderPlace } from "./clone-emulation.ts";
 import type { OpenHost } from "./hosted.ts";
 import { sweepDeletedClones } from "../storage/deleted-clones.ts";
 import { assertIntact, damageGuard } from "../storage/own-damage.ts";
-import { createPreparer } from "./prepare-run.ts";
+import { createPreparer, type PrepareOptions } from "./prepare-run.ts";
 import { applyProtection } from "./protect.ts";
 import { createWorkingObjects } from "../storage/working-objects.ts";
 import type { Workspace } from "./workspace.ts";
+
+/** For whom a run is made. */
+export interface Submitter {
+  /** A worktree of the lander's clone, whose local files and settings the run gets. Null for the lander's own. */
+  readonly worktree: Repository | null;
+  /** Receives the warnings about the run's checkout. */
+  readonly warn: (text: string) => void;
+}
 
 export interface CloneWorkspaceOptions {
   /** Leave tickets that bring a command of their own to other landers. */
@@ -37,6 +45,8 @@ export interface CloneWorkspaceOptions {
   readonly onWarning?: (text: string) => void;
   /** Whether a ticket came from the lander's clone. Default: none did. */
   readonly isSubmittedHere?: (ticket: TicketEntry) => Promise<boolean>;
+  /** For a lander that serves several worktrees of the clone in `place`. It is asked before each run. */
+  readonly submitterOf?: ((tickets: readonly number[]) => Submitter) | undefined;
   /** The state directory, below which checks run (checkouts.ts). Default: the temporary directory. */
   readonly state?: string | null;
   /** Lets checks run outside `state` if that is below a hidden folder. Default: false. */
@@ -92,14 +102,27 @@ export function createCloneWorkspace(
   const guard: typeof damage = (work) =>
     damage((...args) => withRoom(repository, checkouts, () => work(...args), warn));
   const isSubmittedHere = options.isSubmittedHere ?? (() => Promise.resolve(false));
-  const prepare = createPreparer({
+  const preparation: PrepareOptions = {
     ...{ origin, repository, stamp, objects, place, state, findCheckouts, isSubmittedHere },
     detach: options.detach,
     get worktrees(): number {
       return runner.jobs + SPARE_WORKTREES;
     },
     warn: (text) => warn?.(text),
-  });
+  };
+  const prepareHere = createPreparer(preparation);
+  const prepare: typeof prepareHere = (request, signal) => {
+    const submitter = options.submitterOf?.(request.tickets.map(({ message }) => message.ticket));
+    if (!submitter || !place) return prepareHere(request, signal);
+    const { worktree } = submitter;
+    const prepareThere = createPreparer({
+      ...preparation,
+      repository: isPrivate ? repository : worktree ?? repository,
+      place: { ...place, clone: worktree ?? place.clone },
+      warn: submitter.warn,
+    });
+    return prepareThere(request, signal).finally(() => worktree?.close());
+  };
   /** The last positive answer of `contains`, which is asked again for every refused ticket. */
   let contained: { commit: Oid; ancestor: Oid } | null = null;
 

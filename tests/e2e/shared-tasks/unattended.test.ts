@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { git } from "../../helpers/git.ts";
+import { whenUnchanged } from "../../../src/landing/submission/background/time-limit.ts";
+import { git, tempDir } from "../../helpers/git.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { processesOf, untilWaitersEnd } from "../harness/waiters.ts";
 import { isPush, withWorld } from "../submit/world.ts";
@@ -15,7 +16,9 @@ const BACKGROUND = "agentq submit --background";
 story(
   "one waiter lands a clone's tickets, and leaves the results to wait",
   async ({ ada, titles }) => {
-    await ada(`agentq pause; save One one; ${BACKGROUND}; save Two two.c; ${BACKGROUND}`);
+    await ada(
+      `agentq pause; save One one; ${BACKGROUND}; save Two two.c; TMUX_PANE=%2 ${BACKGROUND}`,
+    );
     await until(
       "one waiter",
       async () =>
@@ -51,14 +54,38 @@ story("status says why a waiter has ended, and nothing depends on it", async ({ 
   await untilWaitersEnd(ada.home);
   assert.match(await ada("agentq status"), /No background process.*\n.*stopped by SIGTERM/);
 
-  await ada(BACKGROUND);
-  await until("the next waiter", async () => (await waiter()).error === null);
-  const root = join(ada.home, ".local/state/agentq/waiters");
-  for (const name of fs.readdirSync(root)) fs.utimesSync(join(root, name), 1, 1);
-  await untilWaitersEnd(ada.home);
-  assert.match((await waiter()).error, /time limit/);
   await ada("agentq resume; agentq wait");
   assert.deepEqual(titles(), ["One"]);
+});
+
+story("a waiter outlasts an outage and a sleep", async ({ ada, titles, server }) => {
+  const root = join(ada.home, ".local/state/agentq/waiters");
+  const paths = () => fs.readdirSync(root).map((name) => join(root, name));
+  const note = () => paths().find((path) => path.endsWith(".json"));
+  // The waiter writes its note before its first request.
+  server.intercept = (_request, response) => {
+    if (!fs.existsSync(root) || !note()) return false;
+    response.writeHead(404).end();
+    return true;
+  };
+  await ada(`save One one; ${BACKGROUND}`);
+  await until("its error", () => !!note() && /"error":"/.test(fs.readFileSync(note(), "utf8")));
+  // After a sleep, the wall clock says that the ticket is old.
+  for (const path of paths()) fs.utimesSync(path, 1, 1);
+  server.intercept = null;
+  await untilWaitersEnd(ada.home);
+  assert.deepEqual(titles(), ["One"]);
+});
+
+scenario("a waiter's time limit passes, and ends early without its directory", async () => {
+  const directory = tempDir();
+  let ends = 0;
+  whenUnchanged(directory, 10, () => ends++);
+  whenUnchanged(directory, 3600_000, () => ends++);
+  await until("the short limit", () => ends > 0);
+  assert.equal(ends, 1);
+  fs.rmdirSync(directory);
+  await until("the long limit", () => ends === 2);
 });
 
 story(

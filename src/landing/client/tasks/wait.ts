@@ -19,6 +19,7 @@ import { isEnabled } from "../../checks/requires.ts";
 import { submitFlags } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
+import { relayWaiterWarnings } from "../../submission/background/warnings.ts";
 import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
 import { recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
@@ -46,6 +47,7 @@ type Advice = Pick<WaitDocument, "hint" | "command">;
 
 export async function run(context: Call<WaitDocument>, options: Options): Promise<WaitDocument> {
   const warnings = collectWarnings(context);
+  relayWaiterWarnings(context);
   recoverUpdate(context);
   await recoverTasks(context);
   const deadline = systemClock.monotonic() + options.waitTimeout * 1000;

@@ -8,6 +8,7 @@ import { VERSION } from "../../../platform/version.ts";
 import type { Queue } from "../../chain/snapshot.ts";
 import type { Pipeline, PipelineOptions } from "../types.ts";
 import type { Settings } from "../../call/context.ts";
+import { identifyingVariables, waiterVariables } from "./environment.ts";
 import { addTicket, hasWaiter, pruneWaiters, waiterDirectory, writeNote } from "./registry.ts";
 
 export interface WaiterAssignment {
@@ -21,9 +22,6 @@ export interface WaiterAssignment {
 
 /** It is no argument, because the remote's URL may hold a password. */
 export const ASSIGNMENT_VARIABLE = "AGENTQ_INTERNAL_WAITER";
-
-/** These differ between two calls from one shell. */
-const VOLATILE = ["_", "PWD", "OLDPWD", "SHLVL", "AGENTQ_KEY"];
 
 /** The waiter has no terminal either. */
 const NO_PROMPTS = {
@@ -49,7 +47,7 @@ export function leaveToWaiter(
   if (command === null || !canLockOpen()) return false;
 
   const { stateDirectory: state, remote, namespace } = context;
-  const { commonDir, config } = context.repository();
+  const { commonDir, config, workTree } = context.repository();
   const { leaseTtl, poll, noTicketCommands, jobs, attempts } = given;
   const options = { leaseTtl, poll, noTicketCommands, jobs, attempts };
   const settings = {
@@ -62,10 +60,11 @@ export function leaveToWaiter(
     branch: queue.names.branchName,
     state: context.isDefaultState ? undefined : state,
   };
-  const variables = Object.entries(process.env).filter(([name]) => !VOLATILE.includes(name)).sort();
-  const directory = waiterDirectory(state, queue, [VERSION, settings, options, variables]);
+  const variables = waiterVariables(process.env);
+  const identity = [VERSION, settings, options, identifyingVariables(process.env)];
+  const directory = waiterDirectory(state, queue, identity);
   try {
-    addTicket(directory, ticket);
+    addTicket(directory, ticket, workTree);
   } catch {
     return false;
   }

@@ -6,6 +6,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { lockOpen } from "../../../platform/fs/flock.ts";
@@ -15,13 +16,16 @@ import { openSession } from "../../call/session.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
 import { ASSIGNMENT_VARIABLE, type WaiterAssignment } from "./launch.ts";
 import { ticketsIn, writeNote } from "./registry.ts";
+import { createSubmitters } from "./submitters.ts";
+import { WATCH_MS, whenUnchanged } from "./time-limit.ts";
+import { isOutage } from "../../lander/polling.ts";
 import { waitForTicket } from "../../lander/wait-for-ticket.ts";
 
 /** A sandbox or container that ends with the call has done so by then, before anything is claimed. */
 const START_DELAY_MS = 1000;
-/** The waiter ends this long after it last gained or finished a ticket. */
+/** The waiter ends when it has been awake for this long since it last gained or finished a ticket. */
 const TIME_LIMIT_MS = 3600_000;
-const WATCH_MS = 500;
+const RETRY_MS = { first: 1000, longest: 15_000 } as const;
 const MAX_ERROR = 500;
 
 /** @returns the exit code */
@@ -43,12 +47,11 @@ export async function runWaiter(): Promise<number> {
         ),
     );
   }
-  setInterval(() => {
-    const changedAt = fs.statSync(directory, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-    if (Date.now() - changedAt > TIME_LIMIT_MS) {
-      stop.abort(new AgentqError("wait-timeout", "its time limit has passed"));
-    }
-  }, WATCH_MS).unref();
+  whenUnchanged(
+    directory,
+    TIME_LIMIT_MS,
+    () => stop.abort(new AgentqError("wait-timeout", "its time limit has passed")),
+  );
   const note = (error: string | null): void =>
     writeNote(directory, {
       pid: process.pid,
@@ -58,7 +61,7 @@ export async function runWaiter(): Promise<number> {
   note(null);
   try {
     await systemClock.sleep(START_DELAY_MS, stop.signal);
-    await landAll(assignment, stop.signal, note);
+    await landThroughOutages(assignment, stop.signal, note);
     fs.rmSync(`${directory}.json`, { force: true });
     return 0;
   } catch (error) {
@@ -78,17 +81,40 @@ async function lockForLife(directory: string): Promise<boolean> {
   return false;
 }
 
+/** Nobody is there to run the command again, so the waiter starts over after each error that may pass. */
+async function landThroughOutages(
+  assignment: WaiterAssignment,
+  signal: AbortSignal,
+  note: (error: string | null) => void,
+): Promise<void> {
+  for (let pause: number = RETRY_MS.first;; pause = Math.min(2 * pause, RETRY_MS.longest)) {
+    try {
+      return await landAll(assignment, signal, () => note(null));
+    } catch (thrown) {
+      signal.throwIfAborted();
+      const error = toAgentqError(thrown);
+      if (!error.retryable && !isOutage(thrown)) throw error;
+      note(error.message);
+      await systemClock.sleep(Math.max(pause, retryAfterMs(error) ?? 0), signal);
+    }
+  }
+}
+
 async function landAll(
   { directory, settings, options }: WaiterAssignment,
   signal: AbortSignal,
-  warn: (text: string) => void,
+  onConnected: () => void,
 ): Promise<void> {
+  const warn = (text: string): void => submitters.warnAll(text);
   const progress = { update() {}, line() {}, remedy() {}, stream() {}, warn };
   const context = createContext(settings, repositoryOpener(settings.repo), signal, progress);
   context.rateLimitWaitMs = TIME_LIMIT_MS;
+  const submitters = createSubmitters(directory, context.stateDirectory, context.repository());
   try {
     const session = await openSession(context, { cached: true });
-    const lander = landerOptionsOf(context, { ...options, noDetach: false }, session);
+    onConnected();
+    const own = { noDetach: false, submitterOf: submitters.of };
+    const lander = landerOptionsOf(context, { ...options, ...own }, session);
     for (;;) {
       // A waiter starts no run behind its ticket, so this one waits for its newest.
       const ticket = ticketsIn(directory).at(-1);
@@ -108,6 +134,7 @@ async function landAll(
     }
   } finally {
     context.close();
+    context.repository().close();
   }
 }
 

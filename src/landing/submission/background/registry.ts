@@ -2,17 +2,19 @@
  * The files through which submits and detached waiters find each other, below `waiters/` in the state directory.
  *
  *     QUEUE-ID/         a waiter holds a kernel lock on it, and removes it once it is empty
- *     QUEUE-ID/41       a ticket to wait for
+ *     QUEUE-ID/41       a ticket to wait for, with the path of its submitter's worktree
  *     QUEUE-ID.json     the waiter's pid and last error
+ *     warnings-ID       the warnings that a worktree has not seen yet (warnings.ts)
  *
  * A submit adds its ticket first, and tests the lock second, so a waiter that is ending cannot miss a ticket.
  */
 import fs from "node:fs";
 import { hash } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import * as z from "zod/mini";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { lockOpen } from "../../../platform/fs/flock.ts";
+import { temporaryPath } from "../../../platform/fs/temporary.ts";
 import { hasResult } from "../../chain/early.ts";
 import type { Queue, Snapshot } from "../../chain/snapshot.ts";
 
@@ -48,11 +50,17 @@ const namesIn = (directory: string): string[] => orIfMissing([], () => fs.readdi
 export const ticketsIn = (directory: string): number[] =>
   namesIn(directory).filter((name) => /^\d{1,15}$/.test(name)).map(Number).sort((a, b) => a - b);
 
-export function addTicket(directory: string, ticket: number): void {
+export const worktreeOfTicket = (directory: string, ticket: number): string | null =>
+  orIfMissing("", () => fs.readFileSync(join(directory, String(ticket)), "utf8")) || null;
+
+export function addTicket(directory: string, ticket: number, worktree: string | null): void {
   for (let isFirst = true;; isFirst = false) {
     try {
       fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-      return fs.writeFileSync(join(directory, String(ticket)), "");
+      // The waiter must not see the ticket without its worktree.
+      const draft = temporaryPath(dirname(directory), "ticket-");
+      fs.writeFileSync(draft, worktree ?? "", { mode: 0o600 });
+      return fs.renameSync(draft, join(directory, String(ticket)));
     } catch (error) {
       if (!isFirst || errnoOf(error) !== "ENOENT") throw error;
     }
