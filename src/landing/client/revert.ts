@@ -1,5 +1,6 @@
 /** `revert`: queues a commit that undoes a landed ticket or one commit, then goes on like `submit`. Where approvals are required, it opens a pull request. */
 import * as z from "zod/mini";
+import { readCommit } from "../storage/read-commit.ts";
 import { spellAdvice } from "../../advice/text.ts";
 import { callerFlags, spell } from "../../advice/spell.ts";
 import { withCommits } from "../chain/chain-commit.ts";
@@ -97,7 +98,7 @@ async function assertUndoesNoRevert(
   const { candidate, agentq } =
     (await findResult(session.queue, session.snapshot, ticket, signal))!.message;
   if (agentq?.number === undefined || isOwnTicket(context, session, ticket)) return;
-  const content = (await session.origin.readCommits([candidate], signal)).get(candidate);
+  const content = await readCommit(session.origin, context.repository(), candidate, signal);
   if (content === undefined) return;
   const objects = withCommits([{ oid: candidate, content }]);
   if (!isRevertCommit(objects, candidate)) return;

@@ -48,7 +48,12 @@ function addCommits(origin, count) {
 const SETUPS = [["http", "squash"], ["git://", "merge"], ["http, protocol 0", "rebase"]];
 
 for (const [wire, method] of SETUPS.slice(0, size(3, 3))) {
-  const settings = { requires: "0.8", method, verify: "git log -p $AGENTQ_TIP.. && git fsck" };
+  const settings = {
+    requires: "0.8",
+    method,
+    review: ["reviewed"],
+    verify: "git log -p $AGENTQ_TIP.. && git fsck",
+  };
   scenario(
     `no route downloads a big file [${wire}, ${method}]`,
     () =>
@@ -83,14 +88,20 @@ for (const [wire, method] of SETUPS.slice(0, size(3, 3))) {
         await call(dee, "sync");
         await call(ada, "start");
         const eve = makeAgent(origin, SHALLOW);
-        await call(eve, "reopen 2", 1);
+        await call(eve, "reopen 2");
         write(eve.dir, "shared.txt", `${edited("ben\ncy")}ada\n`);
         await call(eve, "submit -m Cy");
         write(dee.dir, "dee", "1\n");
+        await call(dee, "commit -m Dee");
         await call(dee, "try");
-        await call(dee, "submit -m Dee");
+        await call(dee, "submit --background");
+        await call(dee, "wait");
+        for (const outside of ["3\n", "4\n", "5\n"]) pushOutside(origin, { outside });
         await call(makeAgent(origin, SHALLOW), "revert 4");
         await call(ben, "sync");
+        write(ben.dir, "reviewed", "1\n");
+        await call(ben, "submit -m Reviewed", 1);
+        await call(makeAgent(origin, SHALLOW), "approve 6 --yes");
         for (const { dir } of [ada, ben, cy, dee, eve]) git(dir, "fsck", "--full");
       }),
   );

@@ -78,7 +78,7 @@ export async function fetchObjects(
     try {
       const path = await fetchPack(
         wire,
-        "objects",
+        depth || ends.length > 0 ? "shallow" : "objects",
         (used) => ({ wants: sent = asked(used), haves, shallow: ends, depth, thin, filter }),
         signal,
         (pack, format) =>

@@ -3,6 +3,7 @@
  * push-outcome.ts interprets the response, and reading.ts lists refs and fetches.
  */
 import { Buffer } from "node:buffer";
+import { isAgentqError } from "../../../errors.ts";
 import { abortReason, throwIfAborted } from "../../../platform/clock.ts";
 import { parseCommitLinks } from "../../objects/commit.ts";
 import { enumerate } from "../../history/enumerate.ts";
@@ -124,9 +125,20 @@ export async function pushOver(
     return { list, body, isLarge: typeof body === "function" || body.length > WORTH_ASKING };
   }
 
+  /** Null if the history ends first. A shallow clone cannot see that a commit below its boundary is on the branch. */
+  function requestWithoutAsking(): ReturnType<typeof requestWithout> | null {
+    try {
+      return requestWithout([]);
+    } catch (error) {
+      if (!isAgentqError(error, "object-missing")) throw error;
+      return null;
+    }
+  }
+
   // If the server has moved on, we would send all history unless we ask what it has.
-  let request = requestWithout(hasMovedOn ? await negotiate() : []);
-  if (!hasMovedOn && request.isLarge) {
+  const unasked = hasMovedOn ? null : requestWithoutAsking();
+  let request = unasked ?? requestWithout(await negotiate());
+  if (unasked?.isLarge) {
     // We may have only a ref's newest commits, while a queue's older entries hold earlier submissions.
     const common = new Set(await negotiate());
     if (request.list.some(({ oid }) => common.has(oid))) request = requestWithout([...common]);

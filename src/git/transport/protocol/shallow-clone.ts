@@ -45,7 +45,7 @@ export async function fetchAboveBoundary(
     try {
       await fetchPack(
         wire,
-        "objects",
+        boundary.length > 0 ? "shallow" : "objects",
         () => ({ wants, haves: held, shallow: boundary, thin }),
         signal,
         (pack, format) =>

@@ -20,7 +20,7 @@ import {
 } from "./upload-pack.ts";
 
 /** The kind of a request to git-upload-pack. Only some may follow others on one connection. */
-export type Asking = "list" | "commits" | "objects";
+export type Asking = "list" | "commits" | "objects" | "shallow";
 
 /** One server's git-upload-pack. */
 export interface UploadWire {
@@ -140,7 +140,7 @@ export async function heldByServer(
 /** Fetches a pack and passes it to `take`. If the server rejects the filter, the fetch retries with a weaker one. */
 export async function fetchPack<T>(
   wire: UploadWire,
-  kind: "commits" | "objects",
+  kind: Exclude<Asking, "list">,
   request: (used: Advertisement) => FetchRequest,
   signal: AbortSignal | undefined,
   take: (pack: AsyncIterable<Uint8Array>, format: ObjectFormat) => Promise<T>,

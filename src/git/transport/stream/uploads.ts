@@ -3,11 +3,12 @@
  * authentication), so a used one is kept briefly:
  *
  *   protocol 2   advertisement ▶ list? ▶ commits* ▶ … flush
- *                            └─▶ list? ▶ objects* ▶ … flush
+ *                            └─▶ list? ▶ objects* ▶ shallow? ▶ … flush
  *   protocol 0   advertisement (the list) ▶ one request
  *
  * Listing must come first, because git reads its refs once per process. Objects are never requested after
- * commits, because commits are requested with a depth and the server remembers the shallow boundary.
+ * commits, because commits are requested with a depth and the server remembers the shallow boundary. For the same
+ * reason, nothing follows a request for objects that has a depth or a boundary.
  */
 import { isAgentqError } from "../../../errors.ts";
 import type { Advertisement } from "../protocol/advertisement.ts";
@@ -99,6 +100,7 @@ export function uploadsOver(
   function allowed(asking: Asking, { advertisement, asked }: Session): boolean {
     if (advertisement.version !== 2) return asked.length === 0;
     if (asking === "list") return asked.length === 0;
+    if (asked.includes("shallow")) return false;
     return asking === "commits" ? !asked.includes("objects") : !asked.includes("commits");
   }
 

@@ -166,7 +166,7 @@ function limitationChecks(repository: Repository): Check[] {
       "shallow",
       "warn",
       "a shallow clone: the first landing fetches the history into the state directory",
-      "No action is needed. If the server supports filters, only recent commits are fetched, unless checks need all history. submit --no-wait needs no history.",
+      "No action is needed. From most servers, only recent commits are fetched, unless checks need all history. submit --no-wait needs no history.",
     ));
   }
   const promisor = promisorOf(repository);
