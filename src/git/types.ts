@@ -104,6 +104,8 @@ export type PushOutcome =
   | { readonly status: "unknown"; readonly message: string; readonly cause?: unknown };
 
 export interface FetchOptions {
+  /** In a shallow clone, history that goes around the boundary ends at its fork, which becomes a boundary commit. */
+  keepShallow?: boolean;
   /** Commits known to be complete locally, offered to the server as `have`. */
   haves?: readonly Oid[];
   /** The blobs that a server may leave out, as `git fetch --filter` names them. */

@@ -163,14 +163,17 @@ export function inClone(
   });
 }
 
-/** Opens an origin that reports slow requests as progress. @throws as `openOrigin` */
+/** Opens an origin that reports slow requests as progress, and keeps a shallow clone shallow. @throws as `openOrigin` */
 export async function openReportingOrigin(
   remote: string,
   options: OriginOptions,
   { line }: Progress,
 ): Promise<Origin> {
   const { openOrigin } = await import("../../git/transport/origin.ts");
-  return reportingWaits(await openOrigin(remote, options), line);
+  const origin = await openOrigin(remote, options);
+  const fetch: Origin["fetch"] = (wants, into, given) =>
+    origin.fetch(wants, into, { keepShallow: true, ...given });
+  return reportingWaits({ ...origin, fetch }, line);
 }
 
 /** Returns where the context's remote leads, or null if it is unusable. */

@@ -45,9 +45,9 @@ function addCommits(origin, count) {
   execFileSync("git", ["fast-import", "--quiet"], { cwd: origin.dir, env: gitEnv(), input });
 }
 
-const SETUPS = [["http", "squash"], ["git://", "merge"], ["http, protocol 0", "rebase"]];
+const SETUPS = [["git://", "merge"], ["http", "squash"], ["http, protocol 0", "rebase"]];
 
-for (const [wire, method] of SETUPS.slice(0, size(3, 3))) {
+for (const [wire, method] of SETUPS.slice(0, size(2, 3))) {
   const settings = {
     requires: "0.8",
     method,

@@ -39,7 +39,7 @@ export async function fetchObjects(
   listed: Listed,
   wants: readonly Oid[],
   into: FetchTarget,
-  { haves: given = [], filter = into.filter, depth, refetch, signal }: FetchOptions,
+  { haves: given = [], filter = into.filter, depth, refetch, keepShallow, signal }: FetchOptions,
 ): Promise<void> {
   const here = (oids: readonly Oid[]) => [...new Set(oids)].filter((oid) => into.has(oid));
   const whole = here(given);
@@ -127,7 +127,7 @@ export async function fetchObjects(
   let denied: Oid | undefined;
   if (named === null || missing.every((oid) => named.has(oid))) {
     const isShallowClone = into.commonDir !== undefined && shallow.length > 0 && !promisor;
-    if (isShallowClone && !depth && absent().length === missing.length) {
+    if (keepShallow && isShallowClone && !depth && absent().length === missing.length) {
       const { fetchAboveBoundary } = await import("./shallow-clone.ts");
       const request = { wants: missing, haves, shallow };
       if (await fetchAboveBoundary(wire, request, into, signal)) return remember(missing);
