@@ -10,6 +10,8 @@ import {
   WORKING_COPY_DOCUMENTS,
 } from "../src/landing/client/schemas.ts";
 import { mergeDocument } from "../src/merge/merge-pair.ts";
+import { withDescriptions } from "./fields/mod.ts";
+import type { JsonSchema } from "./fields/paths.ts";
 import { licensesDocument } from "./licenses.ts";
 import { STORE_DOCUMENTS } from "../src/store/schemas.ts";
 import { QUEUE_DOCUMENTS } from "./commands/queue/schemas.ts";
@@ -73,10 +75,10 @@ export const DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
 };
 
 /** The JSON Schema (draft 2020-12) of `agentq.json` and of each document, by name. */
-export function jsonSchemas(): Record<string, unknown> {
+export function jsonSchemas(): Record<string, JsonSchema> {
   return Object.fromEntries(
     Object.entries({ [CONFIG_FILE]: branchConfigSchema, ...DOCUMENTS }).map((
       [name, schema],
-    ) => [name, z.toJSONSchema(schema, { unrepresentable: "any" })]),
+    ) => [name, withDescriptions(z.toJSONSchema(schema, { unrepresentable: "any" }))]),
   );
 }

@@ -1,11 +1,13 @@
 /**
- * Generates docs/reference/cli.md, docs/reference/errors.md and docs/schemas/ from the code. With `--check` it changes
+ * Generates cli.md, errors.md and fields.md in docs/reference/, and docs/schemas/ from the code. With `--check` it changes
  * nothing and exits 1 if a page is out of date.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { commandHelp, commandsByTask, globalFlagsHelp } from "../cli/args/help.ts";
+import { DESCRIBED } from "../cli/fields/mod.ts";
+import { documentName, type Field, fieldsOf, type JsonSchema } from "../cli/fields/paths.ts";
 import { COMMANDS } from "../cli/specs/table.ts";
 import { jsonSchemas } from "../cli/schemas.ts";
 import { ERROR_KINDS, type ErrorKind } from "../src/errors.ts";
@@ -92,10 +94,51 @@ ${rows.join("\n")}
 `;
 }
 
+function typesOf(schema: JsonSchema): string[] {
+  const name = documentName(schema);
+  if (name) return [`[\`${name}\`](#${name.replace(/[./]/g, "")})`];
+  if (schema.anyOf) return schema.anyOf.flatMap(typesOf);
+  if (schema.items) return [`array of ${typesOf(schema.items as JsonSchema).join(" or ")}`];
+  const values = schema.const === undefined ? schema.enum : [schema.const];
+  return values?.map((value) => `\`${value}\``) ?? [schema.type ?? "any"].flat();
+}
+
+/** @param variants one field, as each member of a union has it */
+function fieldRow(variants: readonly Field[]): string {
+  const { path, isOptional, schema } = variants[0]!;
+  const types = [...new Set(variants.flatMap((field) => typesOf(field.schema)))].join(", ");
+  return `| \`${path}\`${isOptional ? "?" : ""} | ${types} | ${schema.description} |`;
+}
+
+/** @throws if a field has no description, or a description has no field */
+function fieldsPage(schemas: Record<string, JsonSchema>): string {
+  const sections = Object.entries(DESCRIBED).map(([name, { summary, fields }]) => {
+    const byPath = Map.groupBy(fieldsOf(schemas[name]!), ({ path }) => path);
+    const problems = [
+      ...[...byPath.keys()].filter((path) => !fields[path]).map((path) => `describe ${path}`),
+      ...Object.keys(fields).filter((path) => !byPath.has(path)).map((path) => `remove ${path}`),
+    ];
+    if (problems.length > 0) {
+      throw new Error(`cli/fields/ does not match ${name}: ${problems.join(", ")}`);
+    }
+    const rows = [...byPath.values()].map(fieldRow).join("\n");
+    return `## ${name}\n\n${summary}\n\n| Field | Type | Meaning |\n|---|---|---|\n${rows}\n`;
+  });
+  return `${NOTE}
+# JSON fields
+
+These are the main documents of \`--json\`. \`agentq schema NAME\` prints the [JSON Schema](../schemas) of any document.
+A field with a question mark may be absent. \`a.b\` is the field \`b\` of the object \`a\`, or of each entry of the array \`a\`.
+
+${sections.join("\n")}`;
+}
+
 /** Page path below docs/ → content. */
 export function pages(): Map<string, string> {
   const made = new Map([["reference/cli.md", cliPage()], ["reference/errors.md", errorsPage()]]);
-  for (const [name, schema] of Object.entries(jsonSchemas())) {
+  const schemas = jsonSchemas();
+  made.set("reference/fields.md", fieldsPage(schemas));
+  for (const [name, schema] of Object.entries(schemas)) {
     made.set(`schemas/${name.replace("/", "-")}.json`, `${JSON.stringify(schema, null, 2)}\n`);
   }
   return made;

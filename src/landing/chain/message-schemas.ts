@@ -121,19 +121,14 @@ export const ticketSchema = z.looseObject({
 
 export const verifySchema = z.looseObject({ cmd: text, exit: z.nullable(number), ms: number });
 
-/** What a refusal records when the branch, at the result's `tip`, fails the check by itself. */
+/** What a refusal records when the branch, at the result's `tip`, fails the check by itself. See `broken` in cli/fields/result.ts. */
 export const breakageSchema = z.object({
-  /** The id of the check, and the sites on which the branch has failed it. */
   check: text,
   failedOn: z.array(text),
-  /** The last landing that passed the check, if one is known. */
   lastPass: nullableOid,
-  /** How many commits have bypassed the queue since then, and the newest of them. */
   count,
   commits: z.array(z.object({ commit: oid, author: text, subject: text, isMerge: z.boolean() })),
-  /** The ticket whose agent was asked to repair the branch, and the wall time of that. */
   asked: z.object({ ticket: count, task: z.optional(text), who: text, at: number }),
-  /** The wall time at which this ticket's agent is asked, if no repair has come. */
   dueAt: number,
 });
 

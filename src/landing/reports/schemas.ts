@@ -28,6 +28,7 @@ const bypassed = z.object({
 });
 export type Bypassed = z.infer<typeof bypassed>;
 
+// cli/fields/status.ts describes the fields.
 export const statusDocument = z.object({
   schema: z.literal("agentq.status/1"),
   remote: z.string(),
@@ -49,20 +50,14 @@ export const statusDocument = z.object({
     holder: z.nullable(z.string()),
     by: z.string(),
     at: z.number(),
-    /** A holder that has not renewed the lock by this time, on its own clock, is probably gone. */
     expiresAt: z.optional(z.number()),
-    /** Set if the lock itself is free, and the fields above describe the newest claim on a run of a parallel queue. */
     claim: z.optional(z.boolean()),
   })),
   paused: z.nullable(paused),
-  /** Set if the origin rejected the next ticket's publication: how often, and its last message. */
   refused: z.nullable(z.object({ ticket: count, count, why: z.string() })),
   rewound: z.boolean(),
-  /** A ticket that is recorded as landed although the branch has not moved yet. */
   unpublished: z.optional(count),
-  /** Set if commits have bypassed the queue since its last landing. */
   bypassed: z.optional(bypassed),
-  /** Set if the tip fails a required check: the ticket whose refusal showed it, the check, and who is to repair it. */
   branchFailure: z.nullable(
     z.object({
       ticket: count,
@@ -70,26 +65,18 @@ export const statusDocument = z.object({
       asked: z.optional(breakageSchema.shape.asked),
     }),
   ),
-  /** Why `agentq.json` at the tip is invalid. Null if it is valid, absent or was not read. */
   configError: z.nullable(z.string()),
-  /** Set if the newest result or lock entry is weave's, whose landers ignore agentq's controls. */
   weaveWarning: z.nullable(z.string()),
   runs: z.array(z.object({
-    /** The first and the last ticket that the run covers. */
     first: count,
     last: count,
-    /** True for a control run, which checks the branch without the ticket. */
     control: z.boolean(),
     machine: z.string(),
     startedAt: z.number(),
-    /** The run is probably gone after this time. Null for a run on this machine, known to be alive. */
     expiresAt: z.nullable(z.number()),
   })),
-  /** The runs of any project that have this machine's job slots, and whether a lander of this queue waits for one. */
   jobSlots: z.optional(z.object({ holders: z.array(z.string()), awaited: z.boolean() })),
-  /** Up to three failed runs whose tickets have no result yet, first those of this machine's tickets. */
   unconfirmedFailures: z.optional(z.array(unconfirmedFailure)),
-  /** Runs that have ended. Their tickets move on when a `submit`, `wait` or `land` acts on them. */
   finishedRuns: z.optional(z.array(z.object({
     first: count,
     last: count,
@@ -98,14 +85,12 @@ export const statusDocument = z.object({
     endedAt: z.number(),
     passed: z.boolean(),
   }))),
-  /** The commits that the host is testing. Each is the head of a pull request. */
   hosted: z.optional(z.array(z.object({
     commit: oid,
     pr: count,
     url: z.string(),
     jobs: z.array(z.object({
       name: z.string(),
-      /** A `blocked` job runs only if a person starts it. */
       state: z.enum([
         "pending",
         "passed",
@@ -118,16 +103,12 @@ export const statusDocument = z.object({
       url: z.nullable(z.string()),
     })),
   }))),
-  /** Machines that leave a ticket to others, because a check fails there even without it. */
   unfit: z.optional(z.array(z.object({ machine: z.string(), ticket: count, why: z.string() }))),
-  /** How long the newest tickets took from the start of their checks to their result. */
   typicalDurationMs: z.nullable(z.number()),
   tickets: z.array(z.object({
     ticket: count,
-    /** With `requires` 0.7: the number of its task. */
     number: z.optional(count),
     state: ticketState,
-    /** A finer state. `landed` and `refused` are tickets that got their result ahead of their number. */
     stage: z.enum(STAGES),
     waitsFor: z.nullable(z.string()),
     urgent: z.optional(z.boolean()),
@@ -138,18 +119,12 @@ export const statusDocument = z.object({
     subject: z.nullable(z.string()),
     author: z.nullable(z.string()),
     worktree: z.optional(z.string()),
-    /** The expected time until its result, counted from the start of the runs in progress. */
     estimatedWaitMs: z.nullable(z.number()),
   })),
   submissions: z.array(z.object({
     submission: z.string(),
     candidate: oid,
     ticket: z.nullable(count),
-    /**
-     * offline: in the outbox; sending: a process is pushing it; recorded: it has no ticket and nobody is
-     * sending it, so the next submit or flush will; lost: the origin no longer has its ticket, for
-     * example after a restore from a backup.
-     */
     state: z.enum([
       "offline",
       "sending",
@@ -160,14 +135,10 @@ export const statusDocument = z.object({
       "refused",
       "lost",
     ]),
-    /** The name of its task, if that is one of this clone's. */
     task: z.optional(z.string()),
   })),
-  /** Everybody's tasks on this branch that have neither landed nor been given up. Absent if they could not be read. */
   open: z.optional(z.array(taskStatusDocument)),
-  /** Set if the origin lacks the tickets below this number, whose tasks are then not listed. */
   openFrom: z.optional(count),
-  /** The detached waiters that `submit --background` has left on this machine, while their tickets wait. */
   waiters: z.optional(
     z.array(
       z.object({
@@ -178,11 +149,8 @@ export const statusDocument = z.object({
       }),
     ),
   ),
-  /** This worktree's open tasks on all branches, and those that have landed without being reported. */
   tasks: z.optional(z.array(taskSummary)),
-  /** With `--watch`: the newest results, as `log --long` returns them. */
   recent: z.optional(z.array(resultDocument)),
-  /** With `--watch`: the tasks of those results. */
   recentTasks: z.optional(z.array(taskStatusDocument)),
   warnings: z.optional(z.array(z.string())),
 });

@@ -8,9 +8,9 @@ const warnings = z.array(z.string());
 /** This worktree's unfinished work that is set aside, and the command that brings it back. */
 const drafts = z.array(z.object({ draft: z.string(), command: z.string() }));
 
+// cli/fields/tasks.ts describes the fields.
 const taskDocument = z.object({
   schema: z.literal("agentq.task/1"),
-  /** `restored`: a draft is back. `landed`: it is too late to reopen the task or to give it up. `none`, `later`: `reopen --next` has no task, or none yet. */
   outcome: z.enum([
     "started",
     "reopened",
@@ -22,23 +22,17 @@ const taskDocument = z.object({
     "later",
   ]),
   task: z.nullable(z.string()),
-  /** With `requires` 0.7: the number of the task, which is the same in every clone. */
   number: z.optional(count),
-  /** After a take-over: why the task's last ticket did not land. */
   refusal: z.optional(resultDocument),
   title: z.nullable(z.string()),
   branch: z.string(),
   head: nullableOid,
-  /** True if a merge is in progress now. */
   merging: z.boolean(),
   conflicts: z.array(z.object({ path: z.string(), message: z.string() })),
-  /** The draft that comes back by itself after the repair. */
   draft: z.nullable(z.string()),
   drafts,
-  /** The tasks that this call has given up, and those that it has queued again. */
   abandoned: z.array(z.string()),
   queued: z.array(z.string()),
-  /** What to do next. */
   hint: z.nullable(z.string()),
   warnings,
 });

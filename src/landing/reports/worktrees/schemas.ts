@@ -2,12 +2,11 @@
 import * as z from "zod/mini";
 import { count, nullableOid } from "../../result-schema.ts";
 
+// cli/fields/status.ts describes the fields.
 export const taskSummary = z.object({
   name: z.string(),
-  /** With `requires` 0.7: its first ticket, by which text and commands name it. */
   number: z.optional(count),
   title: z.string(),
-  /** Null for a default branch whose name is unknown. */
   branch: z.nullable(z.string()),
   state: z.enum([
     "unqueued",
@@ -20,9 +19,7 @@ export const taskSummary = z.object({
     "given-up",
     "landed",
   ]),
-  /** Its last ticket. Null if that is not in the queue yet. */
   ticket: z.nullable(count),
-  /** Why that ticket was refused or declined. */
   reason: z.nullable(z.string()),
 });
 export type TaskSummary = z.infer<typeof taskSummary>;

@@ -1,0 +1,68 @@
+/** What the fields of `agentq.task-status/1` and `agentq.task/1` mean. */
+import type { Descriptions } from "./paths.ts";
+
+export const TASK_STATUS: Descriptions = {
+  schema: "The name and version of this document.",
+  number: "The number of the task's first ticket, which is the same in every clone.",
+  branch: "The branch that it is for.",
+  key: "The job of `submit --key`.",
+  state:
+    "What has become of it. `queued` covers all stages in the queue. It is over if this is not `queued` and `needs` is null.",
+  landed: "The commit that it became on the branch, also if it was reverted since.",
+  removed:
+    "An accepted force-push has taken that commit off the branch. A rewritten copy may still be there.",
+  ticket: "The ticket that says what has become of it.",
+  reason: "The reason of that ticket's result, or null while it waits.",
+  endedAt: "When that result was recorded, in milliseconds since 1970.",
+  updatedAt:
+    "When the task was last queued, got a result, or was cancelled or reverted, in milliseconds since 1970.",
+  title: "Its title, which by default is the subject of its commit.",
+  message:
+    "Up to 16,000 characters of its commit's message. Below `requires` 0.8 and after a purge, only the title.",
+  author: "The author of its first ticket's commit.",
+  worktree: "Git's name for the linked worktree that its first ticket came from.",
+  needs: "What has to happen before it can land. Null while its ticket waits, and once it is over.",
+  parent: "While it is open: the number of the unlanded task that it is stacked on.",
+  includedIn: "The number of the task that it has become a part of, and whose state it shares.",
+  claimedBy: "Who is repairing it.",
+  reservedUntil: "Until when `reopen --next` leaves it alone, in milliseconds since 1970.",
+  takeovers: "How often it was taken over, as its claim records.",
+  command: "The command that moves it on, if there is one.",
+  ended: "Set if it was cancelled or reverted.",
+  "ended.by": "Who cancelled it, or the author of the revert.",
+  "ended.reason": "The reason given for the cancellation, or the title of the revert.",
+  "ended.at": "When it was cancelled or the revert landed, in milliseconds since 1970.",
+  "ended.task": "The number of the revert's task. Null for a cancellation.",
+  tickets: "Its tickets, oldest first.",
+  "tickets.ticket": "The ticket's number.",
+  "tickets.candidate": "The commit that was submitted.",
+  "tickets.state": "What became of this ticket. It stays `landed` after a revert.",
+  "tickets.reason": "The reason of its result, or null while it waits.",
+  "tickets.submittedAt": "When it was submitted, in milliseconds since 1970.",
+  "tickets.repairedBy": "Who has queued it as a repair of another clone's task.",
+  "tickets.overrides": "How many findings and paths its `--accept` and `--drop` name.",
+};
+
+export const TASK: Descriptions = {
+  schema: "The name and version of this document.",
+  outcome:
+    "What the command did. `restored`: a draft is back. `landed`: it is too late to reopen the task or to give it up. `none`, `later`: `reopen --next` has no task, or none yet.",
+  task: "The name of the task in this clone, such as `t3`.",
+  number: "With `requires` 0.7: the number of the task, which is the same in every clone.",
+  refusal: "After a take-over: why the task's last ticket did not land.",
+  title: "The task's title.",
+  branch: "The branch that the work is for.",
+  head: "The worktree's HEAD after the command.",
+  merging: "True if a merge is in progress now.",
+  conflicts: "The conflicts that are left to resolve.",
+  "conflicts.path": "The file's path.",
+  "conflicts.message": "What the conflict is.",
+  draft: "The draft that comes back by itself after the repair.",
+  drafts: "This worktree's unfinished work that is set aside.",
+  "drafts.draft": "The draft's name, such as `d1`.",
+  "drafts.command": "The command that brings it back.",
+  abandoned: "The names of the tasks or the draft that this call has given up.",
+  queued: "The names of the tasks that this call has queued again.",
+  hint: "What to do next.",
+  warnings: "The warnings of this call.",
+};
