@@ -63,6 +63,10 @@ const TICKET_INPUTS = {
   ),
 };
 
+/** The client takes a task's number only as a number, but a model may quote it. */
+const numberOrName = (task: number | string | undefined): number | string | undefined =>
+  /^\d+$/.test(String(task)) ? Number(task) : task;
+
 function assertNotBoth(number: unknown, key: unknown): void {
   if (number === undefined || key === undefined) return;
   throw new AgentqError("usage", "name a task either by its number or by its key");
@@ -143,14 +147,22 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         include: optionalList("Commits of cancelled or refused tickets that should land too."),
         merge: optionalFlag("Land as a merge. Only if a hint offers it."),
         flatten: optionalFlag("Squash another branch's commits. Only if a hint offers it."),
-        replace: optionalText("The task that this change repairs, such as t3."),
-        after: optionalText("The refused task that this new task is stacked on."),
+        replace: task.optional().describe("The task that this change repairs, such as 3 or t3."),
+        after: task.optional().describe("The refused task that this new task is stacked on."),
         ...TICKET_INPUTS,
       }),
       annotations: {},
-      run: async (input, waitTimeout, options) =>
+      run: async ({ replace, after, ...input }, waitTimeout, options) =>
         forAgent(
-          await client.submit({ ...lander, ...check, ...input, waitTimeout, ...options }),
+          await client.submit({
+            ...lander,
+            ...check,
+            ...input,
+            replace: numberOrName(replace),
+            after: numberOrName(after),
+            waitTimeout,
+            ...options,
+          }),
           options,
         ),
     }),

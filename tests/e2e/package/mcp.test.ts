@@ -220,3 +220,26 @@ scenario("a stack is repaired, and a hotfix is given up, without git", async () 
   });
   assert.deepEqual([history(), history("release")], [["One: a", "Two: b"], ["Pin: pin"]]);
 });
+
+scenario("a task is named by its key or its number, and cancelled with a reason", async () => {
+  const { ada } = taskWorld({ requires: "0.8" });
+  await withServer(ada, [], async (call) => {
+    write(ada.dir, "a", "bad\n");
+    assert.equal((await call("submit", { message: "One", key: "job" })).key, "job");
+    assert.equal((await call("wait", { key: "job" })).reason, "verify command failed");
+    write(ada.dir, "a", "bad\nstill\n");
+    const repair = await call("submit", { message: "One", replace: "0" });
+    assert.deepEqual([repair.number, repair.ticket], [0, 1]);
+    write(ada.dir, "b", "b\n");
+    assert.equal((await call("submit", { message: "Two", after: 0 })).number, 2);
+
+    await call("cancel", { ticket: 0, reason: "Obsolete" });
+    const { repo: _, ...task } = await call("status", { key: "job" });
+    assert.deepEqual([task.number, task.state, task.ended.reason], [0, "cancelled", "Obsolete"]);
+    const { tasks } = await call("status", { since: "1h" });
+    assert.deepEqual(tasks.map(({ number }) => number), [2, 0]);
+    assert.deepEqual(tasks[1], task);
+    assert.equal((await call("status", { key: "other" })).error.code, "task-unknown");
+    assert.equal((await call("wait", { key: "job", ticket: 0 })).error.code, "usage");
+  });
+});
