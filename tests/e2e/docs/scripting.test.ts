@@ -1,0 +1,124 @@
+/** The commands and the orchestrator of "Scripting agentq" work as printed, with init's settings and over HTTP. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { serveGit } from "../../git/transport-http/server.ts";
+import { git, tempDir, write } from "../../helpers/git.ts";
+import { binary, makeAgent, runJson, start } from "../harness/agent.ts";
+import { makeOrigin } from "../harness/origin.ts";
+import { scenario, until } from "../harness/scenario.ts";
+import { replay, stepsOf } from "./transcript.ts";
+
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+const PAGE = readFileSync(join(ROOT, "docs/guides/scripting.md"), "utf8");
+const blockIn = (language) => new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\`$`, "m").exec(PAGE)[1];
+
+async function withProject(body) {
+  const origin = makeOrigin({ files: { "shared.txt": "" } });
+  const server = await serveGit(dirname(origin.dir));
+  try {
+    const url = `${server.url}/${basename(origin.dir)}`;
+    const ada = makeAgent({ ...origin, url }, { env: { AGENTQ_LEASE_TTL: "120" } });
+    await runJson(ada, ["init", "--verify-cmd", "! grep -sx bad *.txt"]);
+    await runJson(ada, ["submit", "-m", "Set up agentq"]);
+    await body({ ada, url, origin: origin.dir });
+  } finally {
+    await server.close();
+  }
+}
+
+scenario("the commands print what the page shows", () =>
+  withProject(async ({ ada }) => {
+    await replay(stepsOf(PAGE), ada.dir, { env: { AGENTQ_STATE: ada.state } });
+
+    const stream = spawn("sh", ["-c", `agentq() { "$0" "$@"; }; ${blockIn("sh")}`, binary()], {
+      cwd: ada.dir,
+      env: { ...ada.env, PATH: process.env.PATH },
+      detached: true,
+    });
+    let text = "";
+    stream.stdout.on("data", (chunk) => text += chunk);
+    await until("the stream", () => text.endsWith("\n")).finally(() => process.kill(-stream.pid));
+    assert.equal(text, "job-1 reverted\n");
+  }));
+
+/** Adds a word to a file, and removes conflict markers. Its first repair kills the orchestrator. */
+const AGENT = `#!/bin/sh
+input=$(cat)
+set -f -- $input
+case $input in
+  *"It was refused"*)
+    if mkdir ../../killed 2>/dev/null; then kill -9 $PPID; exit; fi
+    sed -i '/^[<=>|]/d' $1; echo repaired >> $1;;
+  *) echo $2 >> $1; echo $2 >> ../../started;;
+esac
+`;
+
+/** Key, instructions and fate. */
+const JOBS = [
+  ["undone", "undone.txt undone", "reverted"],
+  ["unwanted", "unwanted.txt unwanted", "cancelled"],
+  ["left", "shared.txt left", "landed"],
+  ...["a", "b", "c", "d", "e"].map((key) => [key, `${key}.txt ${key}`, "landed"]),
+  ["right", "shared.txt right", "landed"],
+  ["hopeless", "hopeless.txt bad", "failed"],
+];
+
+scenario(
+  "the orchestrator is killed, and still tells the fate of ten jobs",
+  () =>
+    withProject(async ({ ada, url, origin }) => {
+      const [cwd, HOME] = [tempDir(), tempDir()];
+      write(HOME, ".gitconfig", "[user]\n\tname = Bot\n\temail = bot@example.com\n");
+      write(cwd, "orchestrate.ts", blockIn("ts"));
+      write(cwd, "jobs.json", JSON.stringify(Object.fromEntries(JOBS)));
+      writeFileSync(join(cwd, "agent"), AGENT, { mode: 0o755 });
+      mkdirSync(join(cwd, "node_modules"));
+      symlinkSync(ROOT, join(cwd, "node_modules/agentq"));
+      // An agent's PATH has no git.
+      const orchestrate = () =>
+        start(ada, ["orchestrate.ts", url, join(cwd, "agent"), "jobs.json"], {
+          binary: process.execPath,
+          cwd,
+          env: { HOME, AGENTQ_STATE: join(HOME, "state") },
+        });
+
+      const first = orchestrate();
+      await until("the last job", () => {
+        assert.equal(first.child.exitCode, null, first.stderr());
+        return existsSync(join(cwd, "clones/job-hopeless/hopeless.txt"));
+      }, 300);
+      await until("its ticket", async () => (await runJson(ada, ["status"])).unacked === 10);
+      await runJson(ada, ["cancel", "2"]);
+      const lander = start(ada, ["land", "--watch"]);
+      let last;
+      try {
+        assert.equal((await first.done).signal, "SIGKILL", first.stderr());
+        await runJson(ada, ["wait", "--key", "undone"]);
+        await runJson(ada, ["revert", "1"]);
+        last = await orchestrate().done;
+      } finally {
+        lander.kill("SIGTERM");
+        await lander.done;
+      }
+
+      assert.equal(last.status, 0, last.stderr);
+      const commitOf = (title) =>
+        git(origin, "log", "--format=%H", `--grep=^${title}`, "main") || "-";
+      assert.deepEqual(
+        last.stdout.trimEnd().split("\n"),
+        JOBS.map(([key, title, fate]) => `${key} ${fate} ${commitOf(title)}`),
+      );
+      assert.equal(readFileSync(join(cwd, "started"), "utf8").trimEnd().split("\n").length, 10);
+      assert.equal((await runJson(ada, ["status", "--key", "hopeless"])).tickets.length, 2);
+      const { tickets } = await runJson(ada, ["status", "--key", "right"]);
+      assert.deepEqual(tickets.map(({ state }) => state), ["conflict", "landed"]);
+      assert.deepEqual(
+        git(origin, "grep", "-h", "", "main", "--", "*.txt").split("\n").sort(),
+        ["a", "b", "c", "d", "e", "left", "repaired", "right"],
+      );
+    }),
+);
