@@ -87,6 +87,8 @@ export const RESULT: Descriptions = {
   flaky: "Commands that failed and then passed on a retry.",
   skipped: "Required checks that did not run, because their `paths` do not apply to the ticket.",
   unchecked: "The ticket landed, and no check ran on it.",
+  checksIgnored:
+    "weave landed the ticket. It runs the ticket's own command, but not the checks in `agentq.json`.",
   urgent: "The ticket was submitted with `--urgent`.",
   allowProtected: "The ticket was submitted with `--allow-protected`.",
   decision: "`wait` adds this if the refused ticket was declined or given up.",

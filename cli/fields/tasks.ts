@@ -11,6 +11,7 @@ export const TASK_STATUS: Descriptions = {
   landed: "The commit that it became on the branch, also if it was reverted since.",
   removed:
     "An accepted force-push has taken that commit off the branch. A rewritten copy may still be there.",
+  checksIgnored: "weave landed it, which does not run the checks in `agentq.json`.",
   ticket: "The ticket that says what has become of it.",
   reason: "The reason of that ticket's result, or null while it waits.",
   endedAt: "When that result was recorded, in milliseconds since 1970.",

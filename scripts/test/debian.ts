@@ -15,6 +15,7 @@ const PACKAGES: Readonly<Record<string, readonly [provides: string, use: RegExp]
   "gcc": ["cc", /\bcc\b/],
   "git-lfs": ["git-lfs", /git[- ]lfs|"lfs"/],
   "gnupg": ["gpg", /\bgpg\b/],
+  "jq": ["jq", /\bjq\b/],
   "libc6-arm64-cross": ["/usr/aarch64-linux-gnu/lib/ld-linux-aarch64.so.1", /qemu-aarch64/],
   "libc6-dev": ["/usr/include/assert.h", /\bcc\b/],
   "make": ["make", /Makefile/],

@@ -10,6 +10,7 @@ import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { lockOpen } from "../../../platform/fs/flock.ts";
+import { finishBackgroundWork } from "../../call/background-work.ts";
 import { createContext, repositoryOpener, toAgentqError } from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { openSession } from "../../call/session.ts";
@@ -133,6 +134,7 @@ async function landAll(
       if (result) fs.rmSync(join(directory, String(ticket)), { force: true });
     }
   } finally {
+    await finishBackgroundWork(context);
     context.close();
     context.repository().close();
   }

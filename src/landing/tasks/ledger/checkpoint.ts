@@ -44,6 +44,7 @@ const checkpointSchema = z.object({
     candidate: z.optional(oid),
     landed: z.optional(oid),
     brokenTip: z.optional(oid),
+    checksIgnored: z.optional(z.boolean()),
   })),
   pages: z.record(z.string(), oid),
   lines: linesSchema,

@@ -41,6 +41,8 @@ export interface TicketRow extends
 export interface ResultRow extends Row {
   readonly reason: string;
   readonly landed?: Oid | undefined;
+  /** weave has landed it. */
+  readonly checksIgnored?: boolean | undefined;
   /** The tip that failed the check by itself. */
   readonly brokenTip?: Oid | undefined;
   readonly endedAt: number;
@@ -68,6 +70,7 @@ export function resultRow({ oid, seconds, message }: ResultEntry): ResultRow {
     ...{ oid, ticket, candidate },
     reason: landed ? REASONS.landed : reason.slice(0, MAX_TEXT),
     landed: landed ?? undefined,
+    checksIgnored: landed && !agentq ? true : undefined,
     brokenTip: agentq?.broken && tip,
     endedAt: agentq?.endedAt ?? seconds * 1000,
   };

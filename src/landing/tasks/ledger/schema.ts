@@ -13,6 +13,7 @@ export const taskStatusDocument = z.object({
   state: z.enum(TASK_STATES),
   landed: z.nullable(oid),
   removed: z.optional(z.boolean()),
+  checksIgnored: z.optional(z.boolean()),
   ticket: count,
   reason: z.nullable(z.string()),
   endedAt: z.nullable(z.number()),

@@ -49,15 +49,8 @@ function summarize(ledger: Recalled, { next, doneHead }: Snapshot): Checkpoint {
   const results = new Map(records.results.map((row) => [row.ticket, row]));
   const carried = [...kept].flatMap(({ rows }) => rows).filter(({ ticket }) => ticket < next).map(
     (row) => {
-      const { reason, endedAt, candidate, landed, brokenTip } = results.get(row.ticket)!;
-      return {
-        entry: row.oid,
-        reason,
-        endedAt,
-        landed,
-        brokenTip,
-        ...(candidate !== row.candidate && { candidate }),
-      };
+      const { oid: _oid, ticket: _ticket, candidate, ...result } = results.get(row.ticket)!;
+      return { entry: row.oid, ...result, ...(candidate !== row.candidate && { candidate }) };
     },
   );
   return {
