@@ -64,6 +64,8 @@ export const TASK: Descriptions = {
   "drafts.command": "The command that brings it back.",
   abandoned: "The names of the tasks or the draft that this call has given up.",
   queued: "The names of the tasks that this call has queued again.",
+  retryAfterMs:
+    "With the outcome `later`: how long it is until the first reserved task is free. Absent if all are in the queue.",
   hint: "What to do next.",
   warnings: "The warnings of this call.",
 };

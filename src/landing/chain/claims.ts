@@ -31,6 +31,9 @@ const claimSchema = z.looseObject({
   until: z.number(),
   /** How often other clones have taken the task over. */
   takeovers: count,
+  /** How many take-overs ended without a repair, and until when `reopen --next` leaves the task alone after the last. */
+  aborts: z.optional(count),
+  retryAt: z.optional(z.number()),
   /** The tickets that were cancelled only to be replaced. */
   withdrawn: z.array(count),
 });

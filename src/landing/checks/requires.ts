@@ -84,6 +84,8 @@ const FEATURES = {
   keyAdmission: "0.8",
   /** `cancel` asks about a number that two branches have. */
   cancelQuestion: "0.8",
+  /** `reopen --next` leaves a task alone for a while after an aborted take-over. */
+  takeOverBackOff: "0.8",
   /** A ticket records its task's whole message. An older `purge` would leave that behind. */
   recordedMessages: "0.8",
   /** Python's bytecode is a finding. */

@@ -33,6 +33,7 @@ const taskDocument = z.object({
   drafts,
   abandoned: z.array(z.string()),
   queued: z.array(z.string()),
+  retryAfterMs: z.optional(z.number()),
   hint: z.nullable(z.string()),
   warnings,
 });

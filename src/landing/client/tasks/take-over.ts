@@ -1,5 +1,6 @@
 /** Chooses the task that `reopen` takes over from another clone, and records it here. */
 import { spell } from "../../../advice/spell.ts";
+import { formatDuration } from "../../../platform/format.ts";
 import { assertBranchIsClear } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
@@ -96,14 +97,23 @@ export async function takeNext(
   }
 }
 
-function withoutTask({ tasks }: Ledger): Pick<Outcome, "outcome" | "hint"> {
+function withoutTask({ tasks }: Ledger): Pick<Outcome, "outcome" | "hint" | "retryAfterMs"> {
+  const now = Date.now();
   const open = tasks.filter(isUnfinished);
-  if (open.some((task) => task.state === "waiting" || reservedUntil(task, Date.now()) !== null)) {
-    const hint =
-      `Some are in the queue, or with other agents. To land them, and learn whether one needs you, run ${
-        spell("wait", { all: true })
-      }`;
-    return { outcome: "later", hint };
+  const retryAfterMs = Math.min(...open.map((task) => reservedUntil(task, now) ?? Infinity)) - now;
+  const isReserved = retryAfterMs < Infinity;
+  const hint = [
+    open.some(({ state }) => state === "waiting") &&
+    `Some are in the queue. To land them, and learn whether one needs you, run ${
+      spell("wait", { all: true })
+    }`,
+    isReserved &&
+    `Some are with other agents, or rest after an aborted repair. In ${
+      formatDuration(retryAfterMs)
+    }, run ${spell("reopen", { next: true })}`,
+  ].filter(Boolean).join("\n");
+  if (hint !== "") {
+    return { outcome: "later", hint, ...(isReserved && { retryAfterMs }) };
   }
   return {
     outcome: "none",

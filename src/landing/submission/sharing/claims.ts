@@ -3,17 +3,21 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { formatDuration } from "../../../platform/format.ts";
 import type { Context } from "../../call/context.ts";
-import { worktreeOf } from "../../call/session.ts";
+import { type LandingSession, worktreeOf } from "../../call/session.ts";
 import { changeClaims, type RepairClaim } from "../../chain/claims.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { union } from "../../tasks/inherit.ts";
 import type { QueueView } from "../../tasks/ledger/read.ts";
 import { describeTask, labelOf, ticketNumbers } from "../../tasks/naming.ts";
 import type { Task } from "../../tasks/task.ts";
 import { ELSEWHERE, isOrphaned, worktreeId } from "../../tasks/worktree-id.ts";
 import { nameOfUser } from "../../working-copy/identity.ts";
+import { requirementOf } from "../admit/requirement.ts";
 import { ledgerFrom } from "./lookup.ts";
 
 const CLAIM_MS = 30 * 60_000;
+/** An agent that aborts may have run into a usage limit, which would otherwise spend every take-over at once. */
+const BACK_OFF_MS = { first: 10 * 60_000, later: 2 * 3600_000 } as const;
 /** Each time the claims have grown by this many, those of finished tasks are dropped. */
 const PRUNE_EVERY = 32;
 
@@ -107,6 +111,7 @@ export function claimRepair(
       holder,
       by: nameOfUser(context.repository()),
       until: Date.now() + CLAIM_MS,
+      retryAt: undefined,
       takeovers: old.takeovers + Number(task.imported !== undefined && !isRepeated),
       withdrawn: union(old.withdrawn, waitingOf(task)),
     };
@@ -119,13 +124,20 @@ function isOfThisClone(context: Context, task: Task, { holder }: RepairClaim): b
   return isOrphaned(commonDir, task) || holder === worktreeId(commonDir, task.worktree, false);
 }
 
-export const releaseRepair = (context: Context, view: QueueView, task: Task): Promise<void> =>
-  changeClaim(
-    context,
-    view,
-    task,
-    (old) => old.holder === claimantOf(context) && old.until > 0 ? { ...old, until: 0 } : old,
-  );
+export async function releaseRepair(
+  context: Context,
+  session: LandingSession,
+  task: Task,
+): Promise<void> {
+  const backsOff = task.imported !== undefined &&
+    isEnabled(await requirementOf(context, session), "takeOverBackOff");
+  await changeClaim(context, session, task, (old) => {
+    if (old.holder !== claimantOf(context) || old.until === 0) return old;
+    const { aborts = 0 } = old;
+    const retryAt = Date.now() + BACK_OFF_MS[aborts === 0 ? "first" : "later"];
+    return { ...old, until: 0, ...(backsOff && { aborts: aborts + 1, retryAt }) };
+  });
+}
 
 /** Call it before cancelling tickets that a later one replaces. The task then stays open if this clone dies in between. */
 export const noteWithdrawal = (context: Context, view: QueueView, task: Task): Promise<void> =>

@@ -26,13 +26,16 @@ export const offerWithoutParent = (ledger: Pick<Ledger, "tasks">, task: SharedTa
 /** A repair's commit has a subject of its own, and its ticket names the title. */
 export const titleOfShared = ({ rows }: SharedTask): string => rows.at(-1)!.title;
 
-/** The time until which the task is somebody's to repair. Null if anybody may take it. */
+/** The time until which the task is somebody's to repair, or rests after an abort. Null if anybody may take it. */
 export function reservedUntil(task: SharedTask, now: number): number | null {
   const { needs, row, result, claim } = task;
   if (needs === undefined) return null;
   const isAuthors = needs === "repair" && row.shared && !row.unattended && result;
   let until = isAuthors ? result.endedAt + AUTHORS_TURN_MS : 0;
-  if (claim?.holder && claim.ticket === newestTicket(task)) until = claim.until;
+  if (claim?.holder && claim.ticket === newestTicket(task)) {
+    const isForAgents = needs === "repair" || needs === "requeue";
+    until = Math.max(claim.until, isForAgents ? claim.retryAt ?? 0 : 0);
+  }
   return until > now ? until : null;
 }
 
