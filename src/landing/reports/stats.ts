@@ -41,7 +41,11 @@ export function createTally(): Tally {
       // Version 0.1 does not count runs, and made one for a ticket. Of weave nothing is known.
       if (agentq) {
         ticketsWithRuns++;
-        runs += agentq.runs ?? (agentq.verify ? 1 : 0);
+        // A failed batch whose bad ticket has left is recorded only among the other runs.
+        const hasOwnRun = Boolean(agentq.runs) &&
+          (!message.landed || agentq.run?.commit === message.landed);
+        const drawn = (agentq.otherRuns?.length ?? 0) + Number(hasOwnRun);
+        runs += Math.max(drawn, agentq.runs ?? (agentq.verify ? 1 : 0));
       }
       const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endedAt)];
       if (wait !== null) waits.push(wait);
