@@ -32,11 +32,18 @@ scenario("the README's tour prints what it shows", async () => {
     "greeting.txt": "Hello\n",
   });
   git(dir, "clone", "-q", "--bare", "seed", origin);
-  for (const name of ["ada", "ben"]) {
-    const identity = ["-c", `user.name=${name}`, "-c", `user.email=${name}@example.com`];
-    git(dir, "clone", "-q", ...identity, origin, name);
-  }
-  await replay(stepsOf(read("README.md")), dir);
+  git(dir, "clone", "-q", origin, "owner");
+  const identity = ["AUTHOR", "COMMITTER"].flatMap((
+    role,
+  ) => [[`GIT_${role}_NAME`, "ada"], [`GIT_${role}_EMAIL`, "ada@example.com"]]);
+  const setUp = {
+    directory: "",
+    command: "(cd owner; agentq init; agentq submit -m Setup)",
+    expected: ["..."],
+  };
+  await replay([setUp, ...stepsOf(read("README.md"))], dir, {
+    env: { ...Object.fromEntries(identity), ORIGIN: `file://${origin}` },
+  });
   assert.equal(git(origin, "show", "main:greeting.txt"), "Hello and goodbye");
 });
 
