@@ -17,7 +17,14 @@ const optionalTexts = z.optional(z.array(text));
 
 /** Ancestors in the same chain, nearest first, as `[ticket, commit]`. See skip.ts. */
 const ancestors = (limit: number) =>
-  z.optional(z.array(z.tuple([count, oid])).check(z.maxLength(limit)));
+  // One check for the whole list. A schema for each name would take longer than all other fields together.
+  z.optional(z.custom<[number, string][]>(
+    (list) => Array.isArray(list) && list.length <= limit && list.every(isAncestorName),
+    `is not a list of at most ${limit} tickets with their commits`,
+  ));
+const isAncestorName = (name: unknown): boolean =>
+  Array.isArray(name) && name.length === 2 && Number.isSafeInteger(name[0]) && name[0] >= 0 &&
+  typeof name[1] === "string" && WHOLE_OID.test(name[1]);
 const lists = { skip: ancestors(MAX_SKIP_NAMES), block: ancestors(MAX_BLOCK_NAMES) };
 
 /** The candidate of an earlier ticket, and the ids by which a later one's clone can set that work aside. */

@@ -34,7 +34,7 @@ export const checkpointRef = ({ namespace, branchName }: QueueNames): string =>
   `${namespace}/${branchName}/spec/checkpoint`;
 
 /** Whoever publishes a multiple of this many results writes a checkpoint. */
-export const CHECKPOINT_EVERY = 32;
+export const CHECKPOINT_EVERY = 16;
 
 export interface QueueNames {
   readonly namespace: string;

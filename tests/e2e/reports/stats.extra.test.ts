@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { addCheckpoint } from "../../../bench/fixtures/aged-queue.ts";
 import { makeLongQueue } from "../../../bench/fixtures/long-queue.ts";
 import { resultDocument, statsDocument } from "../../../src/landing/schemas.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
@@ -135,6 +136,7 @@ scenario(
         const dir = join(root, `${tickets}.git`);
         mkdirSync(dir);
         makeLongQueue(dir, tickets, tickets - 5);
+        await addCheckpoint(dir);
         git(dir, "config", "uploadpack.allowFilter", "true");
         // To read the settings, a clone that is behind would also fetch the commits that it lacks.
         git(agent.dir, "fetch", "-q", dir, "main");

@@ -33,7 +33,7 @@ const STALE_AFTER = 1000;
 /** Entries that are read together, and must fit into the reader's cache. */
 const PAGE = 250;
 /** Up to this many results are cheaper to read than to skip. */
-export const NEARBY: number = 2 * CHECKPOINT_EVERY;
+export const NEARBY: number = 3 * CHECKPOINT_EVERY;
 
 /** The tasks that a ledger must have, beside all unfinished ones. It may have others too. */
 export interface Selection {

@@ -1,7 +1,6 @@
 /** Makes the next checkpoint from the last one and the entries since. */
 import { isAgentqError } from "../../../errors.ts";
 import { groupBy } from "../../../platform/group-by.ts";
-import { CHECKPOINT_EVERY } from "../../chain/names.ts";
 import type { Snapshot } from "../../chain/snapshot.ts";
 import { ledgerFile } from "./cache.ts";
 import { type Checkpoint, LABELS, pushCheckpoint, UnusableCheckpoint } from "./checkpoint.ts";
@@ -11,7 +10,7 @@ import type { LedgerOptions, QueueView } from "./read.ts";
 import { readLedger, type Recalled, resultsBeyond } from "./recall.ts";
 
 /** After a rejected write, a machine lets this many results pass before it tries again. */
-const BACK_OFF = 16 * CHECKPOINT_EVERY;
+const BACK_OFF = 512;
 
 /** @throws the errors of the origin */
 export async function writeCheckpoint(view: QueueView, options: LedgerOptions): Promise<void> {
