@@ -12,6 +12,7 @@ import { isEnabled } from "../checks/requires.ts";
 import { documentOfResult, withWarnings } from "../documents.ts";
 import type { CancelDocument, ResultDocument } from "../schemas.ts";
 import { requirementOf } from "../submission/admit/requirement.ts";
+import { isOwnTicket } from "../submission/conclude/standing.ts";
 import { cancelIn, closeTask } from "../submission/deliver/cancel.ts";
 import { dependentsOfCancelled } from "../submission/deliver/dependents.ts";
 import {
@@ -114,7 +115,10 @@ async function cancelTask(
   if (newest.last.ticket !== ticket) return await cancelTask(context, now, newest, reason);
   const ledger = await ledgerSince(context, now, task.number);
   for (const above of ledger.tasks.filter((one) => one.parent === newest.id)) {
-    if (isAboveCancelled(ledger, above)) context.progress.remedy(offerWithoutParent(ledger, above));
+    // This worktree's own tasks get their advice from `submit` and `wait`, which know its commits.
+    if (isAboveCancelled(ledger, above) && !isOwnTicket(context, now, above.number)) {
+      context.progress.remedy(offerWithoutParent(ledger, above));
+    }
   }
   const isWaiting = outcome === REASONS.cancelled;
   return { schema: "agentq.cancel/1", ticket, cancelled: true, ...(!isWaiting && { decision }) };

@@ -15,6 +15,7 @@ import { ticketNumbers } from "./naming.ts";
 import type { TaskStore } from "./store.ts";
 import {
   type Attempt,
+  fateOf,
   isForBranchOf,
   isInQueue,
   isOnBranch,
@@ -247,7 +248,9 @@ function withDerived(own: Attempt, theirs: Attempt): Attempt {
   const known = Object.entries(facts).filter(([, value]) => value !== undefined && value !== null);
   const merged: Attempt = { ...own, ...Object.fromEntries(known) };
   if (merged.closed === undefined) return merged;
-  if (own.closed !== undefined) return { ...merged, withdrawn: own.withdrawn };
+  // The decision only explains a cancellation that the record has already.
+  const isKnown = fateOf(own) === "closed" && !own.isRevivable;
+  if (own.closed !== undefined || isKnown) return { ...merged, withdrawn: own.withdrawn };
   return {
     ...merged,
     withdrawn: undefined,

@@ -151,7 +151,7 @@ scenario(
       );
       assert.match(await ben("agentq approve 4 --yes", 2), /declined ticket 4: Not now/);
       assert.match(await ada("agentq wait", 1), /declined ticket 4: Not now/);
-      await ada("agentq wait; agentq land");
+      await ada("agentq start; agentq wait; agentq land");
       assert.deepEqual(titles(), ["Review", "One"]);
     }),
 );

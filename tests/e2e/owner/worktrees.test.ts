@@ -125,7 +125,10 @@ scenario(
       assert.equal(await ada(listing), before);
 
       assert.equal(withoutAges(await ben("agentq log --open")), OPEN);
-      assert.match(await ben("agentq show 4"), /^task: 4 \(failed\)\n[^]*^worktree: failing$/m);
+      assert.match(
+        await ben("agentq show 4"),
+        /^task 4 failed: Add cart\n[^]*^worktree: failing$/m,
+      );
       assert.match(await ben("agentq log --since 12h --long"), /^4 .* failing +Add cart$/m);
       assert.match(
         await ben("agentq stats"),

@@ -54,9 +54,9 @@ story(
     save Start; git push -qu origin main; save One one; agentq submit --key one`,
     );
     const heads = [""];
-    for (const results of [31, 63, 95]) {
+    for (const results of [15, 31, 47]) {
       await ageQueue(strict, results, false);
-      if (results === 95) {
+      if (results === 47) {
         writeFileSync(
           join(strict, "hooks/pre-receive"),
           "#!/bin/sh\n! grep -q checkpoint\n",
@@ -64,7 +64,7 @@ story(
         );
       }
       await ada(`agentq start; save ${results} one; agentq submit`);
-      assert.equal(heads.includes(checkpointIn(strict)), results === 95);
+      assert.equal(heads.includes(checkpointIn(strict)), results === 47);
       heads.push(checkpointIn(strict));
     }
     assert.equal(git(strict, "rev-list", "--count", "refs/weave/main/spec/checkpoint"), "2");

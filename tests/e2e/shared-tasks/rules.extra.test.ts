@@ -82,7 +82,7 @@ scenario(
       await ben("agentq land; agentq reopen --next", 3);
       await ben("agentq wait --all --wait-timeout 0", 3);
       await ben(
-        "for task in 0 --next --next; do agentq reopen $task; agentq reopen --abort; done; agentq wait",
+        "for task in 0 0 0; do agentq reopen $task; agentq reopen --abort; done; agentq wait",
       );
       assert.deepEqual(await needsIn(ada), ["0 person"]);
       await ben("agentq reopen --next", 1);

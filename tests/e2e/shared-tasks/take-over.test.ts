@@ -138,16 +138,17 @@ scenario(
     }),
 );
 
-story(
+scenario(
   "an aborted take-over rests for ten minutes, and then for two hours",
-  async ({ ada, ben }) => {
-    await ada(`save One one.c; ${SUBMIT}; agentq land`);
-    for (const [task, minutes] of [["--next", 10], ["0", 120]]) {
-      const before = Date.now();
-      await ben(`agentq reopen ${task}; agentq reopen --abort`);
-      const { outcome, retryAfterMs } = await ben.json("reopen --next");
-      const passed = minutes * 60_000 - retryAfterMs;
-      assert.ok(outcome === "later" && passed >= 0 && passed <= Date.now() - before);
-    }
-  },
+  () =>
+    withWorld(async ({ ada, ben }) => {
+      await ada(`save One one.c; ${SUBMIT}; agentq land`);
+      for (const [task, minutes] of [["--next", 10], ["0", 120]]) {
+        const before = Date.now();
+        await ben(`agentq reopen ${task}; agentq reopen --abort`);
+        const { outcome, retryAfterMs } = await ben.json("reopen --next");
+        const passed = minutes * 60_000 - retryAfterMs;
+        assert.ok(outcome === "later" && passed >= 0 && passed <= Date.now() - before);
+      }
+    }),
 );

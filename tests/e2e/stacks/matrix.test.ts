@@ -48,6 +48,8 @@ const REPAIRS = {
         `${rebase("edit")}; ${fixOf(at)}; git commit -a --amend; git rebase --continue`,
       );}
     if (trouble !== "is cancelled" || at < height) await ada("agentq submit");
+    // Git does not tell agentq that the agent accepts the cancel.
+    if (trouble === "is cancelled") await ada(`agentq abandon ${at - 1} --keep-above`);
   },
 };
 
