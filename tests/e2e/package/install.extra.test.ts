@@ -40,7 +40,7 @@ async function barePath() {
 function copyOfSource() {
   const copy = tempDir();
   const names =
-    "bin cli src docs scripts mod.ts package.json package-lock.json .gitignore LICENSE README.md tests/helpers";
+    "bin cli src docs examples scripts mod.ts package.json package-lock.json .gitignore LICENSE README.md CHANGELOG.md tests/helpers";
   for (const name of names.split(" ")) {
     fs.cpSync(join(root, name), join(copy, name), { recursive: true });
   }
@@ -104,8 +104,11 @@ scenario("from the tarball: the command, and the library under Bun, Deno and Nod
   fs.symlinkSync(join(root, "node_modules"), join(source, "node_modules"));
   const [{ filename, files }] = JSON.parse(await npm(source, "pack", "--json"));
   const wanted =
-    /^(bin|cli|src|dist\/lib)\/|^docs\/.+\.md$|^(mod\.ts|package\.json|LICENSE|README\.md)$/;
+    /^(bin|cli|src|dist\/lib|docs\/schemas|examples)\/|^docs\/.+\.md$|^(mod\.ts|package\.json|LICENSE|(README|CHANGELOG)\.md)$/;
   assert.deepEqual(files.filter(({ path }) => !wanted.test(path)), []);
+  const modeOf = (name) => files.find(({ path }) => path === name)?.mode;
+  assert.ok(modeOf("examples/night/night.sh") & 0o100);
+  assert.ok(modeOf("docs/schemas/agentq.json.json"));
   const { project, agentq, env } = await install(join(source, filename), "--ignore-scripts");
 
   write(project, "main.ts", PROGRAM);
