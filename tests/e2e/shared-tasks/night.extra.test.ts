@@ -11,19 +11,32 @@ import { withWorld } from "../submit/world.ts";
 
 const NIGHT = join(import.meta.dirname, "../../../examples/night/night.sh");
 const JOBS = Array.from({ length: 20 }, (_, index) => index + 1);
-const HOPELESS = 13;
+const [IDLE, HOPELESS, EDITS_AFTER_SUBMIT] = [10, 13, 18];
 
-/** Jobs 1 to 3 conflict, and 7 and 13 do not compile. A job that landed twice would have two lines in its log. */
+/**
+ * Jobs 1 to 3 conflict, and 7 and 13 do not compile. 6, 7, 11 and 18 submit by themselves, and 11 then dies.
+ * Job 14 meets a usage limit, and so do the repairs: that of 7 as often as a task has take-overs.
+ * A job that landed twice would have two lines in its log.
+ */
 const AGENT = `#!/bin/sh
-read -r first rest
-if [ "$first" = Job ]; then
-  echo done >> log$rest
-  case $rest in 1|2|3) echo $rest >> list ;; 7|${HOPELESS}) echo broken > job$rest.c ;; esac
-else
-  test ! -e job${HOPELESS}.c || exit
-  for file in job*.c; do test ! -e $file || echo 'extern int fixed;' > $file; done
-  test ! -e list || sed -i '/^[<=>]/d' list
-fi`;
+text=$(cat); n=\${AGENTQ_KEY#job-}
+limit() { for try; do ! mkdir $MARKS/limit-$try 2>/dev/null || exit 75; done; }
+case $text in *"Job $n"*"Details of $n"*) ;; *) exit 1 ;; esac
+case $text in
+Job*)
+  case $n in ${IDLE}) exit ;; 14) limit job1 job2 ;; esac
+  echo done >> log$n
+  case $n in 1|2|3) echo $n >> list ;; 7|${HOPELESS}) echo broken > job$n.c ;; esac
+  case $n in
+    6) agentq submit -m "Own 6" --background && agentq wait ;;
+    7) agentq submit -m "Own 7" --no-wait ;;
+    11) agentq submit -m "Own 11" --no-wait; kill -9 $$ ;;
+    ${EDITS_AFTER_SUBMIT}) agentq submit -m "Own $n" --no-wait; echo more > more ;;
+  esac ;;
+*job7.c*) limit 1 2 3; echo 'extern int fixed;' > job7.c; agentq submit --no-wait ;;
+*job${HOPELESS}.c*) exit 1 ;;
+*list*) sed -i '/^[<=>]/d' list; limit conflict ;;
+esac`;
 
 /** Of the first attempts, a quarter are killed at a random time, and a quarter after their submit. So is the first repair. */
 const CONTAINER = `#!/bin/sh
@@ -36,33 +49,68 @@ home=$(mktemp -d ~/container.XXXXXX); cp ~/.gitconfig $home
 HOME=$home TMPDIR=$home timeout -s KILL $limit unshare -Urpf --mount-proc --kill-child "$@" || exit
 [ $fate != 1 ] || exit 137`;
 
-scenario("a night lands every job that can pass exactly once", () => {
+/** Shell commands that leave the clone, and put the two programs and everything but git on the path. */
+function setUp(server, agent, container) {
+  const bin = tempDir();
+  for (const name of fs.readdirSync("/usr/bin").filter((name) => !name.startsWith("git"))) {
+    fs.symlinkSync(join("/usr/bin", name), join(bin, name));
+  }
+  for (const [name, text] of Object.entries({ "my-agent": agent, "in-container": container })) {
+    fs.writeFileSync(join(bin, name), text, { mode: 0o755 });
+  }
+  return `cd; PATH=$HOME:${bin}; export AGENTQ_POLL=1 AGENTQ_LEASE_TTL=60 MARKS=$HOME
+    export ORIGIN=${server.url}/origin.git AGENT=my-agent CONTAINER=in-container`;
+}
+
+scenario("a night lands every job that can pass exactly once, and names the others", () => {
   needs("namespaces");
   return withWorld(async ({ ada, server, origin, titles }) => {
-    const bin = tempDir();
-    for (const name of fs.readdirSync("/usr/bin").filter((name) => !name.startsWith("git"))) {
-      fs.symlinkSync(join("/usr/bin", name), join(bin, name));
-    }
-    for (const [name, text] of Object.entries({ "my-agent": AGENT, "in-container": CONTAINER })) {
-      fs.writeFileSync(join(bin, name), text, { mode: 0o755 });
-    }
+    const shell = setUp(server, AGENT, CONTAINER);
+    // The night is shorter than the rest after an aborted repair, so it does not wait for that.
     const text = await ada(
-      `cd; PATH=$HOME:${bin}; export AGENTQ_POLL=1 AGENTQ_LEASE_TTL=60; agentq queue create night
-      for n in ${JOBS.join(" ")}; do agentq queue enqueue night "Job $n" --id job-$n; done
-      ORIGIN=${server.url}/origin.git AGENT=my-agent CONTAINER=in-container ${NIGHT}`,
+      `${shell}; agentq queue create night
+      for n in ${JOBS.join(" ")}; do
+        agentq queue enqueue night "Job $n\nDetails of $n" --id job-$n
+      done
+      NIGHT_SECONDS=590 ${NIGHT} 2>&1`,
       1,
     );
-    const sound = JOBS.filter((job) => job !== HOPELESS);
-    assert.deepEqual(titles().sort(), sound.map((job) => `Job ${job}`).sort(), text);
-    for (const job of sound) assert.equal(git(origin, "show", `main:log${job}`), "done");
+    const landed = JOBS.filter((job) => job !== HOPELESS && job !== IDLE);
+    const titleOf = (job) => `${[6, 7, 11, 18].includes(job) ? "Own" : "Job"} ${job}`;
+    assert.deepEqual(titles().sort(), landed.map(titleOf).sort(), text);
+    for (const job of landed) assert.equal(git(origin, "show", `main:log${job}`), "done");
     assert.deepEqual(git(origin, "show", "main:list").split("\n").sort(), ["1", "2", "3"]);
-    const { open } = await ada.json("status");
-    assert.deepEqual(open.map(({ title, needs }) => [title, needs]), [[
-      `Job ${HOPELESS}`,
-      "person",
-    ]]);
+    const { number } = await ada.json(`status --key job-${HOPELESS}`);
+    assert.deepEqual(text.trimEnd().split("\n").slice(-4), [
+      `job-${IDLE} dead-letter`,
+      `job-${HOPELESS} failed (task ${number})`,
+      `job-${EDITS_AFTER_SUBMIT} dead-letter`,
+      "17 of 20 jobs landed, 2 dead-letter, 1 failed",
+    ], text);
+    assert.doesNotMatch(text, /stopped by SIGTERM/);
     assert.match(await ada("agentq log -n 100"), /merge refused/);
-    assert.match(await ada("grep -rh 'has this key' ~/logs"), /nothing new was queued/);
+    assert.match(await ada("cat ~/logs/night/job-11.*"), /An earlier attempt has submitted/);
+    assert.match(await ada("ls ~/logs/night/job-14.*"), /^(.*\.1\.log\n){3}$/);
     await until("every process to end", () => processesOf(ada.home, "").length === 0);
   });
 });
+
+scenario(
+  "a night ends at its deadline, continues later, and refuses a used id",
+  () =>
+    withWorld(async ({ ada, server }) => {
+      const agent = "#!/bin/sh\ntest -e ~/quota || exit 75; cat > note";
+      const shell = setUp(server, agent, '#!/bin/sh\nexec "$1"');
+      await ada("agentq queue create night; agentq queue enqueue night One --id a");
+      await ada(`agentq clone ${server.url}/origin.git ~/repairs`);
+      assert.match(
+        await ada(`${shell}; NIGHT_SECONDS=2 ${NIGHT} 2>&1`, 1),
+        /work was done.\na unfinished\n0 of 1 jobs landed, 1 unfinished\n$/,
+      );
+      assert.match(await ada(`${shell}; touch quota; ${NIGHT} 2>&1`), /\n1 of 1 jobs landed\n$/);
+      assert.match(
+        await ada(`${shell}; agentq queue enqueue night Two --id a; ${NIGHT} 2>&1`, 1),
+        /Another job has used the id a[^]*\n0 of 1 jobs landed, 1 dead-letter\n$/,
+      );
+    }),
+);
