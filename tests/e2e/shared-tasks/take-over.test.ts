@@ -149,6 +149,7 @@ scenario(
         const { outcome, retryAfterMs } = await ben.json("reopen --next");
         const passed = minutes * 60_000 - retryAfterMs;
         assert.ok(outcome === "later" && passed >= 0 && passed <= Date.now() - before);
+        assert.match(await ben("agentq wait --all", 1), /was aborted.* run agentq reopen 0$/m);
       }
     }),
 );

@@ -19,7 +19,17 @@ story("--after also answers for an unsent task in between", async (world) => {
   const { ada, ben, titles } = world;
   await stackUnsent(world);
   await ben("agentq land");
+  await ada("agentq show 0");
   await ada(hintAfter("If it is a new task", await ada(`save Three three; ${SUBMIT}`, 1)));
+  await ada(`agentq reopen 0; ${FIX}; ${SUBMIT}; agentq wait`);
+  assert.deepEqual(titles(), ["One", "Two", "Three"]);
+});
+
+story("an unsent task in between is stacked on a refusal that nobody has seen", async (world) => {
+  const { ada, ben, titles } = world;
+  await stackUnsent(world);
+  await ben("agentq land");
+  await ada(`save Three three; ${SUBMIT}`);
   await ada(`agentq reopen 0; ${FIX}; ${SUBMIT}; agentq wait`);
   assert.deepEqual(titles(), ["One", "Two", "Three"]);
 });

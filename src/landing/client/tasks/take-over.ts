@@ -20,7 +20,7 @@ import {
   liveClaim,
   type SharedTask,
 } from "../../tasks/ledger/derive.ts";
-import { parentIn, reservedUntil } from "../../tasks/ledger/open.ts";
+import { isResting, parentIn, reservedUntil } from "../../tasks/ledger/open.ts";
 import { describeTask, wordsFor } from "../../tasks/naming.ts";
 import { lastTicket, type Task, tasksAbove } from "../../tasks/task.ts";
 import type { Outcome } from "./document.ts";
@@ -33,7 +33,8 @@ export function isFreeToTake(context: Context, task: SharedTask, own: readonly T
   const claim = liveClaim(task, now);
   if (!task.row.shared || task.needs === undefined) return false;
   if (claim) return claim.holder === claimantOf(context);
-  const isDue = reservedUntil(task, now) === null || own.some(({ id }) => id === task.id);
+  const isDue = reservedUntil(task, now) === null ||
+    !isResting(task, now) && own.some(({ id }) => id === task.id);
   return isDue && (task.needs === "repair" || task.needs === "requeue");
 }
 

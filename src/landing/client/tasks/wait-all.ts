@@ -17,7 +17,7 @@ import { ledgerFrom, readerOf, withNewSnapshot } from "../../submission/sharing/
 import { requeueReady } from "../../submission/sharing/ready.ts";
 import type { Ledger } from "../../tasks/ledger/derive.ts";
 import { openTasksIn } from "../../tasks/ledger/document.ts";
-import { isAboveCancelled, offerWithoutParent } from "../../tasks/ledger/open.ts";
+import { isAboveCancelled, isResting, offerWithoutParent } from "../../tasks/ledger/open.ts";
 import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
 import { describeWindow } from "../../tasks/ledger/window-text.ts";
 import { describeTask } from "../../tasks/naming.ts";
@@ -133,7 +133,18 @@ function verdictOn(
   if (ledger.tasks.some((task) => isFreeToTake(context, task, own))) {
     return refuse("To take the next task over", spell("reopen", { next: true }));
   }
-  if (tasks.some(({ reservedUntil }) => reservedUntil !== null)) return null;
+  const resting = ledger.tasks.filter((task) => isResting(task, Date.now())).map(({ number }) =>
+    number
+  );
+  if (tasks.some((task) => task.reservedUntil !== null && !resting.includes(task.number))) {
+    return null;
+  }
+  if (resting.length > 0) {
+    return refuse(
+      `The last repair of task ${resting[0]} was aborted. To take it over`,
+      spell("reopen", resting[0]),
+    );
+  }
   const first = tasks.find(({ needs }) => needs !== "parent") ?? tasks[0]!;
   const verdict = refuse(
     `Tell the user that these tasks need a decision. To read about task ${first.number}`,

@@ -95,7 +95,7 @@ export async function examineEarlierWork(
 
   const others = await othersTickets(admission, asked, stack);
   stack = { ...stack, commits: stack.commits.filter((oid) => !others.commits.has(oid)) };
-  const awaited = having("after").filter(({ isAwaited }) => isAwaited).flatMap((one) => {
+  const awaited = having("after").filter((one) => one.isAwaited || one.isUnseen).flatMap((one) => {
     const { ticket } = lastTicket(one.task);
     return ticket === null ? [] : { ticket, commit: endOf(one) };
   });
@@ -108,7 +108,7 @@ export async function examineEarlierWork(
       ...(one.task.flags.urgent && { urgent: true }),
       accepts: asked.accepts ?? [],
       unattended: asked.unattended,
-      // Its delivery admits it again, and must not repeat the question that `--after` has answered.
+      // Its delivery admits it again, and must not ask about a task that it has been stacked on.
       after: awaited.filter((below) => holds(clone, commit, below.commit)),
     };
     return claimOf(clone, stack, one, request);

@@ -39,6 +39,12 @@ export function reservedUntil(task: SharedTask, now: number): number | null {
   return until > now ? until : null;
 }
 
+/** Whether the task is reserved only because its last repair was aborted. */
+export function isResting(task: SharedTask, now: number): boolean {
+  const { claim } = task;
+  return !!claim && claim.until <= now && reservedUntil(task, now) === claim.retryAt;
+}
+
 /** The refs that tasks are derived from, apart from the lock with its cancellations. */
 export const headsOf = (
   { tip, queueHead, doneHead, earlyHead, decisionsHead, claimsHead }: Snapshot,
