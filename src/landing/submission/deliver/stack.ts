@@ -67,13 +67,13 @@ export async function deliverStack(
     const [index, { admitted: { admission, request, task }, record, before }] of saved.entries()
   ) {
     const outbox = admission.outbox!;
-    async function drop(): Promise<undefined> {
+    const drop = async (): Promise<undefined> => {
       dropped.push(before.name);
       if (await withdraw(session.queue, record, { submissions: outbox, signal: context.signal })) {
         await store.update(before.name, () => before);
       }
-    }
-    let ticket = entries?.[index]!.message.ticket;
+    };
+    let ticket = entries?.[index]?.message.ticket;
     if (ticket !== undefined) await outbox.exclusively(record, (_, learn) => learn.ticket(ticket!));
     else if (task!.below.some(({ name }) => dropped.includes(name))) await drop();
     else {
