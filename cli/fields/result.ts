@@ -28,6 +28,11 @@ export const RESULT: Descriptions = {
     "The commit that the candidate was merged onto. Null while queued, or if the ticket created the branch.",
   files: "The files that a refusal is about.",
   regions: "The lines of the conflicts or findings, such as `src/app.c:3-7`.",
+  causes: "From `submit` and `wait`: who changed the conflicting lines, where that is known.",
+  "causes.path": "The conflicted file.",
+  "causes.task": "The task's number. Null if no task is known, as after a direct push.",
+  "causes.commit": "The commit that has the change.",
+  "causes.title": "The task's title, or the commit's subject.",
   report:
     "The explanation of a refusal, an excerpt of the checks' output, or what a queued ticket waits for.",
   lander: "The id of the process that recorded the result.",

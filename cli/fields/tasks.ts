@@ -58,6 +58,12 @@ export const TASK: Descriptions = {
   conflicts: "The conflicts that are left to resolve.",
   "conflicts.path": "The file's path.",
   "conflicts.message": "What the conflict is.",
+  "conflicts.lines": "The lines that the merge has marked, such as `3-7`.",
+  "conflicts.changedBy": "Who changed those lines on the other side, where that is known.",
+  "conflicts.changedBy.task":
+    "The task's number. Null if no task is known, as after a direct push.",
+  "conflicts.changedBy.commit": "The commit that has the change.",
+  "conflicts.changedBy.title": "The task's title, or the commit's subject.",
   draft: "The draft that comes back by itself after the repair.",
   drafts: "This worktree's unfinished work that is set aside.",
   "drafts.draft": "The draft's name, such as `d1`.",

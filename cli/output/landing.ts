@@ -19,6 +19,7 @@ import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
 import { splitReport } from "./steps.ts";
+import { conflictReport } from "./conflicts.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
 const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
@@ -117,7 +118,7 @@ export function describeResult(
       }
       if (result.giveUp) log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
       const details = refusalDetails(
-        { ...result, report: body },
+        withEachFileOnce({ ...result, report: body }),
         notes,
         room - 1 - log.length,
         `${spell("show", ticket!)} prints more`,
@@ -126,6 +127,17 @@ export function describeResult(
         indent([...details, ...log]);
     }
   }
+}
+
+/** Below `requires` 0.7, the lists stay as weave prints them. */
+function withEachFileOnce(result: ResultDocument): ResultDocument {
+  const { number, reason, files, regions } = result;
+  if (number === undefined || files.length === 0) return result;
+  if (reason === REASONS.merge) {
+    return { ...result, files: [], regions: [], report: conflictReport(result) };
+  }
+  const marked = new Set(regions.map((region) => region.slice(0, region.lastIndexOf(":"))));
+  return { ...result, files: files.filter((file) => !marked.has(file)) };
 }
 
 /** A run that is overdue gives no basis for an estimate. */

@@ -10,6 +10,7 @@ import { describeRows, stoppedRows } from "./open-tasks.ts";
 import { fold } from "./short.ts";
 import { taskLabel, wordForTask } from "./states.ts";
 import { terminalColumns } from "./table.ts";
+import { describeConflict } from "./conflicts.ts";
 
 const MAX_CONFLICTS = 40;
 const MAX_TASKS = 10;
@@ -55,7 +56,7 @@ export function describeMove(document: TaskDocument): string {
   return [
     ...escaped([
       headline(document) + (conflicts.length > 0 ? ", with conflicts:" : ""),
-      ...fold(conflicts.map(({ path, message }) => `  ${path}: ${message}`), MAX_CONFLICTS),
+      ...fold(conflicts.map((one) => `  ${describeConflict(one)}`), MAX_CONFLICTS),
     ]),
     ...refusal ? [describeResult(refusal, { room: MIN_REFUSAL_LINES }).trimEnd()] : [],
     ...escaped([...hint?.split("\n") ?? [], ...draftLines(drafts, draft)]),

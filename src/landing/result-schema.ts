@@ -30,6 +30,17 @@ export const unconfirmedFailure = z.object({
   report: z.string(),
 });
 
+const conflictCause = z.object({ task: z.nullable(count), commit: oid, title: z.string() });
+export type ConflictCause = z.infer<typeof conflictCause>;
+
+export const explainedConflict = z.object({
+  path: z.string(),
+  message: z.string(),
+  lines: z.optional(z.array(z.string())),
+  changedBy: z.optional(z.array(conflictCause)),
+});
+export type ExplainedConflict = z.infer<typeof explainedConflict>;
+
 /** A ticket's result, or `queued` if it has none yet. cli/fields/result.ts describes the fields. */
 export const resultDocument = z.object({
   schema: z.literal("agentq.result/1"),
@@ -41,6 +52,7 @@ export const resultDocument = z.object({
   tip: nullableOid,
   files: z.array(z.string()),
   regions: z.array(z.string()),
+  causes: z.optional(z.array(z.extend(conflictCause, { path: z.string() }))),
   report: z.string(),
   lander: z.nullable(z.string()),
   drops: z.array(z.string()),

@@ -13,6 +13,7 @@ import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { mergeOptionsAt } from "../integrate/provenance/commits.ts";
 import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
 import { createWorkingObjects } from "../storage/working-objects.ts";
+import { nameOfTicket } from "../chain/task-names.ts";
 
 export interface TicketMerge {
   readonly merge: MergeResult;
@@ -33,9 +34,10 @@ interface Sides {
 export async function mergeWithTicket(
   clone: Repository,
   { queue, snapshot }: { readonly queue: Queue; readonly snapshot: Snapshot },
-  { own, base, other: { message: { ticket, candidate } } }: Sides,
+  { own, base, other: { message } }: Sides,
   signal: AbortSignal,
 ): Promise<TicketMerge> {
+  const { candidate } = message;
   const tip = snapshot.tip!;
   const working = createWorkingObjects(queue.origin, clone.objects);
   await working.ensure([tip, candidate], signal);
@@ -46,7 +48,7 @@ export async function mergeWithTicket(
     ...await findRewrites(working, tip, candidate, landings, signal),
   ]);
   const objects = overlay(withRewrites<CommitReader>(working, rewrites));
-  const labels = { ours: "HEAD", theirs: `ticket ${ticket}` };
+  const labels = { ours: "HEAD", theirs: nameOfTicket(message) };
   function* steps(): Steps<TicketMerge> {
     const options = { ...mergeOptionsAt(working, tip), labels };
     const merge = yield* mergeSteps(objects, own, candidate, options);

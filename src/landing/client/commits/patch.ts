@@ -9,7 +9,10 @@ import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { diffFiles } from "../../working-copy/diff.ts";
-import { forkOf } from "./unlanded.ts";
+import { type Fork, forkOf } from "./unlanded.ts";
+import { mergeCommits } from "../../../merge/merge-commits.ts";
+import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
+import { scratchCommit } from "../../integrate/provenance/replay.ts";
 
 /** What `commit` has changed since it left the history of `base` and of the commits `below`, as a unified diff. */
 export async function patchSince(
@@ -25,12 +28,13 @@ export async function patchSince(
   const fork = base === null
     ? null
     : await forkOf(working, session, { tip: base, head: commit, below }, signal);
+  const tree = fork && await working.withLazyFetch(() => withoutMarkers(fork, base!), signal);
   const objects = fork?.history ?? working;
   const fetch = (oids: readonly Oid[]) =>
     session.origin.fetch(oids, repository.objects, { signal });
   const sides = await withLazyFetch(
     () => ({
-      before: fork === null || isEmptyTree(fork.tree) ? [] : expandTree(objects, fork.tree).leaves,
+      before: tree === null || isEmptyTree(tree) ? [] : expandTree(objects, tree).leaves,
       after: expandTree(objects, parseCommit(objects.read(commit).data, commit).tree).leaves,
     }),
     fetch,
@@ -41,4 +45,21 @@ export async function patchSince(
     onPatch: (part) => parts.push(part),
   });
   return Buffer.concat(parts);
+}
+
+/** Merges several bases as landings would, and keeps the lines of both sides where they conflict. */
+function withoutMarkers({ history, tree, bases }: Fork, tip: Oid): Oid {
+  if (bases.length < 2) return tree;
+  const options = { ...mergeOptionsAt(history, tip), allowUnrelated: true };
+  const merged = bases.reduce((ours, theirs) => {
+    let merge = mergeCommits(history, ours, theirs, options);
+    if (!merge.clean) {
+      const paths = new Set(merge.conflicts.map(({ path }) => path));
+      const attributes = (path: string) =>
+        paths.has(path) ? new Map([["merge", "union"]]) : options.attributes!(path);
+      merge = mergeCommits(history, ours, theirs, { ...options, attributes });
+    }
+    return scratchCommit(history, merge.tree, [ours, theirs]);
+  });
+  return summaryOf(history, merged).tree;
 }

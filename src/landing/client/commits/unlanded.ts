@@ -14,6 +14,8 @@ export interface Fork {
   readonly history: Overlay;
   /** The files that the commit's own changes start from. This tree may exist only in `history`. */
   readonly tree: Oid;
+  /** The commits that `tree` combines. It has markers where they conflict. */
+  readonly bases: readonly Oid[];
 }
 
 /** Finds where `head` left the history of `tip`. */
@@ -35,7 +37,7 @@ export async function forkOf(
     signal,
   );
   const history = overlay(withRewrites(objects, rewrites));
-  const tree = await objects.withLazyFetch(() => {
+  return await objects.withLazyFetch(() => {
     // The commits of the tasks below count as landed.
     const held = below.length === 0
       ? []
@@ -45,12 +47,12 @@ export async function forkOf(
       : scratchCommit(history, summaryOf(history, tip).tree, [tip, ...held]);
     const bases = mergeBases(history, landed, head);
     // Several merge bases are combined into one tree, as in a landing.
-    return bases.length === 1
+    const tree = bases.length === 1
       ? summaryOf(history, bases[0]!).tree
       : mergeCommits(history, landed, head, {
         ...(held.length > 0 && mergeOptionsAt(history, tip)),
         allowUnrelated: true,
       }).baseTree;
+    return { history, tree, bases };
   }, signal);
-  return { history, tree };
 }

@@ -55,6 +55,8 @@ import { takeNamed, takeNext, withBriefing } from "./take-over.ts";
 import { endRepairs, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
 import { isAtOrAbove, openWorktree, type Worktree } from "./worktree.ts";
 import { resolveWith } from "./resolve.ts";
+import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { conflictsWithBranch } from "../../working-copy/conflict-causes.ts";
 
 export const OPTIONS = z.object({
   task: z.optional(taskOrTicket),
@@ -253,12 +255,30 @@ async function mergeBranch(
       options,
     );
     for (const warning of warnings) progress.warn(warning);
-    return conflicts;
+    return task.shared ? await withCauses(context, { queue, snapshot }, conflicts) : conflicts;
   } catch (error) {
     if (!isAgentqError(error, "work-tree-dirty", "needs-choice")) throw error;
     progress.warn(`the branch was not merged: ${error.message} ${error.hint}`);
     return [];
   }
+}
+
+/** Adds the lines of each conflict of the merge in progress, and who changed them on the branch. */
+async function withCauses(
+  context: Context,
+  view: Pick<LandingSession, "queue" | "snapshot">,
+  conflicts: TaskDocument["conflicts"],
+): Promise<TaskDocument["conflicts"]> {
+  const clone = context.repository();
+  const [tip] = readMergeHeads(clone.gitDir);
+  if (tip === undefined || isRebuilding(clone, tip)) return conflicts;
+  const explained = await conflictsWithBranch(
+    clone,
+    view,
+    { own: clone.head().oid!, tip },
+    context.signal,
+  );
+  return conflicts.map((one) => ({ ...explained.find(({ path }) => path === one.path), ...one }));
 }
 
 /** @throws `ticket-unknown` */

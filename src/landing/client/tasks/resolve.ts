@@ -1,7 +1,6 @@
 /** `reopen --with`: starts the merge of a waiting task with a ticket ahead of it. The task keeps its place in the queue. */
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
-import { pathText } from "../../../merge/state.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -22,6 +21,9 @@ import { about, nextSubmit, type Outcome, RESOLVE } from "./document.ts";
 import { ANY_BRANCH } from "./find.ts";
 import { endRepairs, openTaskQueue } from "./withdraw.ts";
 import { isAtOrAbove, lazily, moveTo, openWorktree } from "./worktree.ts";
+import { nameOfTicket } from "../../chain/task-names.ts";
+import { conflictsWithTicket } from "../../working-copy/conflict-causes.ts";
+import { currentTicket } from "../../submission/sharing/lookup.ts";
 
 /**
  * Returns null if the task no longer waits, so that it is to be reopened as usual.
@@ -38,6 +40,7 @@ export async function resolveWith(
   const task = tasksOf(context).get(name)!;
   if (taskState(task) !== "waiting" || snapshot.tip === null) return null;
   const last = lastTicket(task);
+  ticket = await currentTicket(context, session, ticket);
   if (ticket >= last.ticket!) throw nothingToResolve(task, `ticket ${ticket} is not ahead of it`);
   if (!await canLand(context, session, ticket)) {
     throw nothingToResolve(task, `ticket ${ticket} will not land`);
@@ -53,17 +56,20 @@ export async function resolveWith(
   if (!isEnabled(await requirementOf(context, session), "separateTasks")) {
     throw nothingToResolve(task, '--with needs "requires": "0.6" in agentq.json');
   }
-  const { merge, objects, isInherited } = await mergeWithTicket(
+  const merged = await mergeWithTicket(
     repository,
     session,
     { own: ours, base: task.base, other },
     signal,
   );
-  if (merge.clean) throw nothingToResolve(task, `it has no conflict with ticket ${ticket}`);
+  const { merge, objects, isInherited } = merged;
+  const rival = nameOfTicket(other.message);
+  if (merge.clean) throw nothingToResolve(task, `it has no conflict with ${rival}`);
   if (isInherited) {
-    throw nothingToResolve(task, `the work below it has its own conflict with ticket ${ticket}`);
+    throw nothingToResolve(task, `the work below it has its own conflict with ${rival}`);
   }
 
+  const conflicts = await conflictsWithTicket(repository, session, merged, other, signal);
   const branch = queue.names.branchName;
   const isResumed = resolvingTask(context)?.name === name &&
     notes.detour!.resolving!.theirs === theirs;
@@ -87,9 +93,8 @@ export async function resolveWith(
       progress.warn(text);
     }
   }
-  const conflicts = merge.conflicts.map(({ path, message }) => ({ path: pathText(path), message }));
   const hint =
-    `${RESOLVE} Add no other work, because this lands only if ticket ${ticket} does. Then run ${nextSubmit()}\n` +
+    `${RESOLVE} Add no other work, because this lands only if ${rival} does. Then run ${nextSubmit()}\n` +
     `To go back without a resolution, run ${spell("reopen", { abort: true }, ANY_BRANCH)}`;
   return { outcome: "reopened", ...about(task), branch, conflicts, hint };
 }

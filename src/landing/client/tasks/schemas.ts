@@ -1,6 +1,6 @@
 /** The `--json` documents of the commands that work on tasks. */
 import * as z from "zod/mini";
-import { count, nullableOid, resultDocument } from "../../result-schema.ts";
+import { count, explainedConflict, nullableOid, resultDocument } from "../../result-schema.ts";
 import { taskStatusDocument } from "../../tasks/ledger/schema.ts";
 
 const warnings = z.array(z.string());
@@ -28,7 +28,7 @@ const taskDocument = z.object({
   branch: z.string(),
   head: nullableOid,
   merging: z.boolean(),
-  conflicts: z.array(z.object({ path: z.string(), message: z.string() })),
+  conflicts: z.array(explainedConflict),
   draft: z.nullable(z.string()),
   drafts,
   abandoned: z.array(z.string()),

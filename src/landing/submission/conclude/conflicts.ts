@@ -13,6 +13,7 @@ import { isManagedByJj } from "../../working-copy/state.ts";
 import type { Context } from "../../call/context.ts";
 import { trackBranch } from "./results.ts";
 import type { LandingSession } from "../../call/session.ts";
+import { REASONS } from "../../chain/reasons.ts";
 
 export interface WaitingTicket {
   readonly ticket: number;
@@ -179,4 +180,20 @@ export function suggestMerge(
       : `to resolve this, run ${merge} with ${ours} checked out.` +
         (needsGit ? " Conclude the merge with git commit -a." : ""),
   );
+}
+
+/** Adds who changed the lines that a task conflicts in. */
+export async function withCauses(
+  context: Context,
+  session: LandingSession,
+  document: ResultDocument,
+): Promise<ResultDocument> {
+  const { reason, number, files, candidate: own } = document;
+  const [clone, tip] = [context.repositoryOrNull(), session.lastTip()];
+  if (reason !== REASONS.merge || number === undefined || !clone || !tip) return document;
+  const { conflictsWithBranch } = await import("../../working-copy/conflict-causes.ts");
+  const causes = (await conflictsWithBranch(clone, session, { own, tip }, context.signal))
+    .filter(({ path }) => files.includes(path))
+    .flatMap(({ path, changedBy = [] }) => changedBy.map((cause) => ({ path, ...cause })));
+  return causes.length > 0 ? { ...document, causes } : document;
 }

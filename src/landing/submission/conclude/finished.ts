@@ -8,7 +8,7 @@ import { termsOf } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
 import { forgetReported } from "./cleanup.ts";
-import { suggestMerge } from "./conflicts.ts";
+import { suggestMerge, withCauses } from "./conflicts.ts";
 import { withContents } from "./contents.ts";
 import { withDecision } from "./decision.ts";
 import { adoptRefused, noteResult, noteSeen, withTask } from "./task.ts";
@@ -62,6 +62,7 @@ export async function report(
 ): Promise<ResultDocument> {
   const { session, records, submitted } = queued;
   const isOwn = records.length > 0 || submitted !== undefined;
+  document = await withCauses(context, session, document);
   if (!await context.report(document, { queueFlags: session.queue.options })) return document;
   await noteSeen(context, session, document);
   if (isOwn) {

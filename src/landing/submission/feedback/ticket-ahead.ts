@@ -28,6 +28,8 @@ import { createAssembler } from "../../train/assembler.ts";
 import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
 import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
 import type { Pipeline } from "../types.ts";
+import { nameOfTicket } from "../../chain/task-names.ts";
+import { conflictsWithTicket } from "../../working-copy/conflict-causes.ts";
 
 /** A ticket with more than this many ahead is not examined. */
 const MAX_AHEAD = 128;
@@ -56,7 +58,9 @@ export async function warnOfTicketAhead(
   const { ticket, agentq } = conflict.other.message;
   const title = JSON.stringify((agentq?.title || agentq?.subject || "").slice(0, 80));
   const fact =
-    `${labelOf(task)} conflicts in ${listPaths(conflict.paths)} with ticket ${ticket} ${title}, ` +
+    `${labelOf(task)} conflicts in ${listPaths(conflict.paths)} with ${
+      nameOfTicket(conflict.other.message)
+    } ${title}, ` +
     "and will be refused if that one lands.";
   if (!options.noWait) return context.progress.line(fact);
   warn(
@@ -66,7 +70,7 @@ export async function warnOfTicketAhead(
   );
 }
 
-/** Chooses the last ticket that conflicts, which may have resolved its own conflicts with earlier ones. */
+/** Chooses the last ticket that changed conflicting lines, which may have resolved its own conflicts with earlier ones. */
 async function findConflict(
   context: Context,
   session: LandingSession,
@@ -94,15 +98,23 @@ async function findConflict(
   const last = places.find(({ ticket }) => ticket.oid === own.oid);
   if (last?.state !== "refused" || last.refusal.reason !== REASONS.merge) return null;
   const cars = places.filter((place) => "car" in place && near.includes(place.ticket));
+  let unexplained: Conflict | null = null;
   for (const { ticket: other } of cars.reverse()) {
-    const sides = { own: candidate, base, other };
-    const { merge, isInherited } = await mergeWithTicket(clone, session, sides, signal);
-    if (isInherited) continue;
-    const paths = merge.conflicts.map(({ path }) => path);
+    const merged = await mergeWithTicket(clone, session, { own: candidate, base, other }, signal);
+    if (merged.isInherited) continue;
+    const all = merged.merge.conflicts.map(({ path }) => path);
+    const conflicts = await conflictsWithTicket(clone, session, merged, other, signal);
+    const causesOf = (index: number) => conflicts[index]!.changedBy ?? [];
+    const paths = all.filter((_, index) =>
+      causesOf(index).some(({ commit }) => commit === other.message.candidate)
+    );
     // Generated files are repaired without the agent.
     if (!paths.every(generatorLookup(config))) return { other, paths };
+    // Without lines to follow, as after a rename, the first ticket that has the conflict has brought it.
+    const rest = all.filter((_, index) => causesOf(index).length === 0);
+    if (!rest.every(generatorLookup(config))) unexplained = { other, paths: rest };
   }
-  return null;
+  return unexplained;
 }
 
 /**

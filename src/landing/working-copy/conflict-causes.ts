@@ -1,0 +1,147 @@
+/** Says whose change each conflict is with. It reads no history below the point where the two sides diverge. */
+import { isAgentqError } from "../../errors.ts";
+import {
+  commitInfo,
+  type CommitReader,
+  commitsBetween,
+  isAncestor,
+} from "../../git/history/history.ts";
+import { pacer } from "../../git/repository/pacer.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { blameConflict } from "../../merge/conflict-blame.ts";
+import { mergeSteps } from "../../merge/merge-commits.ts";
+import { overlay } from "../../merge/overlay.ts";
+import { repositoryMergeOptions } from "../../merge/repository-options.ts";
+import { pathText } from "../../merge/state.ts";
+import { inTurns } from "../../merge/steps.ts";
+import type { MergeResult } from "../../merge/types.ts";
+import type { TicketEntry } from "../chain/chain.ts";
+import { landingsOf } from "../chain/early.ts";
+import { resultsInTime } from "../chain/landings.ts";
+import type { Result } from "../chain/messages.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { taskNumberOf } from "../chain/task-names.ts";
+import { mergeOptionsAt, summaryOf } from "../integrate/provenance/commits.ts";
+import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
+import type { ConflictCause, ExplainedConflict } from "../result-schema.ts";
+import { createWorkingObjects } from "../storage/working-objects.ts";
+import type { TicketMerge } from "./ticket-merge.ts";
+
+const MAX_FILES = 50;
+/** An older landing is named by its commit. */
+const MAX_RESULTS = 256;
+
+interface QueueView {
+  readonly queue: Queue;
+  readonly snapshot: Snapshot;
+}
+
+/** The conflicts of `own` with the branch at `tip`. They only explain, so there are none after an error. */
+export async function conflictsWithBranch(
+  clone: Repository,
+  { queue, snapshot }: QueueView,
+  { own, tip }: { readonly own: Oid; readonly tip: Oid },
+  signal: AbortSignal,
+): Promise<ExplainedConflict[]> {
+  const working = createWorkingObjects(queue.origin, clone.objects);
+  if (!working.has(own) || !working.has(tip)) return [];
+  try {
+    if (snapshot.tip !== tip) snapshot = await readSnapshot(queue, signal);
+    const rewrites = await findRewrites(
+      working,
+      tip,
+      own,
+      () => landingsOf(queue.chains, snapshot, signal),
+      signal,
+    );
+    return await working.withLazyFetch(async () => {
+      const objects = overlay(withRewrites<CommitReader>(working, rewrites));
+      const options = {
+        ...mergeOptionsAt(working, tip),
+        style: repositoryMergeOptions(clone, signal).style,
+      };
+      const merge = await inTurns(mergeSteps(objects, own, tip, options), pacer(signal));
+      if (merge.clean) return [];
+      const commits = new Set(commitsBetween(working, own, tip));
+      const landings = await landingsAmong({ queue, snapshot }, commits, signal);
+      function parentsOf(commit: Oid): readonly Oid[] {
+        if (!commits.has(commit)) return [];
+        const before = landings.get(commit)?.tip;
+        // A landing is one step, however many commits it has.
+        return before && working.has(before) ? [before] : commitInfo(working, commit).parents;
+      }
+      return explain(objects, merge, parentsOf, (commit) => {
+        const { number = null, subject } = landings.get(commit)?.agentq ?? {};
+        return { task: number, commit, title: subject ?? summaryOf(working, commit).subject };
+      });
+    }, signal);
+  } catch (error) {
+    if (signal.aborted || !isAgentqError(error)) throw error;
+    return [];
+  }
+}
+
+async function landingsAmong(
+  { queue, snapshot: { done, early, earlyHead } }: QueueView,
+  commits: ReadonlySet<Oid>,
+  signal: AbortSignal,
+): Promise<Map<Oid, Result>> {
+  const landings = new Map<Oid, Result>();
+  let count = 0;
+  for await (const { message } of resultsInTime(queue.chains, done, early, signal, earlyHead)) {
+    const { landed, tip } = message;
+    if (landed && commits.has(landed)) landings.set(landed, message);
+    const isOldest = landed && landings.size > 0 && !commits.has(tip);
+    if (isOldest || ++count === MAX_RESULTS) break;
+  }
+  return landings;
+}
+
+/** The conflicts with a waiting ticket. Each is caused by that ticket, or by one that it is built on. */
+export async function conflictsWithTicket(
+  clone: Repository,
+  { queue, snapshot }: QueueView,
+  { merge, objects }: TicketMerge,
+  other: TicketEntry,
+  signal: AbortSignal,
+): Promise<ExplainedConflict[]> {
+  const { after = [], includes = [] } = other.message.agentq ?? {};
+  const stack = [{ commit: other.message.candidate, message: other.message }];
+  for (const { ticket, commit } of after.toSorted((a, b) => b.ticket - a.ticket)) {
+    if (includes.includes(commit) || !objects.has(commit)) continue;
+    stack.unshift({
+      commit,
+      message: (await queue.chains.find("queue", other, ticket, signal)).message,
+    });
+  }
+  return await createWorkingObjects(queue.origin, clone.objects).withLazyFetch(() => {
+    const unlanded = new Set(commitsBetween(objects, snapshot.tip!, merge.theirs));
+    const parentsOf = (commit: Oid) =>
+      unlanded.has(commit) ? commitInfo(objects, commit).parents : [];
+    return explain(objects, merge, parentsOf, (blamed) => {
+      const { message } = stack.find(({ commit }) => isAncestor(objects, blamed, commit))!;
+      const { candidate, agentq } = message;
+      return {
+        task: taskNumberOf(message) ?? null,
+        commit: candidate,
+        title: agentq?.title || agentq?.subject || "",
+      };
+    });
+  }, signal);
+}
+
+function explain(
+  objects: CommitReader,
+  merge: MergeResult,
+  parentsOf: (commit: Oid) => readonly Oid[],
+  causeOf: (commit: Oid) => ConflictCause,
+): ExplainedConflict[] {
+  return merge.conflicts.map(({ path, message, regions }, index) => {
+    const causes = index < MAX_FILES
+      ? blameConflict(objects, merge, path, parentsOf).map(causeOf)
+      : [];
+    const changedBy = [...new Map(causes.map((one) => [one.task ?? one.commit, one])).values()];
+    return { path: pathText(path), message, lines: [...regions], changedBy };
+  });
+}
