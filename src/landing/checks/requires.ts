@@ -88,6 +88,12 @@ const FEATURES = {
   takeOverBackOff: "0.8",
   /** A ticket records its task's whole message. An older `purge` would leave that behind. */
   recordedMessages: "0.8",
+  /** A `wait` with a timeout ends early, once, for a conflict with a ticket ahead. */
+  conflictNotice: "0.8",
+  /** `wait` tries the clone's merge drivers. */
+  driversInWait: "0.8",
+  /** With `updateClone`, `wait` ends on the worktree's newest landing. */
+  newestLanding: "0.8",
   /** Python's bytecode is a finding. */
   strayBytecode: "0.8",
   /** The `committer` of a landing keeps the dot of a name such as "Acme Inc.". */

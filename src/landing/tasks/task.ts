@@ -63,6 +63,8 @@ const attemptSchema = z.object({
   wasAsked: z.optional(z.boolean()),
   /** `wait` has ended early to show its unconfirmed failure. */
   forewarned: z.optional(z.boolean()),
+  /** `wait` has ended early to show its conflict with a ticket ahead. */
+  conflictShown: z.optional(z.boolean()),
 });
 
 /** The options of `submit` that later tickets inherit, under their names in a request. */

@@ -14,6 +14,7 @@ import { generatorLookup } from "../integrate/generators.ts";
 import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
 import { createWorkingObjects } from "../storage/working-objects.ts";
 import type { Landings } from "../workspace/workspace.ts";
+import type { MergeOptions } from "../../merge/types.ts";
 
 export interface Preview {
   /** The conflicted paths, as byte strings. */
@@ -22,12 +23,13 @@ export interface Preview {
   readonly areGenerated: boolean;
 }
 
-/** Merges as a lander does, with the branch's attributes and no local settings. */
+/** Merges as a lander does, with the branch's attributes and no settings but those in `local`. */
 export async function previewConflicts(
   repository: Repository,
   origin: Origin,
   { tip, candidate, landings }: { tip: Oid; candidate: Oid; landings: Landings },
   signal: AbortSignal,
+  local: MergeOptions = {},
 ): Promise<Preview> {
   const objects = createWorkingObjects(origin, repository.objects);
   await objects.ensure([tip], signal);
@@ -37,6 +39,7 @@ export async function previewConflicts(
       const attributes = attributeLookup({ files: treeFiles(objects, tree) }).of;
       const steps = mergeSteps(overlay(history), tip, candidate, {
         attributes,
+        ...local,
         resolveConflict: byNameAt(objects, tip),
       });
       return (await inTurns(steps, pacer(signal))).conflicts.map(({ path }) => path);

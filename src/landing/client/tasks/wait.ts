@@ -21,7 +21,7 @@ import type { ResultDocument } from "../../schemas.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { relayWaiterWarnings } from "../../submission/background/warnings.ts";
 import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
-import { recoverUpdate } from "../../submission/conclude/update-clone.ts";
+import { moveToNewestLanding, recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
 import { plainRequest, withFlags } from "../../tasks/inherit.ts";
@@ -33,12 +33,13 @@ import { askInTurn } from "../../train/broken/advice.ts";
 import { lastSeenTip } from "../../working-copy/switch/lines.ts";
 import { adviceOnCancelled } from "./cancelled.ts";
 import { collectWarnings, nextSubmit, openTasksOf, ownDrafts } from "./document.ts";
-import { ANY_BRANCH, withQueueFlags, worktreeName } from "./find.ts";
+import { ANY_BRANCH, ownTasks, withQueueFlags, worktreeName } from "./find.ts";
 import { recoverTasks } from "./recover.ts";
 import type { WaitDocument } from "./schemas.ts";
 import { createSurveyor, type Item, type Survey } from "./survey.ts";
 import { DONE, verdictOnWorktree } from "./unsubmitted.ts";
 import { untilNews, type Waiting, waitOn } from "./watch.ts";
+import { knownConflict } from "./known-conflict.ts";
 
 export const OPTIONS = z.extend(waitOptions, { all: flag, leaveUnsubmitted: flag });
 
@@ -155,13 +156,18 @@ async function waitForOwn(
       const cancelled = adviceOnCancelled(context);
       if (cancelled) return await finish("refused", [], cancelled);
       const verdict = options.leaveUnsubmitted ? DONE : await verdictOnWorktree(context);
+      if (verdict.outcome === "done") await moveToNewestLanding(context, ownTasks(context));
       return await finish(verdict.outcome, [], verdict);
     }
     const followed = waiting.filter(({ result }) =>
       all.some(({ item }) => item.step.do === "follow" && item.ticket === result.ticket)
     );
     const failing = followed.flatMap(({ failing }) => failing ?? []);
-    if (failing.length > 0 || !isFirst && timeLeft().waitTimeout === 0) {
+    // A caller that sets no timeout may not be ready for a call that ends early.
+    const mayEndEarly = options.waitTimeout !== DEFAULTS.waitTimeout;
+    const conflict = mayEndEarly && timeLeft().waitTimeout > 0 &&
+      await knownConflict(surveys, options);
+    if (conflict || failing.length > 0 || !isFirst && timeLeft().waitTimeout === 0) {
       const command = spell(
         "wait",
         { leaveUnsubmitted: options.leaveUnsubmitted },
@@ -169,6 +175,7 @@ async function waitForOwn(
       );
       const hint = [
         ...all.flatMap(({ item }) => describeParked(item)),
+        ...conflict ? [conflict.fact, conflict.offer] : [],
         `To keep waiting, run ${command}`,
         ...failing.map((task) =>
           `If ${labelOf(task)} caused that failure, you can repair it now: ${
@@ -176,18 +183,17 @@ async function waitForOwn(
           }`
         ),
       ].join("\n");
+      if (conflict) {
+        await updateTicket(tasksOf(context), conflict.task, lastTicket(conflict.task), {
+          conflictShown: true,
+        });
+      }
       for (const task of failing) {
         await updateTicket(tasksOf(context), task, lastTicket(task), { forewarned: true });
       }
       return await finish("queued", followed.map(({ result }) => result), { hint, command });
     }
-    // A caller that sets no timeout may not be ready for a call that ends early.
-    waiting = await untilNews(
-      context,
-      surveys,
-      timeLeft(),
-      options.waitTimeout !== DEFAULTS.waitTimeout,
-    );
+    waiting = await untilNews(context, surveys, timeLeft(), mayEndEarly);
   }
 }
 

@@ -15,6 +15,8 @@ import { adoptRefused, noteResult, noteSeen, withTask } from "./task.ts";
 import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
 import { taskWithAlternative } from "../resolution/follow.ts";
+import { isEnabled } from "../../checks/requires.ts";
+import { requirementOf } from "../admit/requirement.ts";
 
 export type Conclusion = { readonly document: ResultDocument } | { readonly repair: Prepared };
 
@@ -82,7 +84,7 @@ async function forgetAll(
   for (const record of records) await forgetReported(context, outbox!, session, record);
 }
 
-/** The request to queue after a refused merge. `wait` only regenerates files, and only for this machine's ticket. */
+/** The request to queue after a refused merge. `wait` starts no merge that the agent must finish, and acts only for this machine's ticket. */
 async function repairOf(
   { context, options, budget, tries, warn }: Pipeline,
   queued: Queued,
@@ -95,6 +97,7 @@ async function repairOf(
   const request = await requestAfterRefusal(context, session, document, {
     request: submitted?.request ?? { candidate: record.candidate, ...termsOf(record) },
     onlyIfGenerated: !submitted || conflictAdvice !== undefined,
+    triesDrivers: !submitted && isEnabled(await requirementOf(context, session), "driversInWait"),
     attempts: options.attempts,
     tries,
     warn,

@@ -16,6 +16,7 @@ import { isManagedByJj } from "../../working-copy/state.ts";
 import { offerResolution } from "./conflicts.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
+import { repositoryMergeOptions } from "../../../merge/repository-options.ts";
 
 /** Each round lands somebody's ticket, so this many agents can change one lock file at the same time. */
 const MAX_REPAIRS = 10;
@@ -30,6 +31,8 @@ export interface Retry {
   readonly budget?: WaitBudget | undefined;
   /** Start no merge that the agent would have to finish. */
   readonly onlyIfGenerated?: boolean | undefined;
+  /** With `onlyIfGenerated`, a merge that the clone's merge drivers resolve is made too. */
+  readonly triesDrivers?: boolean | undefined;
 }
 
 /**
@@ -53,7 +56,7 @@ export async function requestAfterRefusal(
     return commit !== null;
   };
   const isWorthQueueing = retry.onlyIfGenerated || tries.merges + 1 >= attempts
-    ? await resolveIfGenerated(context, session, document, conclude)
+    ? await resolveIfGenerated(context, session, document, conclude, retry.triesDrivers)
     : await offerResolution(
       context,
       session,
@@ -110,7 +113,7 @@ async function concludeMerge(
 }
 
 /**
- * Acts only if every conflict is in a generated file. The clone is used if it is still as it was submitted, because
+ * Acts only if every conflict is in a generated file, or a driver resolves it. The clone is used if it is still as it was submitted, because
  * a generator may need what is installed there. Otherwise the merge is made in a temporary work tree.
  */
 async function resolveIfGenerated(
@@ -118,6 +121,7 @@ async function resolveIfGenerated(
   session: LandingSession,
   document: ResultDocument,
   conclude: Conclude,
+  triesDrivers = false,
 ): Promise<boolean> {
   const { signal, progress } = context;
   const { origin, queue } = session;
@@ -130,7 +134,14 @@ async function resolveIfGenerated(
   const merge = { tip, candidate, landings: () => landingsOf(queue.chains, snapshot, signal) };
   try {
     const { previewConflicts } = await import("../../working-copy/preview.ts");
-    if (!(await previewConflicts(clone, origin, merge, signal)).areGenerated) return false;
+    const { paths, areGenerated } = await previewConflicts(clone, origin, merge, signal);
+    if (!areGenerated) {
+      if (!triesDrivers || paths.length === 0) return false;
+      const local = repositoryMergeOptions(clone, signal);
+      if (!local.drivers?.size) return false;
+      const left = await previewConflicts(clone, origin, merge, signal, local);
+      if (left.paths.length > 0 && !left.areGenerated) return false;
+    }
     if (isAsSubmitted(clone, candidate)) {
       return await offerResolution(context, session, document, (...how) => conclude(clone, ...how));
     }

@@ -6,7 +6,7 @@ import { parseCommit } from "../../../git/objects/commit.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
 import { uncommittedChanges } from "../../../git/worktree/status.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { branchConfigAt } from "../../checks/branch-config.ts";
@@ -15,6 +15,10 @@ import { isManagedByJj } from "../../working-copy/state.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { spell } from "../../../advice/spell.ts";
+import { isEnabled } from "../../checks/requires.ts";
+import { holds } from "../../tasks/holdings.ts";
+import type { Task } from "../../tasks/task.ts";
+import { lastSeenTip, trackedBy } from "../../working-copy/switch/lines.ts";
 
 /**
  * Moves a clean clone from the candidate to the commit that it became. Call it after the result was reported: until
@@ -25,29 +29,53 @@ export async function updateClone(
   { origin, queue }: LandingSession,
   { candidate, landed, method }: ResultDocument,
 ): Promise<void> {
+  if (context.repositoryOrNull() === null || landed === null || method === undefined) return;
+  await move(context, origin, queue.names.branchName, candidate, landed);
+}
+
+/** A worktree may have left one of its tasks, as after a repair. If all that it holds has landed, it gets that task too. */
+export async function moveToNewestLanding(context: Context, tasks: readonly Task[]): Promise<void> {
+  const clone = context.repository();
+  const { oid: head, branch: local } = clone.head();
+  const branch = trackedBy(clone, context.remote, local);
+  const tip = branch && lastSeenTip(clone, context.remote, branch);
+  if (!head || !branch || !tip) return;
+  const landings = tasks.filter((task) =>
+    task.branch === branch && isEnabled(task, "newestLanding")
+  )
+    .flatMap((task) =>
+      task.tickets.flatMap(({ candidate, landed }) => landed ? { candidate, landed } : [])
+    );
+  let newest = landings.find(({ candidate }) => candidate === head)?.landed ?? head;
+  for (const { landed } of landings) {
+    if (holds(clone, landed, newest) && holds(clone, tip, landed)) newest = landed;
+  }
+  if (newest !== head && holds(clone, tip, newest)) {
+    await move(context, await context.origin(), branch, head, newest);
+  }
+}
+
+async function move(
+  context: Context,
+  origin: Origin,
+  branch: string,
+  candidate: Oid,
+  landed: Oid,
+): Promise<void> {
   const { signal, progress } = context;
-  const repository = context.repositoryOrNull();
-  if (repository === null || landed === null || method === undefined) return;
+  const repository = context.repository();
   const { objects } = repository;
   const fetch = (oids: readonly Oid[]) => origin.fetch(oids, objects, { signal });
   try {
-    if (!isAt(repository, candidate, context.remote, queue.names.branch)) return;
+    if (!isAt(repository, candidate, context.remote, `refs/heads/${branch}`)) return;
     if (!objects.has(landed)) await fetch([landed]);
     const config = await withLazyFetch(() => branchConfigAt(objects, landed), fetch);
     if (!config.updateClone || uncommittedChanges(repository, { limit: 1 }).length > 0) return;
     const { moveHead } = await import("../../working-copy/rebuild/rebuild.ts");
     const warnings = await withLazyFetch(() => moveHead(repository, candidate, landed), fetch);
     for (const warning of warnings) progress.warn(warning);
-    const { treePaths } = await import("../../../merge/tree-paths.ts");
     const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
-    const paths = treePaths(objects).differences(treeOf(candidate), treeOf(landed)).map((
-      { path },
-    ) => path);
-    if (paths.length > 0) {
-      progress.line(
-        `moved this clone to ${landed.slice(0, 12)}, which changed ${listPaths(paths)}`,
-      );
-    }
+    if (treeOf(candidate) !== treeOf(landed)) progress.line(`Updated your files from ${branch}.`);
   } catch (error) {
     if (signal.aborted) return;
     if (!isAgentqError(error)) throw error;

@@ -30,6 +30,7 @@ import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
 import type { Pipeline } from "../types.ts";
 import { nameOfTicket } from "../../chain/task-names.ts";
 import { conflictsWithTicket } from "../../working-copy/conflict-causes.ts";
+import type { Task } from "../../tasks/task.ts";
 
 /** A ticket with more than this many ahead is not examined. */
 const MAX_AHEAD = 128;
@@ -48,13 +49,27 @@ export async function warnOfTicketAhead(
   lander: DutyOptions,
 ): Promise<void> {
   const task = tasksOf(context).list().find(({ id }) => id === own.message.agentq?.task);
-  if (task === undefined || own.message.agentq?.urgent) return;
+  const conflict = task && await predictConflict(context, session, task, own, lander);
+  if (!conflict) return;
+  if (options.noWait) warn(`${conflict.fact} ${conflict.offer}`);
+  else context.progress.line(conflict.fact);
+}
+
+/** The sentences about a task's conflict with a ticket ahead, if it has one. */
+export async function predictConflict(
+  context: Context,
+  session: LandingSession,
+  task: Task,
+  own: TicketEntry,
+  lander: DutyOptions,
+): Promise<{ fact: string; offer: string } | null> {
+  if (own.message.agentq?.urgent) return null;
   // Other tickets may have arrived between the snapshot and the push.
   const unacked = numberOf(own) + 1 - session.snapshot.next;
-  if (unacked > MAX_AHEAD + 1) return;
+  if (unacked > MAX_AHEAD + 1) return null;
   const snapshot = { ...session.snapshot, queue: own, queueHead: own.oid, unacked };
   const conflict = await findConflict(context, { ...session, snapshot }, own, task.base, lander);
-  if (conflict === null) return;
+  if (conflict === null) return null;
   const { ticket, agentq } = conflict.other.message;
   const title = JSON.stringify((agentq?.title || agentq?.subject || "").slice(0, 80));
   const fact =
@@ -62,12 +77,8 @@ export async function warnOfTicketAhead(
       nameOfTicket(conflict.other.message)
     } ${title}, ` +
     "and will be refused if that one lands.";
-  if (!options.noWait) return context.progress.line(fact);
-  warn(
-    `${fact} To resolve the conflict while both are checked, run ${
-      spell("reopen", { with: ticket }, ...wordsFor(task))
-    }`,
-  );
+  const command = spell("reopen", { with: ticket }, ...wordsFor(task));
+  return { fact, offer: `To resolve the conflict while both are checked, run ${command}` };
 }
 
 /** Chooses the last ticket that changed conflicting lines, which may have resolved its own conflicts with earlier ones. */
