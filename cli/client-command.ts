@@ -9,7 +9,7 @@ import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";
 import type { Context } from "./context.ts";
 import { describeResult, type Layout } from "./output/landing.ts";
 import { createShortOutput, failureExcerpt, MAX_LINES } from "./output/short.ts";
-import { inStateWords, isRoutine } from "./output/states.ts";
+import { isRoutine } from "./output/states.ts";
 import { isOutputComplete } from "./output/write.ts";
 
 export interface Run {
@@ -57,10 +57,7 @@ export function command(
         {
           ...settings,
           signal,
-          onProgress(given) {
-            const event = given.kind === "stream"
-              ? given
-              : { ...given, text: inStateWords(given.text) };
+          onProgress(event) {
             const { kind, text } = event;
             if (kind === "warn" && isRoutine(text)) return;
             if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);

@@ -96,6 +96,9 @@ export const STATUS: Descriptions = {
   "tickets.stage":
     "A finer state. `landed` and `refused` are tickets that got their result ahead of their number.",
   "tickets.waitsFor": "What it is waiting for, as text.",
+  "tickets.waitReason":
+    "The kind of wait: for its turn and its checks, for a job slot of this machine, for a task that it conflicts with, or for something else.",
+  "tickets.conflictsWith": "The task ahead that it conflicts with, if a resolution is queued.",
   "tickets.urgent": "It was submitted with `--urgent`.",
   "tickets.candidate": "The commit that was submitted.",
   "tickets.submitter": "The id of the process that submitted it.",

@@ -8,6 +8,8 @@ import { shownPath } from "../../src/git/paths/path-quote.ts";
 import {
   describeUnconfirmed,
   REASONS,
+  reusedPassIn,
+  splitReport,
   type UnconfirmedFailure,
 } from "../../src/landing/client/presentation.ts";
 import type {
@@ -18,7 +20,6 @@ import type {
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
-import { splitReport } from "./steps.ts";
 import { conflictReport } from "./conflicts.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
@@ -29,9 +30,6 @@ function shownRegion(region: string): string {
   const lines = /:\d+-\d+$/.exec(region)?.[0] ?? "";
   return shownPath(region.slice(0, region.length - lines.length)) + lines;
 }
-
-/** The only line of a landing's report that is printed. */
-const REUSED_PASS = /(?<=^agentq: )reused the pass .*/m;
 
 export interface Layout {
   /** The most lines to print. */
@@ -66,7 +64,7 @@ export function describeResult(
     ...skipped.length > 0
       ? [`skipped, because no matching path changed: ${skipped.join(", ")}`]
       : [],
-    ...result.outcome === "landed" ? REUSED_PASS.exec(result.report) ?? [] : [],
+    ...result.outcome === "landed" ? reusedPassIn(result.report) : [],
     ...blame === "branch" && !result.broken
       ? ["The check also fails on the branch without this ticket."]
       : [],

@@ -12,11 +12,11 @@ import {
   isBlockedBy,
   isMergeRefusal,
   REASONS,
+  splitReport,
   wordForReason,
 } from "../../src/landing/client/presentation.ts";
 import { escapeLine } from "./escape.ts";
 import { describeResult, flagsNote } from "./landing.ts";
-import { splitReport } from "./steps.ts";
 import { describeFate, remarksOn } from "./task-status.ts";
 
 export function describeTicket(shown: ShowDocument): string {

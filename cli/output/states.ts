@@ -31,17 +31,6 @@ export function wordForTask(
   return state === "refused" && reason ? wordForReason(reason) : RECORD_WORDS.get(state) ?? state;
 }
 
-/** Puts what a ticket waits for into those words, and says that a wait for a slot needs no action. */
-export function inStateWords(progress: string): string {
-  return progress.replace(/(?<=^tickets? [\d to]+: )verifying/, "checking")
-    .replace("; running, waiting for its checks", "; checking")
-    .replace(/; (?:running|suspect), waiting/, "; checking, waiting")
-    .replace(
-      /\(--jobs .* adds slots\)$/,
-      '(no action is needed; --jobs or "jobs" limits one machine, and "parallel" all together)',
-    );
-}
-
 /** Merging by name asks nothing of the reader, so only `show` mentions it. */
 export const isRoutine = (warning: string): boolean =>
   warning.startsWith("both sides' changes were kept by merging by name");

@@ -7,9 +7,6 @@ import { type Stage, STAGE_WORDS } from "./states.ts";
 
 type Ticket = StatusDocument["tickets"][number];
 
-/** The state already says these. */
-const USUAL_WAIT = /^(?:a lander|the tickets ahead|a run to end .*)$/;
-
 export const isLanding = ({ lock }: StatusDocument, now: number): boolean =>
   lock?.holder != null && !lock.claim && now <= (lock.expiresAt ?? Infinity);
 
@@ -50,7 +47,7 @@ export function describeTasks(status: StatusDocument, now: number, columns: numb
 }
 
 function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow {
-  const { estimatedWaitMs, waitsFor, urgent } = ticket;
+  const { estimatedWaitMs, urgent } = ticket;
   const stage = stageNow(status, ticket, now);
   const notes = urgent ? ["urgent"] : [];
   const isMoving = !isStopped(status) &&
@@ -59,9 +56,7 @@ function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow
     const left = timeLeft(status, estimatedWaitMs, now);
     notes.push(left < 1000 ? "soon" : `~${formatDuration(left)} left`);
   }
-  if (waitsFor !== null && ticket.stage !== "running" && !USUAL_WAIT.test(waitsFor)) {
-    notes.push(`waits for ${waitsFor.replace(/ \(--jobs .*/, "")}`);
-  }
+  notes.push(...describeWait(status, ticket));
   return {
     section: "queue",
     number: ticket.number ?? ticket.ticket,
@@ -71,4 +66,15 @@ function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow
     since: ticket.submittedAt,
     note: notes.join(", "),
   };
+}
+
+/** Nothing if the state says it all. */
+function describeWait(
+  { jobSlots }: StatusDocument,
+  { stage, waitReason, waitsFor, conflictsWith }: Ticket,
+): string[] {
+  if (waitsFor === null || waitReason === "turn" || stage === "running") return [];
+  if (waitReason === "conflict") return [`conflicts with task ${conflictsWith}`];
+  if (waitReason === "slot") return [`after ${jobSlots?.holders.join(" and ") || "another run"}`];
+  return [`waits for ${waitsFor}`];
 }

@@ -28,6 +28,7 @@ import type { SubmissionRecord } from "./outbox/submissions.ts";
 import { earlyResult, findResult, hasResult, newestResult } from "./chain/early.ts";
 import type { Fact } from "./train/facts.ts";
 import { stageOf } from "./train/states.ts";
+import { taskNumberOf } from "./chain/task-names.ts";
 
 export interface StatusOptions {
   /** Name or url of the remote, without credentials. */
@@ -169,25 +170,37 @@ export async function statusOf(
         : []
     ),
   );
-  const stageOfTicket = ({ ticket, agentq }: TicketEntry["message"]) => {
+  const stageOfTicket = (
+    { ticket, agentq }: TicketEntry["message"],
+  ): Pick<
+    StatusDocument["tickets"][number],
+    "stage" | "waitsFor" | "waitReason" | "conflictsWith"
+  > => {
     const early = earlyResult(snapshot, ticket)?.message;
     if (early) return { stage: endOf(early), waitsFor: null };
     // A run's range spans the tickets that its train leaves out.
     const rival = rivals.get(ticket);
     if (rival !== undefined) {
-      return { stage: "waiting" as const, waitsFor: `ticket ${rival}, a conflict` };
+      const other = tickets.find((one) => numberOf(one) === rival);
+      const conflictsWith = (other && taskNumberOf(other.message)) ?? rival;
+      return {
+        stage: "waiting",
+        waitsFor: `ticket ${rival}, a conflict`,
+        waitReason: "conflict",
+        conflictsWith,
+      };
     }
     // A waiter on this machine would have started the run of its ticket if it had a free slot.
     const isHere = options.submissions.some((record) => record.ticket === ticket);
     const jobLimit = isHere && lacksSlot ? busySlots : null;
-    const { stage, waitsFor } = stageOf(ticket, agentq?.urgent === true, {
+    const wait = stageOf(ticket, agentq?.urgent === true, {
       ...situation,
       jobLimit,
     });
     const holder = holderOf(snapshot.lock);
-    const isUnlisted = holder !== null && ticket === snapshot.next && stage === "waiting" &&
+    const isUnlisted = holder !== null && ticket === snapshot.next && wait.stage === "waiting" &&
       runs.length === 0 && train.facts.length === 0;
-    return isUnlisted ? { stage: "running" as const, waitsFor: holder } : { stage, waitsFor };
+    return isUnlisted ? { stage: "running", waitsFor: holder, waitReason: "turn" } : wait;
   };
   const gap = gapAtTip(
     snapshot,
@@ -241,11 +254,10 @@ export async function statusOf(
     ...(jobSlots && { jobSlots }),
     ...(unfit.length > 0 && { unfit }),
     typicalDurationMs: duration,
-    tickets: staged.map(({ message, stage, waitsFor }) => ({
+    tickets: staged.map(({ message, ...wait }) => ({
       ticket: message.ticket,
       state: stateOfTicket(message.ticket, snapshot, control),
-      stage,
-      waitsFor,
+      ...wait,
       ...(message.agentq?.urgent && { urgent: true }),
       candidate: message.candidate,
       submitter: message.submitter,
@@ -254,7 +266,7 @@ export async function statusOf(
       subject: message.agentq?.subject ?? null,
       author: message.agentq?.author ?? null,
       ...(message.agentq?.worktree && { worktree: message.agentq.worktree }),
-      ...(message.agentq?.shared && { number: message.agentq.follows?.first ?? message.ticket }),
+      ...(message.agentq?.shared && { number: taskNumberOf(message) }),
       estimatedWaitMs: waits.get(message.ticket) ?? null,
     })),
     submissions: await Promise.all(

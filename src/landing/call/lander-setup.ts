@@ -49,7 +49,7 @@ export function landerOptionsOf(
     signal: context.signal,
     ...livenessOf(context, session.queue),
     onCheckpointDue: () => startCheckpoint(context, session.queue),
-    onProgress: context.progress.update,
+    onProgress: (text, shown = text) => context.progress.update(shown),
     onWarning: context.progress.warn,
   };
 }

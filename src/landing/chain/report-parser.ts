@@ -1,4 +1,11 @@
 /** Takes a stored report apart. Landers of every version store it as text, and only this file knows their sentences. */
+import { REASONS } from "./reasons.ts";
+
+interface Report {
+  readonly reason: string;
+  readonly report: string;
+  readonly command?: string | undefined;
+}
 
 const CONFLICT_LIST = /^The candidate \w+ conflicts with the branch at \w+:((?:\n {2}.*)*)\n?/m;
 const CONFLICT_ITEM = /^ {2}(.+?) \((?:(binary)|[a-z /-]+)(?:, lines [^)]*)?\)(?:: (.*))?$/gm;
@@ -12,4 +19,48 @@ export function splitConflicts(
     details: new Map(items.map(([, path, binary, detail]) => [path!, detail ?? binary])),
     rest: report.replace(CONFLICT_LIST, "").trimEnd(),
   };
+}
+
+/** A conflict's report ends with steps for a clone that has the commit checked out. `reopen` prints its own. */
+const MERGE_STEPS =
+  /^Run `.*`, unless the merge is already in progress in your clone\.\n(.*?), then run `.*?` and `.*?`\./m;
+
+/** A lander offers to drop or include the work below, which this clone knows to be a wanted task. */
+const WAYS_OUT = /\n(?:To land only your new work|If the earlier work should land too),.*/g;
+const SYNC_STEP = /\nRun .*, which rebuilds your own commits on the branch\. Then submit again\./;
+
+/** False for a revert and for unrelated histories, which have their own advice. */
+export const hasMergeSteps = (report: string): boolean => MERGE_STEPS.test(report);
+
+export const withoutWaysOut = (report: string): string => report.replace(WAYS_OUT, "");
+
+/** Removes the steps that work only where the refused commit is checked out. */
+export const withoutLocalSteps = ({ reason, report }: Report): string =>
+  reason === REASONS.merge ? report.replace(MERGE_STEPS, "$1.") : report.replace(SYNC_STEP, "");
+
+/** The line of a landing's report which says that its checks did not run again, if there is one. */
+export const reusedPassIn = (report: string): string[] =>
+  /(?<=^agentq: )reused the pass .*/m.exec(report) ?? [];
+
+/** The step with the document's `command` is within this many lines at the start of its report. */
+const LEADING_LINES = 2;
+const TRAILING_LINES = 6;
+/** Quoted lines are indented, or begin with a sign. */
+const STEP = /^(?:Run|[A-Z].*\b[Rr]un):? `?agentq /;
+
+/** Takes the commands out, so that they can stand last, where a terminal and `tail` keep them. */
+export function splitReport(
+  { report, reason, command }: Report,
+): { body: string; steps: string[] } {
+  const lines = report.trimEnd().split("\n");
+  const lead = lines.slice(0, LEADING_LINES).findIndex((line) =>
+    command !== undefined && line.endsWith(`, run: ${command}`)
+  );
+  const steps = lines.splice(0, lead + 1);
+  const isOutputOfCheck = reason === REASONS.verify || reason === REASONS.timeout;
+  const first = isOutputOfCheck
+    ? -1
+    : lines.findIndex((line, index) => index >= lines.length - TRAILING_LINES && STEP.test(line));
+  if (first >= 0) steps.push(...lines.splice(first));
+  return { body: lines.join("\n"), steps };
 }

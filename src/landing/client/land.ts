@@ -13,8 +13,9 @@ import { type Call, callback, flag, integer, landerOptions, text } from "../call
 import { deliverOutbox } from "../submission/deliver/saved.ts";
 import { callerOf, type LandingSession, openSession, outboxOrNull } from "../call/session.ts";
 import { assertNotRewound } from "../submission/admit/rewound.ts";
-import { mayBeShared, withNewSnapshot } from "../submission/sharing/lookup.ts";
+import { flagsForNumbers, mayBeShared, withNewSnapshot } from "../submission/sharing/lookup.ts";
 import { requeueReady } from "../submission/sharing/ready.ts";
+import { withRepairStep } from "../submission/conclude/step.ts";
 
 export const OPTIONS = z.object({
   ...landerOptions.shape,
@@ -58,7 +59,10 @@ export async function run(
     ...(watch && { beforeTurn: keepQueueing(context, session) }),
     ...(max !== undefined && { max }),
     onResult: (entry) => {
-      const document = documentOfResult(entry);
+      const document = withRepairStep(
+        documentOfResult(entry),
+        () => flagsForNumbers(context, session.queue),
+      );
       if (results.push(document) > MAX_WATCHED && watch) results.shift();
       // The lander does not wait for the listener. Its first error is thrown at the end.
       const report = context.report(document).catch((error) => void (failures[0] ??= error));

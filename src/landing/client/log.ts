@@ -9,6 +9,8 @@ import type { ResultDocument } from "../schemas.ts";
 import { type Call, flag, integer, seconds, text } from "../call/options.ts";
 import { type LandingSession, openSession } from "../call/session.ts";
 import { openTasksIn } from "../tasks/ledger/document.ts";
+import { withRepairStep } from "../submission/conclude/step.ts";
+import { flagsForNumbers, ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
 
 export const OPTIONS = z.object({
   /** Default: 20, or all with `since` or `open`. */
@@ -27,6 +29,12 @@ type Options = Omit<z.output<typeof OPTIONS>, "follow" | "open"> & {
 
 const DEFAULT_NUMBER = 20;
 
+const advised = (
+  context: Call<ResultDocument>,
+  { queue }: LandingSession,
+  document: ResultDocument,
+): ResultDocument => withRepairStep(document, () => flagsForNumbers(context, queue));
+
 export async function run(
   context: Call<ResultDocument>,
   options: Options,
@@ -36,7 +44,8 @@ export async function run(
   const session = await openSession(context, { cached: true });
   const total = session.snapshot.next + (session.snapshot.early?.length ?? 0);
   const results: ResultDocument[] = [];
-  for await (const document of newestResults(session, options, context.signal)) {
+  for await (const stored of newestResults(session, options, context.signal)) {
+    const document = advised(context, session, stored);
     results.push(document);
     await context.report(document, { total });
   }
@@ -60,7 +69,6 @@ async function select(
   const { queue, snapshot } = session;
   const selected: ResultDocument[] = [];
   if (open) {
-    const { ledgerFrom, readerOf } = await import("../submission/sharing/lookup.ts");
     const tasks = openTasksIn(await ledgerFrom(context, session), readerOf(context, queue))
       .filter(({ endedAt }) => endedAt !== null && endedAt >= from);
     for (const { result, status, ...facts } of await resultsOfOpen(session, tasks, signal)) {
@@ -72,7 +80,7 @@ async function select(
       selected.push({ ...documentOfResult(result), ...(long && facts) });
     }
   }
-  const results = selected.slice(0, number);
+  const results = selected.slice(0, number).map((one) => advised(context, session, one));
   for (const document of results) await context.report(document, { total: selected.length });
   return results;
 }
@@ -82,12 +90,14 @@ async function follow(context: Call<ResultDocument>, { long, poll }: Options): P
   const { followResults } = await import("../reports/follow.ts");
   const { signal, progress } = context;
   context.rateLimitWaitMs = Infinity;
-  const { queue, snapshot } = await openSession(context);
+  const session = await openSession(context);
+  const { queue, snapshot } = session;
   progress.update(`waiting for new results on ${queue.names.branchName}`);
   const options = { pollMs: poll && poll * 1000, signal, onWarning: progress.warn };
   for await (const entry of followResults(queue, snapshot, options)) {
     const { result, ...facts } = finished(entry);
-    if (!await context.report({ ...documentOfResult(result), ...(long && facts) })) break;
+    const document = advised(context, session, { ...documentOfResult(result), ...(long && facts) });
+    if (!await context.report(document)) break;
   }
   return [];
 }

@@ -12,6 +12,6 @@ export { addedAndDeleted } from "../working-copy/summary.ts";
 export { HOST } from "../train/facts.ts";
 export { isBlockedBy } from "../tasks/alternatives.ts";
 export { wordForReason } from "../tasks/ledger/states.ts";
-export { splitConflicts } from "../chain/report-parser.ts";
+export { reusedPassIn, splitConflicts, splitReport } from "../chain/report-parser.ts";
 export type { ConflictCause, ExplainedConflict } from "../result-schema.ts";
 export { quoteTitle } from "../tasks/naming.ts";

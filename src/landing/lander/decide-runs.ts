@@ -273,7 +273,7 @@ function describeWait(view: View, work: Work, here: readonly Fact[], lacksSlot: 
   }
   const first = numberOf(work.train.places[0]?.ticket ?? null);
   const ticket = own ?? first;
-  const { stage, waitsFor } = stageOf(ticket, work.isUrgent && ticket === first, {
+  const wait = stageOf(ticket, work.isUrgent && ticket === first, {
     next,
     control,
     train: work.train,
@@ -283,6 +283,8 @@ function describeWait(view: View, work: Work, here: readonly Fact[], lacksSlot: 
   });
   return {
     why: "not-now",
-    because: `${stage === "waiting" ? "" : `${stage}, `}waiting for ${waitsFor}`,
+    because: `${wait.stage === "waiting" ? "" : `${wait.stage}, `}waiting for ${wait.waitsFor}`,
+    wait,
+    slotHolders: work.machine.slotHolders,
   };
 }

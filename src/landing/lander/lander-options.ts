@@ -18,7 +18,11 @@ export interface CommonOptions {
    */
   readonly attempts: number;
   readonly signal: AbortSignal;
-  readonly onProgress?: (text: string) => void;
+  readonly onProgress?: (
+    text: string,
+    /** The same in the words of `status`, if those differ. A result's `report` gets `text`. */
+    shown?: string,
+  ) => void;
   readonly onResult?: (entry: ResultEntry) => void;
   /** This lander's results have taken `done` past a multiple of `CHECKPOINT_EVERY`. */
   readonly onCheckpointDue?: () => void;

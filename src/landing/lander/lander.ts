@@ -19,7 +19,7 @@ import { leave } from "./leave.ts";
 import { observe } from "./observe.ts";
 import { perform } from "./perform.ts";
 import * as polling from "./polling.ts";
-import { describeTurn } from "./progress.ts";
+import { describeTurn, shownTurn } from "./progress.ts";
 import { ordersOf } from "./publish.ts";
 import { refuseEarly } from "./early/refuse.ts";
 import { createSession, release, type Session } from "./session.ts";
@@ -46,7 +46,8 @@ export async function runLander(
   let said = "";
   const options = {
     ...given,
-    onProgress: (text: string) => text !== said && given.onProgress?.(said = text),
+    onProgress: (text: string, shown?: string) =>
+      text !== said && given.onProgress?.(said = text, shown),
   };
   const { clock, signal, watch, until } = options;
   const session = createSession(queue, options);
@@ -86,7 +87,7 @@ export async function runLander(
         if (next === "read") continue;
         if (next && caller.endsAt(next.turn)) return { turn: next.turn, snapshot };
         const text = next && describeTurn(next.turn, snapshot, until ?? null);
-        if (text) options.onProgress(text);
+        if (text) options.onProgress(text, shownTurn(next.turn, snapshot, until ?? null));
         errors.reset();
         await sleep(session, snapshot, next, pace(snapshot, session.seat.held() ? 0 : until));
       } catch (error) {

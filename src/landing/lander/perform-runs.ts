@@ -4,7 +4,7 @@ import { numberOf } from "../chain/chain.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import { isRunning } from "../train/facts.ts";
 import { crowdedPause } from "./polling.ts";
-import { describeRun } from "./progress.ts";
+import { describeRun, shownRun } from "./progress.ts";
 import { openTools, rememberRejection, type Session } from "./session.ts";
 import type { Action, Next, View } from "./view.ts";
 import { notNow } from "./with-lock.ts";
@@ -19,7 +19,7 @@ export async function start(
 ): Promise<Next> {
   const { local, assembler } = await openTools(session);
   if (local.hasChanged()) return "read";
-  session.options.onProgress?.(describeRun({ ...subject, fresh }));
+  session.options.onProgress?.(describeRun({ ...subject, fresh }), shownRun({ ...subject, fresh }));
   const [tree, tickets] = [
     await assembler.treeOf(subject.commit, signal),
     cars.map(({ ticket }) => ticket),
@@ -74,7 +74,10 @@ export async function stage(
   signal: AbortSignal,
 ): Promise<Next> {
   const { commit, objects } = cars.at(-1)!.merge;
-  session.options.onProgress?.(`${describeRun(subject)} on the host`);
+  session.options.onProgress?.(
+    `${describeRun(subject)} on the host`,
+    `${shownRun(subject)} on the host`,
+  );
   // A wait that times out lets the staging finish, or short calls would never start the host's CI.
   const [late, ended] = [new AbortController(), new AbortController()];
   const onAbort = () => {

@@ -3,9 +3,13 @@ import type { Snapshot } from "../chain/snapshot.ts";
 import type { RunSubject } from "../runs/types.ts";
 import type { Turn } from "./view.ts";
 import { kindOf, type RunKind } from "../train/run-kind.ts";
+import { labelOf, slotNotice } from "../runs/labels.ts";
+
+const isCancelled = ({ lock }: Snapshot, ticket: number | null): boolean =>
+  ticket !== null && lock?.message.agentq?.cancelled.includes(ticket) === true;
 
 export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | null): string | null {
-  if (ticket !== null && snapshot.lock?.message.agentq?.cancelled.includes(ticket)) {
+  if (isCancelled(snapshot, ticket)) {
     return `ticket ${ticket} is cancelled; the result is recorded when it reaches the front of the queue`;
   }
   const ahead = ticket === null ? snapshot.unacked : ticket - snapshot.next;
@@ -33,17 +37,38 @@ export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | nu
   }
 }
 
-const ACTIVITIES: Readonly<Record<RunKind, string>> = {
-  "ordinary": "verifying",
-  "warm retry": "verifying again",
-  "fresh retry": "verifying again, without caches",
-  "screening": "verifying it alone first, because the queue is crowded",
-  "control": "a required check failed; running it without the ticket",
+/** A turn in the words of `status`. Undefined if those of {@link describeTurn} will do. */
+export function shownTurn(
+  turn: Turn,
+  snapshot: Snapshot,
+  ticket: number | null,
+): string | undefined {
+  if (isCancelled(snapshot, ticket)) return undefined;
+  if (turn.why === "running") return shownRun(turn.subject);
+  if (turn.why !== "not-now") return undefined;
+  let place = `${snapshot.unacked} queued`;
+  if (ticket !== null) place = ticket > snapshot.next ? `${ticket - snapshot.next} ahead` : "next";
+  const { wait, slotHolders, because } = turn;
+  if (wait?.waitReason === "slot") return `${place}; ${slotNotice(slotHolders)}`;
+  const isChecked = wait?.stage === "running" || wait?.stage === "suspect";
+  return `${place}; ${isChecked ? `checking, waiting for ${wait.waitsFor}` : because}`;
+}
+
+const activities = (verb: string, noun: string): Readonly<Record<RunKind, string>> => ({
+  "ordinary": verb,
+  "warm retry": `${verb} again`,
+  "fresh retry": `${verb} again, without caches`,
+  "screening": `${verb} it alone first, because the queue is crowded`,
+  "control": `a required check failed; running it without the ${noun}`,
   "tip control": "a required check failed; running it on the branch alone",
-};
+});
 
 export function describeRun(subject: RunSubject): string {
   const { first, last } = subject;
-  const tickets = first === last ? `ticket ${last}` : `tickets ${first} to ${last}`;
-  return `${tickets}: ${ACTIVITIES[kindOf({ subject })]}`;
+  return `${labelOf({ first, last })}: ${activities("verifying", "ticket")[kindOf({ subject })]}`;
 }
+
+export const shownRun = (subject: RunSubject): string =>
+  `${labelOf({ ...subject, control: false })}: ${
+    activities("checking", subject.tasks ? "task" : "ticket")[kindOf({ subject })]
+  }`;

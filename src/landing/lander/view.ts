@@ -17,6 +17,7 @@ import type { HostedRun } from "../workspace/hosted.ts";
 import type { BaseMoves } from "./base-moved.ts";
 import type { Stop } from "./lander-options.ts";
 import type { Evaluated } from "./result.ts";
+import type { Wait } from "../train/states.ts";
 
 export interface View {
   readonly snapshot: Snapshot;
@@ -115,7 +116,12 @@ export interface Work extends Known {
 /** Why a process has nothing to do right now. */
 export type Turn =
   | Stop
-  | { readonly why: "not-now"; readonly because: string }
+  | {
+    readonly why: "not-now";
+    readonly because: string;
+    readonly wait?: Wait;
+    readonly slotHolders?: readonly string[] | undefined;
+  }
   | { readonly why: "running"; readonly subject: RunSubject };
 
 /** What the host has to learn once results are recorded. It may also have staged commits to remove. */

@@ -56,8 +56,8 @@ export async function waitForTicket(
     ...options,
     until: ticket,
     signal,
-    onProgress: (text) => {
-      options.onProgress?.(text);
+    onProgress: (text, shown) => {
+      options.onProgress?.(text, shown);
       options.onWaiting?.(text);
     },
     onResult: (entry) => {

@@ -10,7 +10,7 @@ import {
 } from "../result-schema.ts";
 import { breakageSchema, decisionSchema } from "../chain/message-schemas.ts";
 import { taskStatusDocument } from "../tasks/ledger/schema.ts";
-import { STAGES } from "../train/states.ts";
+import { STAGES, WAIT_REASONS } from "../train/states.ts";
 import { taskSummary, worktreesDocument } from "./worktrees/schemas.ts";
 
 export {
@@ -111,6 +111,8 @@ export const statusDocument = z.object({
     state: ticketState,
     stage: z.enum(STAGES),
     waitsFor: z.nullable(z.string()),
+    waitReason: z.optional(z.enum(WAIT_REASONS)),
+    conflictsWith: z.optional(count),
     urgent: z.optional(z.boolean()),
     candidate: oid,
     submitter: z.string(),

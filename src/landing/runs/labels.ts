@@ -23,8 +23,16 @@ export function describeUnconfirmed(failure: UnconfirmedFailure): string {
   return `unconfirmed failure of ${labelOf(failure)} on ${failure.machine} (${doubt})`;
 }
 
+const slotHeldBy = (holders: readonly string[]): string =>
+  `a job slot on this machine${holders.length > 0 ? `, held by ${holders.join(" and ")}` : ""}`;
+
 /** What a run waits for when the machine's job slots are taken. */
 export function describeSlotWait(holders: readonly string[] = []): string {
-  const held = holders.length > 0 ? `, held by ${holders.join(" and ")}` : "";
-  return `a job slot on this machine${held} (--jobs or "jobs" in agentq.json adds slots)`;
+  return `${slotHeldBy(holders)} (--jobs or "jobs" in agentq.json adds slots)`;
 }
+
+/** The same as a line of progress. */
+export const slotNotice = (holders: readonly string[] = []): string =>
+  `waiting for ${
+    slotHeldBy(holders)
+  } (no action is needed; --jobs or "jobs" limits one machine, and "parallel" all together)`;

@@ -34,6 +34,8 @@ export interface RunSubject {
   readonly base?: Oid | null;
   /** A pass also counts for the tickets ahead, from this number on. See train/coverage.ts. */
   readonly coversFrom?: number;
+  /** The numbers of the tasks that the run covers, if all have one. Only reports use them. */
+  readonly tasks?: readonly number[];
   /** Identifies the cars of a batch before the last one. See train/failed-batches.ts. */
   readonly inner?: readonly string[];
   /** The control run checks the tip for all tickets of the failed runs. See train/tip.ts. */

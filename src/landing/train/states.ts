@@ -40,18 +40,31 @@ export interface Situation {
   readonly slotHolders?: readonly string[] | undefined;
 }
 
+/** `turn` stands for the usual course of the queue, including the ticket's own checks. */
+export const WAIT_REASONS = ["turn", "slot", "conflict", "other"] as const;
+
+export interface Wait {
+  readonly stage: Stage;
+  readonly waitReason: typeof WAIT_REASONS[number];
+  readonly waitsFor: string;
+}
+
 export function stageOf(
   ticket: number,
   isUrgent: boolean,
   { next, control, train, parallel, jobLimit, slotHolders }: Situation,
-): { stage: Stage; waitsFor: string } {
+): Wait {
   const turn = ticket > next && !isUrgent ? "the tickets ahead" : "a lander";
-  const is = (stage: Stage, waitsFor: string) => ({ stage, waitsFor });
+  const is = (stage: Stage, waitsFor: string, waitReason: Wait["waitReason"] = "other"): Wait => ({
+    stage,
+    waitsFor,
+    waitReason,
+  });
   if (control.refusals?.ticket === ticket && !control.cancelled.includes(ticket)) {
     return is("blocked", "the origin to accept it");
   }
   if (isAnnounced(control, ticket)) return is("announced", "the host to move the branch");
-  if (control.cancelled.includes(ticket)) return is("cancelled", turn);
+  if (control.cancelled.includes(ticket)) return is("cancelled", turn, "turn");
   if (control.paused && !(isUrgent && control.paused.allowUrgent)) {
     return is(
       "blocked",
@@ -61,7 +74,7 @@ export function stageOf(
   const place = train.places.find((one) => one.ticket.message.ticket === ticket);
   const running = train.facts.filter(({ verdict }) => verdict === null);
   const own = running.filter(({ subject }) => subject.first <= ticket && ticket <= subject.last);
-  if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn);
+  if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn, "turn");
   if (place?.state === "suspect") return is("suspect", suspectWaitsFor(place, own));
   if (train.doubt) {
     const run = train.doubt.controls.find(({ verdict }) => verdict === null);
@@ -69,14 +82,16 @@ export function stageOf(
   }
   const alone = train.runningAlone?.find(({ subject }) => subject.last === ticket);
   if (alone) return is("running", `a first run, alone, on ${alone.machine}`);
-  if (own[0]) return is("running", `its checks on ${own[0].machine}`);
+  if (own[0]) return is("running", `its checks on ${own[0].machine}`, "turn");
   const unfit = place?.state === "waiting" && place.findings.find(({ on }) => on === "machine");
   if (unfit) return is("waiting", `a machine other than ${unfit.failure.machine}`);
   const busy = running.length;
   if (parallel !== null && busy >= parallel) {
-    return is("waiting", `a run to end (parallel is ${parallel})`);
+    return is("waiting", `a run to end (parallel is ${parallel})`, "turn");
   }
-  return is("waiting", jobLimit === null ? turn : describeSlotWait(slotHolders));
+  return jobLimit === null
+    ? is("waiting", turn, "turn")
+    : is("waiting", describeSlotWait(slotHolders), "slot");
 }
 
 function suspectWaitsFor({ isRetryDue }: Open, running: readonly Fact[]): string {

@@ -14,7 +14,7 @@ import { poolOf } from "../checks/shared-pool.ts";
 import { changedPatternWarnings, matchablePath } from "../checks/unmatched-patterns.ts";
 import { createIntegrator } from "../integrate/integrator.ts";
 import { REASONS } from "../chain/reasons.ts";
-import { describeSlotWait } from "../runs/labels.ts";
+import { slotNotice } from "../runs/labels.ts";
 import { queueKey } from "../runs/run-store.ts";
 import { createRunner } from "../runs/runner.ts";
 import type { Runner } from "../runs/types.ts";
@@ -187,8 +187,7 @@ export function createCloneWorkspace(
     runner.setDefaultJobs?.(jobs);
     preparePipes();
     const request = { commit, tree, base, tickets: [ticket], checks, retries, stopTimeout };
-    const onWait = () =>
-      options.onNote?.(`waiting for ${describeSlotWait(runner.slotHolders?.())}`);
+    const onWait = () => options.onNote?.(slotNotice(runner.slotHolders?.()));
     // Wait for the pipes: a process that exits while they are being created would leave their files behind.
     const outcome = await runner.tryOut(request, signal, onWait).finally(pipesPrepared);
     assertIntact(stamp);

@@ -20,7 +20,7 @@ import { submitFlags } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { relayWaiterWarnings } from "../../submission/background/warnings.ts";
-import { isConflictedRevert, withStep } from "../../submission/conclude/task.ts";
+import { isConflictedRevert } from "../../submission/conclude/task.ts";
 import { moveToNewestLanding, recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
@@ -40,6 +40,7 @@ import { createSurveyor, type Item, type Survey } from "./survey.ts";
 import { DONE, verdictOnWorktree } from "./unsubmitted.ts";
 import { untilNews, type Waiting, waitOn } from "./watch.ts";
 import { knownConflict } from "./known-conflict.ts";
+import { withStep } from "../../submission/conclude/step.ts";
 
 export const OPTIONS = z.extend(waitOptions, { all: flag, leaveUnsubmitted: flag });
 

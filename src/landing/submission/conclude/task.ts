@@ -39,6 +39,8 @@ import { alternativesIn } from "../../tasks/alternatives.ts";
 import { requirementOf } from "../admit/requirement.ts";
 import { whyClosed } from "../sharing/objections.ts";
 import { offerToCombine } from "./combine.ts";
+import { withoutWaysOut } from "../../chain/report-parser.ts";
+import { type NextStep, withStep } from "./step.ts";
 
 function taskOf(
   context: Context,
@@ -147,7 +149,7 @@ export async function withTask(
     isSeparate &&
     nextStep(context, task, given);
   if (!step) return { ...document, giveUp };
-  const report = isBlocked(given.reason) ? given.report.replace(WAYS_OUT, "") : given.report;
+  const report = isBlocked(given.reason) ? withoutWaysOut(given.report) : given.report;
   const combine = isEnabled(requirement, "unseenRefusals") &&
     offerToCombine(tasksOf(context).list(), task);
   return { ...withStep({ ...document, report }, step), giveUp, ...(combine && { combine }) };
@@ -187,27 +189,6 @@ function withTakeOver(document: ResultDocument): ResultDocument {
   return withStep(document, { sentence, command: spell("reopen", number) });
 }
 
-/** A conflict's report ends with steps for a clone that has the commit checked out. `reopen` prints its own. */
-const MERGE_STEPS =
-  /^Run `.*`, unless the merge is already in progress in your clone\.\n(.*?), then run `.*?` and `.*?`\./m;
-
-/** A lander offers to drop or include the work below, which this clone knows to be a wanted task. */
-const WAYS_OUT = /\n(?:To land only your new work|If the earlier work should land too),.*/g;
-const SYNC_STEP = /\nRun .*, which rebuilds your own commits on the branch\. Then submit again\./;
-
-/** Makes a command the one way forward from a refusal. */
-export function withStep(
-  document: ResultDocument,
-  { sentence, command }: { readonly sentence: string; readonly command: string },
-): ResultDocument {
-  const { reason, report } = document;
-  const line = `${sentence}, run: ${command}`;
-  const rest = reason === REASONS.merge
-    ? report.replace(MERGE_STEPS, "$1.")
-    : report.replace(SYNC_STEP, "");
-  return { ...document, command, report: reason === REASONS.blocked ? line : `${line}\n${rest}` };
-}
-
 /** It has its own advice. That of `reopen`, to keep both sides, would undo nothing. */
 export const isConflictedRevert = (
   context: Context,
@@ -219,8 +200,8 @@ export const isConflictedRevert = (
 function nextStep(
   context: Context,
   task: Task,
-  { ticket, reason, candidate, blame, report }: ResultDocument,
-): { sentence: string; command: string } | null {
+  { ticket, reason, candidate, blame, files }: ResultDocument,
+): NextStep | null {
   const name = labelOf(task);
   const isAlternative = alternativesIn(task.tickets).some((one) => one.ticket === ticket);
   if (!isAlternative) {
@@ -286,7 +267,7 @@ function nextStep(
   }
   if (isConflictedRevert(context, { reason, candidate })) return null;
   // With the task checked out, the report's own steps would do. From `requires` 0.7, every conflict has the same ones.
-  const teachesReopen = task.shared && MERGE_STEPS.test(report) &&
+  const teachesReopen = task.shared && files.length > 0 &&
     !isManagedByJj(context.repository());
   const keepsSteps = head === candidate && !teachesReopen;
   const isFailure = (reason === REASONS.verify || reason === REASONS.timeout) && blame !== "branch";
@@ -306,7 +287,7 @@ function nextStep(
 function stepOntoRepair(
   line: readonly Task[],
   reason: string,
-): { sentence: string; command: string } | null {
+): NextStep | null {
   // A blocked task is queued again behind an open parent. One that repeats landed commits is not.
   const index = line.findIndex((task, depth) =>
     !isOpen(task) || reason === REASONS.repeated && depth > 0 && task.isOvertaken
