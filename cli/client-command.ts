@@ -37,8 +37,9 @@ export const EXIT = { landed: 0, refused: 1, queued: 3 } as const;
  */
 type Piped = "everything" | "no check output" | "short";
 
-/** The first test avoids creating `process.stderr`, which is slow. */
-const isTerminal = (): boolean => fstatSync(2).isCharacterDevice() && process.stderr.isTTY === true;
+/** The first test avoids creating the stream, which is slow. */
+const isTerminal = (stream: "stdout" | "stderr"): boolean =>
+  fstatSync(stream === "stdout" ? 1 : 2).isCharacterDevice() && process[stream].isTTY === true;
 
 export function command(
   body: (run: Run) => Promise<number>,
@@ -48,7 +49,7 @@ export function command(
     async run(context, args, flags) {
       const { settings, signal, progress } = context;
       const streams = piped === "everything" || context.verbose || flags.progress;
-      const isFull = streams || isTerminal();
+      const isFull = streams || isTerminal("stderr");
       const short = !isFull && piped === "short" ? createShortOutput(progress) : null;
       if (short) whenWaiting((text) => text && short.onProgress({ kind: "line", text }));
       const warned = new Set<string>();
@@ -90,7 +91,7 @@ export function command(
             ...result,
             warnings: result.warnings?.filter((one) => !warned.has(one) && !isRoutine(one)),
           },
-          layout,
+          { ...layout, isTerminal: isTerminal("stdout") },
         );
       try {
         return await body({ context, client, args, flags, options, print, describe });

@@ -21,8 +21,8 @@ function waiting(
   return command(async ({ client, args, flags, options, print, describe }) => {
     const { outcome } = await call(client, {
       ...options,
-      onResult: (result, { summary }) =>
-        print(result, (room) => summary ?? describe(result, { room })),
+      onResult: (result, { summary, branch }) =>
+        print(result, (room) => summary ?? describe(result, { room, branch })),
     }, args[0]);
     return outcome === "queued" && (flags["no-wait"] || flags.background) ? 0 : EXIT[outcome];
   }, "short");

@@ -60,9 +60,9 @@ async function listResults(call: Run): Promise<void> {
   const results = await client.log({
     ...options,
     long,
-    onResult: (result, { total = 0 }) => {
+    onResult: (result, { total = 0, namesTask }) => {
       all = total;
-      return isTable || print(result, () => describeLine(result));
+      return isTable || print(result, () => describeLine(result, namesTask));
     },
   });
   if (isTable && isatty(1)) {

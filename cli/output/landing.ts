@@ -11,6 +11,7 @@ import {
   reusedPassIn,
   splitReport,
   type UnconfirmedFailure,
+  wordForReason,
 } from "../../src/landing/client/presentation.ts";
 import type {
   DoctorDocument,
@@ -21,6 +22,7 @@ import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
 import { conflictReport } from "./conflicts.ts";
+import { asPredicate } from "./states.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
 const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
@@ -38,16 +40,22 @@ export interface Layout {
   readonly isListed?: boolean;
   /** Escaped lines about other tasks, which go before a refusal's commands. */
   readonly remarks?: readonly string[];
+  /** No script reads the first line, so it names the task. */
+  readonly isTerminal?: boolean;
+  /** The branch of the queue, if it is known. */
+  readonly branch?: string | undefined;
 }
 
 /** One result, with everything its submitter needs. */
 export function describeResult(
   result: ResultDocument,
-  { room = Infinity, isListed = false, remarks = [] }: Layout = {},
+  { room = Infinity, isListed = false, remarks = [], isTerminal = false, branch = result.branch }:
+    Layout = {},
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
+  const task = isTerminal && result.number !== undefined ? `Task ${result.number}` : null;
   const target = result.branch
-    ? [`This ticket is for ${result.branch}, not for the default branch.`]
+    ? [`This task is for ${result.branch}, not for the default branch.`]
     : [];
   const notes = [
     ...target,
@@ -66,12 +74,12 @@ export function describeResult(
       : [],
     ...result.outcome === "landed" ? reusedPassIn(result.report) : [],
     ...blame === "branch" && !result.broken
-      ? ["The check also fails on the branch without this ticket."]
+      ? ["The check also fails on the branch without this task."]
       : [],
   ].map(escapeLine);
   switch (result.outcome) {
     case "queued":
-      return `ticket ${ticket}: ${short(candidate)} is ${result.reason}` +
+      return `${task ?? `ticket ${ticket}: ${short(candidate)}`} is ${result.reason}` +
         (result.report === "" ? "" : ` (${escapeLine(result.report)})`) +
         target.map((line) => `\n  ${escapeLine(line)}`).join("") +
         (result.unconfirmedFailure
@@ -83,7 +91,7 @@ export function describeResult(
           : "") +
         (result.reason === "queued" && callerFlags().background
           ? `\n  ${
-            result.task ? `This is task ${result.number ?? result.task}. ` : ""
+            result.task && !task ? `This is task ${result.number ?? result.task}. ` : ""
           }Work on, and before you finish, run ${spell("wait", { branch: null })}`
           : "") +
         (result.reason === "still queued"
@@ -92,6 +100,15 @@ export function describeResult(
           }`
           : "");
     case "landed":
+      if (task) {
+        const { title, ...rest } = result;
+        const headline = `${task} landed${branch ? ` on ${branch}` : ""} as ${
+          short(result.landed!)
+        }${flagsNote(result)}`;
+        return `${escapeLine(title ? `${headline}: ${title}` : headline)}\n${
+          indent(fold([...contentsOf(rest), ...notes], room - 1))
+        }`;
+      }
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
         (result.tip === null ? "" : ` on ${short(result.tip)}`) +
         `${flagsNote(result)}\n${indent(fold([...contentsOf(result), ...notes], room - 1))}`;
@@ -103,7 +120,7 @@ export function describeResult(
       log.unshift(...remarks, ...steps, ...result.broken?.advice.map(escapeLine) ?? []);
       if (result.refusedBefore !== undefined && !result.decision) {
         log.unshift(
-          `This commit was refused for the same reason before, as ticket ${result.refusedBefore}.`,
+          "This commit was refused for the same reason before.",
         );
       }
       if (result.combine) {
@@ -121,6 +138,15 @@ export function describeResult(
         room - 1 - log.length,
         `${spell("show", ticket!)} prints more`,
       );
+      if (task) {
+        const commands = [result.command, result.giveUp, result.combine?.command];
+        const ending = indent(log.flatMap((line) => withCommandBelow(line, commands)));
+        // The list of conflicts has a heading of its own.
+        if (result.reason === REASONS.merge && result.files.length > 0) {
+          return `${details.join("\n")}\n${ending}`;
+        }
+        return `${task} ${describeState(result)}\n${indent(details)}${ending}`;
+      }
       return `ticket ${ticket}: ${describeEnd(result)}\n` +
         indent([...details, ...log]);
     }
@@ -136,6 +162,20 @@ function withEachFileOnce(result: ResultDocument): ResultDocument {
   }
   const marked = new Set(regions.map((region) => region.slice(0, region.lastIndexOf(":"))));
   return { ...result, files: files.filter((file) => !marked.has(file)) };
+}
+
+/** A command gets a line of its own, so that a terminal does not break it. */
+function withCommandBelow(line: string, commands: readonly (string | undefined)[]): string[] {
+  const command = commands.find((one) => one && line.endsWith(` ${one}`));
+  return command ? [line.slice(0, -command.length).trimEnd(), `  ${command}`] : [line];
+}
+
+function describeState({ reason, undone }: ResultDocument): string {
+  if (undone) return `was ${undone.how}`;
+  const word = wordForReason(reason);
+  // These words stand for several reasons.
+  const needsReason = word === "refused" || word === "failed";
+  return asPredicate(word) + (needsReason ? `: ${escapeLine(reason)}` : "");
 }
 
 /** A run that is overdue gives no basis for an estimate. */

@@ -7,12 +7,15 @@ import { short } from "./landing.ts";
 import { fittedTable, shortAge, table } from "./table.ts";
 
 /** One line of `log`. */
-export function describeLine(result: ResultDocument): string {
+export function describeLine(result: ResultDocument, namesTask = false): string {
   const what = result.outcome === "landed"
     ? `landed ${short(result.landed!)}`
     : `refused: ${escapeLine(result.reason)}`;
   const long = result.subject === undefined ? [] : [result.author ?? "-", result.subject ?? "-"];
-  return [result.ticket, short(result.candidate), what, ...long.map(escapeLine)].join("\t");
+  const task = namesTask ? [`task ${result.number}`, result.title ?? "-"] : [];
+  return [result.ticket, short(result.candidate), what, ...[...long, ...task].map(escapeLine)].join(
+    "\t",
+  );
 }
 
 const between = (from?: number | null, to?: number | null): string =>

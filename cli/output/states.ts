@@ -38,3 +38,12 @@ export const isRoutine = (warning: string): boolean =>
 /** As text names one of this clone's tasks. */
 export const taskLabel = (name: string, number: number | undefined): string =>
   number === undefined ? name : `task ${number}`;
+
+const PREDICATES: ReadonlyMap<string, string> = new Map([
+  ["conflict", "has a conflict"],
+  ["failed", "has failed"],
+  ["approval", "needs approval"],
+]);
+
+/** A state's word as it follows a task's name in a sentence. */
+export const asPredicate = (word: string): string => PREDICATES.get(word) ?? `is ${word}`;

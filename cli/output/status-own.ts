@@ -31,9 +31,10 @@ export function describeOwnWork(
       columns,
     );
   });
+  const inTable = new Set(open.flatMap((task) => task.tickets.map(({ ticket }) => ticket)));
   // A task stands for its tickets, but does not explain a failed delivery.
   const others = submissions.filter(({ task, ticket, state }) =>
-    task === undefined || ticket === null || state === "lost"
+    task === undefined && !inTable.has(ticket!) || ticket === null || state === "lost"
   )
     .map((one) =>
       one.state === "queued" ? { ...one, state: stages.get(one.ticket) ?? one.state } : one
@@ -53,7 +54,7 @@ export function describeTask(
   state: string = wordForTask(task),
 ): string {
   const { name, ticket, branch, title } = task;
-  const number = ticket === null || ticket === task.number ? "" : `, ticket ${ticket}`;
+  const number = ticket === null || task.number !== undefined ? "" : `, ticket ${ticket}`;
   const where = branch === null || branch === usual ? "" : ` on ${branch}`;
   return `${taskLabel(name, task.number)} ${state}${number}${where}: ${truncate(title, MAX_TITLE)}`;
 }

@@ -38,10 +38,15 @@ export function describeTasks(status: StatusDocument, now: number, columns: numb
     ...stoppedRows(open, now),
     ...deciding.map((ticket) => queuedRow(status, ticket, now)),
   ];
-  const isOwn = ({ number }: TaskRow): boolean =>
-    tasks.some((task) => task.number === number && task.branch === branch);
+  function forReader(row: TaskRow): TaskRow {
+    const own = tasks.find((task) => task.number === row.number && task.branch === branch);
+    if (own?.state === "reopened" && row.state === "reopened") {
+      return { ...row, note: "you are repairing it" };
+    }
+    return own ? { ...row, from: "(you)" } : row;
+  }
   return [
-    ...describeRows(rows.map((row) => isOwn(row) ? { ...row, from: "(you)" } : row), now, columns),
+    ...describeRows(rows.map(forReader), now, columns),
     ...unacked > pending.length ? [`  … and ${unacked - pending.length} more`] : [],
   ];
 }

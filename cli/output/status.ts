@@ -1,7 +1,11 @@
 /** The text output of `status`. Times come from other machines' clocks, so they only inform people. */
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
-import { describeAsked, describeWindow } from "../../src/landing/client/presentation.ts";
+import {
+  describeAsked,
+  describeWindow,
+  taskOrTicketName,
+} from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short, unconfirmedLines } from "./landing.ts";
@@ -26,7 +30,7 @@ export function describeStatus(
     describeTasks(status, now, columns),
     ...(status.unconfirmedFailures ?? []).map(unconfirmedLines),
 
-    (status.waiters ?? []).flatMap(describeWaiter),
+    (status.waiters ?? []).flatMap((waiter) => describeWaiter(status, waiter)),
     status.openFrom ? [describeWindow(status.openFrom)] : [],
     ...describeOwnWork(status, (ticket) => STAGE_WORDS[stageNow(status, ticket, now)], columns),
   ]).join("\n");
@@ -85,7 +89,7 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
   }
   for (const { machine, ticket, why } of status.unfit ?? []) {
     add(
-      `${machine} is unfit and leaves ticket ${ticket} to other machines: ${why}`,
+      `${machine} is unfit and leaves ${nameIn(status, ticket)} to other machines: ${why}`,
       `Repair that machine, or run ${spell("land")} on another one.`,
     );
   }
@@ -93,7 +97,9 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
     const { ticket, count, why } = refused;
     const times = count === 1 ? "once" : `${count} times`;
     add(
-      `ticket ${ticket} could not be published, ${times} so far: ${why.replace(/\s+/g, " ")}`,
+      `${nameIn(status, ticket)} could not be published, ${times} so far: ${
+        why.replace(/\s+/g, " ")
+      }`,
       `It blocks the tickets behind it, unless its submitter cancels it. To try again, run ${
         spell("land")
       }`,
@@ -126,6 +132,9 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
   return problems;
 }
 
+const nameIn = ({ tickets }: StatusDocument, ticket: number): string =>
+  taskOrTicketName(tickets.find((one) => one.ticket === ticket)?.number, ticket);
+
 const MAX_NAMED = 4;
 
 function describeSubject(
@@ -137,7 +146,10 @@ function describeSubject(
   const covered = tickets.filter(({ ticket, stage }) =>
     first <= ticket && ticket <= last && stage !== "cancelled" && stage !== "refused"
   );
-  const numbers = [...new Set(covered.map(({ number, ticket }) => number ?? ticket))];
+  // A ticket that still waits amid running ones was left out.
+  const isRunning = covered.at(-1)?.stage === "running";
+  const checked = covered.filter(({ stage }) => !isRunning || stage !== "waiting");
+  const numbers = [...new Set(checked.map(({ number, ticket }) => number ?? ticket))];
   let tasks = `${numbers.length === 1 ? "task" : "tasks"} ${numbers.join(", ")}`;
   if (numbers.length > MAX_NAMED) tasks = `${numbers.length} tasks`;
   if (covered.at(-1)?.ticket !== last) tasks = `tickets ${Math.max(first, next)} to ${last}`;
@@ -211,9 +223,10 @@ function describeJobs(
 }
 
 function describeWaiter(
+  status: StatusDocument,
   { pid, running, tickets, error }: NonNullable<StatusDocument["waiters"]>[number],
 ): string[] {
-  const which = tickets.length === 1 ? `ticket ${tickets[0]}` : `${tickets.length} tickets`;
+  const which = tickets.length === 1 ? nameIn(status, tickets[0]!) : `${tickets.length} tickets`;
   return [
     running
       ? `A background process${pid === null ? "" : ` (pid ${pid})`} is landing ${which}.`

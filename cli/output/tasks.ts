@@ -8,7 +8,7 @@ import { escapeLine } from "./escape.ts";
 import { describeResult, type Layout } from "./landing.ts";
 import { describeRows, stoppedRows } from "./open-tasks.ts";
 import { fold } from "./short.ts";
-import { taskLabel, wordForTask } from "./states.ts";
+import { asPredicate, taskLabel, wordForTask } from "./states.ts";
 import { terminalColumns } from "./table.ts";
 import { describeConflict } from "./conflicts.ts";
 
@@ -77,9 +77,9 @@ export function describeWait(
     );
   const after = escaped([
     ...fold(
-      others.map(({ task, number, title, state, branch }) =>
-        `${taskLabel(task, number)}${hasBranches && branch ? ` of ${branch}` : ""} "${title}" is ${
-          wordForTask({ state })
+      others.map(({ task, number, title, state, reason, branch }) =>
+        `${taskLabel(task, number)}${hasBranches && branch ? ` of ${branch}` : ""} "${title}" ${
+          asPredicate(wordForTask({ state, reason }))
         }`
       ),
       MAX_TASKS,

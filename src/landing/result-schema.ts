@@ -26,6 +26,7 @@ export type Undone = z.infer<typeof undone>;
 export const unconfirmedFailure = z.object({
   first: count,
   last: count,
+  tasks: z.optional(z.array(count)),
   machine: z.string(),
   report: z.string(),
 });

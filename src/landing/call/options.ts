@@ -30,6 +30,10 @@ export interface ResultDetails {
   readonly queueFlags?: string | undefined;
   /** For `log`: how many results the queue has. */
   readonly total?: number;
+  /** For `log`: the settings allow a line to end with the task and its title. */
+  readonly namesTask?: boolean;
+  /** The branch that a result is for. */
+  readonly branch?: string;
   /** Everything that the document was computed from, or null if that is unknown. */
   readonly inputs?: () => readonly Input[] | null;
 }

@@ -9,3 +9,9 @@ export const taskOrTicketName = (task: number | undefined, ticket: number | null
 
 export const nameOfTicket = (message: Ticket): string =>
   taskOrTicketName(taskNumberOf(message), message.ticket);
+
+/** Empty unless each ticket's task has a number. */
+export function tasksOfTickets(tickets: readonly Ticket[]): { tasks?: number[] } {
+  const tasks = tickets.flatMap((ticket) => taskNumberOf(ticket) ?? []);
+  return tasks.length > 0 && tasks.length === tickets.length ? { tasks } : {};
+}

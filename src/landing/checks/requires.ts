@@ -94,6 +94,8 @@ const FEATURES = {
   driversInWait: "0.8",
   /** With `updateClone`, `wait` ends on the worktree's newest landing. */
   newestLanding: "0.8",
+  /** A line of a piped `log` ends with the task and its title. */
+  titlesInLog: "0.8",
   /** Python's bytecode is a finding. */
   strayBytecode: "0.8",
   /** The `committer` of a landing keeps the dot of a name such as "Acme Inc.". */

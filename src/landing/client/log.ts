@@ -11,6 +11,9 @@ import { type LandingSession, openSession } from "../call/session.ts";
 import { openTasksIn } from "../tasks/ledger/document.ts";
 import { withRepairStep } from "../submission/conclude/step.ts";
 import { flagsForNumbers, ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
+import type { ResultEntry } from "../chain/chain.ts";
+import { isEnabled } from "../checks/requires.ts";
+import { requirementOf } from "../submission/admit/requirement.ts";
 
 export const OPTIONS = z.object({
   /** Default: 20, or all with `since` or `open`. */
@@ -35,6 +38,25 @@ const advised = (
   document: ResultDocument,
 ): ResultDocument => withRepairStep(document, () => flagsForNumbers(context, queue));
 
+function titled(result: ResultEntry): ResultDocument {
+  const { number, subject } = result.message.agentq ?? {};
+  return {
+    ...documentOfResult(result),
+    ...(number !== undefined && subject && { title: subject }),
+  };
+}
+
+async function report(
+  context: Call<ResultDocument>,
+  session: LandingSession,
+  document: ResultDocument,
+  total?: number,
+): Promise<boolean> {
+  const namesTask = document.number !== undefined &&
+    isEnabled(await requirementOf(context, session), "titlesInLog");
+  return await context.report(document, { total, namesTask });
+}
+
 export async function run(
   context: Call<ResultDocument>,
   options: Options,
@@ -47,7 +69,7 @@ export async function run(
   for await (const stored of newestResults(session, options, context.signal)) {
     const document = advised(context, session, stored);
     results.push(document);
-    await context.report(document, { total });
+    await report(context, session, document, total);
   }
   return results;
 }
@@ -72,16 +94,16 @@ async function select(
     const tasks = openTasksIn(await ledgerFrom(context, session), readerOf(context, queue))
       .filter(({ endedAt }) => endedAt !== null && endedAt >= from);
     for (const { result, status, ...facts } of await resultsOfOpen(session, tasks, signal)) {
-      selected.push({ ...documentOfResult(result), ...facts, needs: status.needs! });
+      selected.push({ ...titled(result), ...facts, needs: status.needs! });
     }
   } else {
     const all = finishedTickets(queue.chains, snapshot, Infinity, signal);
     for await (const { result, ...facts } of endedSince(all, from)) {
-      selected.push({ ...documentOfResult(result), ...(long && facts) });
+      selected.push({ ...titled(result), ...(long && facts) });
     }
   }
   const results = selected.slice(0, number).map((one) => advised(context, session, one));
-  for (const document of results) await context.report(document, { total: selected.length });
+  for (const document of results) await report(context, session, document, selected.length);
   return results;
 }
 
@@ -96,8 +118,8 @@ async function follow(context: Call<ResultDocument>, { long, poll }: Options): P
   const options = { pollMs: poll && poll * 1000, signal, onWarning: progress.warn };
   for await (const entry of followResults(queue, snapshot, options)) {
     const { result, ...facts } = finished(entry);
-    const document = advised(context, session, { ...documentOfResult(result), ...(long && facts) });
-    if (!await context.report(document)) break;
+    const document = advised(context, session, { ...titled(result), ...(long && facts) });
+    if (!await report(context, session, document)) break;
   }
   return [];
 }
@@ -109,11 +131,11 @@ export async function* newestResults(
 ): AsyncGenerator<ResultDocument> {
   if (long) {
     for await (const { result, ...facts } of finishedTickets(chains, snapshot, number, signal)) {
-      yield { ...documentOfResult(result), ...facts };
+      yield { ...titled(result), ...facts };
     }
   } else {
     for await (const page of resultPages(chains, snapshot, number, signal)) {
-      yield* page.map(documentOfResult);
+      yield* page.map(titled);
     }
   }
 }

@@ -15,3 +15,4 @@ export { wordForReason } from "../tasks/ledger/states.ts";
 export { reusedPassIn, splitConflicts, splitReport } from "../chain/report-parser.ts";
 export type { ConflictCause, ExplainedConflict } from "../result-schema.ts";
 export { quoteTitle } from "../tasks/naming.ts";
+export { taskOrTicketName } from "../chain/task-names.ts";

@@ -8,6 +8,7 @@ import { type Queue, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
 import { runLander } from "./lander.ts";
 import type { ElectionOptions } from "./lander-options.ts";
 import type { Session } from "./session.ts";
+import { taskOrTicketName } from "../chain/task-names.ts";
 
 /** A ticket counts as lost after it has been missing for this long. */
 const MISSING_MS = 10_000;
@@ -110,8 +111,13 @@ export async function waitForTicket(
   return result;
 }
 
-function refusal(queue: Queue, { message: { ticket, candidate, reason } }: ResultEntry): string {
-  return `ticket ${ticket}: refused ${candidate.slice(0, 12)}: ${reason} ` +
+function refusal(
+  queue: Queue,
+  { message: { ticket, candidate, reason, agentq } }: ResultEntry,
+): string {
+  return `${taskOrTicketName(agentq?.number, ticket)}: refused ${
+    candidate.slice(0, 12)
+  }: ${reason} ` +
     `(${spell("show", ticket, queue.flags)})`;
 }
 

@@ -1,17 +1,29 @@
 /** How messages name runs, and the waits for them. */
 import type { RunSubject } from "./types.ts";
 
+const MAX_NAMED = 6;
+
+function listTasks(tasks: readonly number[]): string {
+  if (tasks.length === 1) return `task ${tasks[0]}`;
+  if (tasks.length > MAX_NAMED) return `${tasks.length} tasks`;
+  return `tasks ${tasks.slice(0, -1).join(", ")} and ${tasks.at(-1)}`;
+}
+
 export function labelOf(
-  { first, last, control }: Pick<RunSubject, "first" | "last"> & { readonly control?: boolean },
+  { first, last, control, tasks }: Pick<RunSubject, "first" | "last" | "tasks"> & {
+    readonly control?: boolean;
+  },
 ): string {
   const tickets = first === last ? `ticket ${last}` : `tickets ${first} to ${last}`;
-  return control ? `without ${tickets}` : tickets;
+  const label = tasks ? listTasks(tasks) : tickets;
+  return control ? `without ${label}` : label;
 }
 
 /** A failed run whose cause is not settled. The tickets from `first` to `last` may have caused it. */
 export interface UnconfirmedFailure {
   readonly first: number;
   readonly last: number;
+  readonly tasks?: number[];
   readonly machine: string;
   readonly report: string;
 }

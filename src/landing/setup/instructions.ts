@@ -19,16 +19,17 @@ agentq submit -m "Describe the change" --background
 
 It commits all your changes and returns at once. Files that it warns of leaving out may hold secrets: do not commit them.
 Begin your next task right away, on top of this one. When you have no more work, run
-\`agentq wait --wait-timeout SECONDS\`, for as long as your tool allows.
+\`agentq wait --wait-timeout SECONDS\`, for as long as your tool allows. It may update your files from the branch.
+A task keeps its number, and each attempt to land it is a ticket with a number of its own.
 
 - Exit 0: all your tasks have landed. Do not finish before that.
-- Exit 3: some are still queued. Wait again.
+- Exit 3: some are still queued. If it offers to resolve a conflict, do that. Then wait again.
 - Exit 1, from either command: read the report. To repair a task, run \`agentq reopen TASK\`, fix it, and run
   \`agentq submit --background\`. In a conflict, keep the changes of both sides. Your later tasks and edits are kept.
 - Otherwise follow the printed hint.
 
 To work for another branch, first run \`agentq start --branch NAME\`. \`agentq start\` returns to the default one.
-To give a task up, run \`agentq abandon TASK --keep-above\`.
+To give a task up, run \`agentq abandon TASK --keep-above\`. Do that too if somebody else has cancelled it, and tell the user.
 
 \`.agents/skills/agentq/SKILL.md\` covers other refusals, urgent fixes and undoing a landing.
 `;

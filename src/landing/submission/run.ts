@@ -28,6 +28,7 @@ import type { Pipeline, Prepared, Queued } from "./types.ts";
 import type { Admitted } from "./admit/types.ts";
 import { hasResult } from "../chain/early.ts";
 import { nextAlternative, nextOfTask, repeatedAlternative } from "./resolution/follow.ts";
+import { taskOrTicketName } from "../chain/task-names.ts";
 
 export { createPipeline } from "./pipeline.ts";
 
@@ -150,7 +151,11 @@ export async function followTicket(
     (await nextAlternative(pipeline, next!, result) ?? await nextOfTask(pipeline, next!, result));
   if (alternative) return await followTicket(pipeline, alternative, waiter, top);
   if (top && !pipeline.options.noWait && (result === null || result.message.landed)) {
-    if (result) pipeline.context.progress.line(`ticket ${queued.ticket} has landed`);
+    if (result) {
+      pipeline.context.progress.line(
+        `${taskOrTicketName(result.message.agentq?.number, queued.ticket)} has landed`,
+      );
+    }
     queued.outbox!.setReported(queued.records[0]!, true);
     return await followTicket(pipeline, top, { ...waiter, reservation: undefined });
   }

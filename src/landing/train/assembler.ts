@@ -22,6 +22,7 @@ import { type CheckHistory, historyOf } from "./past-results.ts";
 import { screeningSpan } from "./screening.ts";
 import { assembleTrain, isOpen, type LeftOut, type Train, type TrainSource } from "./train.ts";
 import type { Check } from "../checks/types.ts";
+import { nameOfTicket } from "../chain/task-names.ts";
 
 export interface AssembleRequest
   extends Omit<TrainSource, "build" | "tipHistory" | "retries" | "examinesTip"> {
@@ -55,7 +56,7 @@ const REFUSED_BEFORE: Refusal = {
 export function createAssembler(
   queue: Queue,
   workspace: Workspace,
-  onProgress?: (text: string) => void,
+  onProgress?: (text: string, shown?: string) => void,
 ): Assembler {
   const cache = new Map<string, Car | Refusal>();
 
@@ -91,7 +92,11 @@ export function createAssembler(
         ...(overtakes && { waiting: () => overtakenBy(queue, snapshot, numberOf(ticket), signal) }),
       });
       const onMerge = () =>
-        ticket === tickets[0] && onProgress?.(`ticket ${numberOf(ticket)}: merging`);
+        ticket === tickets[0] &&
+        onProgress?.(
+          `ticket ${numberOf(ticket)}: merging`,
+          `${nameOfTicket(ticket.message)}: merging`,
+        );
       const parts = { ticket, tip, base, config, landings, onMerge };
       const car = cache.get(key) ?? await refusingOnDefect(
         () => buildCar(workspace, { ...parts, treeOf: (commit) => treeOf(commit, signal) }, signal),

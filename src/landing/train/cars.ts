@@ -6,6 +6,7 @@ import type { BranchConfig } from "../checks/branch-config.ts";
 import type { Landings, ReadyMerge, Refusal, Workspace } from "../workspace/workspace.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import { digest, type Fact, HOST } from "./facts.ts";
+import { tasksOfTickets } from "../chain/task-names.ts";
 
 export interface Car {
   readonly ticket: TicketEntry;
@@ -98,6 +99,7 @@ export function spanOf(cars: readonly Car[], control?: Check): Span {
     checks: ids,
     control: control !== undefined,
     base: first.base,
+    ...tasksOfTickets(cars.map(({ ticket }) => ticket.message)),
   };
   return { cars, checks, subject };
 }

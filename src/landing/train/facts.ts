@@ -26,6 +26,7 @@ export const factSchema = z.object({
     alone: z.optional(z.boolean()),
     base: z.optional(z.nullable(oid)),
     coversFrom: z.optional(count),
+    tasks: z.optional(z.readonly(z.array(count))),
     inner: z.optional(z.readonly(z.array(name))),
     ofTip: z.optional(z.boolean()),
     waiter: z.optional(count),

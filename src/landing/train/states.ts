@@ -4,6 +4,7 @@ import { type Control, isAnnounced } from "../lease/control.ts";
 import { describeSlotWait } from "../runs/labels.ts";
 import type { Fact } from "./facts.ts";
 import type { Open, Train } from "./train.ts";
+import { taskNumberOf } from "../chain/task-names.ts";
 
 export const STAGES = [
   "waiting",
@@ -73,7 +74,12 @@ export function stageOf(
   }
   const place = train.places.find((one) => one.ticket.message.ticket === ticket);
   const running = train.facts.filter(({ verdict }) => verdict === null);
-  const own = running.filter(({ subject }) => subject.first <= ticket && ticket <= subject.last);
+  const task = place && taskNumberOf(place.ticket.message);
+  // A run's range spans the tickets that its train leaves out.
+  const own = running.filter(({ subject }) =>
+    subject.first <= ticket && ticket <= subject.last &&
+    (task === undefined || (subject.tasks?.includes(task) ?? true))
+  );
   if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn, "turn");
   if (place?.state === "suspect") return is("suspect", suspectWaitsFor(place, own));
   if (train.doubt) {

@@ -4,6 +4,7 @@ import type { UnconfirmedFailure } from "../runs/labels.ts";
 import { shortenLog } from "../runs/excerpt.ts";
 import { covers, type Fact, hasFailed } from "./facts.ts";
 import { findingsAt, type Train, waitingCars } from "./train.ts";
+import { tasksOfTickets } from "../chain/task-names.ts";
 
 const REPORT_LIMIT = { lines: 40, bytes: 8192 };
 
@@ -11,10 +12,22 @@ export interface Suspicion {
   readonly run: Fact;
   /** The first ticket that may have caused the failure. The last is that of the run. */
   readonly first: number;
+  /** The tasks of those tickets. */
+  readonly tasks?: number[];
 }
 
 /** Null if no run of the ticket has failed, or if a ticket ahead or an unfit machine explains the failure. */
 export function suspicionOf(train: Train, ticket: number): Suspicion | null {
+  const found = failureOf(train, ticket);
+  if (found === null) return null;
+  const suspects = train.places.filter((place) => "car" in place).map(({ ticket }) =>
+    ticket.message
+  )
+    .filter(({ ticket }) => found.first <= ticket && ticket <= found.run.subject.last);
+  return { ...found, ...tasksOfTickets(suspects) };
+}
+
+function failureOf(train: Train, ticket: number): Suspicion | null {
   const place = train.places.find((one) => numberOf(one.ticket) === ticket);
   if (place?.state === "failed") return { run: place.finding.failure, first: ticket };
   const excused = train.places.flatMap(findingsAt)
@@ -34,7 +47,16 @@ export function suspicionOf(train: Train, ticket: number): Suspicion | null {
   return run && covers(run, ticket) ? { run, first: unverified[0]! } : null;
 }
 
-export function unconfirmedFailure({ run, first }: Suspicion, report: string): UnconfirmedFailure {
+export function unconfirmedFailure(
+  { run, first, tasks }: Suspicion,
+  report: string,
+): UnconfirmedFailure {
   const { subject: { last }, machine } = run;
-  return { first, last, machine, report: shortenLog(report, REPORT_LIMIT) };
+  return {
+    first,
+    last,
+    ...(tasks && { tasks }),
+    machine,
+    report: shortenLog(report, REPORT_LIMIT),
+  };
 }

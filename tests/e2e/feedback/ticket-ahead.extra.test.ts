@@ -11,11 +11,11 @@ const KEEP_BOTH = "sed -i '/^[<=>|]/d' list; sort -uo list list";
 const SUBMIT = "agentq submit --no-wait";
 
 const OFFER_AND_MERGE = `\
-warning: task 1 conflicts in list with ticket 0 "Login", and will be refused if that one lands. To resolve the conflict while both are checked, run agentq reopen 1 --with 0
+warning: task 1 conflicts in list with task 0 "Login", and will be refused if that one lands. To resolve the conflict while both are checked, run agentq reopen 1 --with 0
 ticket 1: ID is queued
 reopened task 1 "Visits" for main, with conflicts:
-  list: HEAD and ticket 0 added different versions of list.
-Edit the conflicted files so that the changes of both sides remain. Add no other work, because this lands only if ticket 0 does. Then run agentq submit --background
+  list:1-5, changed by task 0 "Login"
+Edit the conflicted files so that the changes of both sides remain. Add no other work, because this lands only if task 0 does. Then run agentq submit --background
 To go back without a resolution, run agentq reopen --abort
 `;
 

@@ -12,7 +12,7 @@ test("a ticket does not land its refused parent, and a repair on top moves down 
     assert.equal(
       withoutIds(await ada("agentq wait 1 --quiet", 1)),
       `ticket 1: refused ID: blocked by another task
-  task 0 "Search" was refused as ticket 0: verify command failed.
+  task 0 "Search" was refused: verify command failed.
   task 1 is built on it, and is queued again with its repair. To repair task 0, run: agentq reopen 0
   Only if task 1 is the fix for task 0, make them one: agentq submit --candidate ID --include ID --title Search --again
   To give this task up instead, run agentq abandon 1 --keep-above
@@ -33,7 +33,7 @@ test("submit asks whether new work is a repair, even if it shares a file", () =>
     assert.equal(
       withoutIds(question),
       `agentq: nothing was queued, because this change is built on a task that has not landed:
-  task 0 "Legacy" was refused as ticket 0: verify command failed
+  task 0 "Legacy" was refused: verify command failed
 hint: If this change repairs task 0, run: agentq submit --replace 0 --no-wait
 If it is a new task, which can land once task 0 is repaired, run: agentq submit --after 0 --no-wait
 To land only your new work, and keep the earlier work under a backup ref, run: agentq sync --set-aside ID && agentq submit --no-wait

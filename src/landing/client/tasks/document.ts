@@ -10,6 +10,7 @@ import { readNotes } from "../../working-copy/switch/notes.ts";
 import { ANY_BRANCH, followedTasks, worktreeName } from "./find.ts";
 import { recoverTasks } from "./recover.ts";
 import type { TaskDocument, WaitDocument } from "./schemas.ts";
+import { WITHDRAWAL } from "../../chain/reasons.ts";
 
 export type Outcome = Pick<TaskDocument, "outcome" | "branch"> & Partial<TaskDocument>;
 
@@ -83,5 +84,7 @@ export function openTasksOf(context: Context): WaitDocument["open"] {
     branch: task.branch,
     ticket: lastTicket(task).ticket,
     state: taskState(task),
+    ...(taskState(task) === "refused" &&
+      { reason: lastTicket(task).withdrawn ? WITHDRAWAL : lastTicket(task).reason! }),
   }));
 }

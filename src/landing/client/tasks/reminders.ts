@@ -55,7 +55,7 @@ export function unseenRefusals(context: Call<unknown>, reported?: string): strin
   );
   const refused = unseen.map((task) => {
     const { ticket, reason } = lastTicket(task);
-    return `${describeTask(task)} (ticket ${ticket}: ${reason})`;
+    return `${describeTask(task)} (${task.shared ? "" : `ticket ${ticket}: `}${reason})`;
   });
   if (refused.length === 0) return [];
   const more = refused.length > MAX_NAMED ? ` and ${refused.length - MAX_NAMED} more` : "";

@@ -53,6 +53,8 @@ const waitDocument = z.object({
     ticket: z.nullable(count),
     /** Such as `waiting`, `refused`, `blocked` or `reopened`. */
     state: z.string(),
+    /** Why it was refused. */
+    reason: z.optional(z.string()),
   })),
   /** With `all`: everybody's open tasks, as in `status`. */
   all: z.optional(z.array(taskStatusDocument)),

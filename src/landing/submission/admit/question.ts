@@ -129,6 +129,6 @@ export function describeRefusal(task: Task): string {
   if (task.mark === "reopened") return `${describeTask(task)} is reopened`;
   const paths = files.length > 0 ? ` (${listPaths(files.map((file) => byteString(file)))})` : "";
   return `${describeTask(task)} was refused${
-    ticket === null ? "" : ` as ticket ${ticket}`
+    ticket === null || task.shared ? "" : ` as ticket ${ticket}`
   }: ${reason}${paths}`;
 }

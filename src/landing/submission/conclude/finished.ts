@@ -65,7 +65,8 @@ export async function report(
   const { session, records, submitted } = queued;
   const isOwn = records.length > 0 || submitted !== undefined;
   document = await withCauses(context, session, document);
-  if (!await context.report(document, { queueFlags: session.queue.options })) return document;
+  const { options: queueFlags, names: { branchName: branch } } = session.queue;
+  if (!await context.report(document, { queueFlags, branch })) return document;
   await noteSeen(context, session, document);
   if (isOwn) {
     await forgetAll(context, queued);

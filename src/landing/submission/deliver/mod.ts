@@ -21,6 +21,7 @@ import { withDeferredFacts } from "./deferred.ts";
 import { isConnectionLost, saveOffline } from "./offline.ts";
 import { deliverOutbox, type Delivery } from "./saved.ts";
 import { withOutboxHint } from "./warnings.ts";
+import { nameOfTicket } from "../../chain/task-names.ts";
 
 /** Queues the request behind this clone's saved submissions. With `--offline`, a temporary failure is returned. */
 export async function deliver(
@@ -110,8 +111,8 @@ async function push(
   const [ticket, commit] = [numberOf(entry), request.candidate.slice(0, 12)];
   if (!fresh) {
     const then = waits && !hasResult(snapshot, ticket) ? ": waiting for its result" : "";
-    progress.line(`${commit} was submitted before, as ticket ${ticket}${then}`);
-  } else if (waits) progress.line(`queued ${commit} as ticket ${ticket}`);
+    progress.line(`${commit} was submitted before, as ${nameOfTicket(entry.message)}${then}`);
+  } else if (waits) progress.line(`queued ${commit} as ${nameOfTicket(entry.message)}`);
   ignored.forEach(warn);
   return submitted;
 }

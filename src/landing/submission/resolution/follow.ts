@@ -48,14 +48,14 @@ export async function leaveResolution(
     const { moveWorktree } = await import("../requeue.ts");
     await moveWorktree(context, session, submitted!.request.candidate, task.head);
     context.progress.line(
-      `the resolution lands if ticket ${other.ticket} does, and otherwise ${
+      `the resolution lands if the other task does, and otherwise ${
         labelOf(task)
       } lands as it was. ` +
-        "Until then, your files do not have that ticket's changes.",
+        "Until then, your files do not have the other task's changes.",
     );
   } catch (error) {
     if (!isAgentqError(error, "work-tree-dirty")) throw error;
-    warn(`this worktree still has the changes of ticket ${other.ticket}: ${error.message}`);
+    warn(`this worktree still has the changes of the other task: ${error.message}`);
   }
 }
 

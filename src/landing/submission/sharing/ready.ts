@@ -38,7 +38,7 @@ export async function requeueReady(context: Context, session: LandingSession): P
     const ticket = await queueUnchanged(context, session, ledger!, task).catch(warn);
     if (ticket === null) continue;
     progress.line(
-      `queued task ${task.number} ${quoteTitle(titleOfShared(task))} again, as ticket ${ticket}`,
+      `queued task ${task.number} ${quoteTitle(titleOfShared(task))} again`,
     );
     queued++;
   }
