@@ -81,7 +81,9 @@ export function command(
         const { outcome } = (document ?? {}) as { outcome?: string };
         const limit =
           MAX_LINES[outcome === "refused" || outcome === "unchecked" ? "failure" : "success"];
-        const room = isFull ? Infinity : short?.flush(limit) ?? limit;
+        const room = streams || isFull && limit === MAX_LINES.success
+          ? Infinity
+          : short?.flush(limit) ?? limit;
         context.print(document, () => human(room));
         return isOutputComplete();
       };

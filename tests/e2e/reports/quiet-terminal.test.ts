@@ -17,7 +17,12 @@ scenario(
       assert.ok(screenOf(text).length <= 10, text);
       assert.match(text, /\x1b\[K\[[^\]]+\] 字{20,36}\r/);
 
-      const refused = await ada(`save Two two.c; ${onTerminal("agentq submit")}`, 1);
+      const refused = await ada(
+        `seq -f '#error %g' 99 > two.c; save Two; ${onTerminal("agentq submit")}`,
+        1,
+      );
+      assert.ok(screenOf(refused).length < 70, refused);
+      assert.ok(screenOf(await ada(onTerminal("agentq wait --progress"), 1)).length > 100);
       assert.match(screenOf(refused).join("\n"), /two\.c:1.*error/);
 
       await ada(`printf '#!/bin/sh\\necho Not today; exit 1' > .git/hooks/pre-commit
