@@ -11,6 +11,7 @@ export const ASKED: Descriptions = {
 export const UNCONFIRMED_FAILURE: Descriptions = {
   first: "The first ticket that may have caused the failure.",
   last: "The last ticket that may have caused it.",
+  tasks: "The tasks of those tickets.",
   machine: "The machine that ran the check.",
   report: "An excerpt of the output.",
 };

@@ -170,9 +170,9 @@ function withCommandBelow(line: string, commands: readonly (string | undefined)[
   return command ? [line.slice(0, -command.length).trimEnd(), `  ${command}`] : [line];
 }
 
-function describeState({ reason, undone }: ResultDocument): string {
+function describeState({ reason, undone, decision }: ResultDocument): string {
   if (undone) return `was ${undone.how}`;
-  const word = wordForReason(reason);
+  const word = decision && reason !== REASONS.approval ? "cancelled" : wordForReason(reason);
   // These words stand for several reasons.
   const needsReason = word === "refused" || word === "failed";
   return asPredicate(word) + (needsReason ? `: ${escapeLine(reason)}` : "");

@@ -96,3 +96,18 @@ snapshot("other refusals", async ({ ada, ben }, record) => {
   await ben("agentq cancel 0 --reason 'Not needed'");
   await record(ada, "wait 0", 1);
 });
+
+snapshot("a repaired stack", async ({ ada, ben }, record) => {
+  await ben(`save "Add coupons" list; ${SUBMIT}; save "Explain coupons" notes; ${SUBMIT}`);
+  await ada(`save "Add tax" list; ${SUBMIT}; save "Add search" search; ${SUBMIT}`);
+  await ben("agentq land");
+  await record(ada, "wait", 1);
+  await record(ada, "reopen 2");
+  await record(ada, "status");
+  await ada(`sed -i '/^[<=>]/d' list; ${SUBMIT}`);
+  await record(ada, "status");
+  await record(ben, "show 5 --patch");
+  await ada("agentq wait");
+  await record(ada, "wait 3");
+  await record(ben, "log");
+});

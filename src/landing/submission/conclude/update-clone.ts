@@ -43,10 +43,13 @@ export async function moveToNewestLanding(context: Context, tasks: readonly Task
   const landings = tasks.filter((task) =>
     task.branch === branch && isEnabled(task, "newestLanding")
   )
-    .flatMap((task) =>
-      task.tickets.flatMap(({ candidate, landed }) => landed ? { candidate, landed } : [])
-    );
-  let newest = landings.find(({ candidate }) => candidate === head)?.landed ?? head;
+    .flatMap(({ tickets }) => tickets.flatMap(({ landed }) => landed ? { landed, tickets } : []));
+  // HEAD may be a version from before a replay. Another clone's repair may have left some of that version out.
+  const atHead = landings.find(({ tickets }) =>
+    tickets.findLastIndex(({ candidate }) => candidate === head) >
+      tickets.findLastIndex(({ isForeign }) => isForeign)
+  );
+  let newest = atHead?.landed ?? head;
   for (const { landed } of landings) {
     if (holds(clone, landed, newest) && holds(clone, tip, landed)) newest = landed;
   }
