@@ -54,9 +54,11 @@ export function describeTask(
   state: string = wordForTask(task),
 ): string {
   const { name, ticket, branch, title } = task;
-  const number = ticket === null || task.number !== undefined ? "" : `, ticket ${ticket}`;
+  // The task that brought the settings has no number in its clone, but `log` calls it by its ticket.
+  const shown = task.number ?? (task.state === "landed" ? ticket ?? undefined : undefined);
+  const number = ticket === null || shown !== undefined ? "" : `, ticket ${ticket}`;
   const where = branch === null || branch === usual ? "" : ` on ${branch}`;
-  return `${taskLabel(name, task.number)} ${state}${number}${where}: ${truncate(title, MAX_TITLE)}`;
+  return `${taskLabel(name, shown)} ${state}${number}${where}: ${truncate(title, MAX_TITLE)}`;
 }
 
 const explanations = (): Readonly<Record<string, string>> => ({

@@ -52,7 +52,7 @@ scenario("slots go first come, first served, and a waiter names the holder", asy
     await call(busy, "submit");
     const { stdout } = await run(waiter.agent, ["status"]);
     for (const text of [waiter.stderr(), stdout]) {
-      assert.ok(text.includes(`held by ticket 0 of ${busy.url} main`), text);
+      assert.ok(text.includes(`held by task 0 of ${busy.url} main`), text);
     }
     assert.doesNotMatch(stdout, /no one is landing/);
   } finally {
@@ -68,7 +68,7 @@ scenario("agentq.json says how many runs share a machine, and --jobs overrides i
     await call(origin, "submit");
     await call(origin, "submit");
     const { stderr } = await call(origin, "try", "--jobs", "2");
-    assert.match(stderr(), /held by ticket 0 and tickets? (0 to )?1 /);
+    assert.match(stderr(), /held by task 0 and tasks? (0 and )?1 /);
     assert.equal(started().length, 2);
   } finally {
     await finish();

@@ -37,11 +37,12 @@ scenario(
       assert.deepEqual(failure, {
         first: 0,
         last: 0,
+        tasks: [0],
         machine: failure.machine,
         report: output.join("\n"),
       });
       const heading =
-        `unconfirmed failure of ticket 0 on ${failure.machine} (it may still land; act only if your change is the cause)`;
+        `unconfirmed failure of task 0 on ${failure.machine} (it may still land; act only if your change is the cause)`;
       assert.ok((await run(ada, ["status"])).stdout.includes([heading, ...output].join("\n  ")));
       await until("the failure in a wait that times out", async () => {
         const { status, stdout } = await run(ben, ["wait", "0", "--wait-timeout", "2"]);
@@ -59,7 +60,7 @@ scenario(
   },
 );
 
-scenario("--progress on a terminal shows the tickets of a run before each line", async () => {
+scenario("--progress on a terminal shows the tasks of a run before each line", async () => {
   const origin = originWith(`echo building; test ! -e bad || { echo '${FAILURE}'; exit 1; }`);
   const [ada, ben] = [makeAgent(origin), makeAgent(origin)];
   agentCommit(ada, { bad: "1\n" });
@@ -70,7 +71,7 @@ scenario("--progress on a terminal shows the tickets of a run before each line",
   assert.equal(status, 0, stdout);
   const lines = stdout.split("\r\n").map((line) => line.split("\x1b[K").at(-1));
   assert.ok(
-    lines.includes(`[ticket 0] ${FAILURE}`) && lines.includes("[ticket 1] building"),
+    lines.includes(`[task 0] ${FAILURE}`) && lines.includes("[task 1] building"),
     stdout,
   );
   assert.ok(!lines.includes(FAILURE) && !lines.includes("building"), stdout);

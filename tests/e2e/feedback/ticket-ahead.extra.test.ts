@@ -93,7 +93,10 @@ test("the gate refuses a resolution that drops the other's line, and it can be c
 test("other edits wait for the ticket ahead, and a failed check needs no second resolution", () =>
   withConflict(async ({ ada, offer, list, titles }) => {
     const stopped = await ada(`${offer}; ${KEEP_BOTH}; ${BREAK}; ${SUBMIT}`, 1);
-    assert.match(stopped, /outside the conflicts, in broken\.c, cannot land without ticket 0/);
+    assert.match(
+      stopped,
+      /outside the conflicts, in broken\.c, cannot land without the other task/,
+    );
     const refused = await ada(`${/run: (.*)/.exec(stopped)[1]}; agentq wait`, 1);
     assert.match(refused, /verify command failed/);
     await ada("agentq reopen t1; rm broken.c; agentq submit");

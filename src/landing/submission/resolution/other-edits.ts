@@ -36,7 +36,7 @@ export async function objectionToOtherEdits(
       "resolution-refused",
       `nothing was queued: your edits outside the conflicts, in ${
         listPaths(paths)
-      }, cannot land without ticket ${ticket}`,
+      }, cannot land without the other task`,
       { hint },
     );
   }
