@@ -23,7 +23,7 @@ import type { DutyOptions } from "../../lander/lander-options.ts";
 import { readControl } from "../../lease/control.ts";
 import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { holds } from "../../tasks/holdings.ts";
-import { labelOf, wordsFor } from "../../tasks/naming.ts";
+import { labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
 import { createAssembler } from "../../train/assembler.ts";
 import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
 import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
@@ -31,6 +31,7 @@ import type { Pipeline } from "../types.ts";
 import { nameOfTicket } from "../../chain/task-names.ts";
 import { conflictsWithTicket } from "../../working-copy/conflict-causes.ts";
 import type { Task } from "../../tasks/task.ts";
+import type { ConflictCause } from "../../result-schema.ts";
 
 /** A ticket with more than this many ahead is not examined. */
 const MAX_AHEAD = 128;
@@ -39,6 +40,8 @@ const MAX_COMPARED_BYTES = 2 ** 20;
 interface Conflict {
   readonly other: TicketEntry;
   readonly paths: readonly string[];
+  /** The task that changed the lines, if `other` only holds its work. */
+  readonly cause?: ConflictCause | undefined;
 }
 
 /** Only a submit that returns at once offers the merge, because the other ticket is finished by the end of a wait. */
@@ -71,11 +74,10 @@ export async function predictConflict(
   const conflict = await findConflict(context, { ...session, snapshot }, own, task.base, lander);
   if (conflict === null) return null;
   const { ticket, agentq } = conflict.other.message;
-  const title = JSON.stringify((agentq?.title || agentq?.subject || "").slice(0, 80));
-  const fact =
-    `${labelOf(task)} conflicts in ${listPaths(conflict.paths)} with ${
-      nameOfTicket(conflict.other.message)
-    } ${title}, ` +
+  const { cause, other, paths } = conflict;
+  const name = cause ? `task ${cause.task}` : nameOfTicket(other.message);
+  const title = quoteTitle(cause?.title ?? (agentq?.title || agentq?.subject || ""));
+  const fact = `${labelOf(task)} conflicts in ${listPaths(paths)} with ${name} ${title}, ` +
     "and will be refused if that one lands.";
   const command = spell("reopen", { with: ticket }, ...wordsFor(task));
   return { fact, offer: `To resolve the conflict while both are checked, run ${command}` };
@@ -109,7 +111,7 @@ async function findConflict(
   const last = places.find(({ ticket }) => ticket.oid === own.oid);
   if (last?.state !== "refused" || last.refusal.reason !== REASONS.merge) return null;
   const cars = places.filter((place) => "car" in place && near.includes(place.ticket));
-  let unexplained: Conflict | null = null;
+  let fallback: Conflict | null = null;
   for (const { ticket: other } of cars.reverse()) {
     const merged = await mergeWithTicket(clone, session, { own: candidate, base, other }, signal);
     if (merged.isInherited) continue;
@@ -121,11 +123,16 @@ async function findConflict(
     );
     // Generated files are repaired without the agent.
     if (!paths.every(generatorLookup(config))) return { other, paths };
-    // Without lines to follow, as after a rename, the first ticket that has the conflict has brought it.
-    const rest = all.filter((_, index) => causesOf(index).length === 0);
-    if (!rest.every(generatorLookup(config))) unexplained = { other, paths: rest };
+    // Unless the cause itself can be merged, as it cannot above a resolution, the first ticket that has its lines will do.
+    const cause = conflicts.flatMap(({ changedBy = [] }) => changedBy).find(({ task }) =>
+      task !== null
+    );
+    const caused = all.filter((_, index) =>
+      !cause || causesOf(index).some(({ task }) => task === cause.task)
+    );
+    if (!all.every(generatorLookup(config))) fallback = { other, paths: caused, cause };
   }
-  return unexplained;
+  return fallback;
 }
 
 /**

@@ -25,7 +25,7 @@ export async function objectionToOtherEdits(
       await findResult(session.queue, session.snapshot, ticket, context.signal);
     if (result?.message.landed) continue;
     const hint = result
-      ? `That ticket was refused. To go back, and keep your edits under a backup ref, run ${
+      ? `That task was refused. To go back, and keep your edits under a backup ref, run ${
         spell("reopen", { abort: true })
       }`
       : `If the resolution needs those edits, run: ${spell("wait", ticket)} && ${
