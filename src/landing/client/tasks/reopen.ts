@@ -56,7 +56,7 @@ import { endRepairs, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.t
 import { isAtOrAbove, openWorktree, type Worktree } from "./worktree.ts";
 import { resolveWith } from "./resolve.ts";
 import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
-import { conflictsWithBranch } from "../../working-copy/conflict-causes.ts";
+import { conflictsWithBranch } from "../../submission/feedback/conflict-causes.ts";
 
 export const OPTIONS = z.object({
   task: z.optional(taskOrTicket),

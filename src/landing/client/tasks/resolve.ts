@@ -22,7 +22,7 @@ import { ANY_BRANCH } from "./find.ts";
 import { endRepairs, openTaskQueue } from "./withdraw.ts";
 import { isAtOrAbove, lazily, moveTo, openWorktree } from "./worktree.ts";
 import { nameOfTicket } from "../../chain/task-names.ts";
-import { conflictsWithTicket } from "../../working-copy/conflict-causes.ts";
+import { conflictsWithTicket } from "../../submission/feedback/conflict-causes.ts";
 import { currentTicket } from "../../submission/sharing/lookup.ts";
 
 /**

@@ -191,7 +191,7 @@ export async function withCauses(
   const { reason, number, files, candidate: own } = document;
   const [clone, tip] = [context.repositoryOrNull(), session.lastTip()];
   if (reason !== REASONS.merge || number === undefined || !clone || !tip) return document;
-  const { conflictsWithBranch } = await import("../../working-copy/conflict-causes.ts");
+  const { conflictsWithBranch } = await import("../feedback/conflict-causes.ts");
   const causes = (await conflictsWithBranch(clone, session, { own, tip }, context.signal))
     .filter(({ path }) => files.includes(path))
     .flatMap(({ path, changedBy = [] }) => changedBy.map((cause) => ({ path, ...cause })));

@@ -29,7 +29,7 @@ import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
 import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
 import type { Pipeline } from "../types.ts";
 import { nameOfTicket } from "../../chain/task-names.ts";
-import { conflictsWithTicket } from "../../working-copy/conflict-causes.ts";
+import { conflictsWithTicket } from "./conflict-causes.ts";
 import type { Task } from "../../tasks/task.ts";
 import type { ConflictCause } from "../../result-schema.ts";
 
