@@ -12,7 +12,7 @@ export function describeLine(result: ResultDocument, namesTask = false): string 
     ? `landed ${short(result.landed!)}`
     : `refused: ${escapeLine(result.reason)}`;
   const long = result.subject === undefined ? [] : [result.author ?? "-", result.subject ?? "-"];
-  const task = namesTask ? [`task ${result.number}`, result.title ?? "-"] : [];
+  const task = namesTask && long.length === 0 ? [`task ${result.number}`, result.title ?? "-"] : [];
   return [result.ticket, short(result.candidate), what, ...[...long, ...task].map(escapeLine)].join(
     "\t",
   );
