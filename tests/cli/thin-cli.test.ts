@@ -33,7 +33,16 @@ test("each flag is an option of its method, with the same default and minimum", 
       const schema = OPTIONS.shape[name.replace(/-(.)/g, (_, next) => next.toUpperCase())];
       const where = `${method} --${name}`;
       // These flags choose another method, which returns another document.
-      if (["status --worktrees", "wait --all", "wait --leave-unsubmitted"].includes(where)) {
+      if (
+        [
+          "status --worktrees",
+          "status --key",
+          "log --tasks",
+          "wait --key",
+          "wait --all",
+          "wait --leave-unsubmitted",
+        ].includes(where)
+      ) {
         continue;
       }
       assert.ok(schema, where);
