@@ -46,6 +46,17 @@ story(
   },
 );
 
+story("a waiting task is not blamed for lines that are on the branch", async ({ ada, ben }) => {
+  await ben(
+    `sed -i '10s/$/ ben/' list; save Cause; ${edit("1i top", "Innocent")} --title Innocent`,
+  );
+  await ada(edit("10s/$/ ada/", "Mine"));
+  await ben("git push -q origin HEAD~:main");
+  const text = await ada("agentq wait --wait-timeout 600", 1);
+  assert.match(text, /commit \w+ "Cause"/);
+  assert.doesNotMatch(text, /conflicts.*Innocent/);
+});
+
 story("a deletion names its task, and a direct push its commit", async ({ ada, ben }) => {
   await ben(`${edit("10d", "Delete")}; agentq wait; sed -i 1s/1/ben/ other; save Direct; git push -q
     echo 4 >> other; ${edit("2d", "Innocent")}; agentq wait`);

@@ -98,7 +98,7 @@ async function landingsAmong(
   return landings;
 }
 
-/** The conflicts with a waiting ticket. Each is caused by that ticket, or by one that it is built on. */
+/** The conflicts with a waiting ticket. Each is caused by that ticket, or by work that it is built on. */
 export async function conflictsWithTicket(
   clone: Repository,
   { queue, snapshot }: QueueView,
@@ -115,7 +115,7 @@ export async function conflictsWithTicket(
       message: (await queue.chains.find("queue", other, ticket, signal)).message,
     });
   }
-  return await createWorkingObjects(queue.origin, clone.objects).withLazyFetch(() => {
+  const conflicts = await createWorkingObjects(queue.origin, clone.objects).withLazyFetch(() => {
     const unlanded = new Set(commitsBetween(objects, snapshot.tip!, merge.theirs));
     const parentsOf = (commit: Oid) =>
       unlanded.has(commit) ? commitInfo(objects, commit).parents : [];
@@ -129,6 +129,14 @@ export async function conflictsWithTicket(
       };
     });
   }, signal);
+  if (conflicts.every(({ changedBy }) => changedBy?.length)) return conflicts;
+  const sides = { own: merge.ours, tip: snapshot.tip! };
+  const landed = await conflictsWithBranch(clone, { queue, snapshot }, sides, signal);
+  return conflicts.map((one) =>
+    one.changedBy?.length
+      ? one
+      : { ...one, changedBy: landed.find(({ path }) => path === one.path)?.changedBy ?? [] }
+  );
 }
 
 function explain(

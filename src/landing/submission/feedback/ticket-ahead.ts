@@ -1,6 +1,6 @@
 /** Tells a submitter that its ticket is going to conflict with one that waits ahead of it. */
 import { spell } from "../../../advice/spell.ts";
-import { mergeBases } from "../../../git/history/history.ts";
+import { isAncestor, mergeBases } from "../../../git/history/history.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../git/types.ts";
 import { isRegular } from "../../../merge/entry.ts";
@@ -117,6 +117,7 @@ async function findConflict(
     if (merged.isInherited) continue;
     const all = merged.merge.conflicts.map(({ path }) => path);
     const conflicts = await conflictsWithTicket(clone, session, merged, other, signal);
+    const isOnBranch = (commit: Oid): boolean => isAncestor(merged.objects, commit, snapshot.tip!);
     const causesOf = (index: number) => conflicts[index]!.changedBy ?? [];
     const paths = all.filter((_, index) =>
       causesOf(index).some(({ commit }) => commit === other.message.candidate)
@@ -124,9 +125,11 @@ async function findConflict(
     // Generated files are repaired without the agent.
     if (!paths.every(generatorLookup(config))) return { other, paths };
     // Unless the cause itself can be merged, as it cannot above a resolution, the first ticket that has its lines will do.
-    const cause = conflicts.flatMap(({ changedBy = [] }) => changedBy).find(({ task }) =>
-      task !== null
-    );
+    const causes = conflicts.flatMap(({ changedBy = [] }) => changedBy);
+    const unlanded = causes.filter(({ commit }) => !isOnBranch(commit));
+    // A conflict with the branch is not this ticket's doing, and its refusal names the cause.
+    if (causes.length > 0 && unlanded.length === 0) continue;
+    const cause = unlanded.find(({ task }) => task !== null);
     const caused = all.filter((_, index) =>
       !cause || causesOf(index).some(({ task }) => task === cause.task)
     );
