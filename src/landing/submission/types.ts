@@ -46,6 +46,8 @@ export interface Prepared {
   readonly isRepeat?: boolean;
   /** There was nothing to commit, and the message is not that of the commit. */
   readonly namesOtherWork?: boolean;
+  /** The first line of a `-m` that found nothing to commit. */
+  readonly givenSubject?: string;
   /** This call made the request from a refused one. */
   readonly isRepair?: boolean;
   /** The queue, if the caller has chosen it already. */

@@ -21,7 +21,7 @@ import type { Admission } from "./types.ts";
  */
 export function answerToEmpty(
   admission: Admission,
-  { request, isRepair, isRepeat, conflictAdvice }: Prepared,
+  { request, isRepair, isRepeat, givenSubject, conflictAdvice }: Prepared,
   { noWait, idempotent }: PipelineOptions,
 ): Queued | null {
   const { context, session, outbox, place, replace } = admission;
@@ -47,9 +47,10 @@ export function answerToEmpty(
   const { beforeStart = [] } = readNotes(clone);
   const task = (same ? [same] : own).findLast((one) => !beforeStart.includes(submissionMark(one)));
   const last = task && lastTicket(task);
+  const isAskedFor = isRepeat || givenSubject === task?.title;
   // An agent that knows of the landing, and waits for other work, must not get exit 0.
   const isOver = task &&
-    (taskState(task) === "given-up" || isOnBranch(last!) && last!.seen && !noWait && !isRepeat);
+    (taskState(task) === "given-up" || isOnBranch(last!) && last!.seen && !noWait && !isAskedFor);
   if (!last || last.ticket === null || isOver) {
     throw new AgentqError(
       "nothing-to-commit",

@@ -65,7 +65,9 @@ export async function prepareRequest(
   },
   warn: (text: string) => void,
   command: Command = "submit",
-): Promise<{ request: SubmitRequest; isRepeat: boolean; namesOtherWork?: boolean }> {
+): Promise<
+  { request: SubmitRequest; isRepeat: boolean; namesOtherWork?: boolean; givenSubject?: string }
+> {
   const { message, candidate, noVerify, verifyTimeout, createBranch } = options;
   const repository = context.repository();
   const terms = {
@@ -137,6 +139,7 @@ export async function prepareRequest(
     request: isUnnamed ? { ...request, subject } : request,
     isRepeat,
     namesOtherWork: !isRepeat,
+    givenSubject: subject,
   };
 }
 
