@@ -4,6 +4,8 @@ import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { command, commandLine } from "../../advice/command.ts";
+import { readSparseIndex } from "../../git/index/index-file.ts";
+import type { Repository } from "../../git/repository/repository.ts";
 import { queueFlagsOf } from "../call/caller.ts";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
@@ -138,7 +140,10 @@ async function writeFiles(
   const workflow = wantsWorkflow ? await workflowFor(context, project, rules) : null;
   // Without a hosted check, a squashed pull request would stay open.
   const check = rules.check ?? (workflow && { host: workflow.host, checks: [] });
-  const plan = planChecks(project, await readCi(project), verifyCmd);
+  const ci = await readCi(project);
+  const plan = planChecks(project, ci, verifyCmd);
+  const [given] = plan.settings.verify;
+  const isGiven = (run: string): boolean => run === verifyCmd || run === given?.run;
   const detected = workflow && rules.branch && verifyCmd === undefined
     ? await settingsForWorkflow(project, plan.settings, rules.branch)
     : plan.settings;
@@ -157,7 +162,10 @@ async function writeFiles(
   const files = contents.map(([path, content]) => {
     let action = addToFile(top, path, content);
     if (path === CONFIG_FILE && action === "kept" && verifyCmd !== undefined) {
-      action = fillChecks(top, settings);
+      const guess = planChecks(project, ci, undefined).settings;
+      const isKept = hasTrackedSettings(context.repository()) ||
+        guess.verify.some(({ run }) => isGiven(run));
+      action = fillChecks(top, settings, isKept ? null : initialSettings(guess, check, false));
     }
     if (action === "skipped") {
       warnings.push(
@@ -187,8 +195,7 @@ async function writeFiles(
   for (const { problem, remedy } of weakChecksIn(projectIn(top, isIgnored))) {
     warnings.push(`${problem}. ${remedy}`);
   }
-  const [given] = plan.settings.verify;
-  const checkStored = required.checks.some((run) => run === verifyCmd || run === given?.run);
+  const checkStored = required.checks.some(isGiven);
   if (verifyCmd !== undefined && !checkStored) {
     warnings.push(
       `${CONFIG_FILE} was not changed. Add ${JSON.stringify(given)} to its "verify".`,
@@ -204,6 +211,12 @@ async function writeFiles(
     ...(isPlanned && plan.leftOut.length > 0 && { leftOut: [...plan.leftOut] }),
     warnings,
   };
+}
+
+function hasTrackedSettings({ gitDir, objects }: Repository): boolean {
+  return readSparseIndex(join(gitDir, "index"), objects.format).entries.some(({ path }) =>
+    path === CONFIG_FILE
+  );
 }
 
 /** @throws `host-unsupported`, `usage` */

@@ -9,6 +9,7 @@ import { withChecks } from "./fill-checks.ts";
 import type { InitialSettings } from "./initial-settings.ts";
 import { SECTION_MARKER } from "./instructions.ts";
 import type { InitDocument } from "./schemas.ts";
+import { settingsText } from "./settings-text.ts";
 import { readFile } from "./work-tree-project.ts";
 
 type Action = InitDocument["files"][number]["action"];
@@ -29,10 +30,16 @@ export function addToFile(top: string, path: string, content: string): Action {
   }
 }
 
-export function fillChecks(top: string, settings: InitialSettings): Action {
+/** @param guess settings that may be replaced, if the file is exactly as they were written */
+export function fillChecks(
+  top: string,
+  settings: InitialSettings,
+  guess: InitialSettings | null,
+): Action {
   const full = join(top, CONFIG_FILE);
   const bytes = readFile(full);
-  const filled = bytes && withChecks(bytes, settings);
+  const isGuess = guess !== null && bytes?.toString() === settingsText(guess);
+  const filled = isGuess ? settingsText(settings) : bytes && withChecks(bytes, settings);
   if (filled === null) return "kept";
   writingTo(full, () => fs.writeFileSync(full, filled));
   return "updated";

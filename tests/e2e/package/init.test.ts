@@ -217,6 +217,12 @@ scenario("it counts what it left out, and fails on a check that it does not stor
   assert.equal((await runJson(agent, ["init"])).leftOut.length, 2);
 
   assert.equal((await runJson(agent, ["init", "--verify-cmd", "npm test"])).checkStored, true);
+  git(agent.dir, "add", "agentq.json");
+  await runJson(agent, ["init", "--verify-cmd", "npm run mine"], 1);
+  git(agent.dir, "reset", "-q");
+  assert.deepEqual((await runJson(agent, ["init", "--verify-cmd", "npm run mine"])).checks, [
+    "npm run mine",
+  ]);
   assert.equal((await runJson(agent, ["init", "--verify-cmd", "other"], 1)).checkStored, false);
   await runJson(agent, ["init", "--upgrade", "--apply", "--verify-cmd", "other"], 64);
   git(agent.dir, "config", "agentq.verify-cmd", "other");
