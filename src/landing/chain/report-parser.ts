@@ -26,7 +26,8 @@ const MERGE_STEPS =
   /^Run `.*`, unless the merge is already in progress in your clone\.\n(.*?), then run `.*?` and `.*?`\./m;
 
 /** A lander offers to drop or include the work below, which this clone knows to be a wanted task. */
-const WAYS_OUT = /\n(?:To land only your new work|If the earlier work should land too),.*/g;
+const WAYS_OUT =
+  /\n(?:To land only your new work|If the earlier work should land too|Only if the user asks you to land the earlier work after all),.*/g;
 const SYNC_STEP = /\nRun .*, which rebuilds your own commits on the branch\. Then submit again\./;
 
 /** False for a revert and for unrelated histories, which have their own advice. */

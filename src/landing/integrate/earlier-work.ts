@@ -5,6 +5,7 @@ import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
+import { isEnabled, type Requirement } from "../checks/requires.ts";
 import {
   changedPaths,
   hasCommit,
@@ -74,6 +75,7 @@ export async function refuseCancelledWork(
   ticket: TicketEntry,
   added: readonly Oid[],
   { cancelled }: Landings,
+  requirement: Requirement,
 ): Promise<Refusal | null> {
   const { candidate, agentq: { includes = [], copies = [], pr } = {} } = ticket.message;
   const after = awaitedBy(ticket).filter(({ commit }) =>
@@ -95,9 +97,18 @@ export async function refuseCancelledWork(
     }));
   const work = workOf(objects, held, added);
   if (work.every(({ commits }) => commits.length === 0)) return null;
-  const { setAside, include } = waysOut(ticket, held, work);
+  const needsRevival = pr === undefined && isEnabled(requirement, "lastingCancels");
+  const { setAside, include } = waysOut(
+    ticket,
+    held,
+    work,
+    needsRevival ? ", and you cancelled it yourself" : "",
+  );
+  const revive = advice`Only if the user asks you to land the earlier work after all, run: ${
+    command("reopen", held[0]!.ticket, { revive: true })
+  }`;
   const ways = pr === undefined
-    ? [setAside, include]
+    ? [setAside, include, ...needsRevival ? [revive] : []]
     : ["Take it out of the pull request.", include];
   return refusal(objects, REASONS.holdsCancelled, work, ways);
 }
@@ -186,6 +197,7 @@ function waysOut(
   { message }: TicketEntry,
   held: readonly Held[],
   work: readonly Work[],
+  condition = "",
 ): { setAside: Advice; include: Advice } {
   const { includes = [], pr } = message.agentq ?? {};
   const sync = command("sync", { setAside: shortIds(work.flatMap(({ commits }) => commits)) });
@@ -195,7 +207,7 @@ function waysOut(
       advice`To land only your new work, and keep the earlier work under a backup ref, run: ${sync} && ${
         command("submit")
       }`,
-    include: advice`If the earlier work should land too, run: ${
+    include: advice`If the earlier work should land too${condition}, run: ${
       command("submit", { pr, include })
     }`,
   };

@@ -79,7 +79,13 @@ export function createIntegrator(
     const history = provenance ? withRewrites(objects, provenance.rewrites) : objects;
     if (provenance && isEnabled(await configAt(tip), "earlierWork")) {
       const added = provenance.commits.flatMap(({ oid, kind }) => kind === "copy" ? [] : oid);
-      const refusal = await refuseCancelledWork(objects, ticket, added, landings!);
+      const refusal = await refuseCancelledWork(
+        objects,
+        ticket,
+        added,
+        landings!,
+        await configAt(tip),
+      );
       if (refusal) return refusal;
       const blocked = isEnabled(await configAt(tip), "separateTasks") &&
         await objects.withLazyFetch(

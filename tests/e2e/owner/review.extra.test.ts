@@ -132,7 +132,7 @@ scenario(
       const asked = await ben(`echo y | ${onTerminal("agentq approve 0")}`);
       assert.match(
         asked,
-        /\+One.*needs approval: db\/one.*Approve it\? \[y\/N\].*ticket 1: landed/s,
+        /\+One.*needs approval: db\/one.*Approve it\? \[y\/N\].*Task 0 landed/s,
       );
 
       await ada("agentq start; save Two db/two; agentq submit", 1);

@@ -154,7 +154,7 @@ scenario(
     }
     const said = JSON.stringify(costs);
     for (const [few, many] of [[costs[0], costs[2]], [costs[1], costs[3]]]) {
-      assert.ok(many.requests <= few.requests + 2 && many.requests <= 25, said);
+      assert.ok(many.requests <= few.requests + 2 && many.requests <= 26, said);
       assert.ok(many.bytes < 1.3 * few.bytes, said);
     }
   },

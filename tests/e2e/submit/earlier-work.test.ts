@@ -63,7 +63,11 @@ for (const [choice, landed] of [["docs"], ["docs", "version"]].entries()) {
       await ada("agentq cancel 0");
       const { reason, report } = await ben.json("wait 1");
       assert.deepEqual([reason, files()], ["contains a cancelled ticket", []]);
-      await ben(commandsIn(report)[choice]);
+      const next = /Then run (agentq submit.*)/.exec(await ben(commandsIn(report).at(-choice)));
+      if (next) {
+        const [reopen] = commandsIn(await ben(`${next[1]}; agentq wait`, 1));
+        await ben(`${reopen}; ${next[1]}; agentq wait`);
+      }
       assert.deepEqual(files(), landed);
     }));
 }
@@ -107,7 +111,7 @@ test("a repeated -m matches the whole subject, as it was given to a commit hook"
       count: 1,
       paths: ["x"],
     }]);
-    assert.equal((await ada.json("submit -m Fix")).reason, "nothing to land");
+    assert.equal((await ada.json("submit -m Fix")).error.code, "nothing-to-commit");
   }));
 
 test("a branch that does not require 0.5 only warns", () =>
