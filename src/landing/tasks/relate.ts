@@ -91,6 +91,8 @@ interface Case extends TaskFacts, Situation {
   readonly isStranded: boolean;
   /** The agent has amended a task above it. */
   readonly isUnderAmended: boolean;
+  /** The candidate is a task above it that has been saved, and is now delivered. */
+  readonly isUnderSaved: boolean;
 }
 
 const isLive = ({ state }: TaskFacts): boolean => state === "waiting" || state === "unqueued";
@@ -98,8 +100,8 @@ const isRewritten = ({ form }: TaskFacts): boolean => form === "amended" || form
 const isSynced = ({ needsSync, form }: TaskFacts): boolean | undefined =>
   needsSync && form === "rebuilt";
 const isSeparate = ({ policy }: Case): boolean => policy === "separate";
-const isUnderNextTask = ({ isUnseen, newWork }: Case): boolean | undefined =>
-  isUnseen && newWork === "commits";
+const isUnderNextTask = ({ isUnseen, newWork, isUnderSaved }: Case): boolean | undefined =>
+  isUnseen && (newWork === "commits" || isUnderSaved);
 const isOnRequeued = ({ below }: Case): boolean =>
   below.includes("requeue") || below.includes("repair");
 
@@ -174,7 +176,10 @@ export function relate(tasks: readonly TaskFacts[], situation: Situation): Relat
   for (const [index, task] of tasks.entries()) {
     const isLast = index === top && situation.newWork !== "commits";
     const isUnderAmended = tasks.slice(index + 1).some(({ form }) => form === "amended");
-    const position = { isLast, isStranded, isUnderAmended, below: relations };
+    const isUnderSaved = tasks.slice(index + 1).some((one) =>
+      one.isOwn && one.state === "unqueued"
+    );
+    const position = { isLast, isStranded, isUnderAmended, isUnderSaved, below: relations };
     const facts: Case = { ...task, ...situation, ...position };
     const [, relation] = TABLE.find(([applies]) => applies(facts))!;
     relations.push(relation);

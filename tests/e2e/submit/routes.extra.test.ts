@@ -116,6 +116,7 @@ const SITUATIONS = {
     async arrange({ ada, ben }) {
       await ada("save Broken broken.c; agentq submit --no-wait; save Grammar docs");
       await ben("agentq land");
+      await ada("agentq wait 0", 1);
     },
     stops: "earlier-work",
     repair: SET_ASIDE,
@@ -150,6 +151,15 @@ const SITUATIONS = {
     flags: "-m Feature",
     files: ["feature"],
     titles: ["Feature"],
+  },
+  "refused work that nobody has seen": {
+    async arrange({ ada, ben }) {
+      await ada("save Broken broken.c; agentq submit --no-wait; save Grammar docs");
+      await ben("agentq land");
+    },
+    stops: "blocked by another task",
+    repair: "agentq abandon 0 --keep-above",
+    files: ["docs"],
   },
 };
 
