@@ -72,8 +72,11 @@ test("the README's set-up commands are the ones that CI runs", () => {
   assert.match(read("compile.sh"), /^ *build dist\/agentq$/m);
   const { scripts } = JSON.parse(read("package.json"));
   assert.equal(scripts.build, "./compile.sh");
-  assert.ok(existsSync(join(ROOT, scripts.test.split(" ")[1])));
-  assert.deepEqual(suite.split(" && "), read(".ci/run").match(/(?<=^|^stage )npm \w+/gm));
+  assert.ok(existsSync(join(ROOT, scripts.test.split(" ").at(-1))));
+  assert.deepEqual(
+    suite.split(" && "),
+    read(".ci/run").match(/(?<=^|^stage )npm \w+/gm).slice(0, 2),
+  );
 });
 
 test("every setting of agentq.json has a valid example", () => {

@@ -101,7 +101,9 @@ scenario("submit reports the landing although the state directory was deleted", 
   const origin = makeOrigin();
   const a = makeAgent(origin);
   const candidate = agentCommit(a, { "a.txt": "a\n" });
-  const done = await run(a, ["submit", "--json", "--verify-cmd", `rm -rf '${a.state}'`]);
+  // The checkout goes with it, so only the second run gives a verdict.
+  const verify = `if mkdir '${a.dir}.deleted'; then rm -rf '${a.state}'; fi`;
+  const done = await run(a, ["submit", "--json", "--verify-cmd", verify]);
   assert.equal(done.status, 0, done.stderr + done.stdout);
   assert.equal(done.json.landed, candidate);
   assert.match(done.stderr, /could not delete the submission from the outbox/);
