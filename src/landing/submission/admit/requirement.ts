@@ -1,6 +1,7 @@
 /** Finds out which version the branch requires. The origin's tip decides, because a clone may not have fetched an upgrade. */
 import { isAgentqError } from "../../../errors.ts";
 import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
 import { branchConfigAt } from "../../checks/branch-config.ts";
@@ -11,8 +12,15 @@ import { upstreamOf, type View } from "./clone-view.ts";
 /** The steps of one call ask about the same tip, which is fetched at most once. */
 const resolved = new WeakMap<Origin, { tip: Oid; requirement: Requirement | null }>();
 
-/** @param candidate stands in for a branch of which nothing is known */
-export async function resolveRequirement(view: View, candidate: Oid | null): Promise<Requirement> {
+/**
+ * @param candidate stands in for a branch of which nothing is known
+ * @param willLand the call needs the tip later, so a full clone keeps what is fetched
+ */
+export async function resolveRequirement(
+  view: View,
+  candidate: Oid | null,
+  willLand = false,
+): Promise<Requirement> {
   const { context, session } = view;
   const { objects } = context.repository();
   const inClone = (commit: Oid | null): Requirement | null =>
@@ -22,7 +30,7 @@ export async function resolveRequirement(view: View, candidate: Oid | null): Pro
   const tip = session?.snapshot.tip;
   // No upgrade can go beyond the newest version, so such a clone saves the request.
   if (seen && (upstream === tip || requiresAtLeast(seen, NEWEST))) return seen;
-  const current = tip ? await readAtTip(context, session.origin, tip) : null;
+  const current = tip ? await readAtTip(context, session.origin, tip, willLand) : null;
   return current ?? seen ?? inClone(candidate) ?? { requires: null };
 }
 
@@ -42,8 +50,13 @@ const requirementAt = (objects: ObjectReader, commit: Oid): Requirement => ({
   requires: branchConfigAt(objects, commit).requires,
 });
 
-/** Leaves the clone as it is. Null if the settings cannot be read, which a lander reports. */
-async function readAtTip(context: Context, origin: Origin, tip: Oid): Promise<Requirement | null> {
+/** Null if the settings cannot be read, which a lander reports. */
+async function readAtTip(
+  context: Context,
+  origin: Origin,
+  tip: Oid,
+  keeps = false,
+): Promise<Requirement | null> {
   const known = resolved.get(origin);
   if (known?.tip === tip) return known.requirement;
   const read = (objects: ObjectReader): Requirement => requirementAt(objects, tip);
@@ -52,6 +65,10 @@ async function readAtTip(context: Context, origin: Origin, tip: Oid): Promise<Re
   try {
     if (direct) requirement = read(direct);
     else if (clone) {
+      const { objects, shallow, gitDir } = clone;
+      if (keeps && shallow.size === 0 && !objects.isPartial && !isReadOnly(gitDir)) {
+        await origin.fetch([tip], objects, { signal: context.signal });
+      }
       const { peek } = await import("../../../git/history/shallow-fetch.ts");
       requirement = await peek(origin, clone, read, context.signal);
     }

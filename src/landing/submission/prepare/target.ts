@@ -40,7 +40,7 @@ export async function openTarget(
   const view = { context, session, place };
   const admission: Admission = {
     ...view,
-    ...await resolveRequirement(view, request.candidate),
+    ...await resolveRequirement(view, request.candidate, !options.noWait),
     outbox: await createOutbox(context.stateDirectory, callerOf(context)).catch(fail),
     again: isRepair || options.again === true,
     replace: isRepair ? undefined : options.replace,
