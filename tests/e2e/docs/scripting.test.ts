@@ -30,7 +30,7 @@ async function withProject(body) {
   }
 }
 
-scenario("the commands print what the page shows", () =>
+scenario("agentq and jq print what the page shows", () =>
   withProject(async ({ ada }) => {
     await replay(stepsOf(PAGE), ada.dir, { env: { AGENTQ_STATE: ada.state } });
 

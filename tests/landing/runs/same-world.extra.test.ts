@@ -38,7 +38,16 @@ for (const transport of ["file", "http"]) {
         const onto = ahead.subject.commit;
         const { outcome } = await run(await request(onto, [candidate(), candidate()], LOOK));
         const local = kind === "full" ? ["only-here"] : [];
-        const expected = [onto, onto, onto, "f3", "f4", "v1.0", "aside", ...local, "v1.0", "2"];
+        const expected = [
+          `${onto} [agentq: 3 times]`,
+          "f3",
+          "f4",
+          "v1.0",
+          "aside",
+          ...local,
+          "v1.0",
+          "2",
+        ];
         assert.equal(outcome.report, expected.join("\n"));
         if (clone) assert.equal(git(clone, "rev-parse", "origin/main"), base);
       } finally {
