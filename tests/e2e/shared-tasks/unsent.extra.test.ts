@@ -59,6 +59,7 @@ for (
       await ada(`save Three three; git tag unsent; ${SUBMIT}`, 2);
       server.intercept = null;
       await ben(end);
+      await ada("agentq show 0");
       const question = await ada(`agentq start; ${SUBMIT} --candidate unsent`, 1);
       await ada(`${hintAfter("and abandon the earlier work", question)}; agentq wait`);
       assert.deepEqual(titles(), expected);
