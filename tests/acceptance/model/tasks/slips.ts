@@ -53,6 +53,8 @@ export const SLIPS = {
     const { worker } = turn;
     const task = await failedTask(turn);
     if (!task) return;
+    // It reads the refusal before it writes a fix. Work above an unseen refusal is a new task.
+    await worker.must("agentq", "show", ...wordsFor(task));
     worker.improve(task);
     const { text } = await worker.run(["agentq", "submit", "-m", "Fix the check", "--no-wait"]);
     await worker.pursue(...commandAfter("If this change repairs", text));
