@@ -4,7 +4,10 @@ import { spawn } from "node:child_process";
 import http from "node:http";
 import https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
-import { gitEnv } from "../../helpers/git.ts";
+import { git, gitEnv } from "../../helpers/git.ts";
+
+/** `git http-backend` would start one more process for every request. */
+const BACKEND = `${git("/", "--exec-path")}/git-http-backend`;
 
 export interface Exchange {
   readonly method: string;
@@ -75,8 +78,10 @@ export async function serveGit(
       return;
     }
     const [path = "", query = ""] = exchange.url.split("?");
-    const child = spawn("git", ["http-backend"], {
+    const child = spawn(BACKEND, {
       env: {
+        // Otherwise every push starts git again, to find that there is nothing to collect.
+        GIT_CONFIG_PARAMETERS: "'receive.autogc=false'",
         ...gitEnv(options.env),
         GIT_PROJECT_ROOT: root,
         GIT_HTTP_EXPORT_ALL: "1",
