@@ -103,6 +103,7 @@ export class Team {
     let steps = [first];
     let submit = first[1] === "submit" ? first : ["agentq", "submit"];
     let landing: Landing | undefined;
+    let advice = "";
     for (let count = 0; steps.length > 0; count++) {
       assert.ok(count < MAX_COMMANDS, "The hints do not lead to the goal.");
       let command = steps.shift();
@@ -135,6 +136,10 @@ export class Team {
       if (goal.onlyQueues && command[1] === "submit" && output.status === 0 && !agent.isRepairing) {
         break;
       }
+      // The shell runs both halves of a hint, before the agent can read a warning of the first.
+      const isChained = advice.includes(`${command.join(" ")} && ${steps[0]?.join(" ")}`);
+      if (isChained && command[1] === "sync" && output.status === 0) continue;
+      advice = output.text;
       const next = await this.stepsAfter(agent, command, output, goal);
       steps = next.some((step) => isLanding(step) || step.length === 1)
         ? next

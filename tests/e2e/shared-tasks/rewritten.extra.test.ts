@@ -54,6 +54,21 @@ for (const [hint, kept] of [["To keep that task", "fixed"], ["To give those chan
   });
 }
 
+for (const isDroppedByGit of [false, true]) {
+  const also = isDroppedByGit ? ", but not one that the rebase dropped" : "";
+  story(`a rebased task may lack a commit that was set aside${also}`, async (world) => {
+    const { ada, ben, origin } = world;
+    await ada("save Bad bad.c; save Extra extra; save One one; agentq submit", 1);
+    await ben("save Ben ben; git push -q");
+    const editor = isDroppedByGit ? "sed -i /Extra/d" : "true";
+    await ada(`git fetch -q; GIT_SEQUENCE_EDITOR='${editor}' git rebase -qi origin/main`);
+    await ada("agentq sync --set-aside $(git log -1 --format=%H -- bad.c)");
+    const text = await ada("agentq submit", isDroppedByGit ? 1 : 0);
+    if (isDroppedByGit) assert.match(text, /would undo the changes of task 0 .* to extra$/m);
+    else assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "extra\none");
+  });
+}
+
 story("a draft is carried into a repair that has conflicts", async ({ ada, ben, origin }) => {
   await ada(`save One list one; ${SUBMIT}; echo fixed > one`);
   await ben("save Ben list; git push -q; agentq land");

@@ -3,10 +3,12 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
 import { shortIds } from "../../integrate/earlier-work.ts";
+import { recordedIn } from "../../integrate/provenance/headers.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { outdatedCommits } from "../../tasks/copies.ts";
-import { endOf, isMerge } from "../../tasks/holdings.ts";
+import { endOf, isMerge, orElse } from "../../tasks/holdings.ts";
 import { union } from "../../tasks/inherit.ts";
 import { argumentFor, describeTask, fieldsFor, wordsFor } from "../../tasks/naming.ts";
 import { isHeld } from "../../tasks/relate.ts";
@@ -23,17 +25,28 @@ export function assertForward(clone: Repository, stack: Stack, request: SubmitRe
       continue;
     }
     if (request.task === task.id || form === "combined" || isOwn && !task.shared) continue;
-    const { undone, dropped } = heldVersion(
-      clone,
-      tasks,
-      task,
-      placeOfHolding(related, one, request.candidate),
-      upstream,
-    );
+    const place = placeOfHolding(related, one, request.candidate);
+    const { undone, dropped } = heldVersion(clone, tasks, task, place, upstream);
     // A rebuild drops only what the agent has set aside, or what was removed from the branch.
-    const lost = union(undone, task.shared && form !== "rebuilt" ? dropped : []);
+    let missing = task.shared && form !== "rebuilt" ? dropped : [];
+    if (missing.length > 0 && form === "rebased") {
+      const source = {
+        base: place.base && beforeRebuilds(clone, place.base),
+        head: beforeRebuilds(clone, place.head),
+      };
+      const byRebase = heldVersion(clone, tasks, task, source, upstream).dropped;
+      missing = missing.filter((path) => byRebase.includes(path));
+    }
+    const lost = union(undone, missing);
     if (lost.length > 0) throw wouldUndo(clone, stack, one, request, lost);
   }
+}
+
+/** The commit of which agentq has made this copy. Any other commit stands for itself. */
+function beforeRebuilds(clone: Repository, commit: Oid): Oid {
+  const [source, ...others] = orElse([], () => recordedIn(clone.objects, commit).sources);
+  const isCopy = source !== undefined && others.length === 0 && clone.objects.has(source);
+  return isCopy ? beforeRebuilds(clone, source) : commit;
 }
 
 function wouldUndo(
