@@ -9,6 +9,7 @@ import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command, EXIT, ticketOrCommit, ticketOrTask } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
+import { taskLabel } from "../output/states.ts";
 
 /** A command that waits for one ticket and prints its result. */
 function waiting(
@@ -97,11 +98,12 @@ export const cancel: CommandModule = command(async ({ client, args, options, pri
     print(document, () => `too late: the ticket already has a result\n${describe(document)}`);
     return document.reason === "cancelled" ? 0 : 1;
   }
-  const { ticket, cancelled, decision } = document;
+  const { ticket, number, cancelled, decision } = document;
+  const name = taskLabel(`ticket ${ticket}`, number);
   if (decision) {
     print(
       document,
-      () => `ticket ${ticket} is ${decision.kind}. Its commits stay in the clone that made them.`,
+      () => `${name} is ${decision.kind}. Its commits stay in the clone that made them.`,
     );
     return 0;
   }
@@ -109,8 +111,8 @@ export const cancel: CommandModule = command(async ({ client, args, options, pri
     document,
     () =>
       cancelled
-        ? `ticket ${ticket} is cancelled. Its commits stay in the clone that made them.`
-        : `too late: ticket ${ticket} is already on the branch, or is being published. A lander will record its result.`,
+        ? `${name} is cancelled. Its commits stay in the clone that made them.`
+        : `too late: ${name} is already on the branch, or is being published. A lander will record its result.`,
   );
   return cancelled ? 0 : 1;
 });

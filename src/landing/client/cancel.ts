@@ -49,9 +49,10 @@ export async function run(
   const needsLedger = mayBeShared(session.snapshot) || session.snapshot.claimsHead !== undefined;
   const task = needsLedger ? await taskOfTicket(context, session, ticket) : undefined;
   const isWithdrawn = task?.claim?.withdrawn.includes(ticket) && task.last.ticket === ticket;
-  const document = task && (task.row.shared || isWithdrawn)
+  const outcome = task && (task.row.shared || isWithdrawn)
     ? await cancelTask(context, session, task, reason)
     : await cancelTicket(context, session, ticket, reason);
+  const document = task?.row.shared ? { ...outcome, number: task.number } : outcome;
   await context.report(document);
   return document;
 }

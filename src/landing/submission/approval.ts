@@ -3,12 +3,14 @@ import { isAgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
 import type { LandingSession } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
+import { ownTaskNumber } from "../call/ticket-name.ts";
 import { readDecisions } from "../chain/decision-log.ts";
 import { decisionOn } from "../chain/decisions.ts";
 import { findResult, hasResult } from "../chain/early.ts";
 import type { Result } from "../chain/messages.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
+import { taskOrTicketName } from "../chain/task-names.ts";
 import { readControl } from "../lease/control.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import { charge } from "../outbox/wait-for-holder.ts";
@@ -40,9 +42,7 @@ export async function followApproval(pipeline: Pipeline, queued: Queued): Promis
     const decision = await decisionOn(session.queue, session.snapshot, result, signal);
     if (decision?.kind === "approved") {
       for (const record of records) await forgetReported(context, outbox!, session, record);
-      context.progress.line(
-        `ticket ${ticket} was approved, and continues as ticket ${decision.as}`,
-      );
+      context.progress.line(describeApproval(result.agentq?.number, decision));
       return await followApproval(pipeline, { session, ticket: decision.as, outbox, records: [] });
     }
     const isNews = task ? hasUnseenRefusal(task) : records.length > 0;
@@ -51,9 +51,20 @@ export async function followApproval(pipeline: Pipeline, queued: Queued): Promis
       return { ...queued, session };
     }
     if (budget.left <= 0) return null;
-    context.progress.update(`ticket ${ticket} waits for a person's approval`);
+    context.progress.update(
+      `${taskOrTicketName(result.agentq?.number, ticket)} waits for a person's approval`,
+    );
     session = await charge(budget, () => readLater(pipeline, session));
   }
+}
+
+function describeApproval(
+  task: number | undefined,
+  decision: { ticket: number; as: number },
+): string {
+  return task === undefined
+    ? `ticket ${decision.ticket} was approved, and continues as ticket ${decision.as}`
+    : `task ${task} was approved`;
 }
 
 /** The waiting ticket that an approval gave this commit. No outbox has it, so a submit would ask for another approval. */
@@ -73,9 +84,7 @@ export async function waitingApproval(
   const ticket = decision.as;
   if ((await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket)) return null;
   await refreshTasks(tasksOf(context), session, signal);
-  context.progress.line(
-    `ticket ${decision.ticket} was approved, and continues as ticket ${ticket}`,
-  );
+  context.progress.line(describeApproval(ownTaskNumber(context, queue, ticket), decision));
   ignoredOptions(await queue.chains.find("queue", snapshot.queue!, ticket, signal), request)
     .forEach(warn);
   return { session, ticket, outbox, records: [] };

@@ -153,12 +153,12 @@ test("cancelling one of the two tickets from another clone cancels both", () =>
 
 test("an aborted resolution leaves the ticket queued, and the next change is a task of its own", () =>
   withConflict(async ({ ada, ben, offer, titles }) => {
-    assert.match(await ada("agentq reopen t1 --with 7", 64), /ticket 7 is not ahead of it/);
+    assert.match(await ada("agentq reopen t1 --with 7", 64), /task 7 is not ahead of it/);
     await ada(
       `${offer}; ${KEEP_BOTH}; agentq reopen --abort; test ! -e .git/MERGE_HEAD; ${offer}; agentq sync --abort`,
     );
     await ben("agentq cancel 0");
-    assert.match(await ada(offer, 64), /ticket 0 will not land/);
+    assert.match(await ada(offer, 64), /task 0 will not land/);
     await ada("echo x > next; agentq submit -m Next");
     assert.deepEqual(titles(), ["Visits", "Next"]);
   }));

@@ -12,7 +12,7 @@ test("setting the lowest task aside withdraws only that one", () =>
     assert.deepEqual(hints, ["agentq cancel 0"]);
     assert.equal(
       await ada(hints[0]),
-      "ticket 0 is cancelled. Its commits stay in the clone that made them.\n",
+      "task 0 is cancelled. Its commits stay in the clone that made them.\n",
     );
     await ada("agentq submit");
     assert.deepEqual([titles(), files()], [["Two", "Three"], ["three", "two"]]);
@@ -21,7 +21,7 @@ test("setting the lowest task aside withdraws only that one", () =>
 test("cancel warns of a ticket that includes the cancelled one", () =>
   withWorld(async ({ ada }) => {
     await ada(`${queue("One", "one")}; ${queue("Two", "two", "--include t1")}`);
-    assert.match(await ada("agentq cancel 0"), /can still land with ticket 1/);
+    assert.match(await ada("agentq cancel 0"), /can still land with task 1/);
   }));
 
 test("a conflicted revert that is made by hand can be closed", () =>

@@ -40,10 +40,11 @@ export async function resolveWith(
   const task = tasksOf(context).get(name)!;
   if (taskState(task) !== "waiting" || snapshot.tip === null) return null;
   const last = lastTicket(task);
+  const given = `${task.shared ? "task" : "ticket"} ${ticket}`;
   ticket = await currentTicket(context, session, ticket);
-  if (ticket >= last.ticket!) throw nothingToResolve(task, `ticket ${ticket} is not ahead of it`);
+  if (ticket >= last.ticket!) throw nothingToResolve(task, `${given} is not ahead of it`);
   if (!await canLand(context, session, ticket)) {
-    throw nothingToResolve(task, `ticket ${ticket} will not land`);
+    throw nothingToResolve(task, `${given} will not land`);
   }
 
   const worktree = await openWorktree(context);

@@ -5,6 +5,7 @@ import { hasHalfWrittenMerge } from "../../../git/merge-state/in-progress-journa
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../git/types.ts";
 import { spell } from "../../../advice/spell.ts";
+import { ownTicketName } from "../../call/ticket-name.ts";
 import { findResult, landingsOf } from "../../chain/early.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { readControl } from "../../lease/control.ts";
@@ -52,9 +53,9 @@ export async function warnOfConflict(
     const merge = { tip, candidate, landings };
     const { paths, areGenerated } = await previewConflicts(repository, origin, merge, signal);
     if (paths.length === 0) return;
-    const conflict = `ticket ${ticket} conflicts with ${queue.names.branchName} in ${
-      listPaths(paths)
-    }`;
+    const conflict = `${
+      ownTicketName(context, queue, ticket)
+    } conflicts with ${queue.names.branchName} in ${listPaths(paths)}`;
     if (areGenerated && regenerates) {
       return context.progress.line(`${conflict}, which will be regenerated when its turn comes`);
     }

@@ -5,6 +5,7 @@ import { describeClosing } from "../../chain/decision-text.ts";
 import { decisionOn, isClosing } from "../../chain/decisions.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
+import { taskOrTicketName } from "../../chain/task-names.ts";
 import type { ResultDocument } from "../../schemas.ts";
 
 /** In both cases the advice to repair the task is replaced. */
@@ -28,7 +29,8 @@ export async function withDecision(
     return { ...ended, decision, report: text, command };
   }
   if (reason !== REASONS.approval) return document;
-  const advice =
-    `Tell the user that ticket ${ticket} waits for them. To begin other work meanwhile, run ${command}`;
+  const advice = `Tell the user that ${
+    taskOrTicketName(document.number, ticket)
+  } waits for them. To begin other work meanwhile, run ${command}`;
   return { ...rest, report: `${report}\n${advice}`, command };
 }

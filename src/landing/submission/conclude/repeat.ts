@@ -1,4 +1,5 @@
 /** Answers a repeated `submit` with the commit's earlier result instead of a new ticket. */
+import { taskOrTicketName } from "../../chain/task-names.ts";
 import { withWarnings } from "../../documents.ts";
 import { REASONS, tipOfResult } from "../../lander/result.ts";
 import { isSame } from "../../outbox/matching.ts";
@@ -38,7 +39,9 @@ export async function reportEarlier(
     if (ignoredOptions(entry, request).length > 0) return null;
   }
   context.progress.line(
-    `${candidate.slice(0, 12)} was submitted before, as ticket ${ticket}` +
+    `${candidate.slice(0, 12)} was submitted before, as ${
+      taskOrTicketName(result.message.agentq?.number, ticket)
+    }` +
       (landed ? "" : ". To queue it again, add --again."),
   );
   const own = records.filter((one) => one.ticket === ticket);

@@ -52,14 +52,14 @@ async function currentDocument(
   if (next) return { ...document, command: spell(...next) };
   const isHere = reason === REASONS.nothing && context.repositoryOrNull()?.objects.has(candidate);
   const landing = isHere ? await earlierResult(context, session, candidate) : result;
-  const { landed, ticket, tip } = (landing ?? result).message;
+  const { landed, ticket, tip, agentq } = (landing ?? result).message;
   if (!landed || landed === session.lastTip()) return document;
   const { describeUndone, howUndone, isByAnother } = await import("./standing.ts");
   // A clone that has only caught up with somebody else's landing must not be advised to land that again.
   if (isHere && landed === candidate && isByAnother(context, candidate)) return document;
   const undone = await howUndone(context, session, { ticket, tip, landed });
   if (undone === null) return document;
-  const [report, { how }] = [describeUndone(ticket, undone), undone];
+  const [report, { how }] = [describeUndone(ticket, undone, agentq?.number), undone];
   const command = undone.why === undefined ? undone.command : spell("sync");
   const { machine: _machine, verified: _verified, ...rest } = document;
   return { ...rest, outcome: "refused", reason: how, landed: null, report, undone, command };

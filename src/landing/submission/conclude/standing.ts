@@ -177,16 +177,18 @@ async function ticketOf(
 export function describeUndone(
   landedAs: number,
   { how, ticket, commit, command, why }: Undone,
+  task?: number,
 ): string {
+  const name = task === undefined ? `Ticket ${landedAs}` : `Task ${task}`;
   if (how === "removed") {
-    return `Ticket ${landedAs} landed, but was removed from the branch. To drop it from your clone too, run ${command}`;
+    return `${name} landed, but was removed from the branch. To drop it from your clone too, run ${command}`;
   }
   const by = ticket === null ? `commit ${commit!.slice(0, 12)}` : `ticket ${ticket}`;
   if (why !== undefined) {
-    return `Ticket ${landedAs} landed, but ${by} reverted it. ${why}\nTo go on without it, run ${
+    return `${name} landed, but ${by} reverted it. ${why}\nTo go on without it, run ${
       spell("sync")
     }\n` +
       `Only if the user asks you to land it again, run ${command}`;
   }
-  return `Ticket ${landedAs} landed, but ${by} reverted it. To land it again, run ${command}`;
+  return `${name} landed, but ${by} reverted it. To land it again, run ${command}`;
 }

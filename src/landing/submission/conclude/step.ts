@@ -29,6 +29,13 @@ export function withStep(
 export function withRepairStep(document: ResultDocument, flags: () => Flags): ResultDocument {
   const { number, reason, blame, command, report } = document;
   if (number === undefined || command !== undefined) return document;
+  if (reason === REASONS.blocked) {
+    // The stored steps would land or drop the task below, whose repair may be on its way.
+    return withStep(document, {
+      sentence: `Task ${number} is built on a task that has not landed. To see what it needs`,
+      command: spell("status", number, flags()),
+    });
+  }
   const needsEdit = reason === REASONS.merge
     ? hasMergeSteps(report)
     : isMergeRefusal(reason) || reason === "protected path changed" || blame === "ticket";

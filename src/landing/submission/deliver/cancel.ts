@@ -92,7 +92,7 @@ export async function cancelIfClosed(
   await closeTicket(queue, snapshot, { ...closing, ticket, candidate }, signal);
   throw new AgentqError(
     "task-cancelled",
-    `ticket ${ticket} was cancelled: ${describeClosing(closing)}`,
+    `task ${follows.first} was cancelled: ${describeClosing(closing)}`,
   );
 }
 

@@ -7,6 +7,7 @@ import { isAncestor } from "../../../git/history/history.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { hasResult } from "../../chain/early.ts";
+import { nameOfTicket } from "../../chain/task-names.ts";
 import { readControl } from "../../lease/control.ts";
 import { isForQueue, mayBeSame } from "../../outbox/matching.ts";
 import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
@@ -45,7 +46,7 @@ export async function dependentsOfCancelled(
       if (!contains(context.repositoryOrNull(), other.candidate, candidate)) continue;
       const cancel = spell("cancel", other.ticket, queue.flags);
       warnings.push(
-        warningFor(candidate, `ticket ${other.ticket}`, `To cancel that too, run ${cancel}`),
+        warningFor(candidate, nameOfTicket(other), `To cancel that too, run ${cancel}`),
       );
     }
     const kept = await (await outboxOrNull(context))?.list({ undelivered: true }) ?? [];

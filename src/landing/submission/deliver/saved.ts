@@ -1,4 +1,5 @@
 /** Delivers the submissions that wait in the outbox. */
+import { ownTicketName } from "../../call/ticket-name.ts";
 import { stateOf } from "../../outbox/state.ts";
 import type { AgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -102,9 +103,9 @@ async function deliverEach(
       if (one !== null && !delivered.has(one.submission)) {
         delivered.add(one.submission);
         context.progress.line(
-          `delivered ${
-            record.candidate.slice(0, 12)
-          } from the outbox as ticket ${one.ticket} of ${one.branch}`,
+          `delivered ${record.candidate.slice(0, 12)} from the outbox as ${
+            ownTicketName(context, session.queue, one.ticket)
+          } of ${one.branch}`,
         );
       }
     } catch (error) {

@@ -1,4 +1,5 @@
 /** Withdraws the submissions that a candidate replaces. */
+import { ownTaskNumber } from "../../call/ticket-name.ts";
 import { ticketOf, unnotedTicket } from "../../submit/find-ticket.ts";
 import { spell } from "../../../advice/spell.ts";
 import { systemClock } from "../../../platform/clock.ts";
@@ -146,12 +147,16 @@ async function cancelAll(
   const cancelled: number[] = [];
   for (const [ticket, why] of tickets) {
     const outcome = await cancelIn(context, session, ticket);
+    const number = ownTaskNumber(context, session.queue, ticket);
+    const name = number === undefined
+      ? `ticket ${ticket}`
+      : `the earlier version of task ${number}`;
     if (outcome === "cancelled") {
       cancelled.push(ticket);
-      warn(`cancelled ticket ${ticket}, because ${why}`);
+      warn(`cancelled ${name}, because ${why}`);
     } else if (outcome === "on-branch" || outcome.message.landed) {
       warn(
-        `this commit replaces ticket ${ticket}, but that has already landed. Its changes stay on the branch. ` +
+        `this commit replaces ${name}, but that has already landed. Its changes stay on the branch. ` +
           `To undo any of them, run ${spell("sync")} and submit a new commit.`,
       );
     }

@@ -27,8 +27,9 @@ import { labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
 import { createAssembler } from "../../train/assembler.ts";
 import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
 import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
+import { currentTicket } from "../sharing/lookup.ts";
 import type { Pipeline } from "../types.ts";
-import { nameOfTicket } from "../../chain/task-names.ts";
+import { nameOfTicket, taskNumberOf } from "../../chain/task-names.ts";
 import { conflictsWithTicket } from "./conflict-causes.ts";
 import type { Task } from "../../tasks/task.ts";
 import type { ConflictCause } from "../../result-schema.ts";
@@ -79,7 +80,11 @@ export async function predictConflict(
   const title = quoteTitle(cause?.title ?? (agentq?.title || agentq?.subject || ""));
   const fact = `${labelOf(task)} conflicts in ${listPaths(paths)} with ${name} ${title}, ` +
     "and will be refused if that one lands.";
-  const command = spell("reopen", { with: ticket }, ...wordsFor(task));
+  // While a task has two waiting tickets, its number stands for the first.
+  const number = taskNumberOf(other.message) ?? ticket;
+  const isSame = number === ticket ||
+    await currentTicket(context, { ...session, snapshot }, number) === ticket;
+  const command = spell("reopen", { with: isSame ? number : ticket }, ...wordsFor(task));
   return { fact, offer: `To resolve the conflict while both are checked, run ${command}` };
 }
 
