@@ -84,6 +84,7 @@ const SHARDS = 8;
 const SLOWEST: readonly string[] = [
   "e2e/package/install.",
   "e2e/package/arm64.",
+  "landing/tasks/checkpoint.",
   "acceptance/",
   "e2e/agents/tasks/",
   "e2e/stacks/",

@@ -117,7 +117,8 @@ for (const [previous, release] of RELEASES) {
 
   for (const manual of [previous, release]) {
     const subject = `settings of ${release}, manual of ${manual}`;
-    for (const [page, setup] of sample(toursOf(manual), 3)) {
+    const thinning = release === RELEASES.at(-1)[1] ? 1 : 2;
+    for (const [page, setup] of sample(toursOf(manual), 3 * thinning)) {
       test(`${subject}: the steps of ${page}`, LIMIT, () => {
         const steps = stepsOf(pagesOf(manual).get(page));
         const script = steps.map(({ command }) => command).join("\n");
@@ -130,7 +131,7 @@ for (const [previous, release] of RELEASES) {
         .filter((block) => COMPARED.test(block) && !NOT_RUN.test(block))
         .filter(isNew);
       assert.ok(blocks.length >= 3);
-      const failures = sample(blocks, 5).flatMap((block) => {
+      const failures = sample(blocks, 5 * thinning).flatMap((block) => {
         try {
           compareExample(release, block);
           return [];

@@ -20,7 +20,7 @@ export interface GiteaRepository extends HostedRepository {
  * Each hook starts Gitea's large binary, which takes most of a test's time. Protection and pull requests depend
  * only on the receive hooks of branches. gitea.test.ts pushes the queue's refs through unchanged hooks.
  */
-function limitHooksToBranches(dir: string): void {
+export function limitHooksToBranches(dir: string): void {
   rmSync(join(dir, "hooks/update"));
   for (const hook of ["pre-receive", "post-receive"].map((name) => join(dir, "hooks", name))) {
     const script =

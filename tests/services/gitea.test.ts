@@ -8,6 +8,8 @@ import { doctor } from "../e2e/harness/doctor.ts";
 import { makeOrigin, type TestOrigin, tipOf } from "../e2e/harness/origin.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { git, tempDir } from "../helpers/git.ts";
+import { LONG } from "../helpers/size.ts";
+import { limitHooksToBranches } from "./gitea-repository.ts";
 import { startGitea } from "./gitea.ts";
 
 const gitea = await startGitea({ ownGit: true });
@@ -21,6 +23,9 @@ const WAYS = {
   "embedded-ssh": { base: gitea.ssh, env: { HOME: gitea.home } },
 };
 
+/** At the quick size, only these run Gitea's hooks for the queue's refs too. */
+const WITH_ALL_HOOKS = ["sha256", "protected", "lfs-ssh"];
+
 async function repository(name: string, base: string, format = "sha1"): Promise<TestOrigin> {
   await gitea.api("POST", "/user/repos", {
     name,
@@ -29,11 +34,9 @@ async function repository(name: string, base: string, format = "sha1"): Promise<
     auto_init: true,
     default_branch: "main",
   });
-  return {
-    ...makeOrigin(),
-    dir: join(gitea.repositories, `${name}.git`),
-    url: `${base}/${name}.git`,
-  };
+  const dir = join(gitea.repositories, `${name}.git`);
+  if (!LONG && !WITH_ALL_HOOKS.includes(name)) limitHooksToBranches(dir);
+  return { ...makeOrigin(), dir, url: `${base}/${name}.git` };
 }
 
 // Each push starts Gitea several times, for its hooks.

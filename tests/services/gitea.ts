@@ -64,8 +64,10 @@ INSTALL_LOCK = true
 ENABLED = false
 `,
     );
+  // Each hook starts Gitea again, and would spend over a third of its time on garbage collection.
+  const memory = ["GOGC=off", "GOMEMLIMIT=512MiB"];
   // Gitea keeps git's settings in a home of its own.
-  const command = ["-u", "GIT_CONFIG_GLOBAL", program, ...where];
+  const command = ["-u", "GIT_CONFIG_GLOBAL", ...memory, program, ...where];
   const gitea = (words: string): string => {
     const run = spawnSync("env", [...command, ...words.split(" ")], {
       env: gitEnv(),

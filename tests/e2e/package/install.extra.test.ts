@@ -47,7 +47,7 @@ function copyOfSource() {
   return copy;
 }
 
-/** Installs into an empty folder, and runs the demo there. */
+/** Installs into an empty folder. */
 async function install(...args) {
   const project = tempDir();
   const allowScripts = { ssh2: false, "cpu-features": false };
@@ -55,7 +55,6 @@ async function install(...args) {
   await npm(project, "install", ...args);
   const agentq = join(project, "node_modules/.bin/agentq");
   const env = { PATH: await barePath(), HOME: tempDir(), TMPDIR: tempDir() };
-  assert.equal(JSON.parse(await exec(project, [agentq, "demo", "--json"], env)).good, true);
   return { project, agentq, env, installed: join(project, "node_modules/agentq") };
 }
 
@@ -110,6 +109,7 @@ scenario("from the tarball: the command, and the library under Bun, Deno and Nod
   assert.ok(modeOf("examples/night/night.sh") & 0o100);
   assert.ok(modeOf("docs/schemas/agentq.json.json"));
   const { project, agentq, env } = await install(join(source, filename), "--ignore-scripts");
+  assert.equal(JSON.parse(await exec(project, [agentq, "demo", "--json"], env)).good, true);
 
   write(project, "main.ts", PROGRAM);
   write(project, "thread.js", THREAD);
@@ -170,7 +170,13 @@ scenario("from the tarball: the command, and the library under Bun, Deno and Nod
 scenario("from a git URL: the command, and the built library", async () => {
   const source = makeRepo(copyOfSource());
   commit(source, "The source", {});
-  const { project, installed, env } = await install(`git+file://${source}`);
+  const { project, agentq, installed, env } = await install(`git+file://${source}`);
+  const agent = makeAgent(makeOrigin(), { env });
+  agentCommit(agent, { file: "1\n" });
+  assert.match(
+    await exec(agent.dir, [agentq, "submit", "--verify-cmd", "true"], agent.env),
+    /landed/,
+  );
   const code = 'import { openClient } from "agentq"; console.log(typeof openClient);';
   assert.equal(await exec(project, [tool("deno"), "eval", code], env), "function\n");
   assert.ok(fs.existsSync(join(installed, "dist/lib/mod.d.ts")));

@@ -30,7 +30,11 @@ function agentIn(dir, name, program) {
     AGENTQ_POLL: "0.1",
     AGENTQ_LEASE_TTL: "4",
   };
-  write(home, ".gitconfig", `[user]\n\tname = ${name}\n\temail = ${name}@example.com\n`);
+  write(
+    home,
+    ".gitconfig",
+    `[user]\n\tname = ${name}\n\temail = ${name}@example.com\n[maintenance]\n\tauto = false\n`,
+  );
 
   function start(script) {
     const child = spawn("sh", ["-ec", `${SAVE}\n${script}`], { cwd: dir, env });
