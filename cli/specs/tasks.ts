@@ -52,10 +52,10 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
     }, {
       name: "with",
       kind: "integer",
-      value: "TICKET",
+      value: "N",
       min: 0,
       argvOnly: true,
-      description: "keep the task queued, and resolve its conflict with this ticket ahead",
+      description: "keep the task queued, and resolve its conflict with task or ticket N ahead",
     }],
     examples: ["agentq reopen 7", "agentq reopen --next", "agentq reopen --abort"],
     load: load("reopen"),
