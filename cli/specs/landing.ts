@@ -81,6 +81,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["revert"],
+    brief: true,
     summary: "Undo a landed ticket or a commit through the queue, and wait for the result",
     details:
       "The commit undoes exactly what the ticket changed on the branch, and passes the usual checks. Your\n" +
@@ -130,6 +131,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["land"],
+    brief: true,
     summary: "Check and land the queued tickets, then exit",
     flags: [
       {
@@ -175,6 +177,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["approve"],
+    brief: true,
     summary: "Read and approve a ticket that changes paths under review",
     details:
       "This command is for people. It prints the patch and asks. It then queues exactly that commit as a new\n" +
@@ -254,6 +257,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["doctor"],
+    brief: true,
     summary: "Check this machine, the clone and the origin, and suggest fixes",
     details: "Each check reports ok, warn, fail or skip. Exits 1 if any check fails.\n" +
       "To test write access, doctor makes two harmless pushes: it adds an entry to the queue's lock if that\n" +

@@ -10,6 +10,7 @@ const submitFlags = (...names: string[]): FlagSpec[] =>
 export const SETUP_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["init"],
+    brief: true,
     summary: "Set up a project: write agentq.json and instructions for agents",
     details:
       "Finds the project's packages, also in subfolders, and makes their tests required checks in agentq.json,\n" +
@@ -64,6 +65,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["try"],
+    brief: true,
     summary: "Merge and check a commit on this machine, without queueing it",
     details:
       "Merges the commit with the current tip of the branch, applies the gate, and runs the checks in a\n" +

@@ -12,6 +12,7 @@ const TASK = {
 export const TASK_COMMANDS: readonly CommandSpec[] = [
   {
     path: ["start"],
+    brief: true,
     summary: "Begin an independent task at the tip of a branch",
     strayHint: "Name the branch with --branch NAME. The task gets its title when you submit it.",
     details:
@@ -22,6 +23,7 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["reopen"],
+    brief: true,
     summary: "Repair a task, your own or another clone's, or go back to a draft",
     details:
       "Withdraws the task if it still waits, checks it out, and merges its branch. The next submit is its\n" +
@@ -62,6 +64,7 @@ export const TASK_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["abandon"],
+    brief: true,
     summary: "Give up one task, and keep your other work",
     details:
       "Cancels the task's ticket, and takes its change out of the worktree. reopen can bring it back.\n" +

@@ -33,6 +33,7 @@ export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["diff"],
+    brief: true,
     summary: "Show what commit would record, including new files",
     details: "Prints a unified diff against the last commit. With --json, lists the changed paths.",
     flags: [{
@@ -51,6 +52,7 @@ export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["commit"],
+    brief: true,
     summary: "Commit all changes, or only the named paths",
     details:
       "Works like git add -A && git commit. Concludes a merge in progress once no conflict markers\n" +
@@ -92,6 +94,7 @@ export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["sync"],
+    brief: true,
     summary: "Fetch the branch, then fast-forward or merge",
     details:
       "Never overwrites uncommitted work. On a conflict it leaves the merge in progress and exits 1:\n" +
