@@ -34,6 +34,20 @@ for (const kind of ["memory", "store", "sqlite", "redis"]) {
   });
 }
 
+test("a job that fails ends the pause too", async () => {
+  const { backend, put } = await open("memory");
+  await put("a");
+  const events = [];
+  const errors = [new PauseRequest("no quota"), new Error("bad input")];
+  const worker = startWorker(backend, "q", () => Promise.reject(errors.shift()), {
+    ...STRICT,
+    maxFailures: 2,
+    onEvent: ({ type }) => events.push(type),
+  });
+  await worker.done;
+  assert.deepEqual(events.filter((type) => /paused|resumed/.test(type)), ["paused", "resumed"]);
+});
+
 test("the interval doubles up to five minutes, and earlier jobs do not change it", () => {
   let now = 0;
   const intervals = [];

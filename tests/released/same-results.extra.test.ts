@@ -118,11 +118,12 @@ for (const [previous, release] of RELEASES) {
   for (const manual of [previous, release]) {
     const subject = `settings of ${release}, manual of ${manual}`;
     const thinning = release === RELEASES.at(-1)[1] ? 1 : 2;
-    for (const [page, setup] of sample(toursOf(manual), 3 * thinning)) {
+    const tours = toursOf(manual)
+      .map(([page, setup]) => ({ page, setup, steps: stepsOf(pagesOf(manual).get(page)) }))
+      .filter(({ steps }) => isNew(steps.map(({ command }) => command).join("\n")));
+    for (const { page, setup, steps } of sample(tours, 3 * thinning)) {
       test(`${subject}: the steps of ${page}`, LIMIT, () => {
-        const steps = stepsOf(pagesOf(manual).get(page));
-        const script = steps.map(({ command }) => command).join("\n");
-        if (isNew(script)) assertSameResults(release, setup, () => steps);
+        assertSameResults(release, setup, () => steps);
       });
     }
 
