@@ -11,7 +11,7 @@ export type Suite = "quick" | "rest" | "manual";
 export const SUITES: Readonly<Record<string, Suite>> = {
   "acceptance/shell-http.": "quick",
   "advice/": "quick",
-  "e2e/agents/tasks/loop.": "quick",
+  "e2e/shared-tasks/main-use.": "quick",
   "e2e/shared-tasks/safeguards.": "quick",
   "git/objects.": "quick",
   "git/refs.": "quick",
