@@ -157,7 +157,11 @@ export interface TestOptions {
   readonly allGroups?: boolean;
 }
 
-function testCommand({ file, runtime }: PlannedTest, report: string, options: TestOptions) {
+function testCommand(test: PlannedTest, report: string, options: TestOptions) {
+  const { file, runtime, inProcess } = test;
+  // The server's stand-in is a bash script, and it knows only this checkout's source.
+  const usesServer = inProcess && existsSync("/bin/bash") && !process.env.AGENTQ_BIN;
+  const server = usesServer ? ["bun", "tests/e2e/harness/command-server.ts"] : [];
   const { name, long } = options;
   const flags = runtime === "deno"
     ? ["-A", "--no-check", "--quiet", `--junit-path=${report}`, ...name ? ["--filter", name] : []]
@@ -167,7 +171,7 @@ function testCommand({ file, runtime }: PlannedTest, report: string, options: Te
       `--reporter-outfile=${report}`,
       ...name ? ["--pass-with-no-tests", "-t", name.replace(/[^\w\s]/g, "\\$&")] : [],
     ];
-  return [runtime, "test", "--preload=./tests/helpers/seed.ts", ...flags, `./${file}`];
+  return [...server, runtime, "test", "--preload=./tests/helpers/seed.ts", ...flags, `./${file}`];
 }
 
 /** Recognizes the error of `needs` in tests/helpers/groups.ts. */

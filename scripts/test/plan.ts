@@ -48,6 +48,27 @@ export const UNDER_DENO: readonly string[] = [
   "git/worktree-share.",
 ];
 
+/**
+ * Except at full size, these run their sequential commands in one process, which spares each the start of a runtime.
+ * See tests/e2e/harness/command-server.ts.
+ */
+export const IN_PROCESS: readonly string[] = [
+  "e2e/agents/tasks/",
+  "e2e/feedback/",
+  "e2e/hosted/",
+  "e2e/loop/",
+  "e2e/merge/",
+  "e2e/methods/",
+  "e2e/owner/",
+  "e2e/provenance/",
+  "e2e/reports/",
+  "e2e/secrets/",
+  "e2e/shared-tasks/",
+  "e2e/stacks/",
+  "e2e/submit/",
+  "e2e/working-copy/",
+];
+
 /** These run on a real disk, where a sync takes time and inode numbers are used again. */
 export const ON_DISK: readonly string[] = ["platform/", "store/identity.", "store/store."];
 
@@ -60,6 +81,42 @@ export const WITH_PROGRAM: Readonly<Record<string, CondaProgram>> = {
 
 /** These compare agentq with git. Except for the extra files, they also run with the newest git. */
 export const WITH_NEWEST_GIT: readonly string[] = ["git/", "merge/"];
+
+/** These never start git, so its version does not matter. */
+export const WITHOUT_GIT: readonly string[] = [
+  "git/ancestry.",
+  "git/backdated.",
+  "git/bounded-cache.",
+  "git/contention.",
+  "git/endless-lists.",
+  "git/isomorphic-git.",
+  "git/masking.",
+  "git/path-quote.",
+  "git/slow-link.",
+  "git/submodule-url.",
+  "git/text-encoding.",
+  "git/token-name.",
+  "git/transport-http/hints.",
+  "git/transport-http/lax-answers.",
+  "git/transport-http/stuck-helper.",
+  "git/unreachable.",
+  "git/unsafe-tree.",
+  "merge/added-blocks.",
+  "merge/by-name.",
+  "merge/changelog.",
+  "merge/diff.",
+  "merge/gate/extended.",
+  "merge/gate/own-work.",
+  "merge/gate/report.",
+  "merge/gate/rules.",
+  "merge/gate/stacked.",
+  "merge/gate/undone.",
+  "merge/long-changelog.",
+  "merge/lost-edits.",
+  "merge/resolved-text.",
+  "merge/similarity.",
+  "merge/trees.",
+];
 
 /** Besides Debian's Redis, these run on each of the servers at full size. `test:all` takes the servers in turn. */
 export const ON_NEW_SERVERS: readonly string[] = [
@@ -115,6 +172,7 @@ export interface PlannedTest {
   readonly file: string;
   readonly runtime: "bun" | "deno";
   readonly disk: boolean;
+  readonly inProcess: boolean;
   /** Such as `2/8`. See `shard` in tests/helpers/size.ts. */
   readonly shard?: string;
   readonly program?: CondaProgram;
@@ -167,7 +225,8 @@ function newServersFor(file: string, long: boolean): string[] {
 function runsOf(file: string, scope: Selection["scope"]): PlannedTest[] {
   const isIn = (list: readonly string[]) => placeIn(list, file) >= 0;
   const program = Object.entries(WITH_PROGRAM).find(([start]) => isIn([start]))?.[1];
-  const plain: PlannedTest = { file, runtime: "bun", disk: isIn(ON_DISK), program };
+  const inProcess = scope !== "long" && isIn(IN_PROCESS);
+  const plain: PlannedTest = { file, runtime: "bun", disk: isIn(ON_DISK), inProcess, program };
   const runs = [plain];
   // The simulated systems run the binary, so the runtime of their tests does not matter.
   if (isIn(UNDER_DENO) && !isIn(["platform/simulated/"])) runs.push({ ...plain, runtime: "deno" });
@@ -181,7 +240,9 @@ function runsOf(file: string, scope: Selection["scope"]): PlannedTest[] {
     );
   }
   if (isIn(UNDER_NODES)) return [{ ...plain, nodes: NODES[scope] }];
-  if (isIn(WITH_NEWEST_GIT) && !isExtra(file)) runs.push({ ...plain, newestGit: true });
+  if (isIn(WITH_NEWEST_GIT) && !isIn(WITHOUT_GIT) && !isExtra(file)) {
+    runs.push({ ...plain, newestGit: true });
+  }
   return [...runs, ...newServersFor(file, long).map((redis) => ({ ...plain, redis }))];
 }
 

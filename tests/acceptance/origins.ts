@@ -30,7 +30,7 @@ export async function disk(): Promise<Origin> {
 
 export async function http(): Promise<Origin> {
   const root = directoryWithOrigin();
-  const server = await serveGit(root);
+  const server = await serveGit(root, { cachesListings: true });
   return { url: `${server.url}/origin.git`, dir: `${root}/origin.git`, stop: server.close };
 }
 

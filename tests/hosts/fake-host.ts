@@ -180,7 +180,7 @@ export async function startFake(dialect: Dialect): Promise<FakeRepository> {
   writeFileSync(join(dir, "hooks/pre-receive"), PRE_RECEIVE, { mode: 0o755 });
   const state = new FakeState(dir);
   const routes = dialect.routes(state);
-  const server = await serveGit(root, { basic: "agent:write-token" });
+  const server = await serveGit(root, { basic: "agent:write-token", cachesListings: true });
   state.url = server.url;
   const mistakes: string[] = [];
 

@@ -5,6 +5,7 @@ import { ALL_PACKAGES, packagesOf } from "../../scripts/test/debian.ts";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
 import {
+  IN_PROCESS,
   ON_DISK,
   ON_NEW_SERVERS,
   plan,
@@ -13,6 +14,7 @@ import {
   UNDER_NODES,
   WITH_NEWEST_GIT,
   WITH_PROGRAM,
+  WITHOUT_GIT,
 } from "../../scripts/test/plan.ts";
 import { suiteOf, SUITES } from "../../scripts/test/suites.ts";
 import { tempDir, write } from "../helpers/git.ts";
@@ -98,6 +100,8 @@ test("the lists of the plan name tests that exist", () => {
       ...ON_NEW_SERVERS,
       ...UNDER_NODES,
       ...WITH_NEWEST_GIT,
+      ...WITHOUT_GIT,
+      ...IN_PROCESS,
       ...Object.keys(WITH_PROGRAM),
       ...Object.keys(SUITES),
     ]

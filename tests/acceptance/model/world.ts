@@ -8,7 +8,7 @@ import { binary, toolPath } from "../../e2e/harness/agent.ts";
 import { untilWaitersEnd } from "../../e2e/harness/waiters.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { commit, git, gitEnv, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
-import { runInProcess } from "./in-process.ts";
+import { runInProcess } from "../../e2e/harness/in-process.ts";
 import { apply, type Change, LIST, pathOf, pathsOf } from "./model.ts";
 import { cacheReads } from "./read-cache.ts";
 

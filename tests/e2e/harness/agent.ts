@@ -20,6 +20,12 @@ export function binary(): string {
   return path;
 }
 
+/**
+ * The program for a command that runs to its end undisturbed. In the files that scripts/test/plan.ts lists as
+ * `IN_PROCESS`, it is the stand-in of command-server.ts.
+ */
+export const sequentialProgram = (): string => process.env.AGENTQ_TEST_STAND_IN ?? binary();
+
 /** Seconds of the lease in the tests, short so that a takeover needs no patience. */
 export const TTL = 2;
 
@@ -206,13 +212,14 @@ function finished(
   };
 }
 
-/** Runs the binary to its end. */
+/** Runs a command to its end. With any option, or beside another command, it uses the binary itself. */
 export function run(
   agent: Agent,
   args: readonly string[],
   options: StartOptions = {},
 ): Promise<Run> {
-  return start(agent, args, options).done;
+  const isSequential = alive.size === 0 && Object.keys(options).length === 0;
+  return start(agent, args, isSequential ? { binary: sequentialProgram() } : options).done;
 }
 
 /** Runs with `--json`, demands the exit code, and gives the document. */

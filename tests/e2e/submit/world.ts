@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { cpSync, renameSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import process from "node:process";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
-import { binary } from "../harness/agent.ts";
+import { binary, sequentialProgram } from "../harness/agent.ts";
 
 const PROJECT = `
   printf 'test:\\n\\t@cc -o app *.c && ./app\\n' > Makefile
@@ -17,6 +17,9 @@ const PROJECT = `
 /** `save MESSAGE FILE…` writes the message into the files, and commits everything. */
 const SAVE =
   'save() { m=$1; shift; for f; do echo "$m" > $f; done; git add -A; git commit -qm "$m"; }';
+
+/** A script that sends signals, sets limits or runs commands side by side needs real processes. */
+const NEEDS_BINARY = /\b(kill|strace|timeout|ulimit|umask|unshare)\b|\s&\s/;
 
 function agentIn(dir, name, program) {
   const home = tempDir();
@@ -36,8 +39,8 @@ function agentIn(dir, name, program) {
     `[user]\n\tname = ${name}\n\temail = ${name}@example.com\n[maintenance]\n\tauto = false\n`,
   );
 
-  function start(script) {
-    const child = spawn("sh", ["-ec", `${SAVE}\n${script}`], { cwd: dir, env });
+  function start(script, PATH = env.PATH) {
+    const child = spawn("sh", ["-ec", `${SAVE}\n${script}`], { cwd: dir, env: { ...env, PATH } });
     let [stdout, stderr] = ["", ""];
     child.stdout.on("data", (chunk) => stdout += chunk);
     child.stderr.on("data", (chunk) => stderr += chunk);
@@ -46,13 +49,18 @@ function agentIn(dir, name, program) {
     );
     return { child, done };
   }
+  function run(script) {
+    const standIn = sequentialProgram();
+    const isSequential = program === binary() && standIn !== program && !NEEDS_BINARY.test(script);
+    return start(script, isSequential ? `${dirname(standIn)}:${env.PATH}` : env.PATH).done;
+  }
   /** Runs a script, demands its exit code, and returns its output. */
   async function sh(script, expected = 0) {
-    const { status, text } = await start(script).done;
+    const { status, text } = await run(script);
     assert.equal(status, expected, `${script}\nexited ${status}:\n${text}`);
     return text;
   }
-  const json = async (words) => JSON.parse((await start(`agentq ${words} --json`).done).stdout);
+  const json = async (words) => JSON.parse((await run(`agentq ${words} --json`)).stdout);
   return Object.assign(sh, { start, json, dir, home });
 }
 
@@ -80,7 +88,7 @@ async function fillRepositories(program, { origin, url, ada, ben }) {
 export async function withWorld(body, program = binary()) {
   const root = tempDir();
   const origin = join(root, "origin.git");
-  const server = await serveGit(root);
+  const server = await serveGit(root, { cachesListings: true });
   const [ada, ben] = ["ada", "ben"].map((name) => agentIn(tempDir(), name, program));
   try {
     await fillRepositories(program, { origin, url: `${server.url}/origin.git`, ada, ben });

@@ -5,6 +5,8 @@ import http from "node:http";
 import https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { git, gitEnv } from "../../helpers/git.ts";
+import { LONG } from "../../helpers/size.ts";
+import { createListingCache } from "./listing-cache.ts";
 
 /** `git http-backend` would start one more process for every request. */
 const BACKEND = `${git("/", "--exec-path")}/git-http-backend`;
@@ -46,10 +48,15 @@ export interface GitServer {
 
 export async function serveGit(
   root: string,
-  options: { basic?: string; tls?: { key: Buffer; cert: Buffer }; env?: Record<string, string> } =
-    {},
+  options: {
+    basic?: string;
+    tls?: { key: Buffer; cert: Buffer };
+    env?: Record<string, string>;
+    cachesListings?: boolean;
+  } = {},
 ): Promise<GitServer> {
   const log: Exchange[] = [];
+  const listings = options.cachesListings && !LONG ? createListingCache(root) : null;
   const handle = (request: http.IncomingMessage, response: http.ServerResponse) => {
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
@@ -76,6 +83,13 @@ export async function serveGit(
       response.writeHead(401, { "WWW-Authenticate": 'Basic realm="git"' });
       response.end("who are you?");
       return;
+    }
+    const protocol = server.oldProtocol ? "" : String(request.headers["git-protocol"]);
+    const listing = server.tamper ? null : listings?.(exchange, protocol);
+    if (listing?.answer) {
+      const { status, headers, body } = listing.answer;
+      exchange.answered = body.length;
+      return void response.writeHead(status, headers).end(body);
     }
     const [path = "", query = ""] = exchange.url.split("?");
     const child = spawn(BACKEND, {
@@ -105,7 +119,10 @@ export async function serveGit(
     child.stdout.on("data", (chunk: Buffer) => {
       exchange.answered += chunk.length;
       // What comes is passed on as it comes: a hook may go on talking.
-      if (head !== null && !server.tamper) return void response.write(chunk);
+      if (head !== null && !server.tamper) {
+        if (listing) output.push(chunk);
+        return void response.write(chunk);
+      }
       output.push(chunk);
       const all = Buffer.concat(output);
       const end = all.indexOf("\r\n\r\n");
@@ -116,7 +133,8 @@ export async function serveGit(
       response.writeHead(head.status, head.headers);
       response.write(output[0]!);
     });
-    await new Promise((resolve) => child.on("close", resolve));
+    const exitCode = await new Promise((resolve) => child.on("close", resolve));
+    if (exitCode === 0) listing?.store(head, Buffer.concat(output));
     if (!server.tamper) return void response.end();
     const { status, headers } = head!;
     let body: Buffer = Buffer.concat(output);

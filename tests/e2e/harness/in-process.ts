@@ -9,23 +9,30 @@ import { mock } from "bun:test";
 import * as output from "../../../cli/output/write.ts";
 import { runCommandLine } from "../../../cli/run.ts";
 import * as self from "../../../src/platform/process/self.ts";
-import { binary } from "../../e2e/harness/agent.ts";
+import { binary } from "./agent.ts";
 
+const BINARY = binary();
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-let [stdout, stderr] = ["", ""];
+/** The options and the output of the command that is running. */
+let current = { stdout: "", stderr: "" };
+
+function write(stream, data): void {
+  current[stream] += Buffer.from(data);
+  current.onOutput?.(stream === "stdout" ? 1 : 2, data);
+}
 
 mock.module("../../../cli/output/write.ts", () => ({
   ...output,
-  writeOut: (text) => void (stdout += Buffer.from(text)),
-  writeErr: (text) => void (stderr += text),
-  writeError: (text) => void (stderr += text),
-  isOutputComplete: () => stdout !== "",
+  writeOut: (data) => write("stdout", data),
+  writeErr: (text) => write("stderr", text),
+  writeError: (text) => write("stderr", text),
+  isOutputComplete: () => current.stdout !== "",
 }));
 // Checks run in detached processes, and the binary starts sooner than the source does.
-// Only the stories that run through the binary have detached waiters, each of which costs a second.
 mock.module("../../../src/platform/process/self.ts", () => ({
   ...self,
-  helperCommand: (argument) => argument === self.WAITER_ARGUMENT ? null : [binary(), argument],
+  helperCommand: (argument) =>
+    argument === self.WAITER_ARGUMENT && !current.withWaiters ? null : [BINARY, argument],
 }));
 // Bun reads HOME only once.
 os.homedir = () => process.env.HOME;
@@ -35,16 +42,18 @@ function replaceEnvironment(env): void {
   Object.assign(process.env, env);
 }
 
-export async function runInProcess(args: string[], { cwd, env }) {
+/** A detached waiter costs a second, so `submit --background` leaves one only `withWaiters`. */
+export async function runInProcess(args: string[], { cwd, env, withWaiters, onOutput }) {
   const before = { cwd: process.cwd(), env: { ...process.env } };
   const listeners = SIGNALS.flatMap((signal) => process.listeners(signal));
-  [stdout, stderr] = ["", ""];
+  current = { stdout: "", stderr: "", withWaiters, onOutput };
   process.chdir(cwd);
   replaceEnvironment(env);
   try {
     const status = await runCommandLine(args);
-    return { status, text: stderr + stdout };
+    return { status, text: current.stderr + current.stdout };
   } finally {
+    current.onOutput = undefined;
     process.chdir(before.cwd);
     replaceEnvironment(before.env);
     for (const signal of SIGNALS) {
