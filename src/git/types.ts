@@ -120,6 +120,8 @@ export interface FetchOptions {
 export interface PushOptions {
   /** Commits whose whole history the origin has. They limit what is sent. */
   remoteHas?: readonly Oid[];
+  /** Where a shallow clone's history ends. The push starts there if the server cannot say what it has. */
+  shallow?: readonly Oid[];
   /** The objects come from a partial clone. All missing blobs are reported before anything is sent. */
   partial?: boolean;
   /**

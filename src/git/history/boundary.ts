@@ -20,3 +20,6 @@ export function shallowBoundary(
   }
   return boundary;
 }
+
+/** The depth that asks a server for the whole history, also beyond a shallow clone's boundary. */
+export const UNLIMITED_DEPTH = 0x7fffffff;

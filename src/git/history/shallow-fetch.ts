@@ -1,4 +1,4 @@
-/** Reads commits that a shallow clone lacks, without fetching their history or changing the clone. */
+/** Reads commits that a clone lacks, or with no clone, without fetching their history or changing the clone. */
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { isAgentqError } from "../../errors.ts";
@@ -6,8 +6,12 @@ import { promisorOf } from "../objects/missing-blobs.ts";
 import { openObjectStore } from "../objects/odb.ts";
 import type { Repository } from "../repository/repository.ts";
 import { withLazyFetch } from "../objects/lazy-fetch.ts";
-import type { ObjectReader, Origin } from "../types.ts";
+import type { ObjectReader, Oid, Origin } from "../types.ts";
 import { temporaryDirectory } from "../../platform/fs/temporary.ts";
+import { UNLIMITED_DEPTH } from "./boundary.ts";
+
+/** A server that serves only the tips of its refs sends an older commit only as a part of their history. */
+const DEPTHS = [1, 32, UNLIMITED_DEPTH];
 
 /**
  * Runs `work`, fetching missing objects into a temporary directory. Returns null if the directory cannot be created or
@@ -15,10 +19,11 @@ import { temporaryDirectory } from "../../platform/fs/temporary.ts";
  */
 export async function peek<T>(
   origin: Origin,
-  clone: Repository,
+  clone: Repository | null,
   work: (objects: ObjectReader) => T,
   signal?: AbortSignal,
 ): Promise<T | null> {
+  const format = clone?.objects.format ?? await origin.objectFormat?.(signal) ?? undefined;
   let directory: string;
   try {
     directory = temporaryDirectory(tmpdir(), "agentq-peek-");
@@ -26,15 +31,26 @@ export async function peek<T>(
     return null;
   }
   const objects = openObjectStore(directory, {
-    format: clone.objects.format,
-    // Quoted, since a colon would end the path.
-    alternates: `"${clone.objects.directory.replace(/["\\]/g, "\\$&")}"`,
-    shallow: () => clone.shallow,
-    promisor: () => promisorOf(clone),
+    format,
+    ...(clone && {
+      // Quoted, since a colon would end the path.
+      alternates: `"${clone.objects.directory.replace(/["\\]/g, "\\$&")}"`,
+      shallow: () => clone.shallow,
+      promisor: () => promisorOf(clone),
+    }),
   });
+  async function fetch(oids: readonly Oid[]): Promise<void> {
+    for (const depth of DEPTHS) {
+      try {
+        return await origin.fetch(oids, objects, { depth, filter: "blob:none", signal });
+      } catch (error) {
+        const isWithheld = isAgentqError(error, "object-missing") && error.details?.isWithheld;
+        if (!isWithheld || depth === UNLIMITED_DEPTH) throw error;
+      }
+    }
+  }
   try {
-    const options = { depth: 1, filter: "blob:none", signal };
-    return await withLazyFetch(() => work(objects), (oids) => origin.fetch(oids, objects, options));
+    return await withLazyFetch(() => work(objects), fetch);
   } catch (error) {
     if (isAgentqError(error, "object-missing")) return null;
     throw error;

@@ -70,7 +70,7 @@ const CONTROL = /[\x00-\x1f\x7f-\x9f]/;
 const utf8 = (text: string): string => Buffer.from(text, "utf8").toString("latin1");
 
 /** The first three paths (byte strings) for a message, quoted, with a count of the rest. */
-export function listPaths(paths: readonly string[]): string {
-  const shown = paths.slice(0, 3).map(quotePath).join(", ");
-  return paths.length > 3 ? `${shown} and ${paths.length - 3} more` : shown;
+export function listPaths(paths: readonly string[], { limit = 3 } = {}): string {
+  const shown = paths.slice(0, limit).map(quotePath).join(", ");
+  return paths.length > limit ? `${shown} and ${paths.length - limit} more` : shown;
 }

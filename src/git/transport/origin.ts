@@ -103,7 +103,8 @@ export async function openOrigin(
     },
     async push(updates, objects, asked = {}) {
       const partial = promisorOf(repository) !== null;
-      const push = () => origin.push(updates, objects, { ...asked, partial });
+      const push = () =>
+        origin.push(updates, objects, { ...asked, partial, shallow: [...repository.shallow] });
       try {
         return await push();
       } catch (error) {

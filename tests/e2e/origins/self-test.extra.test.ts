@@ -57,6 +57,7 @@ ok    land: a task was checked, and is on the branch
 ok    race: two tasks that were submitted at once both landed
 ok    refuse: a task that failed its check stayed off the branch
 ok    takeover: another agent landed the task of a lander that was killed
+ok    shallow: a shallow clone repaired an older task, and one that was behind landed its own
 ok    cleanup: no ref of this test remains
 All tests passed on URL.
 `,

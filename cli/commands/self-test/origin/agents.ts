@@ -20,7 +20,7 @@ export interface Agent {
   ): Promise<Record<string, unknown>>;
 }
 
-export type Agents = Readonly<Record<"ada" | "ben", Agent>>;
+export type Agents = Readonly<Record<"ada" | "ben" | "cy" | "di", Agent>>;
 
 /** Stands for the origin's URL, which may hold a password, in arguments and on disk. */
 export const ORIGIN_ALIAS = "agentq-self-test:origin";
@@ -67,7 +67,12 @@ export function createAgents(context: Context, scratch: string, branch: ScratchB
       },
     };
   }
-  return { ada: createAgent("ada"), ben: createAgent("ben") };
+  return {
+    ada: createAgent("ada"),
+    ben: createAgent("ben"),
+    cy: createAgent("cy"),
+    di: createAgent("di"),
+  };
 }
 
 /** Takes the values that apply in the user's clone, since its own file and `includeIf` do not apply elsewhere. */

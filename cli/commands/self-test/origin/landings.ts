@@ -1,6 +1,6 @@
-/** Takes two agents through a queue on the throw-away branch, and compares their results with the branch itself. */
+/** Takes agents through a queue on the throw-away branch, and compares their results with the branch itself. */
 import assert from "node:assert/strict";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { systemClock } from "../../../../src/platform/clock.ts";
 import { type Agent, type Agents, ORIGIN_ALIAS, PATIENCE } from "./agents.ts";
@@ -42,6 +42,21 @@ export async function testTakeover(branch: ScratchBranch, { ada, ben }: Agents):
   assertOutcome(await ben.call(["wait", "4", ...WAITING, ...SHORT_LEASE]), "landed");
   await assertOnBranch(branch, ["first.txt", "ada.txt", "ben.txt", "last.txt"]);
   return "another agent landed the task of a lander that was killed";
+}
+
+/** The first two clones began at the branch's first commit, so they lack no history. */
+export async function testShallowClones(
+  branch: ScratchBranch,
+  { cy, di }: Agents,
+): Promise<string> {
+  for (const agent of [cy, di]) await agent.call(["clone", ORIGIN_ALIAS, ".", "--depth", "1"]);
+  // Task 3 is the refused one.
+  await cy.call(["reopen", "3"]);
+  renameSync(join(cy.directory, BROKEN_FILE), join(cy.directory, "repaired.txt"));
+  assertOutcome(await cy.call(["submit", "-m", "test: repair the task", ...WAITING]), "landed");
+  assertOutcome(await di.call(addFile(di, "behind.txt")), "landed");
+  await assertOnBranch(branch, ["last.txt", "repaired.txt", "behind.txt"]);
+  return "a shallow clone repaired an older task, and one that was behind landed its own";
 }
 
 /** Submits a file, and kills the process while it holds the lock and runs the check. */

@@ -8,7 +8,7 @@ import type { Context } from "../../../context.ts";
 import { toAgentqError } from "../../../output/errors.ts";
 import type { Report, TestResult } from "../report.ts";
 import { createAgents } from "./agents.ts";
-import { testLanding, testRace, testRefusal, testTakeover } from "./landings.ts";
+import { testLanding, testRace, testRefusal, testShallowClones, testTakeover } from "./landings.ts";
 import { removeRefs, testAtomicPush, testBranch, testQueueRefs } from "./pushes.ts";
 import { planScratchBranch } from "./scratch-branch.ts";
 
@@ -26,6 +26,7 @@ export async function testOrigin(context: Context, directory: string): Promise<R
     race: () => testRace(branch, agents),
     refuse: () => testRefusal(branch, agents),
     takeover: () => testTakeover(branch, agents),
+    shallow: () => testShallowClones(branch, agents),
   };
   signal.throwIfAborted();
   // Even --quiet shows a warning.

@@ -119,6 +119,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     agent: AGENT,
     refs: reading.refs,
     common: reading.common,
+    negotiates: reading.negotiates,
     async prepare(signal) {
       const advertisement = await receivePack(signal);
       const { capabilities } = advertisement;

@@ -7,7 +7,7 @@
  * reach, and `git gc` may have pruned the history of an unreferenced commit.
  */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { shallowBoundary } from "../../history/boundary.ts";
+import { shallowBoundary, UNLIMITED_DEPTH } from "../../history/boundary.ts";
 import { enumerate } from "../../history/enumerate.ts";
 import { fetchedList } from "../../refs/fetched-list.ts";
 import { indexPack } from "../../pack/index-pack.ts";
@@ -112,6 +112,11 @@ export async function fetchObjects(
   if (refetch) {
     // If that is refused, the caller can still request the blobs by id.
     await brings(() => missing, whole, { thin: true });
+    if (!depth || refusal === null || givesAny(await wire.describe(signal))) return;
+    // This server serves only its refs, and nothing says how far below them the commits are.
+    depth = UNLIMITED_DEPTH;
+    const [scope] = await scopes(wire, listed, signal);
+    if (scope) await brings(scope.tips, whole);
     return;
   }
   const named = await offered(wire, signal);

@@ -12,7 +12,7 @@ import { peel } from "../../objects/tag.ts";
 import type { Tips } from "./reading.ts";
 import { refuseUnsendable } from "../../objects/missing-blobs.ts";
 import { writePack } from "../../pack/pack-write.ts";
-import type { PktReader } from "../pkt-line.ts";
+import { pktLine, type PktReader } from "../pkt-line.ts";
 import type {
   ObjectReader,
   Oid,
@@ -50,6 +50,8 @@ export interface PushWire {
   refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot>;
   /** Which of the clone's commits, and of `near`, the server has. */
   common(near: readonly Oid[], signal?: AbortSignal): Promise<readonly Oid[]>;
+  /** False if `common` cannot ask this server. */
+  negotiates?(signal?: AbortSignal): Promise<boolean>;
   /** @throws `atomic-unsupported` or any connection error */
   prepare(signal?: AbortSignal): Promise<PushSession>;
 }
@@ -112,12 +114,13 @@ export async function pushOver(
     return far.length > 0 ? [...common, ...await wire.common(far, signal)] : common;
   }
 
-  function requestWithout(common: readonly Oid[]) {
+  function requestWithout(common: readonly Oid[], shallow: readonly Oid[] = []) {
     // The push can win only if the server has the old values, so we need not be able to read them.
-    const boundary = [...haves, ...olds, ...common];
+    const boundary = [...haves, ...olds, ...common, ...shallow];
     const list = withoutMoved(objects, [...enumerate(objects, wants, boundary)]);
     if (options.partial) refuseUnsendable(list, objects);
     const body = bounded(function* () {
+      for (const oid of shallow) yield pktLine(`shallow ${oid}\n`);
       yield commands;
       // A push that only deletes refs has no pack.
       if (wants.length > 0) yield* writePack(objects, list, { thin, format });
@@ -135,9 +138,22 @@ export async function pushOver(
     }
   }
 
+  /** A request that names the clone's boundary makes the server check that it has the history below. */
+  async function requestAfterAsking(): Promise<ReturnType<typeof requestWithout>> {
+    const common = await negotiate();
+    try {
+      return requestWithout(common);
+    } catch (error) {
+      const shallow = options.shallow?.filter((oid) => objects.has(oid)) ?? [];
+      if (!isAgentqError(error, "object-missing") || shallow.length === 0) throw error;
+      if (await wire.negotiates?.(signal) !== false) throw error;
+      return requestWithout(common, shallow);
+    }
+  }
+
   // If the server has moved on, we would send all history unless we ask what it has.
   const unasked = hasMovedOn ? null : requestWithoutAsking();
-  let request = unasked ?? requestWithout(await negotiate());
+  let request = unasked ?? await requestAfterAsking();
   if (unasked?.isLarge) {
     // We may have only a ref's newest commits, while a queue's older entries hold earlier submissions.
     const common = new Set(await negotiate());

@@ -13,7 +13,7 @@ import type { ObjectFormat, Oid, Origin, RefSnapshot } from "../../types.ts";
 import { advertisedFormat, type Advertisement } from "./advertisement.ts";
 import type { BehindRefs } from "./behind-refs.ts";
 import { isEntry, nearRefs } from "./near-refs.ts";
-import { canDeepen, canFilter, lsRefsRequest, readLsRefs } from "./upload-pack.ts";
+import { canDeepen, canFilter, canNegotiate, lsRefsRequest, readLsRefs } from "./upload-pack.ts";
 import {
   bringsFiles,
   COMMITS_ONLY,
@@ -44,6 +44,8 @@ export interface Reading extends Pick<Origin, "refs" | "readCommits" | "fetch"> 
   bringsFiles: NonNullable<Origin["bringsFiles"]>;
   /** Which of the clone's commits, and of `near`, the server has. Empty if it cannot negotiate. */
   common(near: readonly Oid[], signal?: AbortSignal): Promise<Oid[]>;
+  /** Whether the server answers `common`. */
+  negotiates(signal?: AbortSignal): Promise<boolean>;
 }
 
 /** The maximum number of commits in one request, which then has about 100 kB. */
@@ -222,6 +224,10 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     bringsFiles: async (signal) => bringsFiles(wire, await wire.offer(signal)),
     fetch,
     common,
+    async negotiates(signal) {
+      const { version, capabilities } = await wire.describe(signal);
+      return canNegotiate(version, capabilities);
+    },
   };
 }
 

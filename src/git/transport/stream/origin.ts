@@ -89,6 +89,7 @@ export function openStreamOrigin(
     agent: AGENT,
     refs: reading.refs,
     common: reading.common,
+    negotiates: reading.negotiates,
     prepare: () =>
       Promise.resolve({
         capabilities: session.advertisement.capabilities,

@@ -24,6 +24,7 @@ import { type Overlay, overlay } from "../../../merge/overlay.ts";
 import type { Result } from "../../chain/message-schemas.ts";
 import { CONFIG_FILE, readBranchConfig } from "../../checks/branch-config.ts";
 import { forRevert } from "../../integrate/revert-merge.ts";
+import { deepenToForks } from "../../storage/deepen.ts";
 import { identityLine, signIfConfigured } from "../../working-copy/identity.ts";
 import type { Context } from "../../call/context.ts";
 import { earlierResult } from "../conclude/results.ts";
@@ -70,6 +71,8 @@ export async function revertCommit(
   }
   const fetch = (oids: readonly Oid[]) => origin.fetch(oids, objects, { signal });
   const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
+  // Without the history in between, a shallow clone would take the reverted commit for a part of the revert's task.
+  await deepenToForks(repository, origin, { tip, commits: [landed, before] }, signal);
   await fetch([tip]);
   const preview = (from: Oid, to: Oid) =>
     withLazyFetch(
