@@ -19,7 +19,7 @@ import {
 } from "../../platform/fs/directory.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { systemError } from "../../platform/system-error.ts";
-import { writableStateDirectory } from "../setup/state-directory.ts";
+import { keepOutOfCommits, writableStateDirectory } from "../setup/state-directory.ts";
 import { reportingWaits } from "./slow-origin.ts";
 
 export { submissionInDoubt } from "../outbox/in-flight.ts";
@@ -138,9 +138,13 @@ export function createContext(
     isDefaultState: !settings.state && !process.env.AGENTQ_STATE,
     // Resolved on demand, so that a call that needs no state works without a home directory.
     get stateDirectory() {
-      return state ??= absolutePath(
-        settings.state || process.env.AGENTQ_STATE || chooseState(defaultStateDirectory()),
-      );
+      if (state === undefined) {
+        state = absolutePath(
+          settings.state || process.env.AGENTQ_STATE || chooseState(defaultStateDirectory()),
+        );
+        keepOutOfCommits(state);
+      }
+      return state;
     },
     origin: () => origin ??= open(),
     defer: (cleanup) => void cleanups.push(cleanup),
