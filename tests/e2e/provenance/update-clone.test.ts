@@ -63,6 +63,6 @@ scenario("the files that the move changed are named", async () => {
   change(ada, "Add login", { login: "login\n" });
   assert.match(
     (await run(ada, ["submit"])).stderr,
-    /^Updated your files from main\.$/m,
+    /^Updated your files from main: other$/m,
   );
 });

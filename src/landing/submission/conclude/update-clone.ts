@@ -78,7 +78,13 @@ async function move(
     const warnings = await withLazyFetch(() => moveHead(repository, candidate, landed), fetch);
     for (const warning of warnings) progress.warn(warning);
     const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
-    if (treeOf(candidate) !== treeOf(landed)) progress.line(`Updated your files from ${branch}.`);
+    const { treePaths } = await import("../../../merge/tree-paths.ts");
+    // An agent that saves its older copy of such a file would delete a colleague's lines.
+    const paths = treePaths(objects).differences(treeOf(candidate), treeOf(landed))
+      .map(({ path }) => path).sort();
+    if (paths.length > 0) {
+      progress.line(`Updated your files from ${branch}: ${listPaths(paths, { limit: 20 })}`);
+    }
   } catch (error) {
     if (signal.aborted) return;
     if (!isAgentqError(error)) throw error;
