@@ -46,7 +46,7 @@ export const RESULT: Descriptions = {
   "undone.ticket": "The ticket that reverted it.",
   "undone.commit": "The commit that reverted it.",
   "undone.command":
-    "The command that lands reverted work again, or drops removed work from a clone.",
+    "The command that lands reverted work again, or drops removed work from a clone. If no reverting commit is known, it prints the change.",
   "undone.why": "For somebody else's revert under `requires` 0.7: its author and message.",
   command: "After some refusals: the command to run next.",
   branch: "`submit`, `wait` and `revert` add the branch, unless it is the default one.",

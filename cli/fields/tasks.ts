@@ -9,6 +9,8 @@ export const TASK_STATUS: Descriptions = {
   state:
     "What has become of it. `queued` covers all stages in the queue. It is over if this is not `queued` and `needs` is null.",
   landed: "The commit that it became on the branch, also if it was reverted since.",
+  onBranch:
+    "Whether the branch's tip still has the change that landed. Only `status N` and `status --key` examine that. It is null elsewhere, before a landing, and if later work has edited the same lines or undone only a part.",
   removed:
     "An accepted force-push has taken that commit off the branch. A rewritten copy may still be there.",
   checksIgnored: "weave landed it, which does not run the checks in `agentq.json`.",

@@ -18,6 +18,7 @@ export function remarksOn(task: TaskStatusDocument): string[] {
   const { key, ended, state, reason, includedIn, claimedBy, needs, parent } = task;
   return [
     key && `key: ${key}`,
+    task.onBranch !== null && `its change is ${task.onBranch ? "on" : "no longer on"} the branch`,
     task.checksIgnored && "weave landed it, so any checks in agentq.json did not run",
     state === "refused" && `reason: ${reason}`,
     includedIn !== null && `part of task ${includedIn}`,

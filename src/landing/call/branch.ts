@@ -13,9 +13,11 @@ import { hash } from "../../platform/hash.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { newestResult } from "../chain/early.ts";
 import { openQueue, type Queue } from "../chain/snapshot.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { lastLanded } from "../lease/branch-state.ts";
 import { isOwn, isSameOrigin, type SubmitPlace } from "../outbox/matching.ts";
 import { openOutbox, type SubmissionRecord } from "../outbox/submissions.ts";
+import { currentLine, lastSeenTip } from "../working-copy/switch/lines.ts";
 import type { Context } from "./context.ts";
 import { type LandingSession, openSession, placeOf, reaches, stateOrNull } from "./session.ts";
 
@@ -86,14 +88,31 @@ export function whichBranch(why: string, branches: readonly string[]): AgentqErr
   });
 }
 
-/** Opens the queue that has this clone's ticket of that number, or else the usual one. @throws `usage` */
+/** The branch on which this worktree was started, if it decides what the number of another clone's task means. */
+export async function branchOfNumbers(context: Context): Promise<string | null> {
+  const clone = context.branch === null ? context.repositoryOrNull() : null;
+  const line = clone?.workTree ? currentLine(clone, context.remote) : null;
+  if (clone === null || line === null) return null;
+  const { branchConfigAt } = await import("../checks/branch-config.ts");
+  const usual = lastSeenTip(clone, context.remote, line.usual) ?? line.fork;
+  try {
+    return isEnabled(branchConfigAt(clone.objects, usual), "numbersOfLine") ? line.branch : null;
+  } catch (error) {
+    if (!isAgentqError(error)) throw error;
+    return null;
+  }
+}
+
+/** Opens the queue that has this clone's ticket of that number, or else that of the worktree's branch. @throws `usage` */
 export async function openSessionOfTicket(
   context: Context,
   ticket: number,
   options?: { cached: boolean },
 ): Promise<LandingSession> {
   const own = await ownBranches(context, ticket);
-  const branch = own.length === 1 ? own[0] : null;
+  const ofLine = own.length === 0 ? await branchOfNumbers(context) : null;
+  if (ofLine) context.progress.line(`this work is for the branch ${ofLine}`);
+  const branch = own.length === 1 ? own[0] : ofLine;
   // The rest of the call behaves as if the branch had been named.
   if (branch) Object.assign(context, { branch });
   const session = await openSession(context, options);

@@ -227,6 +227,13 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   const entries = [data.verify ?? []].flat().map((entry) =>
     typeof entry === "string" ? { run: entry } : entry
   );
+  if (entries.length === 0 && unknown.length > 0 && isEnabled(data, "misplacedChecks")) {
+    throw invalid(
+      `has no check, and the unknown setting ${
+        quoted(unknown[0]!)
+      }; put checks under "verify", or remove that setting`,
+    );
+  }
   const checks = entries.filter((entry) => "run" in entry).map(
     ({ run, name = run, paths = null, timeout = verifyTimeout }) => ({ run, name, paths, timeout }),
   );

@@ -3,13 +3,13 @@
  * with that version, so that a project's scripts see no change until its owner raises the number.
  */
 
-type Version = "0.4" | "0.5" | "0.6" | "0.7" | "0.8";
+type Version = "0.4" | "0.5" | "0.6" | "0.7" | "0.8" | "0.9";
 
 export interface Requirement {
   readonly requires?: string | null | undefined;
 }
 
-export const NEWEST: Version = "0.8";
+export const NEWEST: Version = "0.9";
 
 /** What each value of `requires` turns on. */
 const FEATURES = {
@@ -102,6 +102,19 @@ const FEATURES = {
   committerDots: "0.8",
   /** Without `fullHistory`, checks see only recent commits also if the server has no filters. */
   shallowWithoutFilters: "0.8",
+
+  /** `wait N`, `wait --key` and a job's repeat ask the tip's files whether a landing still stands. */
+  presentLandings: "0.9",
+  /** A repair that takes the whole change out takes no ticket. */
+  emptyRepairs: "0.9",
+  /** An empty `submit --background` fails where a waiting one does. */
+  emptyBackgroundSubmits: "0.9",
+  /** Settings that have an unknown key and no check are invalid. */
+  misplacedChecks: "0.9",
+  /** On the default branch: `submit` stops before it queues unchecked work for a branch without settings. */
+  checkedBranches: "0.9",
+  /** The number of another clone's task belongs to the branch that the worktree was started on. */
+  numbersOfLine: "0.9",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -19,7 +19,7 @@ import { type Call, flag } from "../call/options.ts";
 import { type LandingSession, openSession, reaches, warnInto } from "../call/session.ts";
 import { currentTicket } from "../submission/sharing/lookup.ts";
 import { OPTIONS as SUBMIT_OPTIONS } from "./submit.ts";
-import { assertBranchIsClear, ownBranches, whichBranch } from "../call/branch.ts";
+import { assertBranchIsClear, branchOfNumbers, ownBranches, whichBranch } from "../call/branch.ts";
 import { nameOf, revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
 import { findCommit, ticketOrCommit } from "./commits/find.ts";
@@ -55,13 +55,22 @@ export async function run(
   const meant = ticketOrCommit(session, target);
   if (typeof meant === "number") await assertTicketIsClear(context, queue.names.branchName, meant);
   const reverted = typeof meant === "number"
-    ? await landingOf(session, await currentTicket(context, session, meant), context.signal)
+    ? await landingOf(
+      session,
+      await currentTicket(context, session, meant, { followsCarrier: true }),
+      context.signal,
+    )
     : await changeOf(context, session, meant);
   const { ticket } = reverted;
   if (!revive && typeof ticket === "number") await assertUndoesNoRevert(context, session, ticket);
   const { commit, isRepeat, settings } = await revertCommit(context, session, reverted, message);
   const options = SUBMIT_OPTIONS.parse({ ...given, candidate: commit });
   const warnings: string[] = [];
+  if (typeof meant === "number" && ticket !== await currentTicket(context, session, meant)) {
+    warnInto(context, warnings)(
+      `task ${meant} landed as a part of ${nameOf(ticket)}, so all of that is reverted`,
+    );
+  }
   const { request } = await prepareRequest(context, options, warnInto(context, warnings));
   if (session.origin.kind !== "file") {
     const { hostThatNeedsApproval, proposeRevert } = await import("./hosted/propose-revert.ts");
@@ -121,6 +130,8 @@ async function assertTicketIsClear(
   branchName: string,
   ticket: number,
 ): Promise<void> {
+  const ofLine = await branchOfNumbers(context);
+  if (ofLine) throw whichBranch(`this work is for the branch ${ofLine}`, [ofLine, branchName]);
   // People also revert the tickets of others, so this clone's own ticket does not settle which one is meant.
   const other = (await ownBranches(context, ticket)).find((one) => one && one !== branchName);
   if (other) {

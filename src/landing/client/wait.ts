@@ -61,7 +61,13 @@ export async function run(
     );
   }
   const queued = { session: { ...session, snapshot }, ticket, outbox: submissions, records };
-  return await followTicket(pipeline, queued, landerOptionsOf(context, options, session));
+  // A bare `wait` goes by the records, because agents undo their own work.
+  const examinesTip = options.offersReopen ? undefined : "if-enabled";
+  return await followTicket(
+    pipeline,
+    { ...queued, examinesTip },
+    landerOptionsOf(context, options, session),
+  );
 }
 
 /**

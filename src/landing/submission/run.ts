@@ -149,7 +149,10 @@ export async function followTicket(
   if (top && result === null) await leftToWaiter(pipeline, top);
   const alternative = result &&
     (await nextAlternative(pipeline, next!, result) ?? await nextOfTask(pipeline, next!, result));
-  if (alternative) return await followTicket(pipeline, alternative, waiter, top);
+  const { examinesTip } = queued;
+  if (alternative) {
+    return await followTicket(pipeline, { ...alternative, examinesTip }, waiter, top);
+  }
   if (top && !pipeline.options.noWait && (result === null || result.message.landed)) {
     if (result) {
       pipeline.context.progress.line(
@@ -159,6 +162,6 @@ export async function followTicket(
     queued.outbox!.setReported(queued.records[0]!, true);
     return await followTicket(pipeline, top, { ...waiter, reservation: undefined });
   }
-  const end = await conclude(pipeline, next ?? queued, awaited);
+  const end = await conclude(pipeline, { ...next ?? queued, examinesTip }, awaited);
   return "repair" in end ? await runSubmit(pipeline, end.repair) : end.document;
 }

@@ -49,7 +49,7 @@ const SETUPS = [["git://", "merge"], ["http", "squash"], ["http, protocol 0", "r
 
 for (const [wire, method] of SETUPS.slice(0, size(2, 3))) {
   const settings = {
-    requires: "0.8",
+    requires: "0.9",
     method,
     review: ["reviewed"],
     verify: "git log -p $AGENTQ_TIP.. && git fsck",
@@ -110,7 +110,7 @@ for (const [wire, method] of SETUPS.slice(0, size(2, 3))) {
 scenario(
   "clones that share a state directory download recent history once",
   () =>
-    withOrigin("http", { requires: "0.8", verify: "true" }, async (origin, bigFilesIn) => {
+    withOrigin("http", { requires: "0.9", verify: "true" }, async (origin, bigFilesIn) => {
       pushOutside(origin, { recent: big() });
       pushOutside(origin, { recent: "small\n" });
       const agents = [1, 2, 3].map(() => makeAgent(origin, SHALLOW));

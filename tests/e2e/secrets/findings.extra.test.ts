@@ -57,7 +57,7 @@ for (const clone of CLONES) {
       });
     }
     const before = await count("0.4", { binary: releasedBinary("0.4.0") });
-    const now = await count("0.8", {});
+    const now = await count("0.9", {});
     assert.ok(now.every((requests, i) => requests <= before[i]), `${now}, but 0.4 made ${before}`);
     // With older settings, a clone that is behind also asks whether they have been upgraded.
     const [current, behind] = await count("0.5", {});

@@ -28,7 +28,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]) {
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    assert.match(stdout, /^\+ {2}"requires": "0.8",$[^]*run agentq init --upgrade --apply\n$/m);
+    assert.match(stdout, /^\+ {2}"requires": "0.9",$[^]*run agentq init --upgrade --apply\n$/m);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
     const expected = initialSettings({ verify: [{ run: "make test" }] }, null, false);
@@ -124,10 +124,10 @@ scenario("comments, chosen values and removed settings stay", () => {
   const own =
     '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0, "secrets": { "guard": "refuse" },\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
   const withVersion = (version) => `{ // Ours.\r\n\t"requires": "${version}", // Why.\r\n${own}`;
-  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.8"));
+  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.9"));
   const { text } = upgradeSettings(`{ // Ours.\r\n${own}`);
-  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.8",\r\n') && text.endsWith(own), text);
-  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.8");
+  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.9",\r\n') && text.endsWith(own), text);
+  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.9");
   assert.deepEqual(JSON.parse(upgradeSettings('{"verify":"a"}').text).verify, { run: "a" });
 });
 
@@ -135,7 +135,7 @@ scenario("a guard that is not set comes to refuse", () => {
   for (const secrets of [undefined, {}, { allow: ["a"] }]) {
     const { text } = upgradeSettings(JSON.stringify({ requires: "0.4", secrets }, null, 2));
     assert.deepEqual(JSON.parse(text), {
-      requires: "0.8",
+      requires: "0.9",
       secrets: { ...secrets, guard: "refuse" },
     });
   }
@@ -145,7 +145,7 @@ scenario("in the settings of 0.5 and 0.6, only the version changes", () => {
   for (const version of ["0.5", "0.6"]) {
     const text =
       `{"requires": "${version}", "parallel": 4, "batch": 8, "secrets": {"guard": "warn"}}`;
-    assert.deepEqual(upgradeSettings(text), { text: text.replace(version, "0.8"), notes: [] });
+    assert.deepEqual(upgradeSettings(text), { text: text.replace(version, "0.9"), notes: [] });
   }
 });
 

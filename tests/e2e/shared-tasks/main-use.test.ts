@@ -46,8 +46,8 @@ story("a job in a shallow clone lands once, also across a checkpoint", async ({ 
   assert.equal(git(origin.dir, "show", "main:STYLE.md"), "Be polite.");
   const document = await call(first, status);
   assert.deepEqual(
-    [document.key, document.title, document.state, document.needs],
-    ["style", "Add a style guide", "landed", null],
+    [document.key, document.title, document.state, document.needs, document.onBranch],
+    ["style", "Add a style guide", "landed", null, true],
   );
 
   await ageQueue(origin.dir, 40, true);

@@ -17,3 +17,7 @@ export const needsIn = async (agent): Promise<string[]> =>
 /** Lands a change of the branch's `requires`, past the queue. */
 export const requiring = (version: string): string =>
   `git pull -q; sed -i 's/"requires": "[0-9.]*"/"requires": "${version}"/' agentq.json; git commit -qam ${version}; git push -q`;
+
+/** Enters a clone that has a state directory of its own, and makes it if it is new. */
+export const container = (name: string, url: string, flags = "--depth 1"): string =>
+  `export AGENTQ_STATE=~/${name}.state; test -d ~/${name} || agentq clone ${url} ~/${name} ${flags} --quiet >/dev/null; cd ~/${name}`;

@@ -4,8 +4,9 @@ import { AgentqError } from "../../../errors.ts";
 import { openSessionOfTicket } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import { assertValidKey } from "../../call/key.ts";
+import { followLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
-import { openSession } from "../../call/session.ts";
+import { type LandingSession, openSession } from "../../call/session.ts";
 import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
 import { taskOfKey, tasksOfResults } from "./task-documents.ts";
 
@@ -18,15 +19,37 @@ export async function run(
   ticket: number,
 ): Promise<TaskStatusDocument> {
   assertValidKey(key);
-  const document = key === undefined
-    ? await taskOfNumber(context, ticket)
-    : await taskOfKey(context, await openSession(context, { cached: true }), key);
+  if (key !== undefined) await followLine(context);
+  const session = key === undefined
+    ? await openSessionOfTicket(context, ticket, { cached: true })
+    : await openSession(context, { cached: true });
+  const task = key === undefined
+    ? await taskOfNumber(context, session, ticket)
+    : await taskOfKey(context, session, key);
+  const document = { ...task, onBranch: await isOnBranch(context, session, task) };
   await context.report(document);
   return document;
 }
 
-async function taskOfNumber(context: Context, ticket: number): Promise<TaskStatusDocument> {
-  const session = await openSessionOfTicket(context, ticket, { cached: true });
+async function isOnBranch(
+  context: Context,
+  session: LandingSession,
+  { ticket, landed, state }: TaskStatusDocument,
+): Promise<boolean | null> {
+  if (landed === null) return null;
+  const { landingOfTicket, presenceOnBranch } = await import(
+    "../../submission/sharing/on-branch.ts"
+  );
+  const landing = await landingOfTicket(context, session, ticket);
+  const presence = landing && await presenceOnBranch(context, session, landing);
+  return presence?.isPresent ?? (state === "reverted" ? false : null);
+}
+
+async function taskOfNumber(
+  context: Context,
+  session: LandingSession,
+  ticket: number,
+): Promise<TaskStatusDocument> {
   const [document] = await tasksOfResults(context, session, [{ ticket }]);
   if (document) return document;
   throw new AgentqError("task-unknown", `${session.queue.names.branchName} has no task ${ticket}`, {

@@ -1,7 +1,7 @@
 /** Chooses the task that `reopen` takes over from another clone, and records it here. */
 import { spell } from "../../../advice/spell.ts";
 import { formatDuration } from "../../../platform/format.ts";
-import { assertBranchIsClear } from "../../call/branch.ts";
+import { assertBranchIsClear, branchOfNumbers } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -40,6 +40,7 @@ export function isFreeToTake(context: Context, task: SharedTask, own: readonly T
 
 /** The task of a ticket, or the one below it that has to be repaired first. @throws `ticket-unknown` */
 export async function takeNamed(context: Context, ticket: number): Promise<Task> {
+  Object.assign(context, { branch: await branchOfNumbers(context) ?? context.branch });
   const session = await openTaskQueue(context);
   await assertBranchIsClear(context, session.queue);
   const { ledger, task: named } = await findInLedger(context, session, ticket);

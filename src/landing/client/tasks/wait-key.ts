@@ -1,6 +1,7 @@
 /** `wait --key`: waits for a job's task, from any clone. */
 import * as z from "zod/mini";
 import { assertValidKey } from "../../call/key.ts";
+import { followLine } from "../../call/line.ts";
 import { type Call, waitOptions } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import type { ResultDocument } from "../../result-schema.ts";
@@ -15,6 +16,7 @@ export async function run(
   { key, ...options }: z.output<typeof OPTIONS>,
 ): Promise<ResultDocument> {
   assertValidKey(key);
+  await followLine(context);
   context.rateLimitWaitMs = options.waitTimeout * 1000;
   const session = await openSession(context, { cached: true });
   const { ticket } = await taskOfKey(context, session, key);

@@ -56,7 +56,7 @@ export function hostOfUnnamedServices(text: string): HostKind | null {
  */
 export function upgradeSettings(text: string, services: readonly string[] | null = []): Upgraded {
   const config = parseBranchConfig(Buffer.from(text));
-  if (requiresAtLeast(config, "0.8")) return { text, notes: [] };
+  if (requiresAtLeast(config, "0.9")) return { text, notes: [] };
   const root = treeOf(text);
   const own = new Map<string, Node>(
     root.children!.map(({ children }) => [children![0]!.value, children![1]!]),

@@ -22,7 +22,7 @@ import type { Admission } from "./types.ts";
 export function answerToEmpty(
   admission: Admission,
   { request, isRepair, isRepeat, givenSubject, conflictAdvice }: Prepared,
-  { noWait, idempotent }: PipelineOptions,
+  { noWait, background, idempotent }: PipelineOptions,
 ): Queued | null {
   const { context, session, outbox, place, replace } = admission;
   const { candidate, merge, restore, createBranch } = request;
@@ -48,9 +48,10 @@ export function answerToEmpty(
   const task = (same ? [same] : own).findLast((one) => !beforeStart.includes(submissionMark(one)));
   const last = task && lastTicket(task);
   const isAskedFor = isRepeat || givenSubject === task?.title;
+  const willWait = !noWait || background && isEnabled(admission, "emptyBackgroundSubmits");
   // An agent that knows of the landing, and waits for other work, must not get exit 0.
   const isOver = task &&
-    (taskState(task) === "given-up" || isOnBranch(last!) && last!.seen && !noWait && !isAskedFor);
+    (taskState(task) === "given-up" || isOnBranch(last!) && last!.seen && willWait && !isAskedFor);
   if (!last || last.ticket === null || isOver) {
     throw new AgentqError(
       "nothing-to-commit",

@@ -24,6 +24,10 @@ export async function admit(
   const earlier = await examineEarlierWork(admission, asked);
   const { superseded, requeued, misplaced } = earlier;
   const below = earlier.task?.below ?? [];
+  const isTrial = admission.command === "try";
+  if (earlier.task?.name && !isTrial) {
+    (await import("./emptied-task.ts")).assertRepairKeepsChange(admission, earlier.task);
+  }
   // The commands in an error repeat this request, and leave the rest to the task's record.
   const checked = {
     ...earlier.request,
@@ -46,10 +50,10 @@ export async function admit(
   if (misplaced) return { admission, request: asked, superseded, requeued, misplaced };
   let request = { ...earlier.request, ...(base && { base }), ...(repeats && { repeats }) };
   const objection = await earlier.question?.() ?? await objectionOfGuard(admission, checked) ??
-    await askAboutOtherBranch(admission, checked, earlier.task?.below);
+    await askAboutOtherBranch(admission, checked, earlier.task?.below) ??
+    await objectionOfSettings(admission, checked);
   const withdraws = superseded.length + requeued.length > 0 || typeof replace === "number";
   if (objection && (withdraws || !await hasTicket(admission, request))) throw objection;
-  const isTrial = admission.command === "try";
   if (withdraws && !hasWithdrawn && !isTrial) {
     return { admission, request: asked, superseded, requeued };
   }
@@ -97,6 +101,15 @@ async function assertBranchTakes(
   if (!request.urgent) return;
   const error = await (await import("./urgent.ts")).whyNotUrgent(context, session);
   if (error) throw error;
+}
+
+async function objectionOfSettings(
+  { context, session, command }: Admission,
+  request: SubmitRequest,
+): Promise<AgentqError | null> {
+  if (session === null || session.queue.isDefault || command === "try") return null;
+  const { objectionToUnchecked } = await import("./unchecked-branch.ts");
+  return await objectionToUnchecked(context, session, request);
 }
 
 async function objectionOfGuard(

@@ -42,12 +42,12 @@ export async function repairOrReport(
 /** Brings this machine up to date with a result, and returns its document. */
 export async function remember(
   context: Call<ResultDocument>,
-  { session, records }: Queued,
+  { session, records, examinesTip }: Queued,
   result: ResultEntry,
 ): Promise<ResultDocument> {
   if (!result.message.landed) await adoptRefused(context, session, records);
   await noteResult(context, session, result);
-  const document = await concludeResult(context, session, result);
+  const document = await concludeResult(context, session, result, examinesTip);
   const described = await withTask(
     context,
     session,

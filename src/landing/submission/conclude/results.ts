@@ -15,6 +15,7 @@ import { isMergeRefusal } from "../../chain/reasons.ts";
 import { type LandingSession, reaches, stateOrNull } from "../../call/session.ts";
 import { spell } from "../../../advice/spell.ts";
 import { resultsSince } from "../../chain/early.ts";
+import type { Queued } from "../types.ts";
 
 const hasOvertaken = ({ message }: ResultEntry): boolean => message.agentq?.overtook !== undefined;
 
@@ -23,6 +24,7 @@ export async function concludeResult(
   context: Context,
   session: LandingSession,
   result: ResultEntry,
+  examinesTip?: Queued["examinesTip"],
 ): Promise<ResultDocument> {
   const { ticket } = result.message;
   // The tickets that an urgent one overtook still need their runs.
@@ -37,7 +39,7 @@ export async function concludeResult(
     if (!isAgentqError(error)) throw error;
     return [];
   });
-  return withWarnings(await currentDocument(context, session, result), warnings);
+  return withWarnings(await currentDocument(context, session, result, examinesTip), warnings);
 }
 
 /** The result's document. Work that has landed but is no longer on the branch is reported as refused. */
@@ -45,6 +47,7 @@ async function currentDocument(
   context: Context,
   session: LandingSession,
   result: ResultEntry,
+  examinesTip?: Queued["examinesTip"],
 ): Promise<ResultDocument> {
   const document = documentOfResult(result);
   const { reason, candidate } = document;
@@ -57,7 +60,7 @@ async function currentDocument(
   const { describeUndone, howUndone, isByAnother } = await import("./standing.ts");
   // A clone that has only caught up with somebody else's landing must not be advised to land that again.
   if (isHere && landed === candidate && isByAnother(context, candidate)) return document;
-  const undone = await howUndone(context, session, { ticket, tip, landed });
+  const undone = await howUndone(context, session, { ticket, tip, landed }, examinesTip);
   if (undone === null) return document;
   const [report, { how }] = [describeUndone(ticket, undone, agentq?.number), undone];
   const command = undone.why === undefined ? undone.command : spell("sync");

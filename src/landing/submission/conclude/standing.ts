@@ -22,15 +22,31 @@ import type { Context } from "../../call/context.ts";
 import { type LandingSession, reaches, worktreeOf } from "../../call/session.ts";
 import { spell } from "../../../advice/spell.ts";
 import { ledgerSince } from "../sharing/lookup.ts";
+import { type Landed, presenceOnBranch } from "../sharing/on-branch.ts";
+import type { Queued } from "../types.ts";
 
-interface Landed {
-  readonly ticket: number;
-  readonly tip: Oid;
-  readonly landed: Oid;
+/** How the landing was undone. Null if it stands. With `examinesTip`, the tip's files overrule the records. */
+export async function howUndone(
+  context: Context,
+  session: LandingSession,
+  landing: Landed,
+  examinesTip?: Queued["examinesTip"],
+): Promise<Undone | null> {
+  if (!examinesTip) return await undoneInRecords(context, session, landing);
+  const feature = examinesTip === "always" ? undefined : "presentLandings";
+  const { isPresent } = await presenceOnBranch(context, session, landing, feature);
+  if (isPresent) return null;
+  const recorded = await undoneInRecords(context, session, landing);
+  if (recorded !== null || isPresent === null) return recorded;
+  const isInHistory = await reaches(context, session.origin, session.lastTip()!, landing.landed);
+  const unknown = { ticket: null, commit: null };
+  return isInHistory
+    ? { how: "reverted", ...unknown, command: spell("show", landing.ticket, { patch: true }) }
+    : { how: "removed", ...unknown, command: spell("sync") };
 }
 
-/** How the landing was undone. Null if it stands. Without the branch's history, only the queue's records count. */
-export async function howUndone(
+/** Without the branch's history, only the queue's records count. */
+async function undoneInRecords(
   context: Context,
   session: LandingSession,
   landing: Landed,
@@ -182,6 +198,9 @@ export function describeUndone(
   const name = task === undefined ? `Ticket ${landedAs}` : `Task ${task}`;
   if (how === "removed") {
     return `${name} landed, but was removed from the branch. To drop it from your clone too, run ${command}`;
+  }
+  if (ticket === null && commit === null) {
+    return `${name} landed, but later work has undone its change. Make it again only if the user asks you to.\nTo read that change, run ${command}`;
   }
   const by = ticket === null ? `commit ${commit!.slice(0, 12)}` : `ticket ${ticket}`;
   if (why !== undefined) {

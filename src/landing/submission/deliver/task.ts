@@ -57,8 +57,9 @@ export async function deliverAsTask<T>(
     : { after: request.after, follows: undefined };
   const shared = isEnabled(admission, "sharedTasks") || undefined;
   const author = before?.imported?.author ?? request.author;
-  // Other clones list a task under this subject, and that of a merge says nothing about it.
-  const needsSubject = shared && !request.title && isPlaceholder(request.subject ?? "");
+  // Other clones list a task under this subject, so it is the title that will land.
+  const needsSubject = shared && !request.title &&
+    (isPlaceholder(request.subject ?? "") || !isPlaceholder(claim.title));
   const description = isEnabled(admission, "recordedMessages") &&
     descriptionOf(store.clone, claim, before);
   request = {

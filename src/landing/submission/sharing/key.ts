@@ -5,6 +5,7 @@
  *     none                 starts it; submit/fence.ts lets only one of two such tickets in
  *     refused              repairs it from another worktree, or under its title, unless it is claimed
  *     waiting or landed    follows its ticket if the change is the same, and fails otherwise
+ *     landed, then undone  fails; with `--again`, it starts a task that takes the key over
  *     given up             fails
  *
  * Other work in the task's own worktree goes through admission, which fails unless it continues that task.
@@ -25,11 +26,13 @@ import type { SubmitRequest } from "../../outbox/request.ts";
 import { endOf, holdingsAt, holds, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
 import { recordOfShared } from "../../tasks/import.ts";
 import { hasKey, type SharedTask } from "../../tasks/ledger/derive.ts";
+import { revertInEffect } from "../../tasks/ledger/document.ts";
 import { NEARBY, resultsBeyond } from "../../tasks/ledger/recall.ts";
 import { argumentFor, describeTask, fieldsFor } from "../../tasks/naming.ts";
 import { findTasks, type Task } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
+import { upstreamOf } from "../admit/clone-view.ts";
 import type { Admission } from "../admit/types.ts";
 import { reopenedTask } from "../prepare/task.ts";
 import { moveWorktree } from "../requeue.ts";
@@ -101,11 +104,13 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
     findTasks([task], admission.replace).length > 0;
   if (isOwnRepeat || isNamed && shared.state !== "landed") return { admission, request };
 
-  const below = holdingsAt(clone, store.list(), candidate, tip).findLast((one) =>
+  // A clone that is behind lacks the tip, and would count its whole history as unlanded.
+  const upstream = upstreamOf(admission) ?? tip;
+  const below = holdingsAt(clone, store.list(), candidate, upstream).findLast((one) =>
     one.task.id !== task.id
   );
   const base = below ? endOf(below) : null;
-  const own = unlandedCommits(clone, store.list(), candidate, tip).filter((oid) =>
+  const own = unlandedCommits(clone, store.list(), candidate, upstream).filter((oid) =>
     !isMerge(clone, oid) && !holds(clone, task.head, oid) && !(base && holds(clone, base, oid))
   );
   function refuse(error: AgentqError): never {
@@ -116,7 +121,13 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
 
   const { ticket } = shared.last;
   const change = { base, head: candidate };
-  const { isEmpty, differing } = await compareWithTask(context, session, change, shared, isRemote);
+  const { paths, differing } = await compareWithTask(context, session, change, shared, isRemote);
+  const isEmpty = paths.length === 0;
+  if (shared.state === "landed" && !isEmpty && own.length > 0 && !revertInEffect(ledger, shared)) {
+    const { objectionToUndone } = await import("./undone-key.ts");
+    const objection = await objectionToUndone(admission, request, shared, { commits: own, paths });
+    if (objection) return admission.again ? { admission, request } : refuse(objection);
+  }
   const isRefused = shared.state === "refused" || shared.state === "blocked";
   const isHere = isStrict && task.worktree === (request.worktree ?? null);
   const unlessContinued = (error: AgentqError): Found => ({
@@ -151,7 +162,10 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
       shared.state === "landed" ? base ?? tip : task.head,
     );
   }
-  return { queued: { session, ticket: shared.carrier ?? ticket, outbox, records: [] } };
+  const examinesTip = isEmpty ? "if-enabled" : "always";
+  return {
+    queued: { session, ticket: shared.carrier ?? ticket, outbox, records: [], examinesTip },
+  };
 }
 
 function claimedBy(by: string, task: Task, key: string): AgentqError {

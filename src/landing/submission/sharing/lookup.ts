@@ -13,6 +13,7 @@ import type { Ledger, SharedTask } from "../../tasks/ledger/derive.ts";
 import type { Reader } from "../../tasks/ledger/document.ts";
 import type { LedgerOptions, QueueView } from "../../tasks/ledger/read.ts";
 import type { Recalled, Selection } from "../../tasks/ledger/recall.ts";
+import { currentLine } from "../../working-copy/switch/lines.ts";
 
 const ledgerOptionsOf = (context: Context): LedgerOptions => ({
   state: stateOrNull(context),
@@ -94,6 +95,10 @@ export function mayBeShared({ queue: newest }: Snapshot): boolean {
 
 /** The flags of a command that names one of this queue's tasks by its number. */
 export function flagsForNumbers(context: Context, { names, isDefault }: Queue): Flags {
-  const tasks = context.repositoryOrNull() ? tasksOf(context).list() : [];
-  return isDefault && tasks.every((task) => task.isDefault) ? {} : { branch: names.branchName };
+  const clone = context.repositoryOrNull();
+  const tasks = clone ? tasksOf(context).list() : [];
+  const isOnLine = clone?.workTree && currentLine(clone, context.remote) !== null;
+  return isDefault && !isOnLine && tasks.every((task) => task.isDefault)
+    ? {}
+    : { branch: names.branchName };
 }

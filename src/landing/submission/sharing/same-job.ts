@@ -17,14 +17,17 @@ import { editsOf, type FileEdit, isSameEdit } from "./edits.ts";
 
 type Edits = ReadonlyMap<string, FileEdit>;
 
-/** @param isRemote the task has landed, and the clone lacks its history */
+/**
+ * Returns the paths that the repeat changes, and those in which the two differ.
+ * @param isRemote the task has landed, and the clone lacks its history
+ */
 export async function compareWithTask(
   context: Context,
   session: LandingSession,
   change: Pick<Task, "base" | "head">,
   task: SharedTask,
   isRemote: boolean,
-): Promise<{ isEmpty: boolean; differing: string[] }> {
+): Promise<{ paths: string[]; differing: string[] }> {
   const { signal } = context;
   const { origin, queue, snapshot } = session;
   const tip = snapshot.tip!;
@@ -38,7 +41,7 @@ export async function compareWithTask(
       return Promise.resolve(editsOf(history, ownChange(history, work, onto)));
     });
   const ours = await editsOn(tip, change);
-  if (ours.size === 0) return { isEmpty: true, differing: [] };
+  if (ours.size === 0) return { paths: [], differing: [] };
   function differingFrom(theirs: Edits): string[] {
     // On top of its own landing, a job finds some or all of its edits made.
     const paths = union([...ours.keys()], task.state === "landed" ? [] : [...theirs.keys()]);
@@ -57,7 +60,7 @@ export async function compareWithTask(
   ];
   if (!isRemote) {
     return {
-      isEmpty: false,
+      paths: [...ours.keys()],
       differing: differingFrom(await editsOn(fork, { base, head: candidate })),
     };
   }
@@ -74,5 +77,5 @@ export async function compareWithTask(
     }, signal);
     if (theirs) differing = differingFrom(theirs).filter((path) => differing.includes(path));
   }
-  return { isEmpty: false, differing };
+  return { paths: [...ours.keys()], differing };
 }

@@ -58,6 +58,7 @@ export function documentOfTask(
     key: keyOfTask(task) ?? null,
     state: revert ? "reverted" : stateOf(deciding, claim !== undefined),
     landed: last.landed ?? null,
+    onBranch: null,
     ...(deciding.result?.checksIgnored && { checksIgnored: true }),
     ticket: last.ticket,
     reason: reasonOf(last),

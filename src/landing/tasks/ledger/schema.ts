@@ -12,6 +12,7 @@ export const taskStatusDocument = z.object({
   key: z.nullable(z.string()),
   state: z.enum(TASK_STATES),
   landed: z.nullable(oid),
+  onBranch: z.nullable(z.boolean()),
   removed: z.optional(z.boolean()),
   checksIgnored: z.optional(z.boolean()),
   ticket: count,

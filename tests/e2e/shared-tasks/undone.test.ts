@@ -1,0 +1,95 @@
+/** Every kind of clone gives the same answer about a landing that was undone. */
+import assert from "node:assert/strict";
+import { scenario } from "../harness/scenario.ts";
+import { withWorld } from "../submit/world.ts";
+import { container, FIX, hintAfter, requiring } from "./steps.ts";
+
+const story = (name, body) => scenario(name, () => withWorld(body));
+const JOB = `${FIX}; agentq submit -m One --key job`;
+const GIT_REVERT = "git pull -q; git revert --no-edit HEAD; git push -q";
+const BY_HAND = "git rm -q one.c; save Tidy tidy; git push -q";
+const LATER = "git pull -q; save Later later; git push -q";
+
+const UNDOS = [
+  ["agentq revert", "agentq revert 0", "reverted", "reverted"],
+  ["git revert", GIT_REVERT, "landed", "reverted"],
+  ["an edit", BY_HAND, "landed", "reverted"],
+  ["a force-push", "git reset -q --hard HEAD^; git push -qf", "landed", "removed"],
+  ["a revert of the revert", `agentq revert 0; ${GIT_REVERT}`, "reverted", "landed"],
+];
+
+for (const [name, undo, state, reason] of UNDOS) {
+  story(`after ${name}, a landing counts as ${reason}`, async ({ ada, ben, server, files }) => {
+    await ada(`${JOB}; ${undo}; ${LATER}`);
+    const stands = reason === "landed";
+    const url = `${server.url}/origin.git`;
+    const places = {
+      none: `mkdir -p ~/none; cd ~/none; export AGENTQ_STATE=~/none.state AGENTQ_REMOTE=${url}`,
+      full: container("full", url, ""),
+      shallow: container("shallow", url),
+    };
+    let stop;
+    for (const [kind, enter] of Object.entries(places)) {
+      const json = async (words, status) =>
+        JSON.parse(await ben(`${enter}; agentq ${words} --json 2>/dev/null`, status));
+      const document = await json("status --key job", 0);
+      assert.deepEqual([kind, document.state, document.onBranch], [kind, state, stands]);
+      assert.match(
+        await ben(`${enter}; agentq status 0`),
+        stands ? /is on the branch/ : /no longer on the branch/,
+      );
+      for (const task of ["0", "--key job"]) {
+        assert.equal((await json(`wait ${task}`, stands ? 0 : 1)).reason, reason, kind);
+      }
+      if (kind !== "none") stop = await ben(`${enter}; ${JOB}`, stands ? 0 : 1);
+    }
+    assert.equal(files().includes("one.c"), stands);
+    if (stands) return;
+
+    if (reason === "removed") await ada("agentq resume --accept-tip $(git rev-parse HEAD)");
+    await ben(`${places.shallow}; ${hintAfter("Only if the user asks", stop)}`);
+    assert.ok(files().includes("one.c"));
+    await ben(`${container("next", url)}; ${JOB}; agentq wait --key job`);
+  });
+}
+
+story(
+  "a repeat in the job's own clone can go on without the change, or land it",
+  async ({ ada, files }) => {
+    await ada(`${JOB}; ${GIT_REVERT}`);
+    const stop = await ada(JOB, 1);
+    await ada("agentq submit", 1);
+    await ada(
+      `${hintAfter("To go on without it", stop)}; save Two two; agentq submit; agentq wait`,
+    );
+    assert.deepEqual(files(), ["two"]);
+    await ada(hintAfter("Only if the user asks", await ada(JOB, 1)));
+    assert.deepEqual(files(), ["one.c", "two"]);
+  },
+);
+
+story("a repeat stops if one of its files was undone", async ({ ada, ben, server }) => {
+  await ada(`echo entry > list; ${JOB}; ${BY_HAND}`);
+  assert.equal((await ben.json("status 0")).onBranch, null);
+  const enter = container("job", `${server.url}/origin.git`);
+  assert.match(await ben(`${enter}; ${JOB}`, 1), /its change to one.c is no longer/);
+});
+
+story("a bare wait and the lists do not examine the tip", async ({ ada, ben }) => {
+  await ada(`${JOB} --no-wait; rm one.c; agentq submit -m Undo --no-wait`);
+  await ben("agentq land");
+  await ada("agentq wait");
+  assert.match(await ada("agentq log --tasks --json"), /"onBranch":null[^]*"onBranch":null/);
+  assert.match(
+    await ada(hintAfter("To read that change", await ada("agentq wait 0", 1))),
+    /\+int one/,
+  );
+});
+
+story(
+  "below 0.9, wait goes by the records, but a repeat does not",
+  async ({ ada, ben, server }) => {
+    await ada(`${requiring("0.8")}; ${JOB}; ${BY_HAND}; agentq wait 0`);
+    await ben(`${container("job", `${server.url}/origin.git`)}; ${JOB}`, 1);
+  },
+);
