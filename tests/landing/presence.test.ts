@@ -24,6 +24,9 @@ for (
     ["later work elsewhere in a file", { list: "A b c d e f", code: "new" }, true, []],
     ["a renamed file", { renamed: "a b c d e f", code: "new" }, true, []],
     ["an undo beside later work", { list: "A b c d e", other: "x" }, false, ["code"]],
+    ["an undo, and another entry in its place", { list: "a b c d e g" }, false, ["code"]],
+    ["another entry beside it", { list: "a b c d e f g", code: "new" }, null, []],
+    ["a rename and a rewording", { list: "a b c d e F", moved: "new" }, null, ["code"]],
     ["later work on the same line", { list: "a b c d e F", code: "new" }, null, []],
     ["the undo of one file", { list: "a b c d e f" }, null, ["code"]],
     ["merge=union", { ".gitattributes": "*\tmerge=union", list: "a b c d e" }, false, [

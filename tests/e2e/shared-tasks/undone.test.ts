@@ -75,6 +75,22 @@ story("a repeat stops if one of its files was undone", async ({ ada, ben, server
   assert.match(await ben(`${enter}; ${JOB}`, 1), /its change to one.c is no longer/);
 });
 
+story(
+  "a neighbouring entry of a list hides neither a landing nor its undo",
+  async ({ ada, ben, server }) => {
+    const job = (name) => `echo ${name} >> list; echo ${name} > ${name}; agentq submit -m ${name}`;
+    await ada(
+      `save List list; git push -q; ${job("one")}; ${job("two")}; ${GIT_REVERT}; ${job("three")}`,
+    );
+    const enter = container("job", `${server.url}/origin.git`);
+    assert.match(await ben(`${enter}; agentq wait 0; agentq status 0`), /is on the branch/);
+    assert.match(
+      await ben(`${enter}; agentq status 1; agentq wait 1`, 1),
+      /no longer on the branch/,
+    );
+  },
+);
+
 story("a bare wait and the lists do not examine the tip", async ({ ada, ben }) => {
   await ada(`${JOB} --no-wait; rm one.c; agentq submit -m Undo --no-wait`);
   await ben("agentq land");

@@ -42,7 +42,9 @@ async function isOnBranch(
   );
   const landing = await landingOfTicket(context, session, ticket);
   const presence = landing && await presenceOnBranch(context, session, landing);
-  return presence?.isPresent ?? (state === "reverted" ? false : null);
+  if (typeof presence?.isPresent === "boolean") return presence.isPresent;
+  if (state === "reverted") return false;
+  return presence?.hasAllLines ? true : null;
 }
 
 async function taskOfNumber(
