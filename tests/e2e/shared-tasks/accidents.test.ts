@@ -25,6 +25,20 @@ story("a task can be repaired after an empty repair", async ({ ada, titles }) =>
   assert.deepEqual(titles(), ["One"]);
 });
 
+story(
+  "a job's repeat that waits for another's repair fails if that is given up",
+  async ({ ada, ben }) => {
+    await ada("save One one.c; agentq submit --key job", 1);
+    await ada("agentq reopen 0");
+    const stop = await ben(`${FIX}; agentq submit -m One --key job`, 1);
+    await ada("agentq abandon 0");
+    assert.match(
+      await ben(hintAfter("To wait for the outcome", stop), 1),
+      /cancelled|gave up|given up/,
+    );
+  },
+);
+
 story("a resolution that keeps only the other side stops", async ({ ada, ben }) => {
   await ben("save Ben list; agentq submit");
   await ada(`save Ada list; ${SUBMIT}; agentq wait`, 1);
@@ -53,14 +67,19 @@ story("nothing lands while the checks are under an unknown key", async ({ ada, f
 
 story("a branch without settings takes only checked work", async ({ ada, ben, origin }) => {
   await ben("git rm -q agentq.json; save Old; git push -q origin HEAD:refs/heads/release");
-  const stop = await ada(
-    "agentq start --branch release; echo bad > one.c; agentq submit -m Fix",
+  const keyed = await ada(
+    "agentq start --branch release; echo bad > one.c; agentq submit -m Fix --key fix",
     2,
   );
+  const stop = await ada(hintAfter("without a key", keyed), 2);
   assert.match(await ada(hintAfter("To check it", stop), 1), /verify command failed/);
   await ada(`agentq reopen 0; ${FIX}; agentq submit; agentq wait`);
   assert.equal(git(origin, "show", "release:one.c"), "int one;");
-  await ada("git checkout origin/main agentq.json; agentq submit -m Settings");
+  await ada(
+    `${
+      hintAfter("To write one", keyed)
+    }; agentq submit -m Settings; save Two two; agentq submit --key two`,
+  );
 });
 
 story("keys and numbers follow the worktree's branch", async ({ ada, ben, origin }) => {

@@ -20,15 +20,8 @@ export async function objectionToUnchecked(
   { origin, queue, snapshot: { tip } }: LandingSession,
   request: SubmitRequest,
 ): Promise<AgentqError | null> {
-  const hasSettings = (commit: Oid): Promise<boolean | null> =>
-    readingTrees(
-      context,
-      origin,
-      [commit],
-      (objects, [tree]) => branchConfigEntry(objects, tree!) !== null,
-    );
-  if (request.verifyCmd || await hasSettings(request.candidate)) return null;
-  if (tip !== null && await hasSettings(tip)) return null;
+  if (request.verifyCmd || await hasSettings(context, origin, request.candidate)) return null;
+  if (tip !== null && await hasSettings(context, origin, tip)) return null;
   const usual = await defaultSettings(context, origin);
   if (usual === null || !isEnabled(usual, "checkedBranches")) return null;
 
@@ -48,6 +41,20 @@ export async function objectionToUnchecked(
       ].join("\n"),
       details: { branch, ...(command && { command }) },
     },
+  );
+}
+
+/** Null if the commit cannot be read. */
+export function hasSettings(
+  context: Context,
+  origin: Origin,
+  commit: Oid,
+): Promise<boolean | null> {
+  return readingTrees(
+    context,
+    origin,
+    [commit],
+    (objects, [tree]) => branchConfigEntry(objects, tree!) !== null,
   );
 }
 

@@ -22,7 +22,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../chain/chain.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { shortIds } from "../../integrate/earlier-work.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
+import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { endOf, holdingsAt, holds, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
 import { recordOfShared } from "../../tasks/import.ts";
 import { hasKey, type SharedTask } from "../../tasks/ledger/derive.ts";
@@ -34,6 +34,7 @@ import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import type { Admission } from "../admit/types.ts";
+import { hasSettings } from "../admit/unchecked-branch.ts";
 import { reopenedTask } from "../prepare/task.ts";
 import { moveWorktree } from "../requeue.ts";
 import { resolvingTask } from "../resolution/admit.ts";
@@ -55,9 +56,7 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   const { context, session, outbox } = admission;
   const { key, candidate } = request;
   if (!isEnabled(admission, "sharedTasks")) {
-    throw new AgentqError("config-invalid", '--key needs "requires": "0.7" in agentq.json', {
-      hint: `To see how to upgrade, run ${spell("init", { upgrade: true })}`,
-    });
+    throw await keyUnsupported(admission, request);
   }
   if (request.pr !== undefined) {
     throw new AgentqError("usage", "--key cannot be combined with --pr");
@@ -168,8 +167,29 @@ export async function lookUpKey(admission: Admission, request: SubmitRequest): P
   };
 }
 
+async function keyUnsupported(
+  { context, session }: Admission,
+  request: SubmitRequest,
+): Promise<AgentqError> {
+  const tip = session?.snapshot.tip;
+  const lacksSettings = tip && await hasSettings(context, session.origin, tip) === false;
+  const withoutKey = spell("submit", submitFlags(request, context.repository().head().oid), {
+    key: null,
+  });
+  return new AgentqError("config-invalid", '--key needs "requires": "0.7" in agentq.json', {
+    hint: lacksSettings
+      ? `The branch has no such file yet. To write one, run ${
+        spell("init")
+      }\nUntil that has landed, submit without a key: AGENTQ_KEY= ${withoutKey}`
+      : `To see how to upgrade, run ${spell("init", { upgrade: true })}`,
+  });
+}
+
 function claimedBy(by: string, task: Task, key: string): AgentqError {
-  const command = spell("wait", { all: true, leaveUnsubmitted: true });
+  // The first command also succeeds if the task is given up.
+  const command = `${spell("wait", { all: true, leaveUnsubmitted: true })} && ${
+    spell("wait", { key })
+  }`;
   return new AgentqError(
     "task-taken",
     `nothing was queued: ${by} is repairing ${describeTask(task)}, which has this key`,
