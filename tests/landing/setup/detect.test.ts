@@ -24,6 +24,13 @@ const [PIP, PYTEST] = [".venv/bin/pip install -q", ". .venv/bin/activate && pyth
 const TEST = { "test_a.py": "" };
 const VENV = `python3 -m venv --clear .venv && ${PIP}`;
 
+test("the caches of Turborepo and Nx are kept, but not Nx's index alone", () => {
+  const cacheWith = (files) => detect({ ...npm(), ...files }).cache.slice(1);
+  assert.deepEqual(cacheWith({ "turbo.json": "{}" }), ["/.turbo/cache"]);
+  assert.deepEqual(cacheWith({ "nx.json": "{}" }), ["/.nx/cache", "/.nx/workspace-data"]);
+  assert.deepEqual(cacheWith({ "nx.json": '{"cacheDirectory":"tmp"}' }), []);
+});
+
 test("installing becomes the setup, unless it builds the project", () => {
   assertDetected([
     [node(), "npm install --no-package-lock", "npm test"],

@@ -41,6 +41,17 @@ interface Workspace {
 const MANIFEST_DEPTH = 4;
 const TEST_FILE_DEPTH = 7;
 
+/** The caches of Turborepo and Nx are keyed by content, so they can outlive a run. */
+function taskCachesOf(files: Project): string[] {
+  const hasTurbo = files.has("turbo.json") || files.has("turbo.jsonc");
+  // Nx needs both folders. With its index alone, it would report hits and restore nothing.
+  const hasNx = files.has("nx.json") && !files.read("nx.json")?.includes('"cacheDirectory"');
+  return [
+    ...hasTurbo ? ["/.turbo/cache"] : [],
+    ...hasNx ? ["/.nx/cache", "/.nx/workspace-data"] : [],
+  ];
+}
+
 export function javascript(files: Project, ciCommands: readonly string[]): Package | null {
   const manifest = parseManifest(files.read("package.json"));
   if (manifest === undefined) return null;
@@ -65,6 +76,7 @@ export function javascript(files: Project, ciCommands: readonly string[]): Packa
       "node_modules",
       ...isModernYarn(files) ? ["/.yarn", "/.pnp.*"] : [],
       ...files.has(".husky") ? ["/.husky/_"] : [],
+      ...taskCachesOf(files),
     ],
     locks: {
       "package-lock.json": relockNpm,
