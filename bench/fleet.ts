@@ -6,6 +6,7 @@
  *   long      160 tickets on 8 landers, with 0, 5 and 20% bad ones
  *   traffic   requests to an HTTP origin
  *   retries   what a retry costs: each row that has one bad ticket, with `retries` at 0 and then at 1
+ *   suspect   six machines, 18 tasks, one bad, V = 30 s: from knowing the suspect to the run without it
  *   hosted    the settings of `init` over HTTP. Each of its rows is also a part:
  *
  *     V = 20 s, a machine for each agent, 0.15 s before each read and 1 s before each push
@@ -21,7 +22,7 @@
  *       urgent      an urgent ticket behind 16 others
  *
  * Usage: bun bench/fleet.ts [PART…] [--repeats N] [--seconds V]. Needs ./dist/agentq and git. The flags apply to
- * the hosted rows, which print medians of three runs by default. The time of waiters includes their submits.
+ * `suspect` and the hosted rows, which print medians of three runs by default. The time of waiters includes their submits.
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -29,11 +30,12 @@ import { parseArgs } from "node:util";
 import { serveGit } from "../tests/git/transport-http/server.ts";
 import { createFleet, type Finished } from "./lib/fleet.ts";
 import { HOSTED_ROWS, printHostedRow } from "./lib/hosted-fleet.ts";
+import { printSuspectReplay } from "./lib/suspect.ts";
 
 const V = 3;
 /** As `init` sets it. It costs runs only in the rows that have a bad ticket. */
 const RETRIES = 1;
-const PARTS = ["trains", "serial", "long", "traffic", "hosted", "retries"];
+const PARTS = ["trains", "serial", "long", "traffic", "hosted", "retries", "suspect"];
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { repeats: { type: "string", default: "3" }, seconds: { type: "string" } },
@@ -190,6 +192,7 @@ async function costOfRetries(): Promise<void> {
 
 for (const part of parts) {
   if (part === "traffic") await traffic();
+  if (part === "suspect") await printSuspectReplay(hostedOptions.repeats, hostedOptions.v || 30);
   if (part === "retries") await costOfRetries();
   if (part in HOSTED_ROWS) await printHostedRow(part, hostedOptions);
   for (const scenario of SCENARIOS[part] ?? []) await measure(scenario);

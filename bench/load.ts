@@ -7,7 +7,7 @@
  *   half     the same, where half of them do
  *   broken   the time from a push that breaks the branch to its landed repair
  *   conflict how long conflicting tasks take, and how many tries they need
- *   retries  the mean wait of 20 agents on one machine, and the good tickets refused, over all seeds
+ *   retries  the waits of 20 agents on one machine, or of --agents N, and the good tickets refused, over all seeds
  *   plot     landings an hour against agents, also on one machine and with hosted CI; rewrites docs/fleet.svg
  *   fleet    one fleet in virtual time: --agents N --minutes V --bad PERCENT [--parallel N] [--batch N]
  *            [--layout "one machine" | "hosted CI"]
@@ -146,11 +146,15 @@ async function measureConflicts(name: string, conflicts: Conflicts): Promise<voi
 }
 
 async function measureRetries(): Promise<void> {
-  const workload: Workload = { ...workloadOf(10, 20, flags.bad ?? 5), layout: "one machine" };
+  const workload: Workload = {
+    ...workloadOf(10, flags.agents ?? 20, flags.bad ?? 5),
+    layout: "one machine",
+  };
   const samples = await forEachSeed(workload, (one) => simulate(one, SETTINGS));
   const mean = (key: keyof Figures): number =>
     samples.reduce((sum, one) => sum + one[key], 0) / seeds;
   printRow({
+    "Median wait (V)": mean("median").toFixed(2),
     "Mean wait (V)": mean("mean").toFixed(2),
     "Of each seed": samples.map((one) => one.mean.toFixed(1)).join(" "),
     [COLUMNS.runs]: mean("runs").toFixed(2),

@@ -15,6 +15,8 @@ export interface Finished {
 export interface Fleet {
   /** The directory that holds `origin.git`. */
   readonly root: string;
+  /** A file in which each run notes its process, the time and its files when it begins, and the first two at its end. */
+  readonly timeline: string;
   /** Makes a clone. Its remote is `url`, or the origin on disk. */
   machine(name: string, url?: string): string;
   /** Commits one file on top of the first commit. A bad commit fails the check. */
@@ -52,7 +54,11 @@ export function createFleet(
   const [origin, seed, log] = [join(root, "origin.git"), join(root, "seed"), join(root, "runs")];
   const git = (cwd: string, ...args: string[]): string =>
     execFileSync("git", args, { cwd, env, encoding: "utf8" }).trim();
-  const verify = seconds > 0 ? [`echo >> ${log}; sleep ${seconds}; ! grep -qs bad change-*`] : [];
+  const timeline = join(root, "timeline");
+  const note = `echo >> ${timeline} $$ $(date +%s.%N)`;
+  const verify = seconds > 0
+    ? [`echo >> ${log}; ${note} change-*; sleep ${seconds}; ${note}; ! grep -qs bad change-*`]
+    : [];
   writeFileSync(log, "");
   mkdirSync(seed);
   git(root, "init", "-q", "--bare", "-b", "main", origin);
@@ -72,6 +78,7 @@ export function createFleet(
   const base = git(seed, "rev-parse", "HEAD");
   return {
     root,
+    timeline,
     machine(name, url) {
       git(root, "clone", "-q", origin, name);
       if (url) git(join(root, name), "remote", "set-url", "origin", url);
