@@ -191,7 +191,15 @@ export const resultSchema = z.looseObject({
     blame: z.optional(text),
     broken: z.optional(breakageSchema),
     /** The run that decided this result. In a batch it verified a later commit than `landed`. */
-    run: z.optional(z.looseObject({ id: text, machine: text, commit: oid, startedAt: number })),
+    run: z.optional(
+      z.looseObject({
+        id: text,
+        machine: text,
+        site: z.optional(text),
+        commit: oid,
+        startedAt: number,
+      }),
+    ),
     /** How many finished runs ended with this ticket, including bisection and control runs. */
     runs: z.optional(count),
     /** The newest finished runs that ended with this ticket and did not decide it, for the timeline. */
@@ -216,7 +224,13 @@ export const resultSchema = z.looseObject({
     /** The batch size for the next run, if it is below the configured one. */
     batch: z.optional(count),
     /** Running figures about the checks, this result included. See train/recent.ts. */
-    recent: z.optional(z.looseObject({ runMs: number, failureRate: number })),
+    recent: z.optional(
+      z.looseObject({
+        runMs: number,
+        failureRate: number,
+        sites: z.optional(z.array(z.object({ site: z.string(), at: number }))),
+      }),
+    ),
     ...lists,
   })),
 });

@@ -6,6 +6,7 @@ import { REASONS } from "../chain/reasons.ts";
 import type { Check, Left, Refusal } from "./types.ts";
 import { type BranchConfig, CONFIG_FILE, type LocalCheck } from "./branch-config.ts";
 import { pathMatcher } from "./path-patterns.ts";
+import { isEnabled } from "./requires.ts";
 import { isInstalled, missingSandbox } from "./sandbox.ts";
 
 const DEFAULT_TIMEOUT_S = 1800;
@@ -38,6 +39,7 @@ export function listChecks(
   proposed: BranchConfig = config,
   paths: Change["paths"] = null,
 ): Check[] {
+  config = withRaisedLimits(config, proposed);
   const { message } = entry;
   const ticket = { number: message.ticket, candidate: message.candidate };
   const changesSetup =
@@ -87,6 +89,17 @@ export function listChecks(
     ...own,
     ...listed("proposed", proposed).filter(({ id }) => !known.has(id)),
   ];
+}
+
+/** Under the old limits, a suite that has outgrown them would refuse the very ticket that raises them. */
+export function withRaisedLimits(config: BranchConfig, proposed: BranchConfig): BranchConfig {
+  if (proposed === config || !isEnabled(config, "raisedLimits")) return config;
+  const checks = config.checks.map((check) => {
+    const same = proposed.checks.find(({ run }) => run === check.run);
+    return { ...check, timeout: Math.max(check.timeout, same?.timeout ?? 0) };
+  });
+  const verifyTimeout = Math.max(config.verifyTimeout, proposed.verifyTimeout);
+  return { ...config, checks, verifyTimeout };
 }
 
 /** The required checks whose `paths` the ticket does not change, unless it asks for them with its own command. */

@@ -115,6 +115,12 @@ const FEATURES = {
   checkedBranches: "0.9",
   /** The number of another clone's task belongs to the branch that the worktree was started on. */
   numbersOfLine: "0.9",
+  /** On one machine, a run that has only just begun starts again with new tickets. */
+  restarts: "0.9",
+  /** An unfit machine waits only briefly for others if none has run checks lately. */
+  loneMachine: "0.9",
+  /** A ticket that raises a time limit runs under the higher one. */
+  raisedLimits: "0.9",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -14,6 +14,8 @@
  */
 import { AgentqError } from "../../errors.ts";
 import type { TicketEntry } from "../chain/chain.ts";
+import { withRaisedLimits } from "../checks/check-list.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { acceptedTip } from "../lease/branch-state.ts";
 import { spanOf } from "../train/cars.ts";
 import { covers, HOST, isRunning } from "../train/facts.ts";
@@ -118,12 +120,13 @@ function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Fr
   const { train: { facts, doubt }, machine, config } = work;
   const { ticket, car } = place;
   const running = facts.filter((fact) => isRunning(fact) && covers(fact, car.number));
+  const { verifyTimeout } = withRaisedLimits(config, car.proposed ?? config);
   const silent = work.staged.filter(({ commit, startedAt, hasEnded }) =>
-    (hasEnded || view.now - startedAt > config.verifyTimeout * 1000) &&
+    (hasEnded || view.now - startedAt > verifyTimeout * 1000) &&
     running.some((fact) => fact.machine === HOST && fact.subject.commit === commit)
   );
   if (silent[0]) {
-    const error = noVerdict(silent[0], config.verifyTimeout);
+    const error = noVerdict(silent[0], verifyTimeout);
     return onError(view, ticket, error, [{ do: "unstage", runs: silent }]) ?? {};
   }
   if (running.some((fact) => fact.machine !== HOST)) return {};
@@ -142,7 +145,8 @@ function examineOpen(view: View, work: Work, place: Place & Open): Action[] | Fr
   if (machine.jobs === 0 && span.checks.length > 0) {
     return { left: "its checks have to be run, and --jobs is 0" };
   }
-  const context = { ...view, machine: machine.name, facts, running: view.control.running };
+  const isAlone = machine.isAlone && isEnabled(config, "loneMachine");
+  const context = { ...view, machine: machine.name, facts, running: view.control.running, isAlone };
   const refuse = (line: readonly Place[]): Action[] | Front =>
     setAside(view, line) ?? withLock(view, offer(view, work, line)) ?? {};
   if (doubt?.front === car) {

@@ -8,8 +8,8 @@ import type { BranchConfig } from "../checks/branch-config.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { claimTtlFor, overdueAfter } from "../train/claims.ts";
 import { crowdOf } from "../train/crowd.ts";
-import { covers, type Fact, isRunning, takesSlot } from "../train/facts.ts";
-import { recentAt } from "../train/recent.ts";
+import { covers, type Fact, isRunning, siteOf, takesSlot } from "../train/facts.ts";
+import { hasOtherSites, recentAt } from "../train/recent.ts";
 import { type SortedRuns, sortRuns } from "../train/spent-runs.ts";
 import type { Train } from "../train/train.ts";
 import { countMove, movedTooOften } from "./base-moved.ts";
@@ -57,7 +57,8 @@ export async function observeWork(
     tickets.some(({ message }) => message.agentq?.pr !== undefined);
   const isShared = config.parallel > 1 && !usesHost && !board.isReadOnly() &&
     view.rejected.size === 0;
-  const { runMs } = recentAt(snapshot.done?.message);
+  const recent = recentAt(snapshot.done?.message);
+  const { runMs } = recent;
   session.seen = {
     claimTtl: isEnabled(config, "longClaims") ? claimTtlFor(runMs, ttl) : undefined,
     signalFreesClaims: isEnabled(config, "signalFreesClaims"),
@@ -119,6 +120,7 @@ export async function observeWork(
   );
   const holder = lock.state === "ours" ? me : lock.state === "taken" ? lock.holder : null;
   const isRemote = queue.chains.isRemote();
+  const site = runner.site ?? runner.machine;
   const [place] = train.places;
   const signed = place && "car" in place && place.car.proposed?.sign && !config.sign
     ? place.car.merge.commit
@@ -144,6 +146,8 @@ export async function observeWork(
     machine: {
       ...{ name: runner.machine, jobs: runner.jobs, detached: runner.detached },
       hasNeighbours: local.hasNeighbours(),
+      isAlone: !hasOtherSites(recent, site, view.now) &&
+        known.facts.every((fact) => siteOf(fact) === site),
       hasFreeSlot: runner.hasFreeSlot(isUrgent),
       slotHolders: runner.slotHolders?.() ?? [],
       defers: clock.monotonic() < session.deferUntil,

@@ -4,7 +4,7 @@ import { type Advice, advice, reportOf } from "../../advice/text.ts";
 import { numberOf } from "../chain/chain.ts";
 import type { PastRun } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { isEnabled, type Requirement } from "../checks/requires.ts";
 import { describeDefect, isDefect, refusingOnDefect } from "../integrate/defects.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
 import { breakagesIn } from "../train/broken/record.ts";
@@ -58,7 +58,8 @@ export async function outcomesOf(
     const { verify, failed } = finding.failure.verdict!;
     const broken = breakages?.get(car.number);
     const explanation = broken ? explainBreakage(finding, snapshot.tip!) : explain(car, finding);
-    const report = advice`${await board.report(finding.failure, signal)}\n${explanation}`;
+    const limit = failed!.timedOut && finding.check.by !== "ticket" ? explainLimit(config) : "";
+    const report = advice`${await board.report(finding.failure, signal)}\n${limit}${explanation}`;
     const reason = failed!.timedOut ? REASONS.timeout : REASONS.verify;
     const refusal = workspace.refusalOf?.(finding.failure.id) ??
       { verdict: "refused", reason, files: [], regions: [], ...reportOf(report), verify };
@@ -124,7 +125,7 @@ export async function outcomesOf(
 }
 
 function runInfo(place: Place, fact: Fact, facts: readonly Fact[]): Evaluated["run"] {
-  const { id, machine, subject, startedAt, verdict } = fact;
+  const { id, machine, site, subject, startedAt, verdict } = fact;
   const ticket = numberOf(place.ticket);
   const finished = facts.filter((one) => one.subject.last === ticket && !isRunning(one));
   const isBranchBroken = place.state === "failed" && place.finding.on === "branch";
@@ -140,7 +141,7 @@ function runInfo(place: Place, fact: Fact, facts: readonly Fact[]): Evaluated["r
     );
   }
   return {
-    run: { id, machine, commit: subject.commit, startedAt },
+    run: { id, machine, ...(site && { site }), commit: subject.commit, startedAt },
     runs: finished.length,
     flaky: [...new Set(flaky)],
     unfit,
@@ -180,6 +181,13 @@ const whereOf = ({ machine, subject }: Fact): string =>
 
 const explainBreakage = ({ failure }: Finding, tip: string): string =>
   `${whereOf(failure)} The branch fails this check without this ticket too, at ${short(tip)}.`;
+
+function explainLimit(config: Requirement): string {
+  const remedy = isEnabled(config, "raisedLimits")
+    ? "a change that raises it is checked under the new limit"
+    : "the change that raises it has to be pushed directly";
+  return `The limit is "verifyTimeout" in agentq.json, or the check's own "timeout". If the checks have outgrown it, ${remedy}.\n`;
+}
 
 function explain({ base, ticket }: Car, finding: Finding): string | Advice {
   const { failure: { machine }, on } = finding;

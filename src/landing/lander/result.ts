@@ -41,6 +41,7 @@ export interface RunInfo {
   readonly run: {
     readonly id: string;
     readonly machine: string;
+    readonly site?: string;
     readonly commit: Oid;
     readonly startedAt: number;
   };

@@ -106,6 +106,8 @@ export interface Work extends Known {
     readonly slotHolders: readonly string[];
     /** Other processes compete for the same slots. */
     readonly hasNeighbours: boolean;
+    /** No other machine has run this queue's checks lately. */
+    readonly isAlone: boolean;
     readonly detached: boolean;
     /** Its runs have been dying or failing, so other machines go first. */
     readonly defers: boolean;

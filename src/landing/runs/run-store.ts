@@ -5,6 +5,7 @@
  *   runs/logs/<id>.log
  *   runs/queues/<queue>/<id>.json    what the run verifies; written before it starts
  *   runs/queues/<queue>/<id>.end     its outcome
+ *   runs/queues/<queue>/<id>.cheap   exists while stopping it would cost little
  *   runs/queues/<queue>/<key>.lock   held while a run with this key is in progress
  *   runs/queues/<queue>/passed/      the checks that have passed, by machine
  *
@@ -100,6 +101,7 @@ export interface RunStore {
   /** Removes the run, which stops it. Returns a test of whether it is still stopping. */
   remove(id: string): () => boolean;
   logOf(id: string): string;
+  isRestartable(id: string): boolean;
   hasPassed(machine: string, check: string): boolean;
 }
 
@@ -119,6 +121,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
   if (!quietly(makeDirectories)) return null;
   const recordPath = (id: string) => join(directory, `${id}.json`);
   const outcomePath = (id: string) => join(directory, `${id}.end`);
+  const restartablePath = (id: string) => join(directory, `${id}.cheap`);
   const keyLock = ({ subject }: RunRecord) => join(directory, `${digest(subject.key)}.lock`);
   const passedPrefix = (machine: string) => join(passed, `${digest(machine)}-`);
   const ids = () =>
@@ -205,6 +208,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     busySlots,
     takeSlot,
     logOf: (id) => logPath(state, id),
+    isRestartable: (id) => fs.existsSync(restartablePath(id)),
     hasPassed: (machine, check) => fs.existsSync(passedPrefix(machine) + check),
     list() {
       const runs = ids().map(read).filter((run) => run !== null);
@@ -229,6 +233,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
           record: recordPath(id),
           outcome: outcomePath(id),
           log: logPath(state, id),
+          restartable: restartablePath(id),
           keyLock: key.path,
           slotLock: slot.path,
           lives,

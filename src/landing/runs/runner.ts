@@ -257,7 +257,10 @@ export function createRunner(options: RunnerOptions): LocalRunner {
         relayOutput(id);
         followed.delete(id);
       }
-      return [...runs.values()].sort((a, b) => a.startedAt - b.startedAt);
+      const mayRestart = ({ id, outcome }: LocalRun) =>
+        outcome === null && store()?.isRestartable(id) && slotQueue?.isFirst() !== false;
+      return [...runs.values()].sort((a, b) => a.startedAt - b.startedAt)
+        .map((run) => mayRestart(run) ? { ...run, mayRestart: true } : run);
     },
     async start({ subject, ...request }, signal) {
       const { key, commit } = subject;

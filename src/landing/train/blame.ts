@@ -8,6 +8,7 @@
  *     otherwise the ticket is a suspect, and that machine runs the check on the base, as a control:
  *         it passes ───────────────────────────────────────────────────▶ the ticket
  *         it fails with caches of earlier runs, or `retries` is set ───▶ once more without caches
+ *         it fails, and then passes ───────────────────────────────────▶ the ticket runs again
  *         the controls show that the base is broken (controls.ts) ─────▶ the branch
  *         it fails otherwise ──────────────────────────────────────────▶ that machine is unfit (unfit.ts)
  *
@@ -37,7 +38,7 @@ export interface Failure {
 }
 
 /**
- * The conclusion from one machine's newest failure. `cache` means that its caches caused the failure, and
+ * The conclusion from one machine's newest failure. `cache` means that its caches or an outage caused it, and
  * `retry` that the machine is healthy and the ticket has a retry left.
  */
 export interface Finding extends Failure {
@@ -115,7 +116,12 @@ function judge(car: Car, found: Omit<Finding, "on">, evidence: Evidence): Findin
     return basePasses && isHealthy(car, found, evidence) ? "ticket" : "suspect";
   }
   if (hasPassed(control)) {
-    return (second || control.subject.fresh) && usedCache ? "cache" : "ticket";
+    if ((second || control.subject.fresh) && usedCache) return "cache";
+    // A check that spoils its own caches makes the controls disagree every time, so this counts only once.
+    const hasRunAgain = controls.some((fact) =>
+      fact.machine === failure.machine && hasPassed(fact) && fact.startedAt < failure.startedAt
+    );
+    return hasFailed(first!) && !hasRunAgain ? "cache" : "ticket";
   }
   if (!second && (control.verdict!.usedCache || evidence.retries > 0)) return "suspect";
   // Signing gives the base a new id when it lands, so the car's own controls may name another commit.

@@ -86,9 +86,10 @@ export interface Span {
 export function spanOf(cars: readonly Car[], control?: Check): Span {
   const [first, last] = [cars[0]!, cars.at(-1)!];
   const checks = control
-    ? [withoutCandidate(control, first)]
+    ? [...checksBefore(control, first), control].map((check) => withoutCandidate(check, first))
     : checksFor(cars).filter(({ id }) => id !== HOST);
-  const ids = checks.map(({ id }) => id);
+  // A control is a fact about its one check, whichever step of it fails.
+  const ids = control ? [control.id] : checks.map(({ id }) => id);
   const subject: RunSubject = {
     key: digest(first.target, last.target, ids, control !== undefined),
     commit: control ? first.base! : last.merge.commit,
@@ -108,6 +109,12 @@ export const asRetry = (span: Span): Span => ({
   ...span,
   subject: { ...span.subject, retry: true },
 });
+
+/** A check may need what the required checks before it have built. */
+function checksBefore({ id }: Check, { checks }: Car): Check[] {
+  const index = checks.findIndex((check) => check.id === id);
+  return checks.filter(({ by }, at) => at < index && by === "branch");
+}
 
 /** A check may examine `$AGENTQ_CANDIDATE`, so a control run gives it the base instead. */
 function withoutCandidate(check: Check, { number, base }: Car): Check {

@@ -23,6 +23,8 @@ export interface Chooser {
   /** Retries keep the caches, which makes them cheap enough to run on several machines at once. */
   readonly keepsCaches: boolean;
   readonly parallel: number;
+  /** No other machine would take a run that this one leaves. */
+  readonly isAlone: boolean;
   /** Whether other machines have had their time to retry a failure of this one. */
   mayRetryOwn(failure: Fact): boolean;
   /** Every known run. */
@@ -39,8 +41,9 @@ export interface Choice {
 }
 
 /**
- * Suspects come first, because they hold up every result. Next, a waiter prefers the run of its own
- * ticket, because the submitter's machine has the right tools.
+ * Among several machines, the run of the tickets behind a suspect comes first, because it takes as long as the suspect's
+ * own runs and serves more tickets. Suspects are next, because they hold up every result. Then a waiter prefers the run
+ * of its own ticket, because the submitter's machine has the right tools. Further retries go to machines without work.
  */
 export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | null {
   const { machine, own, isLeading, isGraceOver, canRun } = chooser;
@@ -60,25 +63,31 @@ export function chooseRun(train: Train, plan: Plan, chooser: Chooser): Choice | 
   if (train.screening && isPossible(train.screening)) {
     return { span: train.screening, fresh: false, isUncontested: true };
   }
-  for (const place of open.filter(isLocalSuspect)) {
+  const suspects = open.filter(isLocalSuspect);
+  const behind = chooser.isAlone ? undefined : runBehind(suspects, train, possible);
+  if (behind && behind.subject.first <= chooser.upTo) {
+    return { span: behind, fresh: foundHere("cache", behind), isUncontested: false };
+  }
+  let witness: Choice | null = null;
+  for (const place of suspects) {
     if (place.failedAlone && !isWithinReach(place, train, plan)) continue;
     if (!isUnfit && needsWitness(place, train, chooser)) {
       const choice = retryOf(place, chooser);
-      if (canRun(choice.span)) return choice;
+      if (canRun(choice.span) && place.failedAlone) return choice;
+      if (canRun(choice.span)) witness ??= choice;
     }
     if (place.failedAlone) continue;
     const isFree = !isUnfit && ownSpan === undefined && place.car.number <= chooser.upTo;
     const choice = needsRetry(place, chooser.facts)
       ? retry(place, isFree, chooser)
       : examine(place, possible, chooser);
-    if (choice === "keep the slot free") return null;
+    if (choice === "keep the slot free") return witness;
     if (choice !== null && canRun(choice.span)) return choice;
   }
-  const span = own === undefined
-    ? possible[0] ?? [plan.spare ?? []].flat().find(isPossible)
-    : ownSpan ??
-      possible.find(({ subject }) => subject.first <= chooser.upTo && (isLeading || isGraceOver));
-  if (span === undefined) return null;
+  const spare = witness ? undefined : [plan.spare ?? []].flat().find(isPossible);
+  const span = own === undefined ? possible[0] ?? spare : ownSpan ??
+    possible.find(({ subject }) => subject.first <= chooser.upTo && (isLeading || isGraceOver));
+  if (span === undefined) return witness;
   const isUncontested = span.subject.first === own && span.subject.last === own &&
     !isWarmRetry(span);
   return { span, fresh: foundHere("cache", span), isUncontested };
@@ -103,6 +112,18 @@ function nextTipControl(train: Train, doubt: TipDoubt, chooser: Chooser): Choice
   if (failures.length > 0 && !mayRepeat) return null;
   const span = tipControl(doubt, isAffected ? own : undefined);
   return { span, fresh: controls.length > 0, isUncontested: false };
+}
+
+/** The run that the first ticket behind a suspect lacks. After a screening, that ticket has never shared a run with it. */
+function runBehind(
+  suspects: readonly Open[],
+  train: Train,
+  possible: readonly Span[],
+): Span | undefined {
+  const suspect = suspects.find(({ failedAlone }) => !failedAlone);
+  const next = suspect && waitingCars(train).find(({ number }) => number > suspect.car.number);
+  if (!next || train.facts.some((fact) => covers(fact, next.number))) return undefined;
+  return possible.find(({ cars }) => cars.includes(next));
 }
 
 const isLocalSuspect = ({ state, findings }: Open): boolean =>

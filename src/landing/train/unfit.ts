@@ -17,6 +17,9 @@ import { isOpen, type Open, type Train } from "./train.ts";
 import { isControl } from "./run-kind.ts";
 import type { TipDoubt } from "./tip.ts";
 
+/** A machine that seems to be the only one waits just long enough for an idle lander's next poll. */
+const LONE_WAIT_MS = 10_000;
+
 export type Unfit =
   | { readonly state: "retry" }
   | { readonly state: "waiting"; readonly why: string }
@@ -29,6 +32,8 @@ export interface UnfitContext {
   /** In a serial queue, the run that the lock records. */
   readonly running: Control["running"];
   readonly ttl: number;
+  /** No other machine has run this queue's checks lately. */
+  readonly isAlone?: boolean;
   /** Wall times: the start of this call, and now. */
   readonly createdAt: number;
   readonly now: number;
@@ -96,12 +101,13 @@ function nextStep(
   ticket: number,
   since: number,
   newest: Pick<Fact, "startedAt" | "at">,
-  { machine, running, ttl, now, createdAt }: UnfitContext,
+  { machine, running, ttl, now, createdAt, isAlone }: UnfitContext,
 ): Step {
   // The other machine's clock may be far ahead.
   const isElsewhere = running && running.machine !== machine && running.first <= ticket &&
     running.at < now + ttl;
-  const deadline = Math.max(since, isElsewhere ? running.at : 0) + ttl;
+  const patience = isAlone && !isElsewhere ? Math.min(ttl, LONE_WAIT_MS) : ttl;
+  const deadline = Math.max(since, isElsewhere ? running.at : 0) + patience;
   if (now >= deadline) return newest.startedAt < deadline ? "retry" : "over";
   return newest.at < createdAt ? "retry" : "waiting";
 }

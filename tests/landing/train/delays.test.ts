@@ -1,0 +1,106 @@
+/** A failure, or a run that has just begun, holds the other tickets up as little as it can. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createFleet } from "./fleet.ts";
+
+const SETTINGS = { requires: "0.9", stopsOldLanders: true, parallel: 8, batch: 16, retries: 1 };
+const V = 100_000;
+const WAITING = { ttl: 120_000 };
+
+/** Ticket 0 has landed on the first of the named machines. */
+async function fleetOf(names, settings = {}, options = {}) {
+  const fleet = createFleet(1, { ...SETTINGS, ...settings });
+  const machines = Object.fromEntries(
+    [...names].map((name) => [name, fleet.machine(name, { runMs: V, ...options })]),
+  );
+  const clock = fleet.world.clock("test");
+  async function submit(name, file, delay = 0) {
+    await clock.sleep(delay);
+    const began = clock.wall();
+    const ticket = await fleet.submit(file, file, { submitter: name });
+    const { message } = await fleet.wait(file, machines[name], ticket, WAITING);
+    return { ...message, waited: clock.wall() - began };
+  }
+  await fleet.run(submit(names[0], "first"));
+  fleet.started.length = 0;
+  const play = (...submits) => fleet.run(Promise.all(submits.map((args) => submit(...args))));
+  const ranges = () => fleet.started.map(({ subject }) => `${subject.first}-${subject.last}`);
+  return { fleet, machines, play, ranges };
+}
+
+for (
+  const [when, names, settings, delay, expected] of [
+    ["a ticket arrives early", "a", {}, V / 10, ["1-1", "1-2"]],
+    ["a ticket arrives late", "a", {}, V / 2, ["1-1", "2-2"]],
+    ["the settings are older", "a", { requires: "0.8" }, V / 10, ["1-1", "2-2"]],
+    ["the batch is full", "a", { batch: 1 }, V / 10, ["1-1", "2-2"]],
+    ["another machine has run checks", "ba", {}, V / 10, ["1-1", "2-2"]],
+  ]
+) {
+  test(`the runs are ${expected.join(" and ")} if ${when}`, async () => {
+    const { play, ranges } = await fleetOf(names, settings);
+    await play(["a", "one"], ["a", "two", delay]);
+    assert.deepEqual(ranges(), expected);
+  });
+}
+
+test("a stream of tickets does not starve the first", async () => {
+  const { play, ranges } = await fleetOf("a");
+  // Each arrives early enough for a restart.
+  let delay = 0;
+  const stream = Array.from({ length: 12 }, (_, i) => ["a", `file${i}`, delay += V / 2 / (i + 1)]);
+  const [first] = await play(...stream);
+  assert.deepEqual(ranges().slice(0, 3), ["1-1", "1-2", "1-3"]);
+  assert.ok(first.waited < 1.65 * V, `${first.waited}`);
+});
+
+test("the tickets behind a suspect get their run before its further retries", async () => {
+  const { fleet, play } = await fleetOf("abcdef");
+  const results = await play(
+    ...[..."abcdef"].map((name, i) => [name, i === 0 ? "bad" : name, i * 5000]),
+  );
+  assert.deepEqual(results.map(({ landed }) => Boolean(landed)), [
+    false,
+    true,
+    true,
+    true,
+    true,
+    true,
+  ]);
+  const without = fleet.started.findIndex(({ subject }) =>
+    subject.first === 2 && !fleet.objects.files(subject.commit).includes("bad")
+  );
+  assert.ok(without > 0);
+  assert.deepEqual(fleet.started.slice(0, without).filter(({ subject }) => subject.retry), []);
+});
+
+test("a ticket runs again if the controls disagree", async () => {
+  const { machines, play } = await fleetOf("ab");
+  let runs = 0;
+  machines.b.options.fails = () => ++runs <= 3;
+  const [{ reason }] = await play(["b", "note"]);
+  assert.deepEqual([reason, runs], ["landed", 5]);
+});
+
+test("a bad ticket is refused even if the controls always disagree", async () => {
+  const { machines, play } = await fleetOf("ab");
+  machines.b.options.fails = (_, { control, fresh }) => control && !fresh;
+  const [{ agentq }] = await play(["b", "bad"]);
+  assert.equal(agentq.blame, "ticket");
+});
+
+for (
+  const [when, names, settings, delay, waits] of [
+    ["it is the only one", "a", {}, 0, false],
+    ["another has just run checks", "ba", {}, 0, true],
+    ["another ran checks long ago", "ba", {}, 2 * 3600_000, false],
+    ["the settings are older", "a", { requires: "0.8" }, 0, true],
+  ]
+) {
+  test(`an unfit machine ${waits ? "waits" : "does not wait"} for a lease if ${when}`, async () => {
+    const { machines, play } = await fleetOf(names, settings, { runMs: 1000, hasCaches: true });
+    machines.a.options.fault = "stray";
+    const [{ agentq, waited }] = await play(["a", "note", delay]);
+    assert.deepEqual([agentq.blame, waited > WAITING.ttl], ["branch", waits]);
+  });
+}
