@@ -10,7 +10,7 @@
  * ```
  *
  * No rule can tell an accident from a decision. So a finding shows the exact lines, and has an id with which
- * the submitter confirms it. The verdict depends only on the commits and the request. docs/reference/conflicts.md
+ * the submitter confirms it. The verdict depends only on the commits and the request. docs/reference/gate.md
  * describes the rules and their limits.
  */
 import { type Advice, reportOf } from "../advice/text.ts";
