@@ -10,10 +10,11 @@ import { agentOf, seed } from "../../hosts/hosted-repository.ts";
 import { makeAgent, runJson, start } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
-import { replay, stepsOf } from "./transcript.ts";
+import { replay, stepsAround, stepsOf } from "./transcript.ts";
 
-function wholeSteps(page) {
-  const steps = stepsOf(readFileSync(new URL(`../../../docs/${page}`, import.meta.url), "utf8"));
+function wholeSteps(page, endHeading?: string) {
+  const text = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), "utf8");
+  const steps = endHeading ? stepsAround(text, endHeading).above : stepsOf(text);
   assert.ok(steps.length > 0, `${page} has no console block`);
   assert.ok(!steps.some(({ expected }) => expected.includes("...")), `${page} omits output`);
   return steps;
@@ -55,7 +56,10 @@ scenario("the operating guide shows the status of a stalled and of a moving queu
     write(agent.dir, agent.name, "1\n");
     await runJson(agent, ["submit", "-m", subject, "--no-wait"]);
   }
-  const [stalled, moving, ...rest] = wholeSteps("guides/operating.md");
+  const [stalled, moving, ...rest] = wholeSteps(
+    "guides/operating.md",
+    "Remove agentq from a project",
+  );
   assert.deepEqual(rest, []);
   await replayAs(ada, [stalled], standIns);
 

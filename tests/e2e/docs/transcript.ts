@@ -26,6 +26,14 @@ export function stepsOf(markdown) {
   return steps;
 }
 
+/** The steps above and below a heading, for a page with two stories that need different projects. */
+export function stepsAround(markdown, heading) {
+  const parts = markdown.split(`\n## ${heading}\n`).map(stepsOf);
+  assert.equal(parts.length, 2, `the page must have one heading "${heading}"`);
+  assert.ok(parts.every((steps) => steps.length > 0), `no steps on one side of "${heading}"`);
+  return { above: parts[0], below: parts[1] };
+}
+
 /** Hides commit ids, machine names and times, and the column widths that depend on them. */
 const normalise = (line) =>
   line.replace(/\b([0-9a-f]{12}|[0-9a-f]{40})\b/g, "ID")

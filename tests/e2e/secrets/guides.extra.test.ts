@@ -3,14 +3,17 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { commit, git, tempDir, write } from "../../helpers/git.ts";
-import { replay, stepsOf } from "../docs/transcript.ts";
+import { replay, stepsAround } from "../docs/transcript.ts";
 import { scenario } from "../harness/scenario.ts";
 import { collectGarbage, holds } from "./world.ts";
 
 const SECRET = "correct horse battery staple";
 
 const page = (name: string) =>
-  stepsOf(readFileSync(join(import.meta.dirname, "../../../docs", name), "utf8"));
+  readFileSync(join(import.meta.dirname, "../../../docs", name), "utf8");
+
+const secrets = stepsAround(page("reference/secrets.md"), "After a leak");
+const removal = stepsAround(page("guides/operating.md"), "Remove agentq from a project").below;
 
 const anyOutput = (command: string) => ({ directory: "", command, expected: ["..."] });
 
@@ -32,7 +35,7 @@ async function newProject() {
 scenario("the page about secrets scrubs a commit and lands the rest", async () => {
   const { origin, dir, files } = await newProject();
   commit(dir, "Work", { ".env": SECRET, work: "w\n" });
-  await replay(page("reference/secrets.md"), dir);
+  await replay(secrets.above, dir);
   assert.ok(files().includes("work"));
   assert.ok(!holds(origin, SECRET));
 });
@@ -42,7 +45,7 @@ scenario("the guide for a leak removes it from the origin", async () => {
   write(dir, "leak", SECRET);
   await replay([anyOutput("agentq submit -m Leak")], dir);
   assert.ok(files().includes("leak"));
-  await replay(page("guides/leaks.md"), dir);
+  await replay(secrets.below, dir);
   collectGarbage(origin);
   assert.ok(!holds(origin, SECRET));
 });
@@ -50,7 +53,7 @@ scenario("the guide for a leak removes it from the origin", async () => {
 scenario("the guide for removing agentq leaves only the project", async () => {
   const { origin, dir, files } = await newProject();
   write(dir, "work", "w\n");
-  await replay([anyOutput("agentq submit -m Work --no-wait"), ...page("guides/uninstall.md")], dir);
+  await replay([anyOutput("agentq submit -m Work --no-wait"), ...removal], dir);
   assert.deepEqual(files(), ["AGENTS.md", "CLAUDE.md", "GEMINI.md", "first", "work"]);
   assert.equal(git(origin, "for-each-ref", "--format=%(refname)"), "refs/heads/main");
   assert.doesNotMatch(git(dir, "for-each-ref") + readdirSync(join(dir, ".git")), /agentq/i);
