@@ -99,7 +99,7 @@ scenario(
   () =>
     withReview(async ({ ada, ben, server }) => {
       const guide = readFileSync(
-        join(import.meta.dirname, "../../../docs/guides/worktrees.md"),
+        join(import.meta.dirname, "../../../docs/guides/where-agents-run.md"),
         "utf8",
       );
       const [line] = /^agentq log --follow.*/m.exec(guide);

@@ -75,7 +75,7 @@ const google: Dialect = {
   },
 };
 
-/** By their headings in docs/guides/agent-programs.md. `settings` gives variables, and files of the home directory. */
+/** By their headings in docs/guides/where-agents-run.md. `settings` gives variables, and files of the home directory. */
 export const PROGRAMS = {
   "Claude Code": {
     package: ["@anthropic-ai/claude-code", "2.1.358"],

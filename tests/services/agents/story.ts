@@ -51,10 +51,10 @@ async function setUpProject() {
 /** The shell blocks under the program's heading in the manual. */
 function recipe() {
   const page = fs.readFileSync(
-    join(import.meta.dirname, "../../../docs/guides/agent-programs.md"),
+    join(import.meta.dirname, "../../../docs/guides/where-agents-run.md"),
     "utf8",
   );
-  const section = page.split("\n## ").find((text) => text.startsWith(`${name}\n`));
+  const section = page.split(/\n#{2,3} /).find((text) => text.startsWith(`${name}\n`));
   return [...section.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, block]) => block).join("");
 }
 
