@@ -1,7 +1,7 @@
 /**
  * agentq as a library. Start with {@link openClient}: the command line uses the same client.
  *
- * Each layer can also be imported by itself, such as `./src/store/mod.ts`. See docs/reference/library.md.
+ * Each layer can also be imported by itself, such as `./src/store/mod.ts`. See docs/guides/scripting.md.
  */
 export * from "./src/errors.ts";
 

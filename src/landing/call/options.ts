@@ -100,7 +100,7 @@ export function validate<T extends z.ZodMiniType>(
   if (parsed.success) return parsed.data;
   const { path, message } = parsed.error.issues[0]!;
   throw new AgentqError("usage", `${[name, ...path].join(".")} ${message}`, {
-    hint: "Options are the command's flags in camel case. See docs/reference/library.md.",
+    hint: "Options are the command's flags in camel case. See docs/guides/scripting.md.",
   });
 }
 
