@@ -32,18 +32,7 @@ scenario("the README's tour prints what it shows", async () => {
     "greeting.txt": "Hello\n",
   });
   git(dir, "clone", "-q", "--bare", "seed", origin);
-  git(dir, "clone", "-q", origin, "owner");
-  const identity = ["AUTHOR", "COMMITTER"].flatMap((
-    role,
-  ) => [[`GIT_${role}_NAME`, "ada"], [`GIT_${role}_EMAIL`, "ada@example.com"]]);
-  const setUp = {
-    directory: "",
-    command: "(cd owner; agentq init; agentq submit -m Setup)",
-    expected: ["..."],
-  };
-  await replay([setUp, ...stepsOf(read("README.md"))], dir, {
-    env: { ...Object.fromEntries(identity), ORIGIN: `file://${origin}` },
-  });
+  await replay(stepsOf(read("README.md")), dir, { env: { ORIGIN: `file://${origin}` } });
   assert.equal(git(origin, "show", "main:greeting.txt"), "Hello and goodbye");
 });
 
@@ -91,7 +80,7 @@ test("every setting of agentq.json has a valid example", () => {
 });
 
 test("the page about init shows the settings that it writes", () => {
-  const [, shown] = /^```json\n([^]*?)\n```$/m.exec(read("docs/reference/init.md"));
+  const [, shown] = /^```json\n([^]*?)\n```$/m.exec(read("docs/guides/setup.md"));
   assert.deepEqual(
     { ...JSON.parse(shown), verify: [] },
     initialSettings({ verify: [] }, null, false),
