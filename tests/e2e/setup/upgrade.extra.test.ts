@@ -194,7 +194,7 @@ scenario("an edited passage of the same loop stays, and its new text is shown", 
     /keeps your version of a passage/,
   );
   assert.match(read(agent, SKILL_FILE), /Ask Ben/);
-  assert.match(read(agent, "agentq.json"), /"0\.8"/);
+  assert.match(read(agent, "agentq.json"), /"0\.9"/);
 });
 
 scenario("the advice for edited steps leads to the instructions of a new project", async () => {
