@@ -25,6 +25,8 @@ export function noteRunTime(
   quietly(() => {
     fs.rmSync(pathIn(gitDir), { force: true, recursive: true });
     fs.writeFileSync(pathIn(gitDir), JSON.stringify(times));
+    // The folder's mode reflects core.sharedRepository.
+    fs.chmodSync(pathIn(gitDir), fs.statSync(gitDir).mode & 0o666);
   });
 }
 
