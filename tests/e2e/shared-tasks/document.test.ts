@@ -33,7 +33,7 @@ story(
       [landed.number, landed.landed, landed.message, landed.tickets.map(({ state }) => state)],
       [0, git(origin, "rev-parse", "main"), failed.message, ["failed", "landed"]],
     );
-    assert.deepEqual((await ben.json("show 0")).taskStatus, landed);
+    assert.deepEqual((await ben.json("show 0")).taskStatus, { ...landed, onBranch: null });
 
     await ben("agentq revert 0 -m 'Too slow'");
     const [reverted] = documentsIn(await ada(`cd; agentq status 0 --json --remote ${url}`));

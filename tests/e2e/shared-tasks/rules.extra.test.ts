@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { scenario } from "../harness/scenario.ts";
 import { isPush, withWorld } from "../submit/world.ts";
-import { BROKEN_STACK, FIX, hintAfter, needsIn, SUBMIT } from "./steps.ts";
+import { BROKEN_STACK, FIX, hintAfter, needsIn, requiring, SUBMIT } from "./steps.ts";
 
 scenario(
   "a cancel that crosses the push of a repair still holds",
@@ -90,9 +90,10 @@ scenario(
 );
 
 scenario(
-  "a stranger's repair that leaves nothing to land does not count as a landing",
+  "below 0.9, a stranger's repair that leaves nothing to land does not count as a landing",
   () =>
     withWorld(async ({ ada, ben }) => {
+      await ada(requiring("0.8"));
       await ada("save One one.c; agentq submit", 1);
       await ben("agentq reopen 0; rm one.c; agentq submit", 1);
       assert.deepEqual(await needsIn(ben), ["0 person"]);

@@ -9,7 +9,7 @@ import { openRepository } from "../../../src/git/repository/repository.ts";
 import { chunkedFile, LARGE_FILE_BYTES } from "../../../src/git/worktree/large-file.ts";
 import { openWorkTree } from "../../../src/git/worktree/work-tree.ts";
 import { git, makeRepo, tempDir, write } from "../../helpers/git.ts";
-import { runJson } from "../harness/agent.ts";
+import { binary, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 import { assertSound, cloned, committed } from "./agents.ts";
@@ -50,7 +50,7 @@ scenario("commit needs less memory than the file's size", async () => {
     cat /proc/$parent/status >~/status`,
   );
   chmodSync(hook, 0o755);
-  await committed(agent, {});
+  await runJson(agent, ["commit", "-m", "work"], 0, { binary: binary() });
   const status = readFileSync(join(agent.home, "status"), "utf8");
   const peak = Number(/^Name:\tagentq.*VmHWM:\s*(\d+)/s.exec(status)?.[1]);
   assert.ok(peak < kilobytes, `${peak} kB`);
