@@ -30,7 +30,7 @@ for (const [count, verdict, flaky] of [[1, "landed", [REQUIRED]], [0, "ticket", 
   });
 }
 
-test("a free machine takes the retry, and the tickets behind go on meanwhile", async () => {
+test("a free machine takes the tickets behind, and the retry runs meanwhile", async () => {
   const fleet = createFleet(1, { ...INIT, batch: 1, parallel: 2 });
   await submitAndWait(fleet, fleet.machine("first"), "first");
   await fleet.run(fleet.submit("x", "bad"));
@@ -41,7 +41,7 @@ test("a free machine takes the retry, and the tickets behind go on meanwhile", a
   const later = fleet.world.clock("test").sleep(200).then(() => fleet.land("a", a));
   await fleet.run(Promise.all([helping, later]));
   assert.deepEqual(await verdicts(fleet), ["landed", "ticket", "landed"]);
-  assert.deepEqual(runs(fleet).slice(1, 4), ["a 1-1", "b 1-1 fresh", "a 2-2"]);
+  assert.deepEqual(runs(fleet).slice(1, 4), ["a 1-1", "b 2-2", "a 1-1 fresh"]);
 });
 
 test("a branch that breaks by itself blames one ticket at most", async () => {
