@@ -43,6 +43,8 @@ export function describeWork(objects: CommitReader, work: readonly Work[]): stri
     const subject = JSON.stringify(text.slice(0, MAX_SUBJECT));
     const fate = reason === REASONS.cancelled || reason === UNLANDED ? reason : "refused";
     const source = ticket === null ? "a withdrawn submission" : `${fate} ticket ${ticket}`;
+    // A ticket has its task's title, which may come from another of its commits.
+    if (standIn && !hasCommit(objects, oid)) return `${oid.slice(0, 12)} of ${source} ${subject}`;
     return `${oid.slice(0, 12)} ${subject} of ${source}${filesOf(objects, oid)}`;
   });
   return all.length > MAX_LISTED ? [...lines, `and ${all.length - MAX_LISTED} more`] : lines;

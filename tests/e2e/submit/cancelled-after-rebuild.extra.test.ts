@@ -20,7 +20,8 @@ async function cancelAndLand({ ada, ben, files }) {
   await ben("agentq land");
   const { reason, report } = await ada.json("wait 2");
   assert.equal(reason, "contains a cancelled ticket");
-  assert.match(report, /"Release" of cancelled ticket 1/);
+  // A lander that lacks the commit knows only the title of its task.
+  assert.match(report, /"Release" of cancelled ticket 1 \(|\w{12} of cancelled ticket 1 "Draft"/);
   assert.ok(!files().includes("notes"));
   const [setAside, include] = [...report.matchAll(/run: (.*)/g)].map(([, command]) => command);
   return { setAside, include };
