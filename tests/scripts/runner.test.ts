@@ -133,7 +133,7 @@ test("a file asks for the programs of its helpers, and CI for all programs", () 
 });
 
 test("CI runs the git layer and the merge with both gits, and the quick suite installs nothing", () => {
-  for (const path of ["tests/git/objects.test.ts", "tests/merge/trees.test.ts"]) {
+  for (const path of ["tests/git/objects.test.ts", "tests/merge/clone.test.ts"]) {
     const gits = runs({ paths: [path], scope: "all" }).map(({ newestGit }) => Boolean(newestGit));
     assert.deepEqual(gits, [false, true]);
   }
