@@ -121,6 +121,8 @@ const FEATURES = {
   loneMachine: "0.9",
   /** A ticket that raises a time limit runs under the higher one. */
   raisedLimits: "0.9",
+  /** `submit --background` leaves it to `wait` to find conflicts with the tickets ahead. */
+  forecastInWait: "0.9",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -11,6 +11,9 @@ import { withLock } from "./with-lock.ts";
 /** Waiters further back than this all step in for an absent publisher at the same time. */
 const MAX_RANK = 4;
 
+/** A living holder publishes a decided ticket within this many milliseconds, unless its pushes are slow. */
+const PUBLISH_MS = 9000;
+
 const hasPullRequest = ({ message }: TicketEntry): boolean => message.agentq?.pr !== undefined;
 
 /** Publishes the decided front of the train. Null if there is none, or if another process goes first. */
@@ -21,12 +24,24 @@ export function publishFront(view: View, work: Work): Action[] | null {
   const aside = line.at(-1)!.state !== "passed" && setAside(view, line);
   if (aside) return aside;
   if (!isTurnToPublish(view, work, line)) return null;
+  if (isHolderLate(view, work)) return [{ do: "take" }];
   // After a partial ref update, only an earlier lock entry tells a fast-forward from a push by hand.
   const fastForwards = line.some((place) =>
     place.state === "passed" && place.car.merge.commit === place.ticket.message.candidate
   );
   const offers = lines.flatMap((one) => offer(view, work, withoutDoubtful(one)));
   return withLock(view, [...offers, { do: "read" }], work.mode === "shared" && !fastForwards);
+}
+
+/**
+ * Whether to take the lock before it expires. The lock chain counts that as a death, and so limits it to once for each
+ * ticket. Otherwise landers with slow pushes would keep spoiling each other's publications.
+ */
+function isHolderLate({ lock, snapshot, control, isYielding, end }: View, work: Work): boolean {
+  if (lock.state !== "taken" || work.mode !== "shared" || isYielding || end) return false;
+  if (control.deaths?.ticket === snapshot.next) return false;
+  if (control.announced?.some(({ byHost }) => byHost)) return false;
+  return Math.min(lock.silentMs ?? 0, work.frontQuietMs) >= PUBLISH_MS;
 }
 
 /** Every waiter sees the same verdicts, and only one of their pushes could win. So they take turns. */

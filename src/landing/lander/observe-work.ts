@@ -72,7 +72,7 @@ export async function observeWork(
   // A claim is advisory. If the run that the queue waits for is slow, one more machine may take it.
   const isOverdue = (fact: Fact) =>
     !fact.local && isRunning(fact) && covers(fact, numberOf(first ?? null)) &&
-    lock.state !== "taken" && runner.jobs > 0 &&
+    runner.jobs > 0 &&
     board.age(fact.startedAt) > overdueAfter(runMs, ttl) &&
     !known.facts.some((one) =>
       one !== fact && !one.local && isRunning(one) && covers(one, fact.subject.last)
@@ -115,9 +115,10 @@ export async function observeWork(
     first?.message.agentq?.submittedAt,
     isShared && lock.state === "free" ? snapshot.lock?.message.at : 0,
   ];
-  const quietMs = Math.min(
-    ...[...events, ...finished.map(({ at }) => at)].map((at) => board.age(at ?? 0)),
-  );
+  const quietAfter = (verdicts: readonly Fact[]): number =>
+    Math.min(...[...events, ...verdicts.map(({ at }) => at)].map((at) => board.age(at ?? 0)));
+  const quietMs = quietAfter(finished);
+  const isAboutFront = ({ subject }: Fact): boolean => subject.first <= numberOf(first ?? null);
   const holder = lock.state === "ours" ? me : lock.state === "taken" ? lock.holder : null;
   const isRemote = queue.chains.isRemote();
   const site = runner.site ?? runner.machine;
@@ -127,6 +128,7 @@ export async function observeWork(
     : snapshot.tip;
   return {
     ...{ config, train, isUrgent, trouble, runs, spentRuns, staged, facts, quietMs, front },
+    frontQuietMs: quietAfter(place?.state === "passed" ? place.by : finished.filter(isAboutFront)),
     runMs,
     crowd,
     isMovedByHost: isHosted && Boolean(session.host?.branch.publisher),

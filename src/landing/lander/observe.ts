@@ -16,6 +16,9 @@ import { lanesOf, observeRuns, observeWork } from "./observe-work.ts";
 import { openTools, type Session } from "./session.ts";
 import type { View } from "./view.ts";
 
+/** A waiter reads the settings once the lock has been silent for this many milliseconds. */
+const READ_SETTINGS_MS = 5000;
+
 /** @param now the wall time just before `snapshot` was read */
 export async function observe(
   session: Session,
@@ -100,13 +103,14 @@ async function endOf(
 }
 
 /**
- * Only a parallel queue moves its lanes, so the waiters of a serial queue fetch nothing. One that could take
+ * Only a parallel queue moves its lanes, so the waiters of a serial queue merge nothing. One that could take
  * the lock looks first only if it may be of no use. Otherwise the lock counts a merge that kills it.
  */
 async function worksWithoutLock(session: Session, { snapshot, lock }: View): Promise<boolean> {
   const { seen, front } = session;
   if (seen?.mode === "shared" || lanesOf(snapshot) !== (seen?.lanes ?? "")) return true;
-  if (lock.state === "taken") return false;
+  // The holder of a lone ticket posts no claim, so only the settings say whether the queue is parallel.
+  if (lock.state === "taken") return seen === null && (lock.silentMs ?? 0) >= READ_SETTINGS_MS;
   const hasLooked = front?.next === snapshot.next && front.tip === snapshot.tip;
   return hasLooked || !(await openTools(session)).workspace.runner.hasFreeSlot();
 }

@@ -95,6 +95,8 @@ export interface Work extends Known {
   readonly attended: readonly string[];
   /** Milliseconds since the last verdict, result or release, or since the first ticket was queued. */
   readonly quietMs: number;
+  /** The same, but of the verdicts only those about the first ticket count. */
+  readonly frontQuietMs: number;
   /** How long the process that is best placed for a step gets before another one takes it. */
   readonly graceMs: number;
   /** The holder submitted the only ticket. Everybody knows that it runs the checks, so it posts no claim. */

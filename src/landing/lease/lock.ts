@@ -7,6 +7,7 @@
  *      │                 │ └─ another holder (checked every 5 s): LOST, stop at once
  *      └────release──────┘
  *     held, head unchanged for ttl by a waiter's monotonic clock ──takeover──▶ held by the waiter
+ *     held, and nothing published for a decided ticket (decide-publish.ts) ──takeover──▶ held by the waiter
  *
  * Every push is conditional on the last head seen, so a holder that was suspended, disconnected or taken over
  * cannot publish. The abort signal only makes it stop sooner.
@@ -21,12 +22,19 @@ import type { Oid } from "../../git/types.ts";
 import { faultOf, isLocked, isTurnedDown, pushOnce, turnedDown } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 
+export const DEFAULT_TTL_MS = 120_000;
+
 /** The cap on the ttl that a holder announces, so that a dead holder cannot block the queue for days. */
 const MAX_HOLDER_TTL_MS = 3_600_000;
 
 /** How long `lock` must stay unchanged before a waiter with the ttl `own` may take it over. */
 export function ttlOf(lock: LockEntry | null, own: number): number {
   return Math.max(own, Math.min(lock?.message.agentq?.ttl ?? 0, MAX_HOLDER_TTL_MS));
+}
+
+/** Whether `lock` may be taken before it expires. Not so if it is weave's, or if either side has chosen its own ttl. */
+export function mayTakeEarly(lock: LockEntry | null, own: number): boolean {
+  return own === DEFAULT_TTL_MS && lock?.message.agentq?.ttl === DEFAULT_TTL_MS;
 }
 
 /** Measures how long the lock's head has been unchanged, by this process's monotonic clock. */

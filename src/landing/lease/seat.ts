@@ -1,6 +1,6 @@
 /**
  * One process's part in the election. It may take the lock if the lock is free, if its holder is known to
- * be dead, or if the holder has not renewed it for one ttl by this process's own clock.
+ * be dead, or if the holder has not renewed it for one ttl by this process's own clock. `decide` may also take it early.
  */
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
@@ -11,7 +11,7 @@ import { lockLost, type Queue, readSnapshot, type Snapshot } from "../chain/snap
 import { readControl } from "./control.ts";
 import { type HeldLock, hold, holderOf, type LockOptions } from "./held-lock.ts";
 import type { LanderLiveness } from "./lander-liveness.ts";
-import { acquireLock, createLockWatch, ttlOf } from "./lock.ts";
+import { acquireLock, createLockWatch, mayTakeEarly, ttlOf } from "./lock.ts";
 import type { LockReservation } from "./reservation.ts";
 
 /** How long releasing the lock may take, in milliseconds: normally, and once this call is aborted. */
@@ -22,7 +22,8 @@ const MIN_FAILED_PUSHES = 5;
 
 export type LockState =
   | { readonly state: "ours" | "free" }
-  | { readonly state: "taken"; readonly holder: string }
+  /** `silentMs` is how long the lock has not changed. Only a lock that may be taken early has it. */
+  | { readonly state: "taken"; readonly holder: string; readonly silentMs?: number }
   /** `why` says what happened to the holder. */
   | { readonly state: "stale"; readonly why: string; readonly isDeath: boolean };
 
@@ -143,13 +144,20 @@ export function createSeat(queue: Queue, options: SeatOptions): Seat {
       const seen = life === "unknown" && signs
         ? signs.unchangedFor(snapshot.lockHead!, quiet)
         : quiet;
-      if (seen < ttlOf(snapshot.lock, ttl)) return { state: "taken", holder };
+      if (seen < ttlOf(snapshot.lock, ttl)) {
+        return {
+          state: "taken",
+          holder,
+          ...(mayTakeEarly(snapshot.lock, ttl) && { silentMs: seen }),
+        };
+      }
       const seconds = (seen / 1000).toFixed(1).replace(/\.0$/, "");
       return { state: "stale", why: `${holder} has been quiet for ${seconds} s`, isDeath: true };
     },
     async take(snapshot, lock) {
       signs?.show(me);
-      const got = await acquire(snapshot, lock.state === "stale" && lock.isDeath);
+      const isDeath = lock.state === "taken" || lock.state === "stale" && lock.isDeath;
+      const got = await acquire(snapshot, isDeath);
       if (typeof got === "string") {
         signs?.hide();
         return got;
@@ -157,6 +165,9 @@ export function createSeat(queue: Queue, options: SeatOptions): Seat {
       const lost = lockLost(queue, snapshot);
       if (lost !== null) options.onProgress?.(lost);
       if (lock.state === "stale") options.onProgress?.(`${lock.why}: taking over`);
+      if (lock.state === "taken") {
+        options.onProgress?.(`${lock.holder} has not published the result: taking over`);
+      }
       lead(got);
       return null;
     },

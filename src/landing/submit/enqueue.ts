@@ -120,7 +120,7 @@ export async function enqueue(
     if (pushed.status === "lost" && !("isRetry" in pushed)) {
       // The backoff scales with the duration of a push, because each competitor needs that long. The refs are read
       // after the pause, since an earlier snapshot would be stale and lose again.
-      const window = Math.max(1, clock.monotonic() - asked) * Math.min(12 * ++losses, 36);
+      const window = Math.max(1, clock.monotonic() - asked) * Math.min(3 ** losses++, 36);
       await clock.sleep(
         clock.random() * Math.min(window, MAX_BACKOFF_MS * Math.min(1, 0.5 + losses / 20)),
         signal,

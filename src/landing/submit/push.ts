@@ -21,6 +21,15 @@ export interface PushOptions extends Omit<EnqueueOptions, "onUnknown" | "others"
   readonly undo?: (() => Promise<void>) | undefined;
 }
 
+/** Reads the refs, and makes the push's opening request meanwhile, so that the push can follow at once. */
+async function readForPush(queue: Queue, signal?: AbortSignal): Promise<Snapshot> {
+  const opening = queue.origin.login?.(signal).catch((error) => {
+    if (!isAgentqError(error) || !error.retryable) throw error;
+  });
+  const [snapshot] = await Promise.all([readSnapshot(queue, signal), opening]);
+  return snapshot;
+}
+
 /** @throws `push-refused`, `push-unknown`, `corrupt-chain`, `interrupted` */
 export async function pushTicket(
   queue: Queue,
@@ -40,7 +49,9 @@ export async function pushTicket(
   async function pushInTurn(): Promise<TicketEntry> {
     try {
       await turn?.wait();
-      const now = turn?.needsSnapshot ? await readSnapshot(queue, signal) : snapshot;
+      // Admission takes long enough for a busy queue to move, and a lost push costs more than a read.
+      const isBusy = snapshot.unacked > 0 && queue.chains.isRemote();
+      const now = turn?.needsSnapshot || isBusy ? await readForPush(queue, signal) : snapshot;
       return await enqueue({ ...queue, origin: { ...queue.origin, push } }, now, draft, {
         ...options,
         since,

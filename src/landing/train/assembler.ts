@@ -15,6 +15,7 @@ import { overtakenBy } from "../integrate/provenance/queue.ts";
 import { cancelledBefore } from "../lease/cancelled.ts";
 import { type Control, isAnnounced } from "../lease/control.ts";
 import type { HostedBranch } from "../workspace/hosted.ts";
+import { createMergeCache, type SharedMerges } from "../workspace/merge-cache.ts";
 import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
 import { buildCar, type Car, type Span, withHostedCheck } from "./cars.ts";
 import { HOST } from "./facts.ts";
@@ -53,12 +54,16 @@ const REFUSED_BEFORE: Refusal = {
     "The ticket was refused before its turn, for a cause that has since gone. Submit it again.",
 };
 
+/** A process makes an assembler for each ticket that it waits for, and for each forecast. */
+const sharedMerges = new WeakMap<Workspace, SharedMerges<Car | Refusal>>();
+
 export function createAssembler(
   queue: Queue,
   workspace: Workspace,
   onProgress?: (text: string, shown?: string) => void,
 ): Assembler {
-  const cache = new Map<string, Car | Refusal>();
+  if (!sharedMerges.has(workspace)) sharedMerges.set(workspace, { results: "", byKey: new Map() });
+  const cache = createMergeCache(sharedMerges.get(workspace)!);
 
   async function treeOf(commit: Oid, signal: AbortSignal): Promise<Oid> {
     for (const car of cache.values()) {
@@ -70,12 +75,13 @@ export function createAssembler(
   async function assemble(request: AssembleRequest, signal: AbortSignal): Promise<Train> {
     const { snapshot, control, config, host, tickets } = request;
     const { tip } = snapshot;
-    const unused = new Set(cache.keys());
+    cache.begin(`${tip} ${snapshot.doneHead} ${snapshot.earlyHead}`);
 
     async function merge(ticket: TicketEntry, ahead: readonly Car[]): Promise<Car | Refusal> {
       const base = ahead.at(-1)?.merge.commit ?? tip;
       const cancelled = control.cancelled.filter((number) => number < numberOf(ticket));
-      const key = `${ticket.oid} ${base} ${snapshot.removedHead} ${cancelled}`;
+      const overtakes = ticket === tickets[0] && ticket.message.agentq?.urgent === true;
+      const key = `${ticket.oid} ${base} ${snapshot.removedHead} ${cancelled} ${overtakes}`;
       async function* allLandings(): AsyncGenerator<Landing> {
         for (
           const { number, ticket: { message }, base, merge } of ahead.toReversed()
@@ -85,7 +91,6 @@ export function createAssembler(
         }
         yield* landingsOf(queue.chains, snapshot, signal);
       }
-      const overtakes = ticket === tickets[0] && ticket.message.agentq?.urgent;
       const landings = Object.assign(allLandings, {
         removed: () => readRemoved(queue.origin, snapshot.removedHead, signal),
         cancelled: cancelledBefore(queue, request, numberOf(ticket), signal),
@@ -98,13 +103,9 @@ export function createAssembler(
           `${nameOfTicket(ticket.message)}: merging`,
         );
       const parts = { ticket, tip, base, config, landings, onMerge };
-      const car = cache.get(key) ?? await refusingOnDefect(
-        () => buildCar(workspace, { ...parts, treeOf: (commit) => treeOf(commit, signal) }, signal),
-        signal,
-      );
-      unused.delete(key);
-      cache.set(key, car);
-      return car;
+      const build = () =>
+        buildCar(workspace, { ...parts, treeOf: (commit) => treeOf(commit, signal) }, signal);
+      return await cache.get(key, () => refusingOnDefect(build, signal));
     }
 
     async function build(
@@ -167,7 +168,7 @@ export function createAssembler(
     });
     // The train does not depend on this merge, so its error stops nothing.
     const screening = await screeningIn(train).catch(() => void throwIfAborted(signal));
-    for (const key of unused) cache.delete(key);
+    cache.end();
     return { ...train, screening };
   }
 

@@ -1,8 +1,11 @@
 /** How long a claim counts. All times are in milliseconds, and `ttl` is that of the lease. */
+import { DEFAULT_TTL_MS } from "../lease/lock.ts";
 import type { PostedFact } from "./facts.ts";
 
 /** A machine that dies holds up its run for at most this many lease ttls. */
 const MAX_TTLS = 6;
+/** No shorter run is repeated. A ttl other than the default takes the place of this value. */
+const MIN_OVERDUE_MS = 30_000;
 
 /** The lifetime of a claim that should outlast a run of `runMs` without a renewal. */
 export const claimTtlFor = (runMs: number, ttl: number): number =>
@@ -13,5 +16,7 @@ export const lifetimeOf = (claim: Pick<PostedFact, "ttl">, ttl: number): number 
   Math.min(MAX_TTLS * ttl, Math.max(ttl, claim.ttl ?? 0));
 
 /** How long a run may take before another machine repeats it. With nothing to compare it to, no run is slow. */
-export const overdueAfter = (runMs: number, ttl: number): number =>
-  runMs > 0 ? Math.max(ttl, 2 * runMs) : Infinity;
+export function overdueAfter(runMs: number, ttl: number): number {
+  const least = ttl === DEFAULT_TTL_MS ? MIN_OVERDUE_MS : ttl;
+  return runMs > 0 ? Math.max(least, 2 * runMs) : Infinity;
+}

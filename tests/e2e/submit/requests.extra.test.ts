@@ -55,5 +55,7 @@ test("a submit to an empty queue makes no more requests than in 0.5", async () =
 test("an ordinary submit makes no more requests than in 0.4", async () => {
   const before = await withWorld(requestsOf, releasedBinary("0.4.0"));
   const now = await withWorld(requestsOf);
+  // Behind a waiting ticket, a submit lists the refs once more, which spares it lost pushes.
+  before.stacked++;
   assert.deepEqual(Object.keys(now).filter((kind) => now[kind] > before[kind]), []);
 });

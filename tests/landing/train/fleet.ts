@@ -12,7 +12,7 @@ import { createHost } from "./host.ts";
 export const BRANCH = "refs/heads/main";
 export const TTL = 10_000;
 
-export function createFleet(seed, settings, files = ["base"]) {
+export function createFleet(seed, settings, files = ["base"], ttl = TTL) {
   const world = createWorld(seed);
   const fake = createFakeOrigin();
   const objects = createObjects();
@@ -43,7 +43,7 @@ export function createFleet(seed, settings, files = ["base"]) {
     return {
       clock: world.clock(who),
       me: who,
-      ttl: TTL,
+      ttl,
       poll: 1000,
       attempts: 3,
       workshop: async () => workspace,

@@ -17,6 +17,15 @@ for (let start = 0; start < SCHEDULES; start += PER_TEST) {
   });
 }
 
+test("the invariants hold while locks are taken early, and no ticket is given up", async () => {
+  let takeovers = 0;
+  for (let i = 0; i < size(30, 300); i++) {
+    const { messages } = await simulate(FIRST + 9000 + i, { takesEarly: true });
+    takeovers += messages.filter((text) => text.includes("has not published")).length;
+  }
+  assert.ok(takeovers > 0);
+});
+
 const MUTATIONS = {
   "the lease on the lock": [
     "lander/publish.ts",

@@ -60,9 +60,22 @@ function planOf(seed, isCrowded) {
   };
 }
 
-export async function simulate(seed, { isCrowded = false } = {}) {
-  const plan = planOf(seed, isCrowded);
-  const fleet = createFleet(seed, plan.settings);
+/** With the default ttl, a waiter takes the lock from a holder that was killed, or whose push is slow. */
+function withEarlyTakeovers(plan) {
+  const settings = { requires: "0.9", stopsOldLanders: true, hosted: null, parallel: 4 };
+  return {
+    ...plan,
+    settings: { ...plan.settings, ...settings },
+    ...{ ttl: 120_000, patience: 20, oldLander: false, kills: 3, stalls: 0.3 },
+    // Then no ticket has an excuse for being given up.
+    ...{ fault: null, flaky: 0 },
+  };
+}
+
+export async function simulate(seed, { isCrowded = false, takesEarly = false } = {}) {
+  const usual = { ...planOf(seed, isCrowded), ttl: TTL };
+  const plan = takesEarly ? withEarlyTakeovers(usual) : usual;
+  const fleet = createFleet(seed, plan.settings, ["base"], plan.ttl);
   const seen = {
     cancelled: new Map(),
     paused: [],
@@ -220,7 +233,7 @@ async function live(plan, fleet, seen) {
       const isBroken = fleet.objects.files(snapshot.tip).includes("broken");
       if (end.why !== "left" || !isBroken) return end;
       // It has submitted nothing, so it blames the branch only after a ttl.
-      await world.clock("last").sleep(TTL);
+      await world.clock("last").sleep(plan.ttl);
     }
   };
   const end = await fleet.run(

@@ -41,6 +41,9 @@ export async function answerPromptly(
       }
       if ((await readControl(queue, now.lock, signal)).paused) return null;
     }
+    const isLeftToWait = pipeline.options.background &&
+      isEnabled(await requirementOf(context, session), "forecastInWait");
+    if (isLeftToWait) return "examined";
     if (submitted && !submitted.conflictAdvice && queued.ticket > session.snapshot.next) {
       await (await import("./ticket-ahead.ts")).warnOfTicketAhead(
         pipeline,
