@@ -107,6 +107,12 @@ export interface ConflictResolver {
   readonly forBases?: ConflictResolver;
   /** Reviews a text whose lines have merged cleanly. Returns a better result, or null if `merged` stands. */
   readonly correct?: (path: string, versions: Versions, merged: Uint8Array) => Uint8Array | null;
+  /** Makes a conflict of a text whose lines have merged cleanly. Returns the two texts to mark, or null. */
+  readonly dispute?: (
+    path: string,
+    versions: Versions,
+    merged: Uint8Array,
+  ) => readonly [ours: Uint8Array, theirs: Uint8Array] | null;
 }
 
 export type PathRules = Pick<MergeOptions, "attributes" | "renormalize">;

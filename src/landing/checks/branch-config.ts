@@ -101,6 +101,8 @@ export interface BranchConfig {
   /** How many runs may share a machine, unless `--jobs` says otherwise. */
   readonly jobs?: number;
   readonly mergeByName?: boolean;
+  /** The patterns of the files that are lists. */
+  readonly keepBoth?: readonly string[];
   /** Whether checks need all commits and tags. Absent if `requires` decides. */
   readonly fullHistory?: boolean;
   readonly gate: "strict" | "lenient" | "off";
@@ -197,6 +199,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   const knowsReview = typeof value.requires === "string" &&
     requiresAtLeast({ requires: value.requires }, "0.6");
   if (!knowsReview) warnings.push(...examineEarlyReview(value), ...dropMalformed(value, "jobs"));
+  warnings.push(...dropEarlyKeepBoth(value));
   validateCheckObjects(value);
   const parsed = branchConfigSchema.safeParse(value);
   if (!parsed.success) throw invalid(problemOf(value, parsed.error));
@@ -264,6 +267,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     batch: data.batch ?? defaults.batch,
     retries: data.retries ?? defaults.retries,
     ...(data.mergeByName && { mergeByName: true }),
+    ...(data.keepBoth?.length && { keepBoth: data.keepBoth }),
     ...(data.fullHistory !== undefined && { fullHistory: data.fullHistory }),
     ...(data.jobs && { jobs: data.jobs }),
     ...(data.stopTimeout && { stopTimeout: data.stopTimeout }),
@@ -318,6 +322,14 @@ function examineEarlyReview(settings: Settings): string[] {
   const warnings = dropMalformed(settings, "review");
   if (settings.review === undefined) return warnings;
   return ['Older landers ignore "review", and land without approval. Set "requires" to "0.6".'];
+}
+
+/** All landers of a queue must make the same merges. Returns the warnings. */
+function dropEarlyKeepBoth(settings: Settings): string[] {
+  const requires = typeof settings.requires === "string" ? settings.requires : null;
+  if (settings.keepBoth === undefined || isEnabled({ requires }, "keepBoth")) return [];
+  delete settings.keepBoth;
+  return [`"keepBoth" in ${CONFIG_FILE} is ignored. Set "requires" to "0.9".`];
 }
 
 /** Older landers accept any value of a setting that they do not know, so it must not stop this one. Returns the warnings. */

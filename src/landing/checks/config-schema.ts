@@ -199,6 +199,10 @@ export const branchConfigSchema = z.looseObject({
     integer(1, 64),
     "How many runs may share one machine, unless --jobs says otherwise. Default: 1.",
   ),
+  keepBoth: described(
+    patterns,
+    'Files that are lists: if two tasks insert lines at one place, both blocks are kept. It needs "requires": "0.9".',
+  ),
   review: described(patterns, "Paths whose changes land only after agentq approve."),
   localFiles: described(
     z.array(filePath, "is not a list of paths").check(z.maxLength(100, "has more than 100 paths")),

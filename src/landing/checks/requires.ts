@@ -123,6 +123,10 @@ const FEATURES = {
   raisedLimits: "0.9",
   /** `submit --background` leaves it to `wait` to find conflicts with the tickets ahead. */
   forecastInWait: "0.9",
+  /** The setting `keepBoth` counts. An older lander would make other merges. */
+  keepBoth: "0.9",
+  /** With `mergeByName`, a changelog's new entry conflicts with a release that would take it in. */
+  closedReleases: "0.9",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -17,11 +17,14 @@ export const matchablePath = ({ path, left, right }: Difference): string =>
   isGitlinkMode(left.mode) || isGitlinkMode(right.mode) ? `${path}/` : path;
 
 /** `setup.inputs` and `cache` are not among these, because they name files that a project may not have. */
-const patternsOf = ({ checks, protect, regenerate, review = [] }: BranchConfig): string[] => [
+const patternsOf = (
+  { checks, protect, regenerate, review = [], keepBoth = [] }: BranchConfig,
+): string[] => [
   ...new Set([
     ...[...checks, ...regenerate].flatMap(({ paths }) => paths ?? []),
     ...protect,
     ...review,
+    ...keepBoth,
   ]),
 ];
 

@@ -1,11 +1,20 @@
-/** Applies the `mergeByName` setting. Landers, `sync` and the gate all merge with this hook, so that they agree. */
+/** Applies the settings `mergeByName` and `keepBoth`. Landers, `sync` and the gate all merge with this hook, so that they agree. */
 import { isAgentqError } from "../../errors.ts";
+import { parseCommit } from "../../git/objects/commit.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
+import { isRegular } from "../../merge/entry.ts";
 import { isChangelog } from "../../merge/names/changelog.ts";
-import { byNameResolver } from "../../merge/names/merge-by-name.ts";
+import { byNameResolver, MAX_BYTES } from "../../merge/names/merge-by-name.ts";
+import { isProse } from "../../merge/names/nesting.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
 import type { ConflictResolver } from "../../merge/types.ts";
-import { type BranchConfig, branchConfigAt, DEFAULT_CONFIG } from "../checks/branch-config.ts";
+import {
+  type BranchConfig,
+  branchConfigAt,
+  CONFIG_FILE,
+  DEFAULT_CONFIG,
+} from "../checks/branch-config.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
 import { isEnabled } from "../checks/requires.ts";
 
@@ -19,21 +28,48 @@ export function byNameAt(
   tip: Oid,
   resolved?: Set<string>,
 ): ConflictResolver {
-  let config: BranchConfig | undefined;
-  return byNameResolver((path) => {
-    config ??= configOrDefault(objects, tip);
-    const applies = isChangelog(path)
-      ? isEnabled(config, "changelogMerge")
-      : isChecked(config, path);
-    return config.mergeByName === true && applies;
-  }, resolved);
+  let known: BranchConfig | undefined;
+  const config = (): BranchConfig => known ??= configOrDefault(objects, tip);
+  return byNameResolver((path) => mergesByName(config(), path), resolved, {
+    isList: (path) => isList(config(), path),
+    closesReleases: () => isEnabled(config(), "closedReleases"),
+    read(path) {
+      const { tree } = parseCommit(objects.read(tip).data, tip);
+      const { mode, oid } = treePaths(objects).at(tree, path);
+      const isText = isRegular(mode) && objects.stat(oid).size <= MAX_BYTES;
+      return isText ? objects.read(oid).data : new Uint8Array();
+    },
+  });
 }
 
-/** A sentence that names the files, if there are any. */
-export const describeByName = (paths: ReadonlySet<string>): string[] =>
-  paths.size === 0 ? [] : [
-    `both sides' changes were kept by merging by name in ${listPaths([...paths].sort())}`,
+function mergesByName(config: BranchConfig, path: string): boolean {
+  if (!config.mergeByName) return false;
+  return isChangelog(path) ? isEnabled(config, "changelogMerge") : isChecked(config, path);
+}
+
+/** Changelogs have their own rules, and somebody must read merged settings. */
+export const canKeepBoth = (path: string): boolean => !isChangelog(path) && path !== CONFIG_FILE;
+
+function isList(config: BranchConfig, path: string): boolean {
+  if (!config.keepBoth || !pathMatcher(config.keepBoth)(path) || !canKeepBoth(path)) return false;
+  return isProse(path) || isChecked(config, path);
+}
+
+/** The sentences that name the files, if there are any. */
+export function describeByName(
+  objects: ObjectReader,
+  tip: Oid,
+  paths: ReadonlySet<string>,
+): string[] {
+  const all = [...paths].sort();
+  const lists = all.filter((path) => isList(configOrDefault(objects, tip), path));
+  const others = all.filter((path) => !lists.includes(path));
+  const ways = [
+    ...others.length > 0 ? [`by merging by name in ${listPaths(others)}`] : [],
+    ...lists.length > 0 ? [`by "keepBoth" in ${listPaths(lists)}`] : [],
   ];
+  return ways.map((way) => `both sides' changes were kept ${way}`);
+}
 
 /** Nobody reads merged code before it lands, so a required check must run for it. */
 const isChecked = ({ checks, hosted }: BranchConfig, path: string): boolean =>

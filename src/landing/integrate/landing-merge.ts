@@ -122,7 +122,7 @@ export function* landingMerge(
   });
   if (!gate.ok) return { verdict: "refused", ...gate };
   const warnings = [
-    ...describeByName(byName),
+    ...describeByName(objects, tip, byName),
     ...gate.warnings ?? [],
     ...limitWarnings(
       superseded,

@@ -330,7 +330,7 @@ async function integrate(repository: Repository, target: Target): Promise<Result
     return {
       outcome: "merged",
       warnings: [
-        ...describeByName(byName),
+        ...describeByName(objects, tip, byName),
         ...await applyMerge(repository, merge, { message, advance }),
       ],
     };
@@ -345,7 +345,7 @@ async function integrate(repository: Repository, target: Target): Promise<Result
   }
   const warnings = [
     ...notes,
-    ...describeByName(byName),
+    ...describeByName(objects, tip, byName),
     ...await applyMerge(repository, merge, { objects: scratch, message }),
   ];
   return { outcome: "conflict", merging: true, conflicts, hint: howToResolve(), warnings };

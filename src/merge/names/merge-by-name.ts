@@ -7,8 +7,10 @@ import { asBuffer } from "../../git/objects/oid.ts";
 import { mergeTexts } from "../text/merge3.ts";
 import type { ConflictResolver } from "../types.ts";
 import { hasSameEntries, isChangelog, mergeChangelog } from "./changelog.ts";
+import { splitAtRelease, withoutStrayGaps } from "./changelog-review.ts";
 import { outlineCode } from "./code.ts";
 import { outlineJson } from "./json.ts";
+import { keepBoth } from "./keep-both.ts";
 import { GO, JAVASCRIPT, PYTHON, RUST } from "./languages.ts";
 import { mergeBlocks, pickChanged, type Three } from "./merge-blocks.ts";
 import type { Outliner } from "./outline.ts";
@@ -40,14 +42,42 @@ interface SavedText {
 /** Returns the merged file, or null if a conflict remains. The result is the same if the sides are swapped. */
 export function mergeByName(path: string, versions: Three<Uint8Array>): Uint8Array | null {
   const merge = mergerFor(path);
-  if (merge === null || versions.some(({ length }) => length > MAX_BYTES)) return null;
+  return merge && mergeSaved(versions, merge);
+}
+
+function mergeSaved(
+  versions: Three<Uint8Array>,
+  merge: (texts: Three<string>) => string | null,
+): Uint8Array | null {
+  if (isTooLarge(versions)) return null;
+  const merged = merge(bodiesOf(versions));
+  return merged === null ? null : savedLike(versions, merged);
+}
+
+const isTooLarge = (versions: Three<Uint8Array>): boolean =>
+  versions.some(({ length }) => length > MAX_BYTES);
+
+function bodiesOf([base, ours, theirs]: Three<Uint8Array>): Three<string> {
+  return [savedText(base).body, savedText(ours).body, savedText(theirs).body];
+}
+
+/** Gives a merged body the byte order mark and the last line ending of its versions. */
+function savedLike(versions: Three<Uint8Array>, merged: string): Uint8Array {
   const texts = versions.map(savedText);
-  const merged = merge([texts[0]!.body, texts[1]!.body, texts[2]!.body]);
-  if (merged === null) return null;
   const pick = (part: "mark" | "added"): string =>
     pickChanged([texts[0]![part], texts[1]![part], texts[2]![part]]) ?? "";
   const body = pick("added") === "" ? merged : merged.replace(/\r?\n$/, "");
   return Buffer.from(pick("mark") + body, "latin1");
+}
+
+/** The rules that need to know the branch. */
+export interface BranchRules {
+  /** The branch's version of a file, which is empty if it has none. */
+  read(path: string): Uint8Array;
+  /** Whether the file is a list, in which two insertions at one place are both kept. */
+  isList(path: string): boolean;
+  /** Whether a changelog's new entry conflicts with a release that would take it in. */
+  closesReleases(): boolean;
 }
 
 /**
@@ -58,9 +88,14 @@ export function mergeByName(path: string, versions: Three<Uint8Array>): Uint8Arr
 export function byNameResolver(
   appliesTo: (path: string) => boolean = () => true,
   resolved?: Set<string>,
+  branch?: BranchRules,
 ): ConflictResolver {
-  const merge: ConflictResolver = (path, versions) =>
-    appliesTo(path) ? mergeByName(path, versions) : null;
+  const onBranch = (path: string): string => savedText(branch!.read(path)).body;
+  const merge: ConflictResolver = (path, versions) => {
+    const byName = appliesTo(path) ? mergeByName(path, versions) : null;
+    if (byName !== null || !branch?.isList(path)) return byName;
+    return mergeSaved(versions, (texts) => keepBoth(path, texts, onBranch(path)));
+  };
   const mergeAndNote: ConflictResolver = (path, versions) => {
     const merged = merge(path, versions);
     if (merged !== null) resolved?.add(path);
@@ -69,11 +104,22 @@ export function byNameResolver(
   // To a merge of lines, a move is a deletion and an insertion. So it can double, restore or misplace an entry.
   const correct: ConflictResolver["correct"] = (path, versions, byLine) => {
     const merged = isChangelog(path) ? merge(path, versions) : null;
-    return merged !== null && !hasSameEntries(savedText(merged).body, savedText(byLine).body)
-      ? merged
-      : null;
+    if (merged === null) return null;
+    const [named, lines] = [savedText(merged).body, savedText(byLine).body];
+    if (named === lines) return null;
+    if (!hasSameEntries(named, lines)) return merged;
+    const tidy = withoutStrayGaps(bodiesOf(versions), lines);
+    return tidy === lines ? null : savedLike(versions, tidy);
   };
-  return Object.assign(mergeAndNote, { correct, forBases: Object.assign(merge, { correct }) });
+  const dispute: ConflictResolver["dispute"] = (path, versions, byLine) => {
+    if (!isChangelog(path) || !appliesTo(path) || !branch?.closesReleases()) return null;
+    // What merges by name has no new release, and that is much quicker to find out.
+    if (isTooLarge(versions) || merge(path, versions) !== null) return null;
+    const sides = splitAtRelease(bodiesOf(versions), savedText(byLine).body, () => onBranch(path));
+    return sides && [savedLike(versions, sides[0]), savedLike(versions, sides[1])];
+  };
+  const forBases = Object.assign(merge, { correct });
+  return Object.assign(mergeAndNote, { correct, dispute, forBases });
 }
 
 function mergerFor(path: string): ((texts: Three<string>) => string | null) | null {

@@ -61,6 +61,11 @@ export function* mergeFileContent(
   });
   const resolver = depth === 0 ? options.resolveConflict : options.resolveConflict?.forBases;
   const versions = [contents.base, contents.ours, contents.theirs] as const;
+  const disputed = conflicts === 0 && resolver?.dispute?.(path, versions, data);
+  if (disputed) {
+    const marked = mergeTexts(new Uint8Array(), ...disputed, { labels, markerSize });
+    return { verdict: "conflict", data: marked.data, regions: marked.regions };
+  }
   if (conflicts === 0) {
     return { verdict: "clean", data: resolver?.correct?.(path, versions, data) ?? data };
   }

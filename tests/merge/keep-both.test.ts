@@ -1,0 +1,119 @@
+/** Merging with the setting `keepBoth`, and reviewing a changelog whose lines merge cleanly. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { test } from "node:test";
+import { parseBranchConfig } from "../../src/landing/checks/branch-config.ts";
+import { byNameAt } from "../../src/landing/integrate/by-name.ts";
+import { summaryOf } from "../../src/landing/integrate/provenance/commits.ts";
+import { mergeTrees } from "../../src/merge/merge-trees.ts";
+import { treePaths } from "../../src/merge/tree-paths.ts";
+import { history } from "./gate/history.ts";
+
+const SETTINGS = {
+  requires: "0.9",
+  verify: [{ run: "true", paths: ["/index.js", "/other.js"] }],
+  mergeByName: true,
+  keepBoth: ["*.md", "*.rst", "/index.js", "/unchecked.js"],
+};
+
+/** Merges a task into the branch, and demands the same verdict for the reverse. */
+function merge(path, texts, settings = {}) {
+  const { db: objects, commit } = history();
+  const config = JSON.stringify({ ...SETTINGS, ...settings });
+  const commits = texts.map((text) => commit({ "agentq.json": config, [path]: text }));
+  const [base, branch, task] = commits.map((one) => summaryOf(objects, one).tree);
+  const [landing, sync] = [[branch, task], [task, branch]].map((sides) => {
+    const resolveConflict = byNameAt(objects, commits[1]);
+    const { clean, tree } = mergeTrees(objects, base, ...sides, { resolveConflict });
+    const { data } = objects.read(treePaths(objects).at(tree, path).oid);
+    return { clean, text: Buffer.from(data).toString() };
+  });
+  if (landing.clean || sync.clean) assert.deepEqual(sync, landing);
+  return landing;
+}
+
+/** Each side has its part in place of the tilde. */
+const versions = (text, ...parts) => ["", ...parts].map((part) => text.replace("~", part));
+const documented = (name) => `/**\n * ${name}.\n */\nif (${name}) {\n  go()\n}\n`;
+const section = (name) => `\n## ${name}\n\n\`\`\`sh\n# run\n${name}\n\`\`\`\n`;
+
+for (
+  const [path, text, branch, task] of [
+    ["list.md", "- old\n~", "- plum\n", "- pear\n"],
+    ["windows.md", "\ufeff- old\r\n~", "- plum\r\n", "- pear\r\n"],
+    ["open-end.md", "- old~", "\n- plum", "\n- pear"],
+    ["table.md", "| Name | On |\n|---|---|\n~\nEnd.\n", "| plum | no |\n", "| pear | no |\n"],
+    ["sections.md", "# Use\n~", section("plum"), section("pear")],
+    ["index.js", "~/**\n * Old.\n */\nold()\n", documented("plum"), documented("pear")],
+  ]
+) {
+  test(`in ${path}, the task's whole block follows the branch's`, () => {
+    assert.deepEqual(merge(path, versions(text, branch, task)), {
+      clean: true,
+      text: text.replace("~", branch + task),
+    });
+  });
+}
+
+for (
+  const [path, text, branch, task] of [
+    ["rules.md", "## Allowed\n\n- read\n~", "\n## Forbidden\n\n- delete\n", "- copy\n"],
+    ["rules.rst", "Yes\n---\n\nread\n\n~End\n---\n", "No\n---\n\ndelete\n\n", "copy\n\n"],
+    ["underlined.md", "Yes\n---\n\nread\n\n~End\n---\n", "No\n---\n\ndelete\n\n", "copy\n\n"],
+    ["item.md", "- old\n~", "- new\n  Useful.\n", "  Deprecated.\n"],
+  ]
+) {
+  test(`in ${path}, a line stays with what it continues`, () => {
+    assert.equal(merge(path, versions(text, branch, task)).text, text.replace("~", task + branch));
+  });
+}
+
+for (
+  const [path, text, branch, task, settings] of [
+    ["edit.md", "The limit is ~.\n", "five", "seven"],
+    ["beside.md", "- old~\n", " and grey", "\n- new"],
+    ["steps.md", "1. Stop\n~", "2. Back up\n", "2. Migrate\n"],
+    ["key.md", "- `quiet`: less\n~", "- `tries`: three\n", "- `tries`: five\n"],
+    ["front.md", "---\nname: x\n~---\nText\n", "a: 1\nmodel: small\n", "model: large\nb: 2\n"],
+    ["contained.md", "- old\n~", "- pear\n", "- fig\n- pear\n- plum\n"],
+    ["no-order.md", "## A\n\n- a\n~", "- b\n\n## B\n\nx\n", "- c\n\n## C\n\ny\n"],
+    ["CHANGELOG.md", "## Unreleased\n\n~- Old\n", "## 1.1.0\n\n", "- New\n"],
+    ["unchecked.js", "old()\n~", "pear()\n", "plum()\n"],
+    ["other.js", "old()\n~", "pear()\n", "plum()\n"],
+    ["older.md", "- old\n~", "- pear\n", "- plum\n", { requires: "0.8" }],
+  ]
+) {
+  test(`${path} stays a conflict`, () => {
+    assert.equal(merge(path, versions(text, branch, task), settings).clean, false);
+  });
+}
+
+test("older settings ignore any value of keepBoth, with a warning", () => {
+  const parse = (more) => parseBranchConfig(Buffer.from(JSON.stringify({ ...SETTINGS, ...more })));
+  assert.match(parse({ requires: "0.8", keepBoth: 1 }).warnings[0], /"keepBoth".*"0\.9"/);
+  assert.throws(() => parse({ keepBoth: 1 }), { code: "pins-invalid" });
+});
+
+for (const [style, gap] of [["tight", ""], ["loose", "\n"]]) {
+  test(`the first entries of a ${style} changelog are spaced like its others`, () => {
+    const text = `## Unreleased\n~\n## 1.0.0\n\n* Old\n${gap}* Older\n`;
+    const merged = merge("CHANGELOG.md", versions(text, "* Pears\n", "\n* Plums\n"));
+    assert.equal(merged.text, text.replace("~", `* Pears\n${gap}* Plums\n`));
+  });
+}
+
+for (const top of ["## Unreleased\n\n", ""]) {
+  const base = "# Log\n\n## Unreleased\n\n### Added\n\n- Old\n";
+  const [release, entry] = [`# Log\n\n${top}## 1.1.0\n\n### Added\n\n- Old\n`, `${base}- New\n`];
+  test(`a release that ${top ? "adds" : "renames"} its heading takes only earlier entries`, () => {
+    const joined = { clean: true, text: `${release}- New\n` };
+    assert.deepEqual(merge("CHANGELOG.md", [base, entry, release]), joined);
+    assert.deepEqual(merge("CHANGELOG.md", [base, release, entry], { requires: "0.8" }), joined);
+    const { clean, text } = merge("CHANGELOG.md", [base, release, entry]);
+    assert.equal(clean, false);
+    assert.equal(
+      text.replace(/^[<=>]{7}.*\n/gm, ""),
+      "# Log\n\n## Unreleased\n\n### Added\n\n- New\n\n## 1.1.0\n\n### Added\n\n- Old\n",
+    );
+  });
+}
