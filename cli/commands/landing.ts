@@ -1,4 +1,5 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
+import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
 import { spell } from "../../src/advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import { stateFlags } from "../../src/landing/call/context.ts";
@@ -9,7 +10,6 @@ import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command, EXIT, ticketOrCommit, ticketOrTask } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
-import { taskLabel } from "../output/states.ts";
 
 /** A command that waits for one ticket and prints its result. */
 function waiting(
@@ -99,7 +99,7 @@ export const cancel: CommandModule = command(async ({ client, args, options, pri
     return document.reason === "cancelled" ? 0 : 1;
   }
   const { ticket, number, cancelled, decision } = document;
-  const name = taskLabel(`ticket ${ticket}`, number);
+  const name = taskOrTicketName(number, ticket);
   if (decision) {
     print(
       document,

@@ -1,9 +1,9 @@
 /** `agentq sync [--abort | --discard | --set-aside COMMIT…]` */
+import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
 import type { SyncDocument } from "../../src/landing/client/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
-import { taskLabel } from "../output/states.ts";
 
 export const { run }: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.sync(options);
@@ -14,7 +14,9 @@ export const { run }: CommandModule = command(async ({ client, options, print })
 const LISTED = 10;
 
 function unlandedLines({ unlanded: all = [], setAside }: SyncDocument): string[] {
-  const tasks = [...new Set(all.flatMap(({ task, number }) => task ? taskLabel(task, number) : []))]
+  const tasks = [
+    ...new Set(all.flatMap(({ task, number }) => task ? taskOrTicketName(number, task) : [])),
+  ]
     .reverse();
   const stack = tasks.length === 0 ? [] : [`these tasks have not landed yet: ${tasks.join(", ")}`];
   const unlanded = all.filter(({ task }) => task === undefined);

@@ -54,6 +54,7 @@ export const RESULT: Descriptions = {
     "The name of the task in the clone that submitted it, such as `t3`. Other clones use the same names.",
   number: "With `requires` 0.7: the number of the task, which is the same in every clone.",
   key: "The job of `submit --key`.",
+  blockedBy: "For a blocked task: the open task below it, which has to land first.",
   refusedBefore: "An earlier ticket of this clone that had the same commit and the same reason.",
   repairedBy: "Who has made this ticket for a task of this clone.",
   dropped:

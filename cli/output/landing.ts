@@ -184,7 +184,11 @@ function expectation({ remainingMs = 0 }: ResultDocument): string {
 }
 
 /** What a person has decided, or must decide, is no verdict on the change. */
-function describeEnd({ candidate, reason, decision }: ResultDocument): string {
+function describeEnd({ candidate, reason, decision, blockedBy }: ResultDocument): string {
+  // `reopen` cancels a ticket, but not its task.
+  if (reason === REASONS.holdsCancelled && blockedBy !== undefined) {
+    return `refused ${short(candidate)}: blocked while task ${blockedBy} is repaired`;
+  }
   if (reason === REASONS.approval) return `${short(candidate)} needs approval`;
   if (reason === REASONS.cancelled || decision) {
     return `${short(candidate)} was ${escapeLine(reason)}`;

@@ -5,7 +5,7 @@
  * are held until the result shows how many lines are left.
  */
 import type { ProgressEvent } from "../../src/landing/client/mod.ts";
-import { shortenLog } from "../../src/landing/client/presentation.ts";
+import { MACHINE_IS_BUSY, shortenLog } from "../../src/landing/client/presentation.ts";
 import type { Progress } from "./progress.ts";
 
 export const MAX_LINES = { success: 10, failure: 60 } as const;
@@ -41,8 +41,8 @@ export function createShortOutput(progress: Pick<Progress, "line" | "remedy">): 
       if (kind === "warn") add("warning", `warning: ${text}`);
       else if (kind === "remedy") add("warning", text);
       else if (kind === "line" && !minor) add("notice", text);
-      else if (kind === "update" && !hasShownJobLimit && text.includes("--jobs")) {
-        // This is the one wait that the caller can end with a flag.
+      else if (kind === "update" && !hasShownJobLimit && text.includes(MACHINE_IS_BUSY)) {
+        // The queue does not show this wait, whose cause may be another project.
         hasShownJobLimit = true;
         add("notice", text);
       }

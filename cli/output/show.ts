@@ -9,9 +9,6 @@ import type {
 import {
   describeDecision,
   HOST,
-  isBlockedBy,
-  isMergeRefusal,
-  REASONS,
   splitReport,
   wordForReason,
 } from "../../src/landing/client/presentation.ts";
@@ -60,7 +57,7 @@ export function describeTicket(shown: ShowDocument): string {
     value === null ? [] : [`${name}: ${value.replace(/\n/g, "\n  ")}`]
   );
   return [...describeItsTask(shown), ...head].join("\n") +
-    (shown.result ? `\n${describeResult(withCurrentAdvice(shown, shown.result))}` : "");
+    (shown.result ? `\n${describeResult(withoutOutdated(shown, shown.result))}` : "");
 }
 
 function stateOfTicket({ result, state, checking }: ShowDocument): string {
@@ -81,42 +78,19 @@ function describeItsTask({ taskStatus: task, checking, latest, result }: ShowDoc
   return [describeFate(task, state), ...remarksOn(task), ...attempts];
 }
 
-/** The steps in a stored report were for its submitter, at the time. */
-function withCurrentAdvice(
-  { latest, decision, parent, taskStatus }: ShowDocument,
+/** Leaves out the parts of a refusal that later events have outdated. */
+function withoutOutdated(
+  { latest, decision }: ShowDocument,
   result: ResultDocument,
 ): ResultDocument {
   if (result.outcome !== "refused") return result;
-  const { body, steps } = splitReport(result);
+  const { body } = splitReport(result);
   // The output of a failure that has been repaired is only of interest with `--log`.
   if (latest?.landed && result.machine) {
     return { ...result, report: "", broken: undefined, command: undefined };
   }
   if (latest || decision) return { ...result, report: body, broken: undefined, command: undefined };
-  const { number, reason, blame } = result;
-  if (isBlockedBy(reason) && taskStatus?.needs === "person" && taskStatus.parent !== null) {
-    return {
-      ...result,
-      report: `${body}\nIf it should land without task ${parent}, run ${
-        spell("reopen", taskStatus.number)
-      }`,
-    };
-  }
-  if (number !== undefined && parent !== undefined && reason === REASONS.blocked) {
-    return {
-      ...result,
-      report: `${body}\nTo see what task ${parent} needs, run ${spell("show", parent)}`,
-    };
-  }
-  if (number === undefined || !isMergeRefusal(reason) && blame !== "ticket") return result;
-  const command = spell("reopen", number);
-  // `reopen` prints the steps for a conflict. Those for a finding of the gate follow it.
-  const rest = steps.some((line) => line.includes("--accept")) ? steps : [];
-  return {
-    ...result,
-    command,
-    report: [`To repair task ${number}, run: ${command}`, body, ...rest].join("\n"),
-  };
+  return result;
 }
 
 export function describeCommit(

@@ -35,10 +35,6 @@ export function wordForTask(
 export const isRoutine = (warning: string): boolean =>
   warning.startsWith("both sides' changes were kept by merging by name");
 
-/** As text names one of this clone's tasks. */
-export const taskLabel = (name: string, number: number | undefined): string =>
-  number === undefined ? name : `task ${number}`;
-
 const PREDICATES: ReadonlyMap<string, string> = new Map([
   ["conflict", "has a conflict"],
   ["failed", "has failed"],

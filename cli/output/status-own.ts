@@ -1,9 +1,10 @@
 /** The end of `status`: this worktree's tasks, and this machine's other submissions. */
+import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument, TaskSummary } from "../../src/landing/client/schemas.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";
-import { taskLabel, wordForTask } from "./states.ts";
+import { wordForTask } from "./states.ts";
 import { truncate } from "./table.ts";
 
 const MAX_TITLE = 80;
@@ -58,7 +59,9 @@ export function describeTask(
   const shown = task.number ?? (task.state === "landed" ? ticket ?? undefined : undefined);
   const number = ticket === null || shown !== undefined ? "" : `, ticket ${ticket}`;
   const where = branch === null || branch === usual ? "" : ` on ${branch}`;
-  return `${taskLabel(name, shown)} ${state}${number}${where}: ${truncate(title, MAX_TITLE)}`;
+  return `${taskOrTicketName(shown, name)} ${state}${number}${where}: ${
+    truncate(title, MAX_TITLE)
+  }`;
 }
 
 const explanations = (): Readonly<Record<string, string>> => ({

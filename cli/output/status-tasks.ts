@@ -41,7 +41,7 @@ export function describeTasks(status: StatusDocument, now: number, columns: numb
   function forReader(row: TaskRow): TaskRow {
     const own = tasks.find((task) => task.number === row.number && task.branch === branch);
     if (own?.state === "reopened" && row.state === "reopened") {
-      return { ...row, note: "you are repairing it" };
+      return { ...row, from: "(you)", note: "you are repairing it" };
     }
     return own ? { ...row, from: "(you)" } : row;
   }

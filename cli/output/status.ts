@@ -152,7 +152,10 @@ function describeSubject(
   const numbers = [...new Set(checked.map(({ number, ticket }) => number ?? ticket))];
   let tasks = `${numbers.length === 1 ? "task" : "tasks"} ${numbers.join(", ")}`;
   if (numbers.length > MAX_NAMED) tasks = `${numbers.length} tasks`;
-  if (covered.at(-1)?.ticket !== last) tasks = `tickets ${Math.max(first, next)} to ${last}`;
+  if (numbers.length === 0) tasks = "work that has left the queue";
+  // A long queue is not listed whole.
+  const isUnlisted = last >= next && last > (tickets.at(-1)?.ticket ?? Infinity);
+  if (isUnlisted) tasks = numbers.length === 0 ? "later tasks" : `${tasks} and later ones`;
   return isControl ? `the branch without ${tasks}` : tasks;
 }
 

@@ -28,17 +28,20 @@ export function remarksOn(task: TaskStatusDocument): string[] {
   ].flatMap((line) => line ? `  ${escapeLine(line)}` : []);
 }
 
+const PURPOSES: Readonly<Record<NonNullable<TaskStatusDocument["needs"]>, string>> = {
+  repair: "To repair it",
+  requeue: "To repair it",
+  parent: "To go on",
+  branch: "The branch needs a repair. For the steps",
+  approval: "A person has to decide. For that",
+  person: "A person has to decide. For that",
+};
+
 export const describeTaskStatus = (task: TaskStatusDocument): string[] => [
   describeFate(task),
   ...remarksOn(task),
-  ...task.command
-    ? [
-      `  ${
-        task.needs === "repair" || task.needs === "requeue"
-          ? "To repair it"
-          : "A person has to decide. For that"
-      }, run ${escapeLine(task.command)}`,
-    ]
+  ...task.command && task.needs
+    ? [`  ${PURPOSES[task.needs]}, run ${escapeLine(task.command)}`]
     : [],
 ];
 

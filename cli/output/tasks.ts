@@ -4,11 +4,12 @@ import type {
   TaskDocument,
   WaitDocument,
 } from "../../src/landing/client/schemas.ts";
+import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
 import { escapeLine } from "./escape.ts";
 import { describeResult, type Layout } from "./landing.ts";
 import { describeRows, stoppedRows } from "./open-tasks.ts";
 import { fold } from "./short.ts";
-import { asPredicate, taskLabel, wordForTask } from "./states.ts";
+import { asPredicate, wordForTask } from "./states.ts";
 import { terminalColumns } from "./table.ts";
 import { describeConflict } from "./conflicts.ts";
 
@@ -30,7 +31,7 @@ function draftLines(drafts: TaskDocument["drafts"], returning: string | null = n
 }
 
 function headline({ outcome, task, number, title, branch, head, abandoned }: TaskDocument): string {
-  const name = task === null ? abandoned[0] : `${taskLabel(task, number)} "${title}"`;
+  const name = task === null ? abandoned[0] : `${taskOrTicketName(number, task)} "${title}"`;
   switch (outcome) {
     case "started":
       return `started a task on ${branch} (${head!.slice(0, 12)})`;
@@ -78,9 +79,9 @@ export function describeWait(
   const after = escaped([
     ...fold(
       others.map(({ task, number, title, state, reason, branch }) =>
-        `${taskLabel(task, number)}${hasBranches && branch ? ` of ${branch}` : ""} "${title}" ${
-          asPredicate(wordForTask({ state, reason }))
-        }`
+        `${taskOrTicketName(number, task)}${
+          hasBranches && branch ? ` of ${branch}` : ""
+        } "${title}" ${asPredicate(wordForTask({ state, reason }))}`
       ),
       MAX_TASKS,
     ),

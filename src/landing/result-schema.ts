@@ -65,6 +65,7 @@ export const resultDocument = z.object({
   task: z.optional(z.string()),
   number: z.optional(count),
   key: z.optional(z.string()),
+  blockedBy: z.optional(count),
   refusedBefore: z.optional(count),
   repairedBy: z.optional(z.string()),
   dropped: z.optional(z.array(z.string())),

@@ -28,9 +28,15 @@ export function storedReport(report: Advice, ticket: Ticket): Advice {
   return { text, commands: commands.filter(({ at }) => at >= 0) };
 }
 
-/** The report, with the reader's flags in its commands. Those that this version does not know stay as written. */
-export function reportFor({ report: text = "", agentq }: Result, reader: Flags): string {
+function storedCommands({ agentq }: Result): z.output<typeof commandSchema>[] {
   const stored: unknown[] = Array.isArray(agentq?.commands) ? agentq.commands : [];
-  const commands = stored.flatMap((one) => commandSchema.safeParse(one).data ?? []);
-  return spellAdvice({ text, commands }, reader);
+  return stored.flatMap((one) => commandSchema.safeParse(one).data ?? []);
+}
+
+export const suggestsCommand = (result: Result, name: CommandName): boolean =>
+  storedCommands(result).some((one) => one.name === name);
+
+/** The report, with the reader's flags in its commands. Those that this version does not know stay as written. */
+export function reportFor(result: Result, reader: Flags): string {
+  return spellAdvice({ text: result.report ?? "", commands: storedCommands(result) }, reader);
 }

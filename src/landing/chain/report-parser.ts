@@ -30,9 +30,6 @@ const WAYS_OUT =
   /\n(?:To land only your new work|If the earlier work should land too|Only if the user asks you to land the earlier work after all),.*/g;
 const SYNC_STEP = /\nRun .*, which rebuilds your own commits on the branch\. Then submit again\./;
 
-/** False for a revert and for unrelated histories, which have their own advice. */
-export const hasMergeSteps = (report: string): boolean => MERGE_STEPS.test(report);
-
 export const withoutWaysOut = (report: string): string => report.replace(WAYS_OUT, "");
 
 /** Removes the steps that work only where the refused commit is checked out. */

@@ -4,8 +4,14 @@ import type { Ticket } from "./messages.ts";
 export const taskNumberOf = ({ ticket, agentq }: Ticket): number | undefined =>
   agentq?.shared ? agentq.follows?.first ?? ticket : undefined;
 
-export const taskOrTicketName = (task: number | undefined, ticket: number | null): string =>
-  task === undefined ? `ticket ${ticket}` : `task ${task}`;
+/** Such as `task 4`. One without a number goes by its ticket, or by the name of a clone's record, such as `t3`. */
+export function taskOrTicketName(
+  task: number | undefined,
+  otherwise: number | string | null,
+): string {
+  if (task !== undefined) return `task ${task}`;
+  return typeof otherwise === "string" ? otherwise : `ticket ${otherwise}`;
+}
 
 export const nameOfTicket = (message: Ticket): string =>
   taskOrTicketName(taskNumberOf(message), message.ticket);

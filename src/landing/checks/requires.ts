@@ -127,6 +127,8 @@ const FEATURES = {
   keepBoth: "0.9",
   /** With `mergeByName`, a changelog's new entry conflicts with a release that would take it in. */
   closedReleases: "0.9",
+  /** A squash has only the messages that the agent wrote, each once. */
+  briefSquashes: "0.9",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

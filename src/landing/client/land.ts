@@ -13,9 +13,9 @@ import { type Call, callback, flag, integer, landerOptions, text } from "../call
 import { deliverOutbox } from "../submission/deliver/saved.ts";
 import { callerOf, type LandingSession, openSession, outboxOrNull } from "../call/session.ts";
 import { assertNotRewound } from "../submission/admit/rewound.ts";
-import { flagsForNumbers, mayBeShared, withNewSnapshot } from "../submission/sharing/lookup.ts";
+import { mayBeShared, withNewSnapshot } from "../submission/sharing/lookup.ts";
 import { requeueReady } from "../submission/sharing/ready.ts";
-import { withRepairStep } from "../submission/conclude/step.ts";
+import { withStepOfNew } from "../submission/conclude/step.ts";
 
 export const OPTIONS = z.object({
   ...landerOptions.shape,
@@ -59,9 +59,11 @@ export async function run(
     ...(watch && { beforeTurn: keepQueueing(context, session) }),
     ...(max !== undefined && { max }),
     onResult: (entry) => {
-      const document = withRepairStep(
+      const document = withStepOfNew(
+        context,
+        session.queue,
         documentOfResult(entry),
-        () => flagsForNumbers(context, session.queue),
+        entry.message,
       );
       if (results.push(document) > MAX_WATCHED && watch) results.shift();
       // The lander does not wait for the listener. Its first error is thrown at the end.

@@ -9,8 +9,13 @@ import type { ResultDocument } from "../schemas.ts";
 import { type Call, flag, integer, seconds, text } from "../call/options.ts";
 import { type LandingSession, openSession } from "../call/session.ts";
 import { openTasksIn } from "../tasks/ledger/document.ts";
-import { withRepairStep } from "../submission/conclude/step.ts";
-import { flagsForNumbers, ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
+import {
+  type StepFinder,
+  stepFinder,
+  withStep,
+  withStepOfNew,
+} from "../submission/conclude/step.ts";
+import { ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { requirementOf } from "../submission/admit/requirement.ts";
@@ -32,11 +37,10 @@ type Options = Omit<z.output<typeof OPTIONS>, "follow" | "open"> & {
 
 const DEFAULT_NUMBER = 20;
 
-const advised = (
-  context: Call<ResultDocument>,
-  { queue }: LandingSession,
-  document: ResultDocument,
-): ResultDocument => withRepairStep(document, () => flagsForNumbers(context, queue));
+async function advised(result: ResultEntry, findStep?: StepFinder): Promise<ResultDocument> {
+  const document = titled(result);
+  return findStep ? withStep(document, await findStep(document, result.message)) : document;
+}
 
 function titled(result: ResultEntry): ResultDocument {
   const { number, subject } = result.message.agentq ?? {};
@@ -66,8 +70,8 @@ export async function run(
   const session = await openSession(context, { cached: true });
   const total = session.snapshot.next + (session.snapshot.early?.length ?? 0);
   const results: ResultDocument[] = [];
-  for await (const stored of newestResults(session, options, context.signal)) {
-    const document = advised(context, session, stored);
+  const findStep = stepFinder(context, session);
+  for await (const document of newestResults(session, options, context.signal, findStep)) {
     results.push(document);
     await report(context, session, document, total);
   }
@@ -90,19 +94,20 @@ async function select(
   const session = await openSession(context, { cached: true });
   const { queue, snapshot } = session;
   const selected: ResultDocument[] = [];
+  const findStep = stepFinder(context, session);
   if (open) {
     const tasks = openTasksIn(await ledgerFrom(context, session), readerOf(context, queue))
       .filter(({ endedAt }) => endedAt !== null && endedAt >= from);
     for (const { result, status, ...facts } of await resultsOfOpen(session, tasks, signal)) {
-      selected.push({ ...titled(result), ...facts, needs: status.needs! });
+      selected.push({ ...await advised(result, findStep), ...facts, needs: status.needs! });
     }
   } else {
     const all = finishedTickets(queue.chains, snapshot, Infinity, signal);
     for await (const { result, ...facts } of endedSince(all, from)) {
-      selected.push({ ...titled(result), ...(long && facts) });
+      selected.push({ ...await advised(result, findStep), ...(long && facts) });
     }
   }
-  const results = selected.slice(0, number).map((one) => advised(context, session, one));
+  const results = selected.slice(0, number);
   for (const document of results) await report(context, session, document, selected.length);
   return results;
 }
@@ -118,7 +123,10 @@ async function follow(context: Call<ResultDocument>, { long, poll }: Options): P
   const options = { pollMs: poll && poll * 1000, signal, onWarning: progress.warn };
   for await (const entry of followResults(queue, snapshot, options)) {
     const { result, ...facts } = finished(entry);
-    const document = advised(context, session, { ...titled(result), ...(long && facts) });
+    const document = {
+      ...withStepOfNew(context, queue, titled(result), result.message),
+      ...(long && facts),
+    };
     if (!await report(context, session, document)) break;
   }
   return [];
@@ -128,14 +136,15 @@ export async function* newestResults(
   { queue: { chains }, snapshot }: LandingSession,
   { number = DEFAULT_NUMBER, long }: Options,
   signal: AbortSignal,
+  findStep?: StepFinder,
 ): AsyncGenerator<ResultDocument> {
   if (long) {
     for await (const { result, ...facts } of finishedTickets(chains, snapshot, number, signal)) {
-      yield { ...titled(result), ...facts };
+      yield { ...await advised(result, findStep), ...facts };
     }
   } else {
     for await (const page of resultPages(chains, snapshot, number, signal)) {
-      yield* page.map(titled);
+      for (const result of page) yield await advised(result, findStep);
     }
   }
 }

@@ -5,7 +5,7 @@ export { isMergeRefusal, REASONS, WITHDRAWAL } from "../chain/reasons.ts";
 export { describeAsked } from "../reports/activity.ts";
 export { timeLeft } from "../reports/estimate.ts";
 export { shortenLog } from "../runs/excerpt.ts";
-export { describeUnconfirmed, type UnconfirmedFailure } from "../runs/labels.ts";
+export { describeUnconfirmed, MACHINE_IS_BUSY, type UnconfirmedFailure } from "../runs/labels.ts";
 export type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
 export { describeWindow } from "../tasks/ledger/window-text.ts";
 export { addedAndDeleted } from "../working-copy/summary.ts";

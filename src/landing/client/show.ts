@@ -126,6 +126,9 @@ async function showTicket(
   if (result && !result.message.landed) {
     const decision = await decisionOn(queue, snapshot, result.message, context.signal);
     if (decision) document.decision = decision;
+    const { stepFinder, withStep } = await import("../submission/conclude/step.ts");
+    const step = await stepFinder(context, session)(document.result!, result.message);
+    document.result = withStep(document.result!, step);
   }
   if (document.result?.landed && document.result.landed !== snapshot.tip) {
     const { howUndone } = await import("../submission/conclude/standing.ts");

@@ -12,6 +12,7 @@ import type { TicketEntry } from "../chain/chain.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
+import { isEnabled } from "../checks/requires.ts";
 import { byNameAt } from "./by-name.ts";
 import type { ReadyMerge, Refusal } from "./types.ts";
 import { committerLine } from "./merge-commit.ts";
@@ -62,7 +63,10 @@ export function* linearize(
     return { ...gated, commit, objects, method, warnings: [...gated.warnings ?? [], ...warnings] };
   }
   const squash = (...warnings: string[]): ReadyMerge => {
-    const draft = { tree: gated.tree, ...squashed(ticket, commits) };
+    const draft = {
+      tree: gated.tree,
+      ...squashed(ticket, commits, isEnabled(config, "briefSquashes")),
+    };
     return ready("squash", overlay(history), [draft], ...warnings);
   };
   const fallBack = (why: string) => squash(`The candidate was squashed, not rebased: ${why}.`);

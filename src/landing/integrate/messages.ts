@@ -38,8 +38,13 @@ export function rebasedMessage(ticket: TicketEntry, message: string): string {
  * The author and message of a squash of `commits`, which are given oldest first. The first author
  * stays the author, and the others become co-authors. The body has all messages, except for the
  * automatic ones of merges. Their trailers move to the end.
+ * @param isBrief also leaves out what a repair has added by itself, and any message that is there already
  */
-export function squashed(ticket: TicketEntry, commits: readonly Commit[]): Authored {
+export function squashed(
+  ticket: TicketEntry,
+  commits: readonly Commit[],
+  isBrief = false,
+): Authored {
   const parts = commits.map((commit) => {
     const { author, message } = authored(commit);
     const isAutomatic = commit.parents.length > 1 && /^Merge /.test(message);
@@ -48,7 +53,8 @@ export function squashed(ticket: TicketEntry, commits: readonly Commit[]): Autho
   const written = parts.filter(({ isAutomatic }) => !isAutomatic);
   const first = written[0] ?? parts[0]!;
   const subject = landingSubject(ticket, first.text);
-  const body = written.map(({ text }, index) => {
+  const texts = written.map(({ text }) => text);
+  const body = (isBrief ? eachOnce(subject, texts) : texts).map((text, index) => {
     const [line, ...rest] = text.split("\n");
     if (index === 0 && line!.trim() === subject) return rest.join("\n").replace(/^\n+/, "");
     return text && `* ${text}`;
@@ -67,6 +73,22 @@ export function squashed(ticket: TicketEntry, commits: readonly Commit[]): Autho
     author: first.author,
     message: compose([subject, ...body], [...new Set(trailers), ...ticketTrailers(ticket)]),
   };
+}
+
+/** The body of the commit of a repair for which the agent gave no message. */
+export const repairNote = (ticket: number | null): string =>
+  ticket === null ? "Repair the task." : `Repair the task after ticket ${ticket}.`;
+
+const REPAIR_NOTE = /\n\nRepair the task(?: after ticket \d+)?\.$/;
+
+/** Every subject stays, because `mayInclude` looks for them. */
+function eachOnce(subject: string, texts: readonly string[]): string[] {
+  const seen = new Set([subject]);
+  return texts.map((text) => text.replace(REPAIR_NOTE, "")).filter((text) => {
+    const isNew = !seen.has(text);
+    seen.add(text).add(text.split("\n")[0]!);
+    return isNew;
+  });
 }
 
 const TRAILER = /^(?:[A-Za-z0-9-]+:\s|BREAKING CHANGE: |\(cherry picked from commit )/;

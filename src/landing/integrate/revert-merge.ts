@@ -19,7 +19,7 @@ const REVERT_LINE =
 /** No clone has the revert checked out, so its conflicts cannot be resolved in place. */
 export const REVERT_ADVICE = advice`Revert those tickets first, or run ${
   command("sync")
-}, undo the change by hand and submit that.`;
+}, undo the change by hand and submit that. Begin its message with "Revert".`;
 
 /** Whether `revert` made the commit. Its message names its only parent. */
 export function isRevertCommit(objects: ObjectReader, oid: Oid): boolean {

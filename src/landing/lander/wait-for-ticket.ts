@@ -4,6 +4,7 @@ import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
 import { findResult } from "../chain/early.ts";
+import { REASONS } from "../chain/reasons.ts";
 import { type Queue, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
 import { runLander } from "./lander.ts";
 import type { ElectionOptions } from "./lander-options.ts";
@@ -115,6 +116,8 @@ function refusal(
   queue: Queue,
   { message: { ticket, candidate, reason, agentq } }: ResultEntry,
 ): string {
+  // The task below may only have been reopened.
+  if (reason === REASONS.holdsCancelled && agentq?.number !== undefined) reason = REASONS.blocked;
   return `${taskOrTicketName(agentq?.number, ticket)}: refused ${
     candidate.slice(0, 12)
   }: ${reason} ` +

@@ -31,7 +31,7 @@ export interface UnconfirmedFailure {
 export function describeUnconfirmed(failure: UnconfirmedFailure): string {
   const doubt = failure.first === failure.last
     ? "it may still land; act only if your change is the cause"
-    : "no action is needed while agentq finds out which is the cause";
+    : "agentq is finding out which is the cause";
   return `unconfirmed failure of ${labelOf(failure)} on ${failure.machine} (${doubt})`;
 }
 
@@ -43,8 +43,18 @@ export function describeSlotWait(holders: readonly string[] = []): string {
   return `${slotHeldBy(holders)} (--jobs or "jobs" in agentq.json adds slots)`;
 }
 
+export const MACHINE_IS_BUSY = "this machine is checking";
+
 /** The same as a line of progress. */
 export const slotNotice = (holders: readonly string[] = []): string =>
-  `waiting for ${
-    slotHeldBy(holders)
-  } (no action is needed; --jobs or "jobs" limits one machine, and "parallel" all together)`;
+  `${MACHINE_IS_BUSY} ${holders.join(" and ") || "other work"} first`;
+
+export const ONLY_RECENT =
+  "checks see only recent commits and no tags, because the lander has no full clone. " +
+  'If they need more, set "fullHistory": true in agentq.json';
+
+/** Takes that caveat out of a report, unless the failure has to do with git. */
+export function withoutHistoryCaveat(report: string): string {
+  const rest = report.replace(`\nagentq: ${ONLY_RECENT}`, "");
+  return /\bgit\b|^fatal: /im.test(rest) ? report : rest;
+}

@@ -1,5 +1,6 @@
 /** What text and commands call a task: the number of its first ticket, which is the same in every clone. */
 import type { Word } from "../../advice/command.ts";
+import { taskOrTicketName } from "../chain/task-names.ts";
 import type { TaskStore } from "./store.ts";
 import type { Task } from "./task.ts";
 
@@ -28,8 +29,8 @@ export function wordsFor(task: Task): Word[] {
 /** Such as `task 41`, `task 2 of release` or `t3`. */
 export function labelOf(task: Task): string {
   const number = shownNumber(task);
-  if (number === undefined) return task.name;
-  return `task ${number}${task.isDefault || task.branch === null ? "" : ` of ${task.branch}`}`;
+  const namesBranch = number !== undefined && !task.isDefault && task.branch !== null;
+  return taskOrTicketName(number, task.name) + (namesBranch ? ` of ${task.branch}` : "");
 }
 
 export const quoteTitle = (title: string): string =>

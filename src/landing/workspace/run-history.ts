@@ -11,6 +11,7 @@ import { isZeroOid } from "../../git/objects/object-format.ts";
 import { missingBetween } from "../../merge/missing.ts";
 import { branchConfigAt } from "../checks/branch-config.ts";
 import { isEnabled } from "../checks/requires.ts";
+import { ONLY_RECENT } from "../runs/labels.ts";
 import type { CheckoutRequest } from "../runs/runner.ts";
 import {
   canRunDownload,
@@ -42,9 +43,6 @@ export interface RunHistory {
 }
 
 const TAGS = "refs/tags/";
-const ONLY_RECENT =
-  "checks see only recent commits and no tags, because the lander has no full clone. " +
-  'If they need more, set "fullHistory": true in agentq.json';
 
 export function createHistoryFetcher(
   { origin, repository, objects, place, detach }: HistorySources,

@@ -7,6 +7,11 @@ import { assertValidKey } from "../../call/key.ts";
 import { followLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { type LandingSession, openSession } from "../../call/session.ts";
+import { findResult } from "../../chain/early.ts";
+import { nullIfGap } from "../../chain/messages.ts";
+import { documentOfResult } from "../../documents.ts";
+import { flagsForNumbers } from "../../submission/sharing/lookup.ts";
+import { commandOf } from "../../tasks/refusal/table.ts";
 import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
 import { taskOfKey, tasksOfResults } from "./task-documents.ts";
 
@@ -26,9 +31,28 @@ export async function run(
   const task = key === undefined
     ? await taskOfNumber(context, session, ticket)
     : await taskOfKey(context, session, key);
-  const document = { ...task, onBranch: await isOnBranch(context, session, task) };
+  const document = {
+    ...task,
+    onBranch: await isOnBranch(context, session, task),
+    command: await commandHere(context, session, task),
+  };
   await context.report(document);
   return document;
+}
+
+/** The step that `wait`, `show` and `log` give in this clone. */
+async function commandHere(
+  context: Context,
+  session: LandingSession,
+  { ticket, needs, command }: TaskStatusDocument,
+): Promise<string | null> {
+  const { queue, snapshot } = session;
+  const result = needs &&
+    await findResult(queue, snapshot, ticket, context.signal).catch(nullIfGap);
+  if (result?.message.agentq?.number === undefined) return command;
+  const { stepFinder } = await import("../../submission/conclude/step.ts");
+  const step = await stepFinder(context, session)(documentOfResult(result), result.message);
+  return commandOf(step, ticket, flagsForNumbers(context, queue));
 }
 
 async function isOnBranch(

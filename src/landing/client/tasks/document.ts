@@ -4,7 +4,7 @@ import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { fieldsFor } from "../../tasks/naming.ts";
-import { isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { isOpen, lastTicket, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { listDrafts } from "../../working-copy/switch/drafts.ts";
 import { readNotes } from "../../working-copy/switch/notes.ts";
 import { ANY_BRANCH, followedTasks, worktreeName } from "./find.ts";
@@ -17,6 +17,13 @@ export type Outcome = Pick<TaskDocument, "outcome" | "branch"> & Partial<TaskDoc
 export const RESOLVE = "Edit the conflicted files so that the changes of both sides remain.";
 export const RESOLVE_MOVED =
   `${RESOLVE} Delete any line that only a task which you gave up has added.`;
+
+/** How to resolve the conflicts of work that has moved off the task `name`. */
+export function adviceOnMove(tasks: readonly Task[], name: string | null): string {
+  const task = tasks.find((one) => one.name === name);
+  const line = task ? [task, ...tasksBelow(tasks, task)] : [];
+  return line.some((one) => taskState(one) === "given-up") ? RESOLVE_MOVED : RESOLVE;
+}
 
 export const about = (task: Task): Pick<TaskDocument, "task" | "number" | "title"> => ({
   ...fieldsFor(task),

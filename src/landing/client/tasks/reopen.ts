@@ -40,7 +40,7 @@ import { aboveCopies, editedCopyOf, outdatedCommits } from "../../tasks/copies.t
 import { abortRepair } from "./abort.ts";
 import { carryDraft, offerToCarry } from "./carry.ts";
 import { detourFor, draftOf, isBeingRepaired, isUntouched, leftBehind } from "./detour.ts";
-import { about, nextSubmit, type Outcome, reporting, RESOLVE, RESOLVE_MOVED } from "./document.ts";
+import { about, adviceOnMove, nextSubmit, type Outcome, reporting, RESOLVE } from "./document.ts";
 import {
   ANY_BRANCH,
   findTask,
@@ -154,12 +154,15 @@ async function reopenTask(
     return tooLate;
   }
   await withdrawAbove(context, session, task);
-  const conflicts = moved.length > 0 ? moved : await mergeBranch(context, session, task);
+  const conflicts = moved.length > 0
+    ? await withLandedCauses(context, session, task, moved)
+    : await mergeBranch(context, session, task);
   if (!isResumed) await mark();
 
   const isMoved = moved.length > 0 ||
     isResumed && worktree.copy.merging.some((oid) => isRebuilding(repository, oid));
-  const fix = conflicts.length === 0 ? "Make your fix." : isMoved ? RESOLVE_MOVED : RESOLVE;
+  const resolve = isMoved ? adviceOnMove(store.list(), task.parent) : RESOLVE;
+  const fix = conflicts.length === 0 ? "Make your fix." : resolve;
   const { detour } = readNotes(repository);
   const hint = [
     `${fix} Then run ${nextSubmit()}`,
@@ -281,6 +284,27 @@ async function withCauses(
   return conflicts.map((one) => ({ ...explained.find(({ path }) => path === one.path), ...one }));
 }
 
+/** A repair below may have brought the branch in. Then a conflict of the move is with a landing, and not with that task. */
+async function withLandedCauses(
+  context: Context,
+  session: LandingSession,
+  { head, shared }: Task,
+  conflicts: TaskDocument["conflicts"],
+): Promise<TaskDocument["conflicts"]> {
+  const { tip } = session.snapshot;
+  if (!shared || tip === null) return conflicts;
+  const landed = await conflictsWithBranch(
+    context.repository(),
+    session,
+    { own: head, tip },
+    context.signal,
+  );
+  return conflicts.map((one) => {
+    const changedBy = landed.find(({ path }) => path === one.path)?.changedBy;
+    return changedBy?.length ? { ...one, changedBy } : one;
+  });
+}
+
 /** @throws `ticket-unknown` */
 async function reopenDraft(context: Context, name: string): Promise<Outcome> {
   const worktree = await openWorktree(context);
@@ -299,7 +323,7 @@ async function reopenDraft(context: Context, name: string): Promise<Outcome> {
       spell("sync", { setAside: shortIds(outdated) })
     }\n`;
   const hint = `${
-    conflicts.length > 0 ? `${RESOLVE_MOVED} ` : leaveOut
+    conflicts.length > 0 ? `${adviceOnMove(tasks, draft.position.task)} ` : leaveOut
   }When the work is ready, run ${nextSubmit("MSG")}`;
   return { outcome: "restored", branch: draft.position.branch, conflicts, hint };
 }

@@ -23,6 +23,7 @@ import { endRepairs, openTaskQueue } from "./withdraw.ts";
 import { isAtOrAbove, lazily, moveTo, openWorktree } from "./worktree.ts";
 import { nameOfTicket } from "../../chain/task-names.ts";
 import { conflictsWithTicket } from "../../submission/feedback/conflict-causes.ts";
+import { forecastTicketOf } from "../../submission/feedback/ticket-ahead.ts";
 import { currentTicket } from "../../submission/sharing/lookup.ts";
 
 /**
@@ -41,7 +42,8 @@ export async function resolveWith(
   if (taskState(task) !== "waiting" || snapshot.tip === null) return null;
   const last = lastTicket(task);
   const given = `${task.shared ? "task" : "ticket"} ${ticket}`;
-  ticket = await currentTicket(context, session, ticket);
+  ticket = await forecastTicketOf(context, session, ticket, last.ticket!) ??
+    await currentTicket(context, session, ticket);
   if (ticket >= last.ticket!) throw nothingToResolve(task, `${given} is not ahead of it`);
   if (!await canLand(context, session, ticket)) {
     throw nothingToResolve(task, `${given} will not land`);
@@ -95,7 +97,7 @@ export async function resolveWith(
     }
   }
   const hint =
-    `${RESOLVE} Add no other work, because this lands only if ${rival} does. Then run ${nextSubmit()}\n` +
+    `${RESOLVE} Add no other work, because this resolution is used only if ${rival} lands. Your task can land either way. Then run ${nextSubmit()}\n` +
     `To go back without a resolution, run ${spell("reopen", { abort: true }, ANY_BRANCH)}`;
   return { outcome: "reopened", ...about(task), branch, conflicts, hint };
 }

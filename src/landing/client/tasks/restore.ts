@@ -90,5 +90,9 @@ export async function restore(
   const unfinished = { head, onto, author, message, sources };
   const warnings = await lazily(context, () => leaveConflict(repository, conflict, unfinished));
   for (const warning of warnings) context.progress.warn(warning);
-  return conflict.conflicts.map(({ path, message }) => ({ path: pathText(path), message }));
+  return conflict.conflicts.map(({ path, message, regions }) => ({
+    path: pathText(path),
+    message,
+    lines: [...regions],
+  }));
 }

@@ -20,7 +20,6 @@ import { submitFlags } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { relayWaiterWarnings } from "../../submission/background/warnings.ts";
-import { isConflictedRevert } from "../../submission/conclude/task.ts";
 import { moveToNewestLanding, recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
 import { markSeen, updateTicket } from "../../tasks/events.ts";
@@ -40,7 +39,6 @@ import { createSurveyor, type Item, type Survey } from "./survey.ts";
 import { DONE, verdictOnWorktree } from "./unsubmitted.ts";
 import { untilNews, type Waiting, waitOn } from "./watch.ts";
 import { knownConflict } from "./known-conflict.ts";
-import { withStep } from "../../submission/conclude/step.ts";
 
 export const OPTIONS = z.extend(waitOptions, { all: flag, leaveUnsubmitted: flag });
 
@@ -117,7 +115,7 @@ async function waitForOwn(
       async (given) => {
         // After a conflict in generated files, the task has a new ticket.
         if (given.outcome === "queued") return true;
-        const result = withNextCommand(context, given, item);
+        const result = withTurnToRepair(given, item);
         if (result.outcome === "landed" || result.reason === REASONS.nothing) {
           landings.push(result);
         } else {
@@ -240,31 +238,9 @@ function describeParked({ task, step }: Item): string[] {
   ];
 }
 
-/** Every refusal of an open task gets a command, whatever the worktree has moved on to. */
-function withNextCommand(
-  context: Call<WaitDocument>,
-  result: ResultDocument,
-  { task, step }: Item,
-): ResultDocument {
-  const { outcome, reason, broken } = result;
-  if (broken && step.do === "tell" && step.inTurn) return { ...result, ...askInTurn(broken) };
-  const isOver = task === null || !isOpen(task) || lastTicket(task).closed ||
-    reason === REASONS.cancelled;
-  if (outcome !== "refused" || result.command !== undefined || isOver) return result;
-  // Only the report says which ticket of a colleague it waits for.
-  if (reason === REASONS.blocked && task.parent === null) return result;
-  if (isConflictedRevert(context, result)) {
-    const close = spell("abandon", ANY_BRANCH, ...wordsFor(task));
-    return {
-      ...result,
-      report: `${result.report}\nOnce the change is undone, close ${labelOf(task)}: ${close}`,
-    };
-  }
-  const command = spell("reopen", ANY_BRANCH, ...wordsFor(task));
-  const sentence = reason === REASONS.blocked
-    ? `${describeTask(task)} is built on work that has not landed. To repair it`
-    : `Before you repair ${describeTask(task)}`;
-  return withStep(result, { sentence, command });
+function withTurnToRepair(result: ResultDocument, { step }: Item): ResultDocument {
+  const { broken } = result;
+  return broken && step.do === "tell" && step.inTurn ? { ...result, ...askInTurn(broken) } : result;
 }
 
 /** Null if the ticket's result says what to do. */

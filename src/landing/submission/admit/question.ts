@@ -1,9 +1,8 @@
 /** Asks what a candidate is to the refused or cancelled tasks below it. */
+import { describeRefusal } from "../../tasks/refusal/describe.ts";
 import type { Flags } from "../../../advice/command.ts";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { byteString } from "../../../merge/state.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { isEnabled } from "../../checks/requires.ts";
@@ -11,7 +10,7 @@ import { describeWork, shortIds } from "../../integrate/earlier-work.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { markSeen } from "../../tasks/events.ts";
 import { endOf, isMerge } from "../../tasks/holdings.ts";
-import { argumentFor, describeTask, fieldsFor, labelOf, wordsFor } from "../../tasks/naming.ts";
+import { argumentFor, fieldsFor, labelOf, wordsFor } from "../../tasks/naming.ts";
 import { isHeld } from "../../tasks/relate.ts";
 import { awaitsApproval, isVetoed, lastTicket, type Task } from "../../tasks/task.ts";
 import { vetoOf } from "../sharing/objections.ts";
@@ -122,13 +121,3 @@ export async function askAbout(
 
 const abandonOnly = (task: Task): string =>
   spell("abandon", { keepAbove: true }, ...wordsFor(task));
-
-export function describeRefusal(task: Task): string {
-  const { ticket, reason, closed, files = [] } = lastTicket(task);
-  if (closed && !task.mark) return `${describeTask(task)} will not land: ${JSON.stringify(closed)}`;
-  if (task.mark === "reopened") return `${describeTask(task)} is reopened`;
-  const paths = files.length > 0 ? ` (${listPaths(files.map((file) => byteString(file)))})` : "";
-  return `${describeTask(task)} was refused${
-    ticket === null || task.shared ? "" : ` as ticket ${ticket}`
-  }: ${reason}${paths}`;
-}

@@ -28,7 +28,7 @@ export async function repairOrReport(
 ): Promise<Conclusion> {
   const { context, warnings, warn } = pipeline;
   const { session, submitted } = queued;
-  const document = await remember(context, queued, result);
+  const document = await remember(context, queued, result, pipeline.options.offersReopen);
   if (document.reason === REASONS.merge) {
     const mayRepair = isPrompt || !pipeline.options.noWait;
     const repair = mayRepair && await repairOf(pipeline, queued, document);
@@ -44,6 +44,7 @@ export async function remember(
   context: Call<ResultDocument>,
   { session, records, examinesTip }: Queued,
   result: ResultEntry,
+  offersReopen = false,
 ): Promise<ResultDocument> {
   if (!result.message.landed) await adoptRefused(context, session, records);
   await noteResult(context, session, result);
@@ -52,6 +53,7 @@ export async function remember(
     context,
     session,
     withContents(context, session, result, document),
+    { result, offersReopen },
   );
   return await withDecision(session, described, context.signal);
 }

@@ -15,6 +15,7 @@ import { isMergeRefusal } from "../../chain/reasons.ts";
 import { type LandingSession, reaches, stateOrNull } from "../../call/session.ts";
 import { spell } from "../../../advice/spell.ts";
 import { resultsSince } from "../../chain/early.ts";
+import { commandForReason } from "../../tasks/refusal/table.ts";
 import type { Queued } from "../types.ts";
 
 const hasOvertaken = ({ message }: ResultEntry): boolean => message.agentq?.overtook !== undefined;
@@ -51,8 +52,8 @@ async function currentDocument(
 ): Promise<ResultDocument> {
   const document = documentOfResult(result);
   const { reason, candidate } = document;
-  const next = NEXT_COMMANDS[reason];
-  if (next) return { ...document, command: spell(...next) };
+  const next = commandForReason(reason);
+  if (next) return { ...document, command: next };
   const isHere = reason === REASONS.nothing && context.repositoryOrNull()?.objects.has(candidate);
   const landing = isHere ? await earlierResult(context, session, candidate) : result;
   const { landed, ticket, tip, agentq } = (landing ?? result).message;
@@ -67,13 +68,6 @@ async function currentDocument(
   const { machine: _machine, verified: _verified, ...rest } = document;
   return { ...rest, outcome: "refused", reason: how, landed: null, report, undone, command };
 }
-
-const NEXT_COMMANDS: Readonly<Record<string, Parameters<typeof spell>>> = {
-  [REASONS.removed]: ["sync"],
-  [REASONS.lost]: ["sync"],
-  [REASONS.repeated]: ["sync"],
-  [REASONS.waiting]: ["submit", { urgent: true }],
-};
 
 /** Moves `origin/<branch>` to the tip that this call saw last. A failure is only a warning. */
 export async function trackBranch(

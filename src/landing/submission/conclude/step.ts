@@ -1,47 +1,159 @@
-/** Puts the next step into a refusal. */
-import type { Flags } from "../../../advice/command.ts";
-import { spell } from "../../../advice/spell.ts";
-import { isMergeRefusal, REASONS } from "../../chain/reasons.ts";
-import { hasMergeSteps, withoutLocalSteps } from "../../chain/report-parser.ts";
+/** Gathers the facts of a refusal for the table of next steps, and puts its answer into the refusal's document. */
+import { isAgentqError } from "../../../errors.ts";
+import type { Context } from "../../call/context.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import type { Result } from "../../chain/messages.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { suggestsCommand } from "../../chain/report-commands.ts";
+import { splitReport, withoutLocalSteps, withoutWaysOut } from "../../chain/report-parser.ts";
+import type { Queue } from "../../chain/snapshot.ts";
+import { isRevertCommit } from "../../integrate/revert-merge.ts";
 import type { ResultDocument } from "../../schemas.ts";
+import { isBlockedBy } from "../../tasks/alternatives.ts";
+import { taskQueueOf } from "../../tasks/events.ts";
+import { holds, orElse } from "../../tasks/holdings.ts";
+import { type Ledger, needByReason } from "../../tasks/ledger/derive.ts";
+import { sharedFactsOf } from "../../tasks/ledger/document.ts";
+import type { QueueView } from "../../tasks/ledger/read.ts";
+import { refreshTasks } from "../../tasks/refresh.ts";
+import type { NextStep, OwnFacts, RefusalFacts } from "../../tasks/refusal/facts.ts";
+import { stepAfterRefusal } from "../../tasks/refusal/table.ts";
+import { isInQueue, type Task, tasksBelow } from "../../tasks/task.ts";
+import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import { isManagedByJj } from "../../working-copy/state.ts";
+import { flagsForNumbers, ledgerFrom, readerOf } from "../sharing/lookup.ts";
 
-export interface NextStep {
-  readonly sentence: string;
-  readonly command: string;
+/** This clone's record of the ticket's task. */
+export function recordOf(
+  context: Context,
+  queue: Queue,
+  { ticket, candidate }: Pick<ResultDocument, "ticket" | "candidate">,
+): Task | undefined {
+  if (context.repositoryOrNull() === null) return undefined;
+  return tasksOf(context).list().findLast((task) =>
+    task.tickets.some((one) => one.ticket === ticket && one.candidate === candidate) &&
+    isInQueue(task, taskQueueOf(queue))
+  );
 }
 
-/** Makes a command the one way forward from a refusal. */
-export function withStep(
-  document: ResultDocument,
-  { sentence, command }: NextStep,
-): ResultDocument {
-  const line = `${sentence}, run: ${command}`;
-  const report = document.reason === REASONS.blocked
-    ? line
-    : `${line}\n${withoutLocalSteps(document)}`;
-  return { ...document, command, report };
+/** @param stored the result behind the document, if it has been recorded */
+export function refusalFactsOf(
+  context: Context,
+  { ticket, reason, blame, command, candidate, number }: ResultDocument,
+  stored?: Result,
+): RefusalFacts {
+  // Every lander of numbered tasks stores its commands, and the steps of a merge end with a submit.
+  const isUnmergeable = (): boolean =>
+    stored && number !== undefined
+      ? !suggestsCommand(stored, "submit")
+      : orElse(false, () => isRevertCommit(context.repository().objects, candidate));
+  return {
+    ticket: ticket!,
+    reason,
+    isBranchBlamed: blame === "branch",
+    isUnmergeable: reason === REASONS.merge && isUnmergeable(),
+    hasCommand: command !== undefined,
+  };
 }
 
-/**
- * For `land` and `log`, which report everybody's tasks: the step that `wait` gives to the task's own agent.
- * @param flags those that a command needs for the queue
- */
-export function withRepairStep(document: ResultDocument, flags: () => Flags): ResultDocument {
-  const { number, reason, blame, command, report } = document;
-  if (number === undefined || command !== undefined) return document;
-  if (reason === REASONS.blocked) {
-    // The stored steps would land or drop the task below, whose repair may be on its way.
-    return withStep(document, {
-      sentence: `Task ${number} is built on a task that has not landed. To see what it needs`,
-      command: spell("status", number, flags()),
-    });
+/** @param options.offersReopen the caller follows all of a worktree's tasks, whichever is checked out */
+export function ownFactsOf(
+  context: Context,
+  task: Task,
+  { candidate }: ResultDocument,
+  { hasSeparateTasks = true, offersReopen = false } = {},
+): OwnFacts {
+  const clone = context.repository();
+  const head = clone.head().oid;
+  return {
+    task,
+    below: tasksBelow(tasksOf(context).list(), task),
+    hasSeparateTasks,
+    prefersReopen: offersReopen || task.shared === true && !isManagedByJj(clone),
+    isCheckedOut: head === candidate,
+    holdsCandidate: head !== null && holds(clone, head, candidate),
+    holdsTask: head !== null && holds(clone, head, task.head),
+  };
+}
+
+/** Below `requires` 0.7, a refusal has no number, and its report has the steps. */
+const needsStep = ({ outcome, number, undone }: ResultDocument): boolean =>
+  outcome === "refused" && number !== undefined && undone === undefined;
+
+export type StepFinder = (document: ResultDocument, stored: Result) => Promise<NextStep>;
+
+/** For a command that reads results: returns a function that finds a refusal's step, as of this snapshot. */
+export function stepFinder(context: Context, view: QueueView): StepFinder {
+  let ledger: Promise<Ledger> | undefined;
+  let refreshed: Promise<unknown> | undefined;
+
+  async function ownFacts(document: ResultDocument): Promise<OwnFacts | undefined> {
+    const known = recordOf(context, view.queue, document);
+    if (known === undefined || known.worktree === ELSEWHERE) return undefined;
+    await (refreshed ??= refreshTasks(tasksOf(context), view, context.signal));
+    return ownFactsOf(context, recordOf(context, view.queue, document) ?? known, document);
   }
-  const needsEdit = reason === REASONS.merge
-    ? hasMergeSteps(report)
-    : isMergeRefusal(reason) || reason === "protected path changed" || blame === "ticket";
-  if (!needsEdit) return document;
-  return withStep(document, {
-    sentence: `Before you repair task ${number}`,
-    command: spell("reopen", number, flags()),
-  });
+
+  return async (document, stored) => {
+    if (!needsStep(document)) return { do: "read" };
+    const unfinished = await (ledger ??= ledgerFrom(context, view));
+    const task = unfinished.taskOf(stored.ticket);
+    if (task?.last.ticket !== stored.ticket || !task.needs) return { do: "nothing" };
+    const shared = sharedFactsOf(unfinished, task, readerOf(context, view.queue));
+    // A clone whose records cannot be written gets the step of any other.
+    const own = await ownFacts(document).catch((error) => {
+      if (context.signal.aborted || !isAgentqError(error)) throw error;
+      return undefined;
+    });
+    return stepAfterRefusal({ ...refusalFactsOf(context, document, stored), own, shared });
+  };
+}
+
+/** For a stream of results, each of which is new. It makes no request. */
+export function withStepOfNew(
+  context: Context,
+  queue: Queue,
+  document: ResultDocument,
+  stored: Result,
+): ResultDocument {
+  const needs = needsStep(document) && needByReason(document.reason);
+  if (!needs) return document;
+  const shared = { number: document.number!, flags: flagsForNumbers(context, queue), needs };
+  return withStep(
+    document,
+    stepAfterRefusal({ ...refusalFactsOf(context, document, stored), shared }),
+  );
+}
+
+/** Makes the step the one way forward from a refusal. */
+export function withStep<Document extends ResultDocument>(
+  document: Document,
+  step: NextStep,
+): Document {
+  const { reason, report } = document;
+  switch (step.do) {
+    case "approve":
+      return document;
+    case "read":
+      return step.then ? { ...document, report: `${report}\n${step.then}` } : document;
+    case "nothing":
+      return { ...document, report: splitReport(document).body };
+    case "run": {
+      const { sentence, command, keepsChoices } = step;
+      const line = `${sentence}, run: ${command}`;
+      if (!isBlockedBy(reason) || keepsChoices) {
+        const broken = document.broken && { broken: { ...document.broken, advice: [] } };
+        return {
+          ...document,
+          ...broken,
+          command,
+          report: `${line}\n${withoutLocalSteps(document)}`,
+        };
+      }
+      const { blockedBy } = step;
+      if (blockedBy !== undefined) return { ...document, command, blockedBy, report: line };
+      const rest = reason === REASONS.blocked ? "" : `\n${withoutWaysOut(report)}`;
+      return { ...document, command, report: line + rest };
+    }
+  }
 }

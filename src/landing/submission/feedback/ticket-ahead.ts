@@ -27,7 +27,6 @@ import { labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
 import { createAssembler } from "../../train/assembler.ts";
 import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
 import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
-import { currentTicket } from "../sharing/lookup.ts";
 import type { Pipeline } from "../types.ts";
 import { nameOfTicket, taskNumberOf } from "../../chain/task-names.ts";
 import { conflictsWithTicket } from "./conflict-causes.ts";
@@ -80,12 +79,37 @@ export async function predictConflict(
   const title = quoteTitle(cause?.title ?? (agentq?.title || agentq?.subject || ""));
   const fact = `${labelOf(task)} conflicts in ${listPaths(paths)} with ${name} ${title}, ` +
     "and will be refused if that one lands.";
-  // While a task has two waiting tickets, its number stands for the first.
-  const number = taskNumberOf(other.message) ?? ticket;
-  const isSame = number === ticket ||
-    await currentTicket(context, { ...session, snapshot }, number) === ticket;
-  const command = spell("reopen", { with: isSame ? number : ticket }, ...wordsFor(task));
+  const command = spell(
+    "reopen",
+    { with: taskNumberOf(other.message) ?? ticket },
+    ...wordsFor(task),
+  );
   return { fact, offer: `To resolve the conflict while both are checked, run ${command}` };
+}
+
+/**
+ * Of a task's waiting tickets ahead of `own`, the one that is forecast to land. Undefined if there is none, or if
+ * only its first ticket waits.
+ */
+export async function forecastTicketOf(
+  context: Context,
+  { origin, queue, snapshot }: LandingSession,
+  task: number,
+  own: number,
+): Promise<number | undefined> {
+  const { signal } = context;
+  const ahead = own - snapshot.next;
+  if (ahead <= 0 || ahead > MAX_AHEAD) return undefined;
+  const waiting = (await ticketsFrom(queue, snapshot, snapshot.next, ahead, signal))
+    .filter((one) => !hasResult(snapshot, numberOf(one)));
+  const versions = waiting.filter(({ message }) => taskNumberOf(message) === task);
+  if (versions.every((one) => numberOf(one) === task)) return undefined;
+  const workspace = createCloneWorkspace(origin, context.repository(), { noTicketCommands: false });
+  const config = await workspace.config!(snapshot.tip, signal);
+  const state = { snapshot, config, control: await readControl(queue, snapshot.lock, signal) };
+  const places = await forecast(createAssembler(queue, workspace), state, waiting, signal);
+  const landing = places.find((place) => "car" in place && versions.includes(place.ticket));
+  return landing && numberOf(landing.ticket);
 }
 
 /** Chooses the last ticket that changed conflicting lines, which may have resolved its own conflicts with earlier ones. */

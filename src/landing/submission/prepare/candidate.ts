@@ -163,6 +163,7 @@ async function commitChanges(
     if (files.length === 0) return null;
   }
   const { commitInClone } = await import("./commit.ts");
+  const isMerging = operationInProgress(repository) !== null;
   try {
     const made = await commitInClone(context, { ...options, onWarning: warn, cautious: true });
     if (
@@ -171,8 +172,10 @@ async function commitChanges(
       made.commit = await (await import("./repair-commit.ts")).splitMerge(context, made.commit);
     }
     progress.line(`committed ${made.commit.slice(0, 12)}: ${made.subject}`);
-    // A merge's list would name the branch's files.
-    for (const line of made.parents.length < 2 ? addedAndDeleted(made) : []) progress.line(line);
+    // A merge's list would name the branch's files, even if it has become a plain commit of a moved task.
+    for (const line of isMerging || made.parents.length > 1 ? [] : addedAndDeleted(made)) {
+      progress.line(line);
+    }
     for (const warning of made.warnings) warn(warning);
     return made;
   } catch (error) {

@@ -8,7 +8,7 @@ import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { splitTrailers } from "../../integrate/messages.ts";
+import { repairNote, splitTrailers } from "../../integrate/messages.ts";
 import { summaryOf, treeBefore } from "../../integrate/provenance/commits.ts";
 import { withPathsOf } from "../../integrate/provenance/tree-edit.ts";
 import { isPlaceholder } from "../../integrate/title.ts";
@@ -24,8 +24,7 @@ export function repairMessage({ objects }: Repository, task: Task): string {
     commits.find(({ subject }) => !isPlaceholder(subject));
   // Another clone's sign-off is not this one's to give.
   const trailers = model && !task.imported ? splitTrailers(model.message).trailers : [];
-  const { ticket } = lastTicket(task);
-  const body = ticket === null ? "Repair the task." : `Repair the task after ticket ${ticket}.`;
+  const body = repairNote(lastTicket(task).ticket);
   return [model?.subject ?? task.title, body, trailers.join("\n")].join("\n\n");
 }
 

@@ -9,10 +9,8 @@ import { describeTask, fieldsFor, wordsFor } from "../../tasks/naming.ts";
 import { isHeld } from "../../tasks/relate.ts";
 import { isVetoed, lastTicket, type Task, taskState } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import { whyClosed } from "../../tasks/refusal/describe.ts";
 import type { Stack } from "../admit/stack.ts";
-
-export const whyClosed = (task: Task): string =>
-  lastTicket(task).closed ?? `Somebody cancelled ticket ${lastTicket(task).ticket}.`;
 
 export function vetoOf(task: Task): AgentqError {
   const command = task.worktree === ELSEWHERE

@@ -6,7 +6,7 @@ import { describeClosing } from "../../chain/decision-text.ts";
 import { type Closing, type Decision, isClosing, isWithdrawal } from "../../chain/decisions.ts";
 import type { After } from "../../chain/message-schemas.ts";
 import { REASONS } from "../../chain/reasons.ts";
-import { alternativesIn, decidingAmong, originalOf } from "../alternatives.ts";
+import { alternativesIn, decidingAmong, isBlockedBy, originalOf } from "../alternatives.ts";
 import { ticketNumbers } from "../naming.ts";
 import { type Attempt, type Fate, fateOf } from "../task.ts";
 import type { ResultRow, TicketRow } from "./rows.ts";
@@ -205,6 +205,18 @@ const FOR_A_PERSON: readonly string[] = [
   REASONS.command,
 ];
 
+/** What a task needs, as far as the reason of a new refusal says. */
+export function needByReason(reason: string): Need | undefined {
+  if (reason === REASONS.cancelled) return undefined;
+  if (reason === REASONS.approval) return "approval";
+  if (isBlockedBy(reason)) return "parent";
+  return FOR_A_PERSON.includes(reason) ? "person" : "repair";
+}
+
+/** The repair of a conflict keeps both sides, which would undo nothing. */
+export const isConflictedRevert = ({ row, last }: SharedTask): boolean =>
+  row.reverts !== undefined && last.reason === REASONS.merge;
+
 function needOf(
   task: SharedTask,
   parent: SharedTask["state"] | undefined,
@@ -215,6 +227,7 @@ function needOf(
   if (last.reason === REASONS.approval && !last.withdrawn) return "approval";
   const isPurged = row.candidate !== last.candidate;
   if (parent === "closed" || isPurged || FOR_A_PERSON.includes(last.reason!)) return "person";
+  if (isConflictedRevert(task)) return "person";
   if (result?.brokenTip === tip) return "branch";
   const needsNoEdit = state === "blocked" || last.branchWasBroken;
   if (parent && parent !== "landed" && (parent !== "waiting" || needsNoEdit)) return "parent";

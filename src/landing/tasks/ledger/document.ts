@@ -1,10 +1,18 @@
 /** Says what has become of a task. Everything that states a task's fate starts from here. It does no I/O. */
 import type { Flags } from "../../../advice/command.ts";
-import { spell } from "../../../advice/spell.ts";
 import { REASONS, WITHDRAWAL } from "../../chain/reasons.ts";
+import type { SharedFacts } from "../refusal/facts.ts";
+import { commandOf, stepAfterRefusal } from "../refusal/table.ts";
 import type { Attempt } from "../task.ts";
-import { isUnfinished, keyOfTask, type Ledger, liveClaim, type SharedTask } from "./derive.ts";
-import { isAboveCancelled, parentIn, reservedUntil, titleOfShared } from "./open.ts";
+import {
+  isConflictedRevert,
+  isUnfinished,
+  keyOfTask,
+  type Ledger,
+  liveClaim,
+  type SharedTask,
+} from "./derive.ts";
+import { parentIn, reservedUntil, titleOfShared } from "./open.ts";
 import type { TaskStatusDocument } from "./schema.ts";
 import { type StateWord, wordForReason } from "./states.ts";
 
@@ -74,7 +82,7 @@ export function documentOfTask(
     claimedBy: claim?.by ?? null,
     reservedUntil: reservedUntil(deciding, now),
     takeovers: task.claim?.takeovers ?? 0,
-    command: claim ? null : commandFor(ledger, deciding, flags),
+    command: commandFor(ledger, deciding, { branch, flags, now }),
     ended: endOf(task, revert),
     tickets: task.tickets.map((attempt, index) => ({
       ticket: attempt.ticket!,
@@ -111,12 +119,33 @@ function endOf(
   return state === "closed" ? { by, reason, at, task: null } : null;
 }
 
-function commandFor(ledger: Ledger, task: SharedTask, flags: Flags): string | null {
-  const { needs, number, last } = task;
-  // An approval is for one commit, so it names the ticket.
-  if (needs === "approval") return spell("approve", last.ticket, flags);
-  if (needs === "repair" || needs === "requeue" || needs && isAboveCancelled(ledger, task)) {
-    return spell("reopen", number, flags);
-  }
-  return needs === "person" || needs === "branch" ? spell("show", last.ticket, flags) : null;
+export function sharedFactsOf(
+  ledger: Ledger,
+  task: SharedTask,
+  { flags, now }: Reader,
+): SharedFacts {
+  const { number, needs = null } = task;
+  const parent = needs === null ? undefined : parentIn(ledger, task);
+  return {
+    number,
+    flags,
+    needs,
+    isClaimed: liveClaim(task, now) !== undefined,
+    parent: parent && { number: parent.number, isClosed: parent.state === "closed" },
+  };
+}
+
+function commandFor(ledger: Ledger, task: SharedTask, reader: Reader): string | null {
+  // A list has the task below too, with its own command.
+  if (task.needs === "parent") return null;
+  const { ticket, reason, branchWasBroken = false } = task.last;
+  const step = stepAfterRefusal({
+    ticket,
+    reason: reason ?? "",
+    isBranchBlamed: branchWasBroken,
+    isUnmergeable: isConflictedRevert(task),
+    hasCommand: false,
+    shared: sharedFactsOf(ledger, task, reader),
+  });
+  return commandOf(step, ticket, reader.flags);
 }

@@ -1,0 +1,18 @@
+/** Says why one of a clone's tasks has stopped. */
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { byteString } from "../../../merge/state.ts";
+import { describeTask } from "../naming.ts";
+import { lastTicket, type Task } from "../task.ts";
+
+export function describeRefusal(task: Task): string {
+  const { ticket, reason, closed, files = [] } = lastTicket(task);
+  if (closed && !task.mark) return `${describeTask(task)} will not land: ${JSON.stringify(closed)}`;
+  if (task.mark === "reopened") return `${describeTask(task)} is reopened`;
+  const paths = files.length > 0 ? ` (${listPaths(files.map((file) => byteString(file)))})` : "";
+  return `${describeTask(task)} was refused${
+    ticket === null || task.shared ? "" : ` as ticket ${ticket}`
+  }: ${reason}${paths}`;
+}
+
+export const whyClosed = (task: Task): string =>
+  lastTicket(task).closed ?? `Somebody cancelled ticket ${lastTicket(task).ticket}.`;

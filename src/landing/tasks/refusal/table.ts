@@ -1,0 +1,200 @@
+/**
+ * The next step after a refusal, for every command that reports one. It does no I/O. The first row that applies wins.
+ * Rows for the task's own clone come before those for any clone, because its records know the stack and the worktree.
+ */
+import { spell } from "../../../advice/spell.ts";
+import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
+import { isEnabled } from "../../checks/requires.ts";
+import { alternativesIn, isBlockedBy } from "../alternatives.ts";
+import { describeTask, labelOf, shownNumber, wordsFor } from "../naming.ts";
+import { awaitsApproval, isCalledOff, isOpen, isVetoed, type Task, taskState } from "../task.ts";
+import { describeRefusal, whyClosed } from "./describe.ts";
+import type { NextStep, OwnFacts, RefusalFacts, SharedFacts } from "./facts.ts";
+
+type Row<Facts> = (facts: RefusalFacts & Facts) => NextStep | false | undefined;
+
+const READ: NextStep = { do: "read" };
+
+function run(sentence: string, command: string, blocker?: Task): NextStep & { do: "run" } {
+  return { do: "run", sentence, command, blockedBy: blocker && shownNumber(blocker) };
+}
+
+const reopen = (task: Task): string => spell("reopen", { branch: null }, ...wordsFor(task));
+const repair = (task: Task): NextStep =>
+  run(`Before you repair ${describeTask(task)}`, reopen(task));
+const closing = (name: string, command: string): NextStep => ({
+  do: "read",
+  then: `Once that has landed, close ${name}: ${command}`,
+});
+
+const hasEnded = (task: Task): boolean => taskState(task) === "given-up" || isCalledOff(task);
+const hasStopped = (task: Task): boolean =>
+  ["refused", "reopened"].includes(taskState(task)) && !isCalledOff(task);
+
+/** The command that the reason alone calls for, in a worktree that has the refused commit. */
+export function commandForReason(reason: string): string | undefined {
+  if (needsSync(reason) || reason === REASONS.lost) return spell("sync");
+  return reason === REASONS.waiting ? spell("submit", { urgent: true }) : undefined;
+}
+
+const FIRST_ROWS: readonly Row<unknown>[] = [
+  ({ shared }) => (shared?.needs === null || shared?.isClaimed) && { do: "nothing" },
+  ({ reason, shared }) =>
+    (shared ? shared.needs === "approval" : reason === REASONS.approval) && { do: "approve" },
+  ({ reason, hasCommand, shared }) =>
+    hasCommand && !commandForReason(reason) && shared?.needs !== "requeue" && READ,
+];
+
+/** These apply only if tasks are separate. */
+const STACK_ROWS: readonly Row<OwnFacts>[] = [
+  ({ task, ticket }) =>
+    alternativesIn(task.tickets).every((one) => one.ticket !== ticket) &&
+    run(`${labelOf(task)} has been queued again. To follow it`, spell("wait", ...wordsFor(task))),
+  ontoRepair,
+  (facts) =>
+    isBlockedBy(facts.reason) && (aboveStopped(facts) ?? aboveEnded(facts) ?? aboveOpen(facts)),
+  ({ task, reason, holdsTask }) => needsSync(reason) && !holdsTask && repair(task),
+];
+
+const OWN_ROWS: readonly Row<OwnFacts>[] = [
+  (facts) => facts.hasSeparateTasks && firstOf(STACK_ROWS, facts),
+  ({ reason, hasCommand }) => {
+    const command = commandForReason(reason);
+    return command !== undefined && (hasCommand ? READ : run("To go on with it", command));
+  },
+  ({ task, isUnmergeable, prefersReopen }) =>
+    isUnmergeable &&
+    (prefersReopen
+      ? closing(labelOf(task), spell("abandon", { branch: null }, ...wordsFor(task)))
+      : READ),
+  (facts) => facts.hasSeparateTasks && needsEdit(facts) && repair(facts.task),
+  ({ task, reason, prefersReopen }) => {
+    if (!prefersReopen || !isOpen(task) || isCalledOff(task)) return READ;
+    if (reason === REASONS.cancelled || reason === REASONS.nothing) return undefined;
+    if (reason !== REASONS.blocked) return repair(task);
+    // Only the report says which ticket of a colleague it waits for.
+    if (task.parent === null) return READ;
+    return run(
+      `${describeTask(task)} is built on work that has not landed. To repair it`,
+      reopen(task),
+    );
+  },
+];
+
+const SHARED_ROWS: readonly Row<SharedFacts>[] = [
+  ({ number, flags, parent }) =>
+    parent?.isClosed &&
+    run(
+      `If task ${number} should land without task ${parent.number}`,
+      spell("reopen", number, flags),
+    ),
+  ({ number, flags, isUnmergeable }) =>
+    isUnmergeable && closing(`task ${number}`, spell("cancel", number, flags)),
+  // The report's steps would land or drop the task below, whose repair may be on its way.
+  ({ number, flags, needs, parent }) =>
+    needs === "parent" && {
+      ...run(
+        `Task ${number} is built on ${
+          parent ? `task ${parent.number}, which` : "a task that"
+        } has not landed. To see what it needs`,
+        spell("status", parent?.number ?? number, flags),
+      ),
+      blockedBy: parent?.number,
+    },
+  ({ number, flags, needs }) =>
+    (needs === "repair" || needs === "requeue") &&
+    run(`If you are to repair task ${number}`, spell("reopen", number, flags)),
+];
+
+export function stepAfterRefusal(facts: RefusalFacts): NextStep {
+  const { own, shared } = facts;
+  return firstOf(FIRST_ROWS, facts) ??
+    (own && firstOf(OWN_ROWS, { ...facts, ...own })) ??
+    (shared && firstOf(SHARED_ROWS, { ...facts, ...shared })) ?? READ;
+}
+
+/** The step as a command, for a document that has no report. An approval is for one commit, so it names the ticket. */
+export function commandOf(
+  step: NextStep,
+  ticket: number,
+  flags: SharedFacts["flags"],
+): string | null {
+  if (step.do === "nothing") return null;
+  if (step.do === "run") return step.command;
+  return spell(step.do === "approve" ? "approve" : "show", ticket, flags);
+}
+
+function firstOf<Facts>(
+  rows: readonly Row<Facts>[],
+  facts: RefusalFacts & Facts,
+): NextStep | undefined {
+  for (const row of rows) {
+    const step = row(facts);
+    if (step) return step;
+  }
+  return undefined;
+}
+
+function needsEdit({ reason, isBranchBlamed, isCheckedOut }: RefusalFacts & OwnFacts): boolean {
+  if (reason === REASONS.verify || reason === REASONS.timeout) return !isBranchBlamed;
+  // With the commit checked out, the report's own steps resolve a conflict.
+  if (reason === REASONS.merge) return !isCheckedOut;
+  return isMergeRefusal(reason) || reason === "protected path changed";
+}
+
+/** For a stack on a version that another clone has replaced. After a conflict, `sync` would make one commit of it. */
+function ontoRepair({ task, below, reason }: RefusalFacts & OwnFacts): NextStep | undefined {
+  if (!isBlockedBy(reason) && reason !== REASONS.repeated) return undefined;
+  const line = [task, ...below];
+  // A blocked task is queued again behind an open parent. One that repeats landed commits is not.
+  const index = line.findIndex((one, depth) =>
+    !isOpen(one) || reason === REASONS.repeated && depth > 0 && one.isOvertaken
+  );
+  const [bottom, repaired] = [line[index - 1], line[index]];
+  if (!bottom || !repaired?.isOvertaken || hasEnded(repaired)) return undefined;
+  if (isCalledOff(bottom) || repaired.head === bottom.base) return undefined;
+  return run(
+    `${labelOf(bottom)} is built on an earlier version of ${
+      describeTask(repaired)
+    }. To move it onto the current one`,
+    reopen(bottom),
+  );
+}
+
+function aboveStopped({ task, below }: OwnFacts): NextStep | undefined {
+  const [name, cause] = [labelOf(task), below.findLast(hasStopped)];
+  if (cause === undefined) return undefined;
+  if (awaitsApproval(cause)) {
+    const fact = `${name} can land once a person has approved ${describeTask(cause)}.`;
+    return run(`${fact} To begin other work meanwhile`, spell("start"), cause);
+  }
+  const fact = `${
+    describeRefusal(cause)
+  }.\n${name} is built on it, and is queued again with its repair.`;
+  return run(`${fact} To repair ${labelOf(cause)}`, reopen(cause), cause);
+}
+
+function aboveEnded(
+  { task, below, holdsCandidate, prefersReopen }: OwnFacts,
+): NextStep | undefined {
+  const [name, ended] = [labelOf(task), below.find(hasEnded)];
+  if (ended === undefined) return undefined;
+  const fact = `${name} is built on ${describeTask(ended)}`;
+  if (isVetoed(ended) && isEnabled(task, "lastingCancels")) {
+    const isOwn = ended.worktree === task.worktree && ended.mark === undefined;
+    const command = isOwn
+      ? spell("abandon", { keepAbove: true }, ...wordsFor(ended))
+      : reopen(task);
+    return run(`${fact}. ${whyClosed(ended)}\nTo land ${name} without that work`, command);
+  }
+  // The report's steps work only where the refused commit is checked out.
+  if (holdsCandidate && !prefersReopen) return READ;
+  const sentence = `${fact}, which is not going to land. To go on without that work`;
+  return { ...run(sentence, reopen(task)), keepsChoices: holdsCandidate };
+}
+
+function aboveOpen({ task, below }: OwnFacts): NextStep | undefined {
+  const parent = below.find(isOpen);
+  return parent &&
+    run(`To queue ${labelOf(task)} again behind ${describeTask(parent)}`, spell("wait"), parent);
+}
