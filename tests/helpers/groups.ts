@@ -14,6 +14,7 @@ export const RELEASED_COMMITS = {
   "0.5.0": "5c02e3f71dddf2fbc84d2a6ac24e09e26bf8cfe1",
   "0.6.0": "ea6c07346adf6048139df00c2b9e1b5f75b639f7",
   "0.7.0": "feb4602301934ef59120c1d40ffed96deac8d5de",
+  "0.8.0": "defb6e5c2479b0547d078c535079be4f75f9bd50",
 };
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';

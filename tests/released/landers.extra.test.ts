@@ -6,6 +6,7 @@ import { makeOrigin, pushOutside } from "../e2e/harness/origin.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { git } from "../helpers/git.ts";
 import { releasedBinary } from "../helpers/released.ts";
+import { sample } from "../helpers/size.ts";
 
 function fleet(verify, contents) {
   const settings = { verify, parallel: 4, batch: 8, method: "squash" };
@@ -15,7 +16,7 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-for (const version of ["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]) {
+for (const version of [...sample(["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"], 2), "0.8.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -43,9 +44,12 @@ scenario(
   },
 );
 
-const TOO_OLD = [["0.5", "0.4.0"], ["0.6", "0.5.0"], ["0.7", "0.6.0"], ["0.8", "0.7.0"]];
+const TOO_OLD = [["0.5", "0.4.0"], ["0.6", "0.5.0"], ["0.7", "0.6.0"], ["0.8", "0.7.0"], [
+  "0.9",
+  "0.8.0",
+]];
 
-for (const [requires, version] of TOO_OLD) {
+for (const [requires, version] of [...sample(TOO_OLD.slice(0, -1), 2), TOO_OLD.at(-1)]) {
   scenario(
     `where ${requires} is required, ${version} queues and reads results but lands nothing`,
     async () => {

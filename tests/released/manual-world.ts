@@ -77,6 +77,7 @@ export function exampleWorld(files: Record<string, string> = PROJECT, program = 
     PATH: `${dir}/bin:${process.env.PATH}`,
     HOME: join(dir, "home"),
     TMPDIR: tempDir(),
+    ORIGIN: origin,
     GIT_CONFIG_NOSYSTEM: "1",
     GIT_AUTHOR_NAME: "Ada",
     GIT_AUTHOR_EMAIL: "ada@example.com",

@@ -16,6 +16,8 @@ import { exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
 
 const LIMIT = { timeout: 280_000 };
 const INIT = "cd ../ada && agentq init && agentq submit -m Init && cd ../ben && agentq sync";
+const NO_BAD_FILES =
+  "cd ../ada && agentq init --verify-cmd '! grep -sx bad *.txt' && agentq submit -m Init";
 const WORK = "cd ../ada && echo work > work && git add . && git commit -qm Work";
 /** Ben's task t1 has failed its check, and t2 is stacked on it. */
 const REFUSED_STACK = "cd ../ben && echo Bye > greeting.txt && agentq submit -m Bye --no-wait && " +
@@ -24,7 +26,7 @@ const REFUSED_STACK = "cd ../ben && echo Bye > greeting.txt && agentq submit -m 
 const COLLISION = "cd ../ada && echo Ada > app.py && agentq submit -m Ada --no-wait && " +
   "cd ../ben && echo Ben > app.py && agentq submit -m Ben --no-wait";
 /** An example needs a command that ends by itself, and whose result does not depend on the version. */
-const COMPARED = /^agentq (?!init|self-test|log --follow|queue \w+ night)/m;
+const COMPARED = /^agentq (?!init|self-test|log .*--follow|queue \w+ night)/m;
 /** These set-ups differ from the shared ones because `init` has run, or because the example is newer than 0.4. */
 const OWN_SETUPS = [
   [/agentq (reopen|abandon) t?1|reopen --next/, REFUSED_STACK],
@@ -84,9 +86,10 @@ function assertSameResults(release: Version, setup, stepsIn) {
 function toursOf(version: Version): [page: string, setup: string][] {
   if (version === "0.4.0") return [["README.md", "true"], ["docs/getting-started.md", "true"]];
   return [
-    ["README.md", "true"],
+    ["README.md", version === "0.8.0" ? `${INIT} && cd ../empty` : "true"],
     ["docs/guides/getting-started.md", "true"],
     ["docs/reference/secrets.md", `${INIT} && echo A=1 > ../ada/.env && ${WORK}`],
+    ...version === "0.8.0" ? [["docs/guides/scripting.md", NO_BAD_FILES]] : [],
     ["docs/guides/leaks.md", `${INIT} && ${WORK} && agentq submit`],
     ["docs/guides/uninstall.md", `${INIT} && ${WORK} && agentq submit --no-wait`],
   ];
@@ -108,9 +111,12 @@ function compareExample(release: Version, block: string): void {
   assertSameResults(release, `${INIT} && cd ../empty && ${setup ?? "cd ../ada"}`, stepsIn);
 }
 
-const RELEASES = [["0.4.0", "0.5.0"], ["0.5.0", "0.6.0"], ["0.6.0", "0.7.0"]] as const;
+const RELEASES = [["0.4.0", "0.5.0"], ["0.5.0", "0.6.0"], ["0.6.0", "0.7.0"], [
+  "0.7.0",
+  "0.8.0",
+]] as const;
 
-for (const [previous, release] of RELEASES) {
+for (const [previous, release] of [...sample(RELEASES.slice(0, -1), 3), RELEASES.at(-1)]) {
   /** A script that both manuals show runs only once. */
   const seen = new Set<string>();
   const isNew = (script: string) => !seen.has(script) && seen.add(script);

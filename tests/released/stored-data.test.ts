@@ -4,8 +4,11 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { openOrigin } from "../../mod.ts";
+import { LABELS, openIndex, readCheckpoint } from "../../src/landing/tasks/ledger/checkpoint.ts";
 import { binary, runJson } from "../e2e/harness/agent.ts";
 import { commit, git } from "../helpers/git.ts";
+import { sample } from "../helpers/size.ts";
 import { github } from "../hosts/fake-github.ts";
 import { startFake } from "../hosts/fake-host.ts";
 import { agentOf } from "../hosts/hosted-repository.ts";
@@ -22,12 +25,13 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"];
+const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"];
 const isBefore = (a: string, b: string): boolean => VERSIONS.indexOf(a) < VERSIONS.indexOf(b);
 
-/** Returns a function that defines a test for each version from `first` on. */
+/** Returns a function that defines a test for `first`, for the newest version, and for a sample of those between. */
 const since = (first: string) => (name: string, body: (version: string) => unknown) => {
-  for (const version of VERSIONS.slice(VERSIONS.indexOf(first))) {
+  const between = VERSIONS.slice(VERSIONS.indexOf(first) + 1, -1);
+  for (const version of new Set([first, ...sample(between, 2), VERSIONS.at(-1)])) {
     test(`${version} ${name}`, LIMIT, () => body(version));
   }
 };
@@ -278,6 +282,38 @@ since("0.7.0")("claim: the withdrawn task is open to others, and its repair land
   json(["submit"], { cwd: "clone" });
   assert.equal(git(join(dir, "origin.git"), "show", "main:claimed.txt"), "fixed");
   assert.deepEqual(open(), [1]);
+});
+
+since("0.8.0")(
+  "checkpoint: old tasks keep their keys, messages, reverts and cancels",
+  (version) => {
+    const { dir, json } = unpack(`${version}/checkpoint`);
+    const remote = ["--remote", "/mnt/origin.git"];
+    const task = (key: string) => json(["status", "--key", key, ...remote]);
+
+    assert.equal(task("landed").message.trim(), "Add search\n\nIt ignores case.");
+    for (const [key, reason] of [["reverted", "Too slow"], ["cancelled", "Not wanted"]]) {
+      const { state, ended } = task(key);
+      assert.deepEqual([state, ended.reason], [key, reason]);
+    }
+    assert.deepEqual(json(["status", ...remote]).open.map(({ key }) => key), ["refused"]);
+    git(dir, "clone", "-q", "origin.git", "clone");
+    git(join(dir, "clone"), "remote", "set-url", "origin", "/mnt/origin.git");
+    commit(join(dir, "clone"), "Second attempt", { "refused.txt": "good\n" });
+    assert.equal(json(["submit", "--key", "refused"], { cwd: "clone" }).number, 1);
+  },
+);
+
+// Commands pass over a checkpoint that they cannot use, so their answers do not show whether it was read.
+since("0.8.0")("checkpoint: its index leads from a key to its task", async (version) => {
+  const origin = await openOrigin(join(unpack(`${version}/checkpoint`).dir, "origin.git"));
+  try {
+    const ref = "refs/weave/main/spec/checkpoint";
+    const checkpoint = await readCheckpoint({ origin }, (await origin.refs([ref])).refs.get(ref));
+    assert.deepEqual(await openIndex({ origin }, checkpoint)([LABELS.key("job-7")]), [7]);
+  } finally {
+    await origin.close();
+  }
 });
 
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {

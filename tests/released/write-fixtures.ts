@@ -1,9 +1,9 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
  * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
- * ea6c0734 (0.6.0) and feb46023 (0.7.0). Never write them again to make a test pass.
+ * ea6c0734 (0.6.0), feb46023 (0.7.0) and defb6e5c (0.8.0). Never write them again to make a test pass.
  *
- *   git worktree add ../released feb46023 && ../released/compile.sh
+ *   git worktree add ../released defb6e5c && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -215,6 +215,29 @@ function writeSharedTasks(): void {
   archive("shared-tasks", dir, "origin.git", "clone", "state");
 }
 
+/**
+ * Task 0 landed and has a message of two paragraphs, 1 failed its check, 2 was reverted by 3, and 4 was cancelled.
+ * So many results follow that a reader finds them through the checkpoint.
+ */
+function writeCheckpoint(): void {
+  const settings = { requires: "0.8", verify: [{ run: "! grep bad *.txt" }], method: "squash" };
+  const { dir, clone, submit, agentq } = landingPlace({ "agentq.json": JSON.stringify(settings) });
+  const origin = join(dir, "origin.git");
+  commit(clone, "Add search\n\nIt ignores case.", { "landed.txt": "good\n" });
+  agentq(["submit", "--key", "landed"]);
+  submit({ "refused.txt": "bad\n" }, ["--key", "refused"], 1);
+  submit({ "reverted.txt": "good\n" }, ["--key", "reverted"]);
+  agentq(["revert", "2", "-m", "Too slow"]);
+  submit({ "cancelled.txt": "good\n" }, ["--no-wait", "--key", "cancelled"]);
+  agentq(["cancel", "4", "--reason", "Not wanted"]);
+  for (let ticket = 5; ticket < 66; ticket++) {
+    submit({ [`later/${ticket}`]: "later\n" }, ["--key", `job-${ticket}`]);
+  }
+  git(origin, "rev-parse", "--verify", "refs/weave/main/spec/checkpoint");
+  git(origin, "gc", "-q", "--prune=now");
+  archive("checkpoint", dir, "origin.git");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -283,6 +306,7 @@ writeCopies();
 writeTasks();
 writeDecisions();
 writeSharedTasks();
+writeCheckpoint();
 writeOutbox();
 writeRefusal();
 writeVerdict();

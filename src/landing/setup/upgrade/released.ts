@@ -13,6 +13,13 @@ export const RELEASED_LABEL = "e5a1fca9";
 
 export const RELEASED: readonly (Instructions & { version: string; route: Route })[] = [
   {
+    version: "0.8",
+    route: "direct",
+    section: "63b5ff35 3c0c4f19 4e80250a 78a990b9 361d0d9b 3a2019da e74e42ad 30fb236c",
+    skill:
+      "b6455645 1e144d3a 97ddbc25 dab6dbeb 6a04d513 a2536b66 a285cf46 a5c735f5 ccf49cdf 380fd3eb 3f102a91 fd8dab4c d4d5e656 7877ed5c a3d95c5b 417620d4 59ce212e",
+  },
+  {
     version: "0.7",
     route: "direct",
     section: "63b5ff35 3c0c4f19 4e80250a 78a990b9 bf41db77 1b708971 2e203fac 30fb236c",
