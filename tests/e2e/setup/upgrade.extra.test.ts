@@ -21,7 +21,7 @@ import { C_PROJECT, read, served } from "./project.ts";
 const SKILL_FILE = ".agents/skills/agentq/SKILL.md";
 const APPLY = ["init", "--upgrade", "--apply"];
 
-for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]) {
+for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]) {
   scenario(`the files of ${version} become today's, and land`, async () => {
     const { agent } = await served(C_PROJECT);
     const old = { binary: releasedBinary(version) };
@@ -98,7 +98,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
   });
 }
 
-for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0"]) {
+for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]) {
   scenario(
     `the instructions of ${version} for approvals and labels stay of their kind`,
     async () => {
@@ -141,11 +141,24 @@ scenario("a guard that is not set comes to refuse", () => {
   }
 });
 
+scenario("an upgrade that takes tags from checks says so", () => {
+  const notesOf = (settings: object, services?: null): string =>
+    upgradeSettings(JSON.stringify(settings), services).notes.join();
+  for (const requires of ["0.5", "0.6", "0.7"]) {
+    assert.match(notesOf({ requires }), /no tags.*"fullHistory": true/);
+    assert.match(notesOf({ requires, fullHistory: false }), /no tags/);
+    assert.equal(notesOf({ requires, fullHistory: true }), "");
+  }
+  assert.match(notesOf({ requires: "0.4", fullHistory: false }), /no tags/);
+  assert.equal(notesOf({ requires: "0.8" }), "");
+  assert.equal(notesOf({ requires: "0.5" }, null), "");
+});
+
 scenario("in the settings of 0.5 and 0.6, only the version changes", () => {
   for (const version of ["0.5", "0.6"]) {
     const text =
       `{"requires": "${version}", "parallel": 4, "batch": 8, "secrets": {"guard": "warn"}}`;
-    assert.deepEqual(upgradeSettings(text), { text: text.replace(version, "0.9"), notes: [] });
+    assert.equal(upgradeSettings(text).text, text.replace(version, "0.9"));
   }
 });
 

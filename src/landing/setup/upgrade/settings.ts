@@ -22,7 +22,7 @@ const WRITTEN_BY_0_4 = ["updateClone", "retries", "mergeByName", "stopTimeout"];
 const EARLIER_SIZES = { parallel: 4, batch: 8 };
 
 const HISTORY_NOTE =
-  'A lander with a shallow clone now fetches only recent commits. If a check reads old commits or tags, add "fullHistory": true.';
+  'A lander with a shallow clone now fetches only recent commits, and no tags. If a check reads old commits or tags, set "fullHistory": true.';
 
 const GUARD_NOTE =
   'The guard now refuses. With the new "requires", "warn" and "off" would publish a staged .env, or a secret in a title, ' +
@@ -80,6 +80,9 @@ export function upgradeSettings(text: string, services: readonly string[] | null
     replace(own.get("requires")!, recommended.requires);
     const raised = applyEdits(text, edits);
     parseBranchConfig(Buffer.from(raised));
+    const losesHistory = !isEnabled(config, "shallowWithoutFilters") &&
+      isEnabled(recommended, "shallowWithoutFilters") && !config.fullHistory;
+    if (losesHistory) notes.push(HISTORY_NOTE);
     return { text: raised, notes };
   }
   const added: string[] = [];
@@ -112,7 +115,7 @@ export function upgradeSettings(text: string, services: readonly string[] | null
     const settings = omitted.join(", ");
     notes.push(`A new ${CONFIG_FILE} would also have ${settings}. Add what you want of that.`);
   }
-  if (!own.has("fullHistory")) notes.push(HISTORY_NOTE);
+  if (!config.fullHistory) notes.push(HISTORY_NOTE);
   return { text: upgraded, notes };
 }
 
