@@ -109,7 +109,11 @@ jobs:
           # npm 12 refuses git and tarball URLs without these.
           npm_config_allow_git: root
           npm_config_allow_remote: root
-        run: npm install -g --install-links --ignore-scripts "\${SOURCE:?Set the variable AGENTQ_SOURCE.}"
+        # With -g and a git URL, two npm processes would write to one folder.
+        run: |
+          folder=$(mktemp -d)
+          npm install --prefix "$folder" --install-links --ignore-scripts "\${SOURCE:?Set the variable AGENTQ_SOURCE.}"
+          echo "$folder/node_modules/.bin" >> "$GITHUB_PATH"
       # With --jobs 0, no code of a pull request runs beside the token. The host's CI tests it.
       - name: Land
         env:

@@ -6,6 +6,8 @@ import fs from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
+import { parse } from "yaml";
+import { landerWorkflow } from "../../../src/landing/setup/workflow.ts";
 import manifest from "../../../package.json" with { type: "json" };
 import { commit, git, makeRepo, tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, toolPath } from "../harness/agent.ts";
@@ -187,4 +189,31 @@ scenario("the package runs the Bun that the tests use, and the lockfile names no
   const versions = new Set(Object.values(manifest.optionalDependencies));
   assert.deepEqual([...versions], [manifest.devDependencies.bun]);
   assert.doesNotMatch(fs.readFileSync(join(root, "package-lock.json"), "utf8"), /"resolved"/);
+});
+
+// To prepare a git package, npm starts a second npm, which inherits -g and replaces the folder that the first is filling.
+scenario("the lander's workflow installs from a git URL without npm's global folder", async () => {
+  const source = makeRepo(tempDir());
+  const scripts = { prepare: "true" };
+  commit(source, "A stand-in", {
+    "package.json": JSON.stringify({ name: "agentq", version: "1.0.0", bin: "run.sh", scripts }),
+    "run.sh": "#!/bin/sh\necho installed\n",
+  });
+  const options = { host: "github", queueArguments: [], needsApproval: false };
+  const { steps } = parse(landerWorkflow({}, options).content).jobs.land;
+  const { run, env } = steps.find(({ name }) => name === "Install agentq");
+  const [prefix, TMPDIR] = [tempDir(), tempDir()];
+  const GITHUB_PATH = join(TMPDIR, "path");
+  await exec(TMPDIR, ["sh", "-ec", run], {
+    ...npmEnv,
+    ...env,
+    SOURCE: `git+file://${source}`,
+    TMPDIR,
+    GITHUB_PATH,
+    npm_config_prefix: prefix,
+    npm_config_offline: "true",
+  });
+  const program = join(fs.readFileSync(GITHUB_PATH, "utf8").trim(), "agentq");
+  assert.equal(await exec("/", [program]), "installed\n");
+  assert.deepEqual(fs.readdirSync(prefix), []);
 });
