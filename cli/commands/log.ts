@@ -60,6 +60,7 @@ async function listResults(call: Run): Promise<void> {
   const results = await client.log({
     ...options,
     long,
+    namesTask: !context.json && !isTable,
     onResult: (result, { total = 0, namesTask }) => {
       all = total;
       return isTable || print(result, () => describeLine(result, namesTask));

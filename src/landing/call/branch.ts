@@ -93,10 +93,10 @@ export async function branchOfNumbers(context: Context): Promise<string | null> 
   const clone = context.branch === null ? context.repositoryOrNull() : null;
   const line = clone?.workTree ? currentLine(clone, context.remote) : null;
   if (clone === null || line === null) return null;
-  const { branchConfigAt } = await import("../checks/branch-config.ts");
+  const { requirementAt } = await import("../checks/read-requirement.ts");
   const usual = lastSeenTip(clone, context.remote, line.usual) ?? line.fork;
   try {
-    return isEnabled(branchConfigAt(clone.objects, usual), "numbersOfLine") ? line.branch : null;
+    return isEnabled(requirementAt(clone.objects, usual), "numbersOfLine") ? line.branch : null;
   } catch (error) {
     if (!isAgentqError(error)) throw error;
     return null;

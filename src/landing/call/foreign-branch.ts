@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../errors.ts";
 import { isAncestor } from "../../git/history/history.ts";
 import { readReflog, type ReflogEntry } from "../../git/refs/reflog.ts";
-import { branchConfigAt } from "../checks/branch-config.ts";
+import { requirementAt } from "../checks/read-requirement.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { trackingRefOf } from "../working-copy/tracking.ts";
 import type { Context } from "./context.ts";
@@ -19,9 +19,9 @@ export function holdsOthersWork(context: Context, upstream: string, target: stri
   if (!theirs || wasCreatedByPush(readReflog(clone, from!))) return false;
   try {
     if (tip && isAncestor(clone.objects, theirs, tip)) return false;
-    return isEnabled(branchConfigAt(clone.objects, tip || theirs), "foreignBranch");
+    return isEnabled(requirementAt(clone.objects, tip || theirs), "foreignBranch");
   } catch (error) {
-    if (!isAgentqError(error, "object-missing", "pins-invalid")) throw error;
+    if (!isAgentqError(error, "object-missing")) throw error;
     return false;
   }
 }

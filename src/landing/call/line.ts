@@ -109,11 +109,11 @@ export async function noteLine(context: Call<unknown>): Promise<void> {
   if (!context.namesBranch || branch === null || head === null || isReadOnly(gitDir)) return;
   const tip = lastSeenTip(repository, remote, branch);
   if (tip === null || trackedBy(repository, remote, local) !== null) return;
-  const { branchConfigAt } = await import("../checks/branch-config.ts");
+  const { requirementAt } = await import("../checks/read-requirement.ts");
   const { isEnabled } = await import("../checks/requires.ts");
   try {
     const isRecorded = currentLine(repository, remote) !== null;
-    if (!isRecorded && !isEnabled(branchConfigAt(objects, tip), "separateTasks")) return;
+    if (!isRecorded && !isEnabled(requirementAt(objects, tip), "separateTasks")) return;
     const usual = await usualBranch(context);
     const [fork] = mergeBases(objects, tip, head);
     if (fork === undefined || local === `refs/heads/${usual}`) return;

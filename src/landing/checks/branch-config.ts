@@ -29,7 +29,7 @@ import { isEnabled, requiresAtLeast } from "./requires.ts";
 export { branchConfigSchema };
 
 export const CONFIG_FILE = "agentq.json";
-const MAX_CONFIG_BYTES = 256 * 1024;
+export const MAX_CONFIG_BYTES: number = 256 * 1024;
 
 /** A required check that landers run themselves. */
 export interface LocalCheck {

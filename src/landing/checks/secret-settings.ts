@@ -4,14 +4,19 @@ import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import {
-  type BranchConfig,
   branchConfigAt,
   CONFIG_FILE,
   DEFAULT_CONFIG,
   parseBranchConfig,
   type SecretSettings,
 } from "./branch-config.ts";
-import { isEnabled } from "./requires.ts";
+import {
+  NO_REQUIREMENT,
+  requirementAt,
+  requirementIn,
+  UNKNOWN_REQUIREMENT,
+} from "./read-requirement.ts";
+import { isEnabled, type Requirement } from "./requires.ts";
 
 export interface GuardSettings extends SecretSettings {
   readonly requires05: boolean;
@@ -19,7 +24,7 @@ export interface GuardSettings extends SecretSettings {
   readonly requires08: boolean;
 }
 
-const settingsOf = (config: BranchConfig): GuardSettings => ({
+const settingsOf = (config: Requirement & { secrets: SecretSettings }): GuardSettings => ({
   ...config.secrets,
   requires05: isEnabled(config, "extendedGuard"),
   requires06: isEnabled(config, "agentAccidents"),
@@ -27,14 +32,8 @@ const settingsOf = (config: BranchConfig): GuardSettings => ({
 });
 
 /** Nobody knows what unreadable settings allow, and a publication cannot be undone. */
-const UNREADABLE: GuardSettings = {
-  guard: "refuse",
-  allow: [],
-  variables: [],
-  requires05: false,
-  requires06: false,
-  requires08: false,
-};
+const unreadable = (requirement: Requirement): GuardSettings =>
+  settingsOf({ ...requirement, secrets: { guard: "refuse", allow: [], variables: [] } });
 
 const STRICTEST_FIRST = ["refuse", "warn", "off"] as const;
 
@@ -47,7 +46,8 @@ export function secretSettingsAt(
     try {
       return commit === null ? [] : settingsOf(branchConfigAt(objects, commit));
     } catch (error) {
-      if (isAgentqError(error)) return UNREADABLE;
+      if (isAgentqError(error, "pins-invalid")) return unreadable(requirementAt(objects, commit));
+      if (isAgentqError(error)) return unreadable(UNKNOWN_REQUIREMENT);
       throw error;
     }
   });
@@ -69,6 +69,8 @@ export function secretSettingsIn(workTree: string): GuardSettings {
     return settingsOf(isFile ? parseBranchConfig(fs.readFileSync(path)) : DEFAULT_CONFIG);
   } catch {
     // The file is unreadable or invalid, which submit reports.
-    return settingsOf(DEFAULT_CONFIG);
+    const strict = unreadable(requirementIn(workTree) ?? NO_REQUIREMENT);
+    // Below 0.5, the defaults leave more files out of a commit than a refusing guard does.
+    return strict.requires05 ? strict : settingsOf(DEFAULT_CONFIG);
   }
 }

@@ -16,6 +16,8 @@ import { isEnabled } from "../checks/requires.ts";
 import { requirementOf } from "../submission/admit/requirement.ts";
 
 export const OPTIONS = z.object({
+  /** False if `onResult` has no use for the detail `namesTask`, which costs a fetch without a clone. */
+  namesTask: z.optional(z.boolean()),
   /** Default: 20, or all with `since` or `open`. */
   number: z.optional(integer(0)),
   /** A period such as `12h`. */
@@ -52,7 +54,9 @@ async function report(
   document: ResultDocument,
   total?: number,
 ): Promise<boolean> {
-  const namesTask = document.number !== undefined &&
+  const given = context.given as { onResult?: unknown; namesTask?: boolean };
+  const isWanted = given.onResult !== undefined && given.namesTask !== false;
+  const namesTask = isWanted && document.number !== undefined &&
     isEnabled(await requirementOf(context, session), "titlesInLog");
   return await context.report(document, { total, namesTask });
 }

@@ -8,7 +8,7 @@ import { byteString } from "../../../platform/fs/path-bytes.ts";
 import type { Context } from "../../call/context.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
+import { requirementAt } from "../../checks/read-requirement.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
@@ -88,9 +88,9 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
 
 /** A clone that has settings asks the origin about an upgrade, but `wait` must also work without that. */
 async function demandsFinishedWork(context: Context, seen: Oid): Promise<boolean> {
-  const known = orElse(null, () => branchConfigAt(context.repository().objects, seen));
+  const known = orElse(null, () => requirementAt(context.repository().objects, seen));
   if (known && isEnabled(known, "finishedWork")) return true;
-  if (!known?.requires) return false;
+  if (known && !known.requires) return false;
   try {
     const session = await openSession(context, { cached: true });
     return isEnabled(await requirementOf(context, session), "finishedWork");

@@ -12,7 +12,7 @@ import { overlay } from "../../../merge/overlay.ts";
 import type { Context } from "../../call/context.ts";
 import { usualBranch } from "../../call/line.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
+import { requirementAt } from "../../checks/read-requirement.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { newCommits } from "../../integrate/provenance/landed.ts";
 import { withStage } from "../../integrate/provenance/tree-edit.ts";
@@ -261,7 +261,7 @@ function mustKeepBranch(worktree: Worktree, { keep }: Move): boolean {
   }
   // Below `requires` 0.7, scripts expect to stay on the branch that follows the origin's.
   return position.local !== `refs/heads/${position.branch}` ||
-    orElse(true, () => isEnabled(branchConfigAt(repository.objects, tip), "finishedWork"));
+    orElse(true, () => isEnabled(requirementAt(repository.objects, tip), "finishedWork"));
 }
 
 /** The branch of the remote that a local branch stands for, if any. */

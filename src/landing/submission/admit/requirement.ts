@@ -4,7 +4,11 @@ import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
+import {
+  NO_REQUIREMENT,
+  requirementAt,
+  UNKNOWN_REQUIREMENT,
+} from "../../checks/read-requirement.ts";
 import { NEWEST, type Requirement, requiresAtLeast } from "../../checks/requires.ts";
 import { orElse } from "../../tasks/holdings.ts";
 import { upstreamOf, type View } from "./clone-view.ts";
@@ -31,26 +35,24 @@ export async function resolveRequirement(
   // No upgrade can go beyond the newest version, so such a clone saves the request.
   if (seen && (upstream === tip || requiresAtLeast(seen, NEWEST))) return seen;
   const current = tip ? await readAtTip(context, session.origin, tip, willLand) : null;
-  return current ?? seen ?? inClone(candidate) ?? { requires: null };
+  return current ?? seen ?? inClone(candidate) ?? (tip ? UNKNOWN_REQUIREMENT : NO_REQUIREMENT);
 }
 
-/** The same for a command that submits nothing. Without a clone, only an origin on disk can be read. */
+/** The same for a command that submits nothing. */
 export async function requirementOf(
   context: Context,
   session: LandingSession,
 ): Promise<Requirement> {
   const { origin, queue, snapshot: { tip } } = session;
   const clone = context.repositoryOrNull();
-  if (clone === null) return tip && await readAtTip(context, origin, tip) || { requires: null };
+  if (clone === null) {
+    return tip ? await readAtTip(context, origin, tip) ?? UNKNOWN_REQUIREMENT : NO_REQUIREMENT;
+  }
   const view = { context, session, place: placeOfQueue(context, queue) };
   return await resolveRequirement(view, orElse(null, () => clone.head().oid));
 }
 
-const requirementAt = (objects: ObjectReader, commit: Oid): Requirement => ({
-  requires: branchConfigAt(objects, commit).requires,
-});
-
-/** Null if the settings cannot be read, which a lander reports. */
+/** Null if the settings cannot be fetched. */
 async function readAtTip(
   context: Context,
   origin: Origin,
@@ -64,10 +66,10 @@ async function readAtTip(
   let requirement: Requirement | null = null;
   try {
     if (direct) requirement = read(direct);
-    else if (clone) {
-      const { objects, shallow, gitDir } = clone;
-      if (keeps && shallow.size === 0 && !objects.isPartial && !isReadOnly(gitDir)) {
-        await origin.fetch([tip], objects, { signal: context.signal });
+    else {
+      const isFull = clone !== null && clone.shallow.size === 0 && !clone.objects.isPartial;
+      if (keeps && isFull && !isReadOnly(clone.gitDir)) {
+        await origin.fetch([tip], clone.objects, { signal: context.signal });
       }
       const { peek } = await import("../../../git/history/shallow-fetch.ts");
       requirement = await peek(origin, clone, read, context.signal);

@@ -7,7 +7,7 @@ import { numberOf } from "../../chain/chain.ts";
 import { hasResult, landingsOf } from "../../chain/early.ts";
 import { readRemoved } from "../../chain/removed.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
+import { requirementAt } from "../../checks/read-requirement.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
 import { revertOf, survivorOf, undoesOnly } from "../../integrate/provenance/reverts.ts";
@@ -132,7 +132,7 @@ async function undoneInHistory(
     const undone = { how: "reverted", ticket, commit, command: steps.join(" && ") } as const;
     const made = await reading((objects) => ({
       ...summaryOf(objects, commit),
-      isShared: isEnabled(branchConfigAt(objects, tip), "sharedTasks"),
+      isShared: isEnabled(requirementAt(objects, tip), "sharedTasks"),
     }));
     if (!made?.isShared || isOwnTicket(context, session, ticket)) return undone;
     return {

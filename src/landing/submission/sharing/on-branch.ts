@@ -4,10 +4,9 @@ import type { Context } from "../../call/context.ts";
 import { readingTrees } from "../../call/read-trees.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { findResult } from "../../chain/early.ts";
-import { readBranchConfig } from "../../checks/branch-config.ts";
+import { requirementOfTree } from "../../checks/read-requirement.ts";
 import { type Feature, isEnabled } from "../../checks/requires.ts";
 import { type Presence, presenceIn, UNKNOWN_PRESENCE } from "../../integrate/presence.ts";
-import { isAgentqError } from "../../../errors.ts";
 import { formatOf, isZeroOid } from "../../../git/objects/object-format.ts";
 
 export interface Landed {
@@ -44,10 +43,8 @@ export async function presenceOnBranch(
   const commits = isZeroOid(before) ? [tip, landed] : [tip, landed, before];
   const presence = await readingTrees(context, session.origin, commits, (objects, trees) => {
     const [now, to, from = formatOf(tip).emptyTree] = trees;
-    if (feature && !isEnabled(readBranchConfig(objects, now!), feature)) return null;
+    if (feature && !isEnabled(requirementOfTree(objects, now!), feature)) return null;
     return presenceIn(objects, now!, { from, to: to! });
-  }).catch((error) => {
-    if (!isAgentqError(error, "pins-invalid")) throw error;
   });
   return presence ?? UNKNOWN_PRESENCE;
 }

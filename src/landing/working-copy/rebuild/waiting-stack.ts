@@ -8,7 +8,7 @@
  */
 import { isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
+import { requirementAt } from "../../checks/read-requirement.ts";
 import { isEnabled } from "../../checks/requires.ts";
 import { parentsOf } from "../../integrate/provenance/commits.ts";
 import { FOREIGN } from "../../integrate/provenance/objection.ts";
@@ -30,7 +30,7 @@ export async function waitingStackIn(
 ): Promise<WaitingStack | null> {
   const foreign = commits.filter(({ kind }) => FOREIGN.includes(kind));
   if (isOnPurged || foreign.some(({ kind }) => kind !== "set-aside")) return null;
-  if (!orElse(false, () => isEnabled(branchConfigAt(objects, tip), "keptStacks"))) return null;
+  if (!orElse(false, () => isEnabled(requirementAt(objects, tip), "keptStacks"))) return null;
 
   const tickets = (await waiting()).filter(({ candidate }) =>
     objects.has(candidate) && !foreign.some(({ oid }) => isAncestor(objects, oid, candidate))
