@@ -18,6 +18,7 @@ import { isHangupDeadly } from "../src/platform/process/hangup.ts";
 import { whenWaiting } from "../src/platform/waiting.ts";
 import { refuseNonUtf8 } from "./args/argv-bytes.ts";
 import { locate, parse, withoutValues } from "./args/parse.ts";
+import { resolveRepeats } from "./args/repeated.ts";
 import { configured, resolveFlags, saysYes } from "./args/settings.ts";
 import { GLOBAL_FLAGS, STOPPED } from "./args/spec.ts";
 import { type CacheOutput, createContext } from "./context.ts";
@@ -142,7 +143,7 @@ async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): P
     const { spec, rest } = locate(argv, COMMANDS);
     const parsed = parse(spec, rest);
     refuseNonUtf8(argv, spec, parsed);
-    const { args, given } = parsed;
+    const { args, given, repeated } = parsed;
     const named = given.repo ?? (process.env.AGENTQ_REPO || undefined);
     const repo = typeof named === "string" ? withHome(named) : undefined;
     const open = repositoryOpener(repo);
@@ -157,7 +158,9 @@ async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): P
     const flags = resolveFlags(specs, given, (flag) => configured(configOf(), specs, flag));
     json = flags.json === true;
     verbose = flags.verbose === true;
-    const context = createContext(flags, open, abort.signal, cacheOutput);
+    // Cached output would lack the warning about a repeated flag.
+    const cache = repeated.size === 0 ? cacheOutput : undefined;
+    const context = createContext(flags, open, abort.signal, cache);
     close = () => {
       context.progress.clear();
       context.close();
@@ -165,6 +168,7 @@ async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): P
     };
     const { progress } = context;
     whenWaiting((what) => progress.waiting(what));
+    Object.assign(flags, await resolveRepeats(context, repeated));
     if (!spec.brief) expectMuchWork();
     const command = await spec.load();
     abort.signal.throwIfAborted();

@@ -36,7 +36,9 @@ export function refuseNonUtf8(argv: readonly string[], spec: CommandSpec, parsed
   });
   for (const flag of spec.flags ?? []) {
     if (flag.kind !== "text" || flag.name === "backend") continue;
-    refuse(parsed.given[flag.name], `--${flag.name}`, "Write it in UTF-8.");
+    for (const value of parsed.repeated.get(flag.name) ?? [parsed.given[flag.name]]) {
+      refuse(value, `--${flag.name}`, "Write it in UTF-8.");
+    }
   }
 }
 

@@ -8,6 +8,8 @@ export interface Parsed {
   readonly args: readonly string[];
   /** Raw flag values by long name: text, true, or a list. */
   readonly given: Readonly<Record<string, unknown>>;
+  /** All values of each flag that takes one and was given several. `given` has the last. */
+  readonly repeated: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface Located {
@@ -110,7 +112,14 @@ export function parse(spec: CommandSpec, rest: readonly string[]): Parsed {
     .exitOverride()
     .helpOption(false)
     .configureOutput({ writeErr: () => {}, writeOut: () => {} });
-  for (const flag of [...(spec.flags ?? []), ...GLOBAL_FLAGS]) command.addOption(option(flag));
+  const values = new Map<string, string[]>();
+  for (const flag of [...(spec.flags ?? []), ...GLOBAL_FLAGS]) {
+    command.addOption(option(flag));
+    if (flag.kind === "boolean" || flag.multiple) continue;
+    command.on(`option:${flag.name}`, (value: string) => {
+      values.set(flag.name, [...values.get(flag.name) ?? [], value]);
+    });
+  }
   for (const argument of spec.arguments ?? []) {
     const name = `${argument.name}${argument.variadic ? "..." : ""}`;
     command.argument(argument.required ? `<${name}>` : `[${name}]`);
@@ -129,5 +138,6 @@ export function parse(spec: CommandSpec, rest: readonly string[]): Parsed {
       hint: `Run agentq ${spec.path.join(" ")} --help for usage.`,
     });
   }
-  return { args: command.args, given: command.opts() };
+  const repeated = new Map([...values].filter(([, all]) => all.length > 1));
+  return { args: command.args, given: command.opts(), repeated };
 }

@@ -102,6 +102,8 @@ const FEATURES = {
   committerDots: "0.8",
   /** Without `fullHistory`, checks see only recent commits also if the server has no filters. */
   shallowWithoutFilters: "0.8",
+  /** `init --verify-cmd` fails if it does not store that check. */
+  storedCheck: "0.8",
 
   /** `wait N`, `wait --key` and a job's repeat ask the tip's files whether a landing still stands. */
   presentLandings: "0.9",
@@ -115,6 +117,8 @@ const FEATURES = {
   checkedBranches: "0.9",
   /** The number of another clone's task belongs to the branch that the worktree was started on. */
   numbersOfLine: "0.9",
+  /** Several `-m` are the paragraphs of one message. */
+  messageParagraphs: "0.9",
   /** On one machine, a run that has only just begun starts again with new tickets. */
   restarts: "0.9",
   /** An unfit machine waits only briefly for others if none has run checks lately. */

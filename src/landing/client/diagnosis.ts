@@ -2,3 +2,5 @@
 export { initialSettings } from "../setup/initial-settings.ts";
 export { identityLine } from "../working-copy/identity.ts";
 export { checkRequest, queueNames } from "./doctor.ts";
+export { requirementOfClone } from "../checks/read-requirement.ts";
+export { isEnabled } from "../checks/requires.ts";

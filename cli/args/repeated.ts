@@ -1,0 +1,29 @@
+/** Handles a flag that takes one value and was given several. */
+import type { Context } from "../context.ts";
+import type { Parsed } from "./parse.ts";
+
+/** Warns of each flag that loses a value. Returns the flags whose values were joined instead. */
+export async function resolveRepeats(
+  context: Context,
+  repeated: Parsed["repeated"],
+): Promise<Record<string, string>> {
+  const joined: Record<string, string> = {};
+  for (const [name, values] of repeated) {
+    const isMessage = name === "message";
+    if (isMessage && await joinsMessages(context)) {
+      joined[name] = values.filter((value) => value !== "").join("\n\n");
+    } else if (new Set(values).size > 1) {
+      // The values stay out of the warning, because they may hold credentials.
+      context.progress.warn(
+        `--${name} was given ${values.length} times, and only the last value counts.` +
+          (isMessage ? ' With "requires": "0.9" in agentq.json, each is a paragraph.' : ""),
+      );
+    }
+  }
+  return joined;
+}
+
+async function joinsMessages(context: Context): Promise<boolean> {
+  const { isEnabled, requirementOfClone } = await import("../../src/landing/client/diagnosis.ts");
+  return isEnabled(requirementOfClone(context.repository()), "messageParagraphs");
+}
