@@ -1,5 +1,6 @@
 /** `agentq init` */
 import { spell } from "../../src/advice/spell.ts";
+import { isEnabled, requirementOfClone } from "../../src/landing/client/diagnosis.ts";
 import type { InitDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
@@ -10,7 +11,7 @@ import { failureExcerpt } from "../output/short.ts";
 const EXIT = { passed: 0, failed: 1, unchecked: 3 } as const;
 const MAX_REPORT_LINES = 30;
 
-export const init: CommandModule = command(async ({ client, flags, options, print }) => {
+export const init: CommandModule = command(async ({ context, client, flags, options, print }) => {
   // A command in the environment or in git config is meant for tickets, so nobody expects it to be stored.
   const isDefault = sourceOf(flags, "verify-cmd") !== null;
   const document = await client.init(
@@ -25,7 +26,9 @@ export const init: CommandModule = command(async ({ client, flags, options, prin
         ? upgradeLines(document, upgrade)
         : [...setupLines(document), ...trialLines(document), ...nextSteps(document)]).join("\n"),
   );
-  if (document.hook?.protects === false || document.checkStored === false) return EXIT.failed;
+  const lacksCheck = document.checkStored === false &&
+    isEnabled(requirementOfClone(context.repository()), "storedCheck");
+  if (document.hook?.protects === false || lacksCheck) return EXIT.failed;
   return trial ? EXIT[trial.outcome] : 0;
 }, "no check output");
 
@@ -126,11 +129,29 @@ function upgradeLines(
   ];
 }
 
-function leftOutLines({ length }: NonNullable<InitDocument["leftOut"]>): string[] {
-  if (length === 0) return [];
-  const steps = length === 1 ? "1 test or CI step" : `${length} test or CI steps`;
+const MAX_NAMED_SUITES = 15;
+const MAX_STEP_LENGTH = 70;
+/** Words by which a step appears to run tests, and not a linter or a build. */
+const TEST_WORD =
+  /(?<!la)tests?(\b|_)|\b(r?spec|e2e|[tn]ox|jest|mocha|cypress|phpunit|make check)\b/i;
+
+/** Names the test suites, and counts the other steps. */
+function leftOutLines(leftOut: NonNullable<InitDocument["leftOut"]>): string[] {
+  const suites = leftOut.filter(({ step }) => TEST_WORD.test(step)).slice(0, MAX_NAMED_SUITES);
+  const lines = suites.map(({ source, step, reason }) => {
+    const shown = step.length > MAX_STEP_LENGTH ? `${step.slice(0, MAX_STEP_LENGTH)}…` : step;
+    return `  ${escapeLine(`${source}: ${shown} (${reason})`)}`;
+  });
+  if (suites.length > 0) {
+    lines.unshift(
+      'The checks leave out these tests. Add those that every lander can run to "verify":',
+    );
+  }
+  const others = leftOut.length - suites.length;
+  if (others === 0) return lines;
   return [
-    `The checks leave out ${steps}. For the list, run:`,
+    ...lines,
+    `The checks leave out ${others} other ${others === 1 ? "step" : "steps"}. For the list, run:`,
     `  ${spell("init", { json: true })}`,
   ];
 }

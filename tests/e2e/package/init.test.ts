@@ -213,7 +213,10 @@ scenario("it counts what it left out, and fails on a check that it does not stor
   const ci = "on: push\njobs:\n  a:\n    steps:\n      - run: ./test.sh\n      - run: ./lint.sh\n";
   const agent = makeAgent(makeOrigin({ files: { ...node, ".github/workflows/ci.yml": ci } }));
   const { stdout } = await run(agent, ["init"]);
-  assert.match(stdout, /leave out 2 test or CI steps.*\n {2}agentq init --json\n/);
+  assert.match(
+    stdout,
+    /ci.yml: \.\/test.sh \(.*\n.*leave out 1 other step.*\n {2}agentq init --json\n/,
+  );
   assert.equal((await runJson(agent, ["init"])).leftOut.length, 2);
 
   assert.equal((await runJson(agent, ["init", "--verify-cmd", "npm test"])).checkStored, true);
@@ -227,4 +230,21 @@ scenario("it counts what it left out, and fails on a check that it does not stor
   await runJson(agent, ["init", "--upgrade", "--apply", "--verify-cmd", "other"], 64);
   git(agent.dir, "config", "agentq.verify-cmd", "other");
   for (const flags of [[], ["--upgrade"]]) await runJson(agent, ["init", ...flags]);
+});
+
+scenario("it names a test suite that it leaves out", async () => {
+  const files = { "Cargo.toml": '[package]\nname = "a"\n', Makefile: "test:\n\t./e2e.sh\n" };
+  const { stdout } = await run(makeAgent(makeOrigin({ files })), ["init"]);
+  assert.match(stdout, /^ {2}Makefile: make test \(/m);
+  assert.doesNotMatch(stdout, /other step/);
+});
+
+scenario("below 0.8, a check that is not stored gets only a warning", async () => {
+  for (const [requires, status] of [[undefined, 0], ["0.7", 0], ["0.8", 1], ["99.1", 1]]) {
+    const files = { "agentq.json": JSON.stringify({ requires, verify: [{ run: "ours" }] }) };
+    const agent = makeAgent(makeOrigin({ files }));
+    const { checkStored, warnings } = await runJson(agent, ["init", "--verify-cmd", "a"], status);
+    assert.equal(checkStored, false);
+    assert.match(warnings.join(), /agentq.json was not changed/);
+  }
 });
