@@ -60,6 +60,10 @@ jobs:
           codesign --force --sign - agentq-darwin-*
           codesign --verify --strict agentq-darwin-*
           ./agentq-darwin-arm64 --version
+      - name: Add compressed binaries and checksums
+        working-directory: dist
+        run: |
+          gzip -9 --keep --no-name agentq-{linux,android,darwin,windows}-*
           shasum -a 256 agentq-* LICENSES.txt > SHA256SUMS
       - name: Draft the release
         env:

@@ -4,6 +4,9 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { test } from "node:test";
+import { gunzipSync } from "node:zlib";
+import { parse } from "yaml";
+import { tempDir, write } from "../helpers/git.ts";
 import { landerWorkflow } from "../../src/landing/setup/workflow.ts";
 
 function lint(input: string): [status: number | null, output: string] {
@@ -29,5 +32,26 @@ test("the workflows of init --workflow pass actionlint", () => {
       assert.deepEqual(lint(content), [0, ""]);
       assert.equal(lint(content.replace("labeled", "labelled"))[0], 1);
     }
+  }
+});
+
+test("a release has each executable plain and compressed, with checksums of both", () => {
+  const read = (path: string): string =>
+    readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+  const { steps } = parse(read(".github/workflows/release.yml")).jobs.release;
+  const { run } = steps.find(({ run }) => run?.includes("gzip"));
+  const binaries = /^targets="(.*)"/m.exec(read("compile.sh"))[1].split(" ").map((target) =>
+    `agentq-${target}`
+  );
+  const files = [...binaries, "agentq-source.tar.gz", "LICENSES.txt"];
+  const cwd = tempDir();
+  for (const name of files) write(cwd, name, name);
+  assert.equal(spawnSync("bash", ["-ec", run], { cwd }).status, 0);
+  assert.deepEqual(
+    readFileSync(`${cwd}/SHA256SUMS`, "utf8").match(/\S+$/gm).sort(),
+    [...files, ...binaries.map((name) => `${name}.gz`)].sort(),
+  );
+  for (const name of binaries) {
+    assert.equal(String(gunzipSync(readFileSync(`${cwd}/${name}.gz`))), name);
   }
 });
