@@ -1,11 +1,13 @@
 #!/bin/sh
-# Runs in a throw-away container. Standard input has the job's text, whose first line is its title.
+# Runs in a throw-away container. Standard input has the job's text, whose first line of text is its title.
 # Exit 65 means that another attempt cannot help. The agent's exit 75 pauses the worker.
 set -eu
 export AGENTQ_KEY="$AGENTQ_MESSAGE_ID"
 saved=$PWD/$AGENTQ_KEY
 cd "$(mktemp -d)"
 cat >job.txt
+title=$(LC_ALL=C sed -n '/[^[:space:]]/{p;q;}' job.txt)
+[ -n "$title" ] || { echo "The job has no text."; exit 65; }
 agentq clone "$ORIGIN" work --depth 1
 cd work
 
@@ -16,10 +18,21 @@ if agentq status --key "$AGENTQ_KEY" --json >../task.json; then
 fi
 grep -q '"code":"task-unknown"' ../task.json || { cat ../task.json; exit 1; }
 
+# The agent's work ends with this container, so first try the title and git's identity in a copy.
+mkdir ../probe
+cp -R .git ../probe
+(cd ../probe && date >.probe && agentq commit -m "$title" .probe >/dev/null) || case $? in
+  64 | 126) echo "The job's title cannot be a commit message."; exit 65 ;;
+  *) exit 1 ;;
+esac
+findings=$(agentq scrub --repo ../probe --json)
+case $findings in *'"id":"secret-'*) echo "The job's title contains a secret."; exit 65 ;; esac
+rm -rf ../probe
+
 cp ../job.txt "$saved"
 "$AGENT" <../job.txt
 # If the agent has submitted by itself, the key finds that task.
-result=$(agentq submit -m "$(head -n 1 ../job.txt)" --no-wait --json) && exit
+result=$(agentq submit -m "$title" --no-wait --json) && exit
 printf '%s\n' "$result"
 case $result in
   *'"code":"nothing-to-commit"'* | *'"code":"key-conflict"'*) exit 65 ;;

@@ -45,6 +45,24 @@ scenario("agentq and jq print what the page shows", () =>
     assert.equal(text, "job-1 reverted\n");
   }));
 
+function setUpOrchestrator(ada, url: string, agent: string, jobs: string[][]) {
+  const [cwd, HOME] = [tempDir(), tempDir()];
+  write(HOME, ".gitconfig", "[user]\n\tname = Bot\n\temail = bot@example.com\n");
+  write(cwd, "orchestrate.ts", readFileSync(join(ROOT, "examples/orchestrate.ts")));
+  write(cwd, "jobs.json", JSON.stringify(Object.fromEntries(jobs)));
+  writeFileSync(join(cwd, "agent"), agent, { mode: 0o755 });
+  mkdirSync(join(cwd, "node_modules"));
+  symlinkSync(ROOT, join(cwd, "node_modules/agentq"));
+  // An agent's PATH has no git.
+  const orchestrate = () =>
+    start(ada, ["orchestrate.ts", url, join(cwd, "agent"), "jobs.json"], {
+      binary: process.execPath,
+      cwd,
+      env: { HOME, AGENTQ_STATE: join(HOME, "state") },
+    });
+  return { cwd, orchestrate };
+}
+
 /** Adds a word to a file, and removes conflict markers. Its first repair kills the orchestrator. */
 const AGENT = `#!/bin/sh
 input=$(cat)
@@ -71,21 +89,7 @@ scenario(
   "the orchestrator is killed, and still tells the fate of ten jobs",
   () =>
     withProject(async ({ ada, url, origin }) => {
-      const [cwd, HOME] = [tempDir(), tempDir()];
-      write(HOME, ".gitconfig", "[user]\n\tname = Bot\n\temail = bot@example.com\n");
-      write(cwd, "orchestrate.ts", blockIn("ts"));
-      write(cwd, "jobs.json", JSON.stringify(Object.fromEntries(JOBS)));
-      writeFileSync(join(cwd, "agent"), AGENT, { mode: 0o755 });
-      mkdirSync(join(cwd, "node_modules"));
-      symlinkSync(ROOT, join(cwd, "node_modules/agentq"));
-      // An agent's PATH has no git.
-      const orchestrate = () =>
-        start(ada, ["orchestrate.ts", url, join(cwd, "agent"), "jobs.json"], {
-          binary: process.execPath,
-          cwd,
-          env: { HOME, AGENTQ_STATE: join(HOME, "state") },
-        });
-
+      const { cwd, orchestrate } = setUpOrchestrator(ada, url, AGENT, JOBS);
       const first = orchestrate();
       await until("the last job", () => {
         assert.equal(first.child.exitCode, null, first.stderr());
@@ -120,5 +124,40 @@ scenario(
         git(origin, "grep", "-h", "", "main", "--", "*.txt").split("\n").sort(),
         ["a", "b", "c", "d", "e", "left", "repaired", "right"],
       );
+    }),
+);
+
+/** The repair of "stubborn" makes no edits, and that of "broken" fails. */
+const UNRELIABLE_AGENT = `#!/bin/sh
+case $(cat) in
+  idle) echo idle >> ../../started;;
+  crash) test -e half.txt || { echo half > half.txt; exit 1; };;
+  stubborn | broken) echo bad > $$.txt;;
+  broken*) exit 1;;
+  good) echo good > good.txt;;
+esac
+`;
+
+scenario(
+  "the orchestrator outlives agents that fail or make no edits, and keeps their work",
+  () =>
+    withProject(async ({ ada, url, origin }) => {
+      const jobs = ["idle", "crash", "stubborn", "broken", "good"].map((key) => [key, key]);
+      const { cwd, orchestrate } = setUpOrchestrator(ada, url, UNRELIABLE_AGENT, jobs);
+      const lander = start(ada, ["land", "--watch"]);
+      try {
+        for (const crash of ["unsubmitted", "landed"]) {
+          const { status, stdout, stderr } = await orchestrate().done;
+          assert.equal(status, 0, stderr);
+          const fates = stdout.trimEnd().split("\n").map((line) => line.split(" ")[1]);
+          assert.deepEqual(fates, ["unsubmitted", crash, "failed", "reopened", "landed"], stderr);
+          assert.match(stderr, /^idle: [^]*^broken: the agent failed/m);
+        }
+      } finally {
+        lander.kill("SIGTERM");
+        await lander.done;
+      }
+      assert.equal(readFileSync(join(cwd, "started"), "utf8"), "idle\n");
+      assert.equal(git(origin, "show", "main:half.txt"), "half");
     }),
 );

@@ -114,3 +114,41 @@ scenario(
       );
     }),
 );
+
+scenario(
+  "a job starts its agent only if the work can be committed under its title",
+  () =>
+    withWorld(async ({ ada, server }) => {
+      const shell = setUp(server, "#!/bin/sh\ntouch ~/ran; echo a > a", "");
+      const job = (text: string, status: number, before = "true"): Promise<string> =>
+        ada(
+          `${shell}; ${before}; printf '${text}' | TMPDIR=~ AGENTQ_MESSAGE_ID=a ${
+            join(NIGHT, "../job.sh")
+          }`,
+          status,
+        );
+      assert.match(await job(" \\n\\n", 65), /no text/);
+      for (const text of ["Caf\\351", "%0200000d"]) {
+        assert.match(await job(text, 65), /cannot be a commit message/);
+      }
+      assert.match(await job(`Use ghp_${"DqgDg3tU1QII3uwBLY"}sPvAfrJPKMkbec7f4b`, 65), /a secret/);
+      assert.match(await job("Add a", 1, "mv .gitconfig away"), /your name is not set/);
+      await ada("cd; mv away .gitconfig; test ! -e ran");
+      await job("\\r\\n \\nAdd a\\nDetails", 0);
+      assert.equal((await ada.json("status --key a")).title, "Add a");
+    }),
+);
+
+scenario(
+  "the Docker sample overrides only the variables that the host has",
+  () =>
+    withWorld(async ({ ada }) => {
+      fs.writeFileSync(join(ada.home, "docker"), '#!/bin/sh\necho "$@"', { mode: 0o755 });
+      const words = await ada(
+        `IMAGE=image GIT_AUTHOR_NAME='A B' GIT_AUTHOR_EMAIL= ${
+          join(NIGHT, "../container.sh")
+        } job.sh`,
+      );
+      assert.deepEqual(words.match(/-e (GIT_\w+|AGENTQ_TOKEN)/g), ["-e GIT_AUTHOR_NAME"]);
+    }),
+);
