@@ -116,7 +116,7 @@ const RELEASES = [["0.4.0", "0.5.0"], ["0.5.0", "0.6.0"], ["0.6.0", "0.7.0"], [
   "0.8.0",
 ]] as const;
 
-for (const [previous, release] of [...sample(RELEASES.slice(0, -1), 3), RELEASES.at(-1)]) {
+for (const [previous, release] of [...sample(RELEASES.slice(0, -2), 2), ...RELEASES.slice(-2)]) {
   /** A script that both manuals show runs only once. */
   const seen = new Set<string>();
   const isNew = (script: string) => !seen.has(script) && seen.add(script);
