@@ -39,6 +39,13 @@ export const RESULT: Descriptions = {
   lander: "The id of the process that recorded the result.",
   drops: "The ticket's `--drop` arguments, as they were given.",
   warnings: "The lander's warnings, then the submitter's own.",
+  slowRun:
+    "Set if the time is up, and a run that the ticket waits for has taken much longer than usual.",
+  "slowRun.ticket": "The run's last ticket, for `show --log`.",
+  "slowRun.machine": "Where it runs.",
+  "slowRun.isLocal": "It runs on this machine.",
+  "slowRun.elapsedMs": "How long it has taken so far.",
+  "slowRun.usualMs": "How long recent runs took.",
   remainingMs:
     "After a timeout: about how much longer the ticket needs, if it is expected to land.",
   undone: "The work landed, but is no longer on the branch.",
@@ -92,6 +99,7 @@ export const RESULT: Descriptions = {
   unconfirmedFailure: "While queued: a check has failed, but the ticket may still land.",
   ...within("unconfirmedFailure", UNCONFIRMED_FAILURE),
   flaky: "Commands that failed and then passed on a retry.",
+  flakyTests: "With `requires` 0.9: the tests that their output named.",
   skipped: "Required checks that did not run, because their `paths` do not apply to the ticket.",
   unchecked: "The ticket landed, and no check ran on it.",
   checksIgnored:

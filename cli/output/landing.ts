@@ -7,8 +7,10 @@ import { callerFlags, spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import {
   describeUnconfirmed,
+  HOST,
   REASONS,
   reusedPassIn,
+  type SlowRun,
   splitReport,
   type UnconfirmedFailure,
   wordForReason,
@@ -63,6 +65,7 @@ export function describeResult(
     ...result.dropped ? [`The repair left out your changes to ${namedFiles(result.dropped)}.`] : [],
     ...warnings.map((text) => `warning: ${text}`),
     ...flaky.map((command) => `flaky check (failed, then passed): ${command}`),
+    ...result.flakyTests ? [`flaky tests: ${result.flakyTests.join(", ")}`] : [],
     ...result.unchecked && result.outcome === "landed"
       ? [skipped.length > 0 ? "no check ran" : "no check ran, because the branch requires none"]
       : [],
@@ -178,8 +181,18 @@ function describeState({ reason, undone, decision }: ResultDocument): string {
   return asPredicate(word) + (needsReason ? `: ${escapeLine(reason)}` : "");
 }
 
+export function slowRunLines({ ticket, machine, isLocal, elapsedMs, usualMs }: SlowRun): string[] {
+  const fact = `A check has run for ${formatDuration(elapsedMs)}, much longer than the usual ${
+    formatDuration(usualMs)
+  }.`;
+  if (machine === HOST) return [fact];
+  const command = spell("show", ticket, { log: true });
+  return [fact, `To read its output so far${isLocal ? "" : `, on ${machine}`}, run ${command}`];
+}
+
 /** A run that is overdue gives no basis for an estimate. */
-function expectation({ remainingMs = 0 }: ResultDocument): string {
+function expectation({ remainingMs = 0, slowRun }: ResultDocument): string {
+  if (slowRun) return slowRunLines(slowRun).map((line) => `${escapeLine(line)}\n  `).join("");
   return remainingMs < 1000 ? "" : `Expect its result in about ${formatDuration(remainingMs)}. `;
 }
 

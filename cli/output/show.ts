@@ -106,8 +106,16 @@ export function describeCommit(
 }
 
 /** The output of `show --log`. */
-export function describeLog({ ticket, result, log }: ShowDocument): string {
+export function describeLog({ ticket, result, log, logSoFar, checking }: ShowDocument): string {
   if (typeof log === "string") return log;
+  if (logSoFar !== undefined) {
+    return `${logSoFar}agentq: that is the output so far; there is no result yet`;
+  }
+  if (!result && checking) {
+    return `ticket ${ticket} has no result yet, and its output is on the machine that checks it. To see which, run ${
+      spell("status")
+    }`;
+  }
   if (!result) return `ticket ${ticket} has no result yet; run ${spell("wait", ticket)}`;
   if (result.machine === undefined) return `no check log was recorded for ticket ${ticket}`;
   if (result.machine === HOST) {

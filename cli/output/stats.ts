@@ -1,16 +1,34 @@
 /** The text and Prometheus output of `stats`. */
+import { summarize } from "../../src/landing/client/presentation.ts";
 import type { StatsDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { label } from "../../src/queuefs/metrics.ts";
 import { escapeLine } from "./escape.ts";
 import { STAGE_WORDS } from "./states.ts";
 
-export function describeStats(stats: StatsDocument): string {
+/** Each paragraph is followed by an empty line. */
+function summaryLines(stats: StatsDocument): string[] {
+  const { headlines, shares, findings } = summarize(stats);
+  return [
+    [
+      ...headlines,
+      ...shares.map(({ percent, label }) => `${String(percent).padStart(4)}%  ${label}`),
+    ],
+    findings.flatMap(({ fact, notes }) => [fact, ...notes.map((note) => `  ${note}`)]),
+  ].flatMap((lines) => lines.length > 0 ? [...lines.map(escapeLine), ""] : []);
+}
+
+export function describeStats(stats: StatsDocument, isOfPeriod = false): string {
   const { tickets, first, last, from, to, landed, refused, landedPerHour, runsPerTicket } = stats;
   const queue = escapeLine(`${stats.url} ${stats.branch}`);
   const current = describeCurrent(stats);
   if (tickets === 0) {
-    return [`${queue}: no ticket has a result yet (${stats.waiting} queued)`, ...current].join(
+    return [
+      `${queue}: no ticket has a result ${
+        isOfPeriod ? "in this period" : "yet"
+      } (${stats.waiting} queued)`,
+      ...current,
+    ].join(
       "\n",
     );
   }
@@ -31,6 +49,7 @@ export function describeStats(stats: StatsDocument): string {
   ];
   const period = from === null || to === null ? "" : `, over ${formatDuration(to - from)}`;
   return [
+    ...summaryLines(stats),
     `${queue}: ${first === last ? `ticket ${last}` : `tickets ${first} to ${last}`}${period}`,
     "",
     ...figures.flatMap(([name, value]) =>

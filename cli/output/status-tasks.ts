@@ -1,5 +1,5 @@
 /** Turns the tickets and open tasks of `status` into one row for each task. */
-import { timeLeft } from "../../src/landing/client/presentation.ts";
+import { liveRuns, slowRunAhead, timeLeft } from "../../src/landing/client/presentation.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { describeRows, stoppedRows, type TaskRow } from "./open-tasks.ts";
@@ -9,9 +9,6 @@ type Ticket = StatusDocument["tickets"][number];
 
 export const isLanding = ({ lock }: StatusDocument, now: number): boolean =>
   lock?.holder != null && !lock.claim && now <= (lock.expiresAt ?? Infinity);
-
-export const liveRuns = ({ runs }: StatusDocument, now: number): StatusDocument["runs"] =>
-  runs.filter(({ expiresAt }) => now <= (expiresAt ?? Infinity));
 
 export const isStopped = ({ paused, rewound, configError }: StatusDocument): boolean =>
   paused !== null || rewound || configError !== null;
@@ -57,8 +54,8 @@ function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow
   const notes = urgent ? ["urgent"] : [];
   const isMoving = !isStopped(status) &&
     (isLanding(status, now) || liveRuns(status, now).length > 0);
-  if (estimatedWaitMs !== null && isMoving) {
-    const left = timeLeft(status, estimatedWaitMs, now);
+  if (estimatedWaitMs !== null && isMoving && !slowRunAhead(status, ticket.ticket, now)) {
+    const left = timeLeft(status, ticket.ticket, estimatedWaitMs, now);
     notes.push(left < 1000 ? "soon" : `~${formatDuration(left)} left`);
   }
   notes.push(...describeWait(status, ticket));

@@ -2,16 +2,18 @@
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import {
+  asSlowRun,
   describeAsked,
   describeWindow,
+  liveRuns,
   taskOrTicketName,
 } from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
-import { short, unconfirmedLines } from "./landing.ts";
+import { short, slowRunLines, unconfirmedLines } from "./landing.ts";
 import { STAGE_WORDS } from "./states.ts";
 import { describeOwnWork } from "./status-own.ts";
-import { describeTasks, isLanding, isStopped, liveRuns, stageNow } from "./status-tasks.ts";
+import { describeTasks, isLanding, isStopped, stageNow } from "./status-tasks.ts";
 
 /** What is wrong, and what to run. Both are escaped. */
 export interface Problem {
@@ -173,11 +175,14 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
   if (isLanding(status, now)) {
     lines.push(`lander: ${lock!.holder} (last seen ${formatDuration(now - lock!.at)} ago)`);
   }
-  for (const { first, last, control, machine, startedAt, expiresAt } of liveRuns(status, now)) {
+  for (const run of liveRuns(status, now)) {
+    const { first, last, control, machine, startedAt, expiresAt } = run;
+    const slow = asSlowRun(status, run, now);
     lines.push(
       `checking: ${describeSubject(status, first, last, control)} on ${machine}${
         expiresAt === null ? " (this machine)" : ""
       } for ${formatDuration(now - startedAt)}`,
+      ...slow ? slowRunLines(slow).map((line) => `  ${line}`) : [],
     );
   }
   const holders = status.jobSlots?.holders ?? [];

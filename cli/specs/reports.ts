@@ -159,12 +159,23 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: ["stats"],
-    summary: "Print throughput, waiting times, refusal reasons and flaky checks",
+    summary: "Print how long tasks take to land, and where that time goes",
     flags: [
-      LAST,
+      {
+        ...LAST,
+        default: undefined,
+        description: `${LAST.description} (default: 1000, or all with --since)`,
+      },
+      {
+        name: "since",
+        kind: "text",
+        value: "AGE",
+        argvOnly: true,
+        description: "only the results of this period, such as 30m, 12h or 2d",
+      },
       { name: "prometheus", kind: "boolean", description: "print the Prometheus text format" },
     ],
-    examples: ["agentq stats", "agentq stats --last 100 --json", "agentq stats --prometheus"],
+    examples: ["agentq stats", "agentq stats --since 12h --json", "agentq stats --prometheus"],
     load: () => import("../commands/stats.ts"),
   },
   {

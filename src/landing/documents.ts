@@ -45,6 +45,7 @@ export function documentOfResult({ message }: ResultEntry): ResultDocument {
     ...(blame && { blame }),
     ...(message.agentq?.broken && adviseOnBreakage(message.ticket, message.agentq.broken)),
     ...(flaky && { flaky }),
+    ...(message.agentq?.flakyTests && { flakyTests: message.agentq.flakyTests }),
     ...(skipped && { skipped }),
     ...missingChecks(message),
     ...(urgent && { urgent }),

@@ -145,6 +145,10 @@ const pastRunSchema = z.looseObject({
   first: count,
   control: z.boolean(),
   passed: z.boolean(),
+  /** Only for a failure: the first ticket in its commit, its tasks from `first` on, and the check that failed. */
+  coversFrom: z.optional(count),
+  tasks: z.optional(z.readonly(z.array(count))),
+  command: z.optional(text),
   startedAt: number,
   endedAt: number,
 });
@@ -198,6 +202,7 @@ export const resultSchema = z.looseObject({
         site: z.optional(text),
         commit: oid,
         startedAt: number,
+        endedAt: z.optional(number),
       }),
     ),
     /** How many finished runs ended with this ticket, including bisection and control runs. */
@@ -206,6 +211,8 @@ export const resultSchema = z.looseObject({
     otherRuns: z.optional(z.array(pastRunSchema)),
     /** Commands that failed and then passed within `retries`. */
     flaky: optionalTexts,
+    /** The tests that their output named. */
+    flakyTests: optionalTexts,
     /** Machines on which a check failed even without the ticket, or that lacked a program. */
     unfit: optionalTexts,
     /** Required checks whose `paths` did not apply to the ticket. */

@@ -133,6 +133,8 @@ const FEATURES = {
   closedReleases: "0.9",
   /** A squash has only the messages that the agent wrote, each once. */
   briefSquashes: "0.9",
+  /** A result records the commands of failed runs, and the names of flaky tests. An older `purge` would leave them. */
+  recordedFailures: "0.9",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -70,6 +70,7 @@ export async function run(
     const task = ledger.taskOf(message.ticket);
     rows.push(rowOfFinished(ticket, task && documentOfTask(ledger, task, reader)));
   }
+  await tally.readFirstSubmits(queue, snapshot, signal);
   const stats = tally.document(queue, snapshot);
   const newest = gapAtTip(
     snapshot,

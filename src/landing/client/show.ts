@@ -161,6 +161,15 @@ async function showTicket(
     const state = stateOrNull(context);
     const bytes = run?.id && state ? readRunLog(state, run.id) : null;
     document.log = bytes && new TextDecoder().decode(bytes);
+    const waiting = document.latest?.reason === null
+      ? document.latest.ticket
+      : result
+      ? null
+      : number;
+    if (state && !bytes && waiting !== null) {
+      const { logSoFar } = await import("../reports/surroundings.ts");
+      document.logSoFar = await logSoFar(state, queue, waiting);
+    }
     if (run?.machine === HOST) {
       const { hostedLog } = await import("./hosted/checks.ts");
       document.log = await hostedLog(context, session, run.commit, result!.message.report ?? "");

@@ -1,31 +1,37 @@
 /** `stats`: figures about the newest finished tickets. */
 import * as z from "zod/mini";
-import { finishedTickets } from "../reports/history.ts";
+import { endedSince, finishedTickets } from "../reports/history.ts";
+import { startOfPeriod } from "../reports/period.ts";
 import { createTally } from "../reports/stats.ts";
 import type { StatsDocument } from "../schemas.ts";
 import { STAGES } from "../train/states.ts";
 import type { Context } from "../call/context.ts";
-import { type Call, flag, integer } from "../call/options.ts";
+import { type Call, flag, integer, text } from "../call/options.ts";
 import { type LandingSession, openSession } from "../call/session.ts";
 
 const MAX_WAITING = 128;
+const DEFAULT_LAST = 1000;
 
 export const OPTIONS = z.object({
-  last: z._default(integer(1), 1000),
+  /** Default: 1,000, or all with `since`. */
+  last: z.optional(integer(1)),
+  /** A period such as `12h`. */
+  since: z.optional(text),
   /** Selects the command's output format. The method returns the same document either way. */
   prometheus: flag,
 });
 
 export async function run(
   context: Call<StatsDocument>,
-  { last }: z.output<typeof OPTIONS>,
+  { since, last = since === undefined ? DEFAULT_LAST : Infinity }: z.output<typeof OPTIONS>,
 ): Promise<StatsDocument> {
+  const from = since === undefined ? null : startOfPeriod(since);
   const session = await openSession(context, { cached: true });
   const { queue, snapshot } = session;
   const tally = createTally();
-  for await (const ticket of finishedTickets(queue.chains, snapshot, last, context.signal)) {
-    tally.add(ticket);
-  }
+  const newest = finishedTickets(queue.chains, snapshot, last, context.signal);
+  for await (const ticket of from === null ? newest : endedSince(newest, from)) tally.add(ticket);
+  await tally.readFirstSubmits(queue, snapshot, context.signal);
   const document = tally.document(queue, snapshot);
   if (snapshot.unacked > 0 || snapshot.done?.message.agentq?.blame === "branch") {
     document.current = await currentState(context, session);

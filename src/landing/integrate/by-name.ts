@@ -48,7 +48,7 @@ function mergesByName(config: BranchConfig, path: string): boolean {
 }
 
 /** Changelogs have their own rules, and somebody must read merged settings. */
-export const canKeepBoth = (path: string): boolean => !isChangelog(path) && path !== CONFIG_FILE;
+const canKeepBoth = (path: string): boolean => !isChangelog(path) && path !== CONFIG_FILE;
 
 function isList(config: BranchConfig, path: string): boolean {
   if (!config.keepBoth || !pathMatcher(config.keepBoth)(path) || !canKeepBoth(path)) return false;

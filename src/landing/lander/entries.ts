@@ -10,6 +10,7 @@ import { earlyRef } from "../chain/names.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import { lastLanded } from "../lease/branch-state.ts";
 import { recentAfter, recentAt } from "../train/recent.ts";
+import { withPastRuns } from "./records/past-runs.ts";
 import { type Evaluated, resultMessage } from "./result.ts";
 import type { Session } from "./session.ts";
 import type { Work } from "./view.ts";
@@ -22,17 +23,18 @@ export const isCopy = ({ agentq }: Result): boolean => agentq?.overtook !== unde
 
 /** Each result records its own step. `sealed` has the commit of each ticket that lands now. */
 export async function messagesOf(
-  { queue, options: { clock, me, signal } }: Session,
+  session: Session,
   { snapshot, work }: { snapshot: Snapshot; work: Pick<Work, "config"> | null },
   line: readonly Evaluated[],
   sealed: readonly Oid[],
 ): Promise<Result[]> {
+  const { queue, options: { clock, me, signal } } = session;
   const before = await lastLanded(queue.chains, newestResult(snapshot), signal);
   const commits = [...sealed];
   const full = work?.config.batch ?? Infinity;
   let batch = Math.min(full, snapshot.done?.message.agentq?.batch || full);
   let previous: Oid | null = null;
-  return line.map((one) => {
+  return (await withPastRuns(session, snapshot, line)).map((one) => {
     const { verdict } = one;
     const tip = verdict.kind === "recovered" ? verdict.tip : previous ?? snapshot.tip ?? NO_TIP;
     const from = verdict.kind === "landed" && previous ? snapshot.tip ?? NO_TIP : undefined;
@@ -62,12 +64,18 @@ export function fitted(results: readonly Result[]): Result[] {
   return results.map((result) => {
     if (Buffer.byteLength(JSON.stringify(result)) <= share) return result;
     const { files, report, agentq } = result;
-    const { warnings, drops, accepts, flaky } = agentq!;
+    const { warnings, drops, accepts, flaky, flakyTests } = agentq!;
     const lists = {
       warnings: few(warnings),
       drops: few(drops),
       accepts: few(accepts),
       flaky: few(flaky),
+      flakyTests: few(flakyTests),
+      otherRuns: agentq!.otherRuns?.map((run) => ({
+        ...run,
+        tasks: undefined,
+        command: undefined,
+      })),
     };
     const shortened = { files: few(files), regions: [], report: report?.slice(-share / 4) };
     return {

@@ -2,7 +2,6 @@
 import { command } from "../../advice/command.ts";
 import { type Advice, advice, reportOf } from "../../advice/text.ts";
 import { numberOf } from "../chain/chain.ts";
-import type { PastRun } from "../chain/message-schemas.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { isEnabled, type Requirement } from "../checks/requires.ts";
 import { describeDefect, isDefect, refusingOnDefect } from "../integrate/defects.ts";
@@ -14,6 +13,7 @@ import { type Fact, hasFailed, hasPassed, HOST, isRunning, lacksProgram } from "
 import { assertChecked, decidingRuns, type Passed, type Place } from "../train/train.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { landedBefore } from "./landed-before.ts";
+import { pastRuns } from "./records/past-runs.ts";
 import { skipped } from "./rejected.ts";
 import type { Evaluated, Verdict } from "./result.ts";
 import { openTools, type Session } from "./session.ts";
@@ -123,14 +123,19 @@ export async function outcomesOf(
       ticket: place.ticket,
       startedAt: Math.min(now, fact?.startedAt ?? now),
       verdict: await finalVerdictOf(place),
-      ...(fact && { run: runInfo(place, fact, work!.train.facts) }),
-      otherRuns: otherRuns(place, work!.facts),
+      ...(fact && { run: runInfo(place, fact, work!.train.facts, config) }),
+      otherRuns: pastRuns(numberOf(place.ticket), facts, config, fact),
       ...(place.state === "passed" && { skipped: place.car.skipped }),
     };
   }));
 }
 
-function runInfo(place: Place, fact: Fact, facts: readonly Fact[]): Evaluated["run"] {
+function runInfo(
+  place: Place,
+  fact: Fact,
+  facts: readonly Fact[],
+  config: Requirement,
+): Evaluated["run"] {
   const { id, machine, site, subject, startedAt, verdict } = fact;
   const ticket = numberOf(place.ticket);
   const finished = facts.filter((one) => one.subject.last === ticket && !isRunning(one));
@@ -139,38 +144,29 @@ function runInfo(place: Place, fact: Fact, facts: readonly Fact[]): Evaluated["r
   const isCoveredFromBehind = subject.first > ticket;
   const unfit = isBranchBroken || isCoveredFromBehind ? [] : unfitMachines(finished);
   const flaky = subject.last === ticket ? [...verdict!.flaky] : [];
+  const tests: string[] = [];
   if (place.state === "passed" && !isCoveredFromBehind) {
     const failures = failuresOf(place.car, finished)
       .filter(({ failure }) => !unfit.includes(failure.machine));
+    tests.push(...failures.flatMap(({ failure }) => failure.verdict!.failedTests ?? []));
     flaky.push(
       ...failures.map(({ failure, check }) => failure.verdict!.verify?.cmd ?? check.command),
     );
   }
   return {
-    run: { id, machine, ...(site && { site }), commit: subject.commit, startedAt },
+    run: {
+      id,
+      machine,
+      ...(site && { site }),
+      commit: subject.commit,
+      startedAt,
+      ...(machine !== HOST && { endedAt: fact.at }),
+    },
+    flakyTests: isEnabled(config, "recordedFailures") ? [...new Set(tests)] : [],
     runs: finished.length,
     flaky: [...new Set(flaky)],
     unfit,
   };
-}
-
-const MAX_OTHER_RUNS = 16;
-
-/** A failed batch is no longer a run of the train once its bad ticket has left, so this takes all known runs. */
-function otherRuns(place: Place, facts: readonly Fact[]): PastRun[] {
-  const [deciding] = decidingRuns(place);
-  return facts
-    .filter((fact) => fact.subject.last === numberOf(place.ticket) && !isRunning(fact))
-    .filter(({ id, machine }) => id !== deciding?.id || machine !== deciding.machine)
-    .sort((a, b) => a.startedAt - b.startedAt).slice(-MAX_OTHER_RUNS)
-    .map((fact) => ({
-      machine: fact.machine,
-      first: fact.subject.first,
-      control: fact.subject.control,
-      passed: hasPassed(fact),
-      startedAt: fact.startedAt,
-      endedAt: fact.at,
-    }));
 }
 
 /** The machines that lacked a program or failed a control run, and passed none of the runs. */

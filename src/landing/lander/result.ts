@@ -44,10 +44,12 @@ export interface RunInfo {
     readonly site?: string;
     readonly commit: Oid;
     readonly startedAt: number;
+    readonly endedAt?: number;
   };
   /** How many finished runs ended with this ticket. */
   readonly runs: number;
   readonly flaky: readonly string[];
+  readonly flakyTests?: readonly string[];
   /** The machines that could not run its checks properly. */
   readonly unfit?: readonly string[];
 }
@@ -102,6 +104,8 @@ export function resultMessage(facts: ResultFacts): Result {
     { text: outcome.report, commands: outcome.commands ?? [] },
     ticket.message,
   );
+  // Older landers record no runs for a cancelled ticket, so there an empty list says more than none.
+  const listsRuns = verdict.kind === "cancelled" || facts.otherRuns?.length !== 0;
   const label = merge?.title || title || subject;
   return {
     kind: "result",
@@ -130,7 +134,8 @@ export function resultMessage(facts: ResultFacts): Result {
       ...(verdict.kind === "refused" && verdict.blame && { blame: verdict.blame }),
       ...(verdict.kind === "refused" && verdict.broken && { broken: verdict.broken }),
       ...(run && { run: { ...run.run }, runs: run.runs }),
-      ...(facts.otherRuns?.length && { otherRuns: [...facts.otherRuns] }),
+      ...(facts.otherRuns && listsRuns && { otherRuns: [...facts.otherRuns] }),
+      ...(run?.flakyTests?.length && { flakyTests: boundedList(run.flakyTests) }),
       ...(run?.flaky.length && { flaky: boundedList(run.flaky) }),
       ...(run?.unfit?.length && { unfit: boundedList(run.unfit) }),
       ...(label && { subject: label.slice(0, MAX_LABEL) }),

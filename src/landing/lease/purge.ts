@@ -240,6 +240,8 @@ function purgedResult(result: Result, isLost: boolean): Result {
       subject: landed && !isLost ? redacted(agentq.subject) : undefined,
       warnings: undefined,
       flaky: undefined,
+      flakyTests: undefined,
+      otherRuns: agentq.otherRuns?.map((run) => ({ ...run, command: undefined })),
       commands: isLost ? lost.commands : kept,
     },
   };

@@ -1,5 +1,6 @@
 /** Estimates when the waiting tickets will land. A ticket that is not expected to land gets no estimate. */
 import type { Ticket } from "../chain/messages.ts";
+import type { ResultDocument } from "../result-schema.ts";
 import type { Stage } from "../train/states.ts";
 import { roundsFor } from "./activity.ts";
 import type { StatusDocument } from "./schemas.ts";
@@ -55,13 +56,58 @@ export function estimateWaits(
   return waits;
 }
 
-/** What is left of an estimated wait. A run that takes longer than usual shortens it no further. */
+type Run = StatusDocument["runs"][number];
+export type SlowRun = NonNullable<ResultDocument["slowRun"]>;
+
+/** A run is slow once it has taken twice the usual time, and this many milliseconds more than that time. */
+const SLOW_MARGIN_MS = 20_000;
+
+export const liveRuns = ({ runs }: StatusDocument, now: number): Run[] =>
+  runs.filter(({ expiresAt }) => now <= (expiresAt ?? Infinity));
+
+/**
+ * What is left of a ticket's estimated wait. It counts from the start of its own run, or else of the oldest one.
+ * A run that takes longer than usual shortens it no further.
+ */
 export function timeLeft(
-  { runs, typicalDurationMs }: StatusDocument,
+  status: StatusDocument,
+  ticket: number,
   waitMs: number,
   now: number,
 ): number {
-  const live = runs.filter(({ expiresAt }) => now <= (expiresAt ?? Infinity));
-  const elapsed = Math.max(0, ...live.map(({ startedAt }) => now - startedAt));
-  return waitMs - Math.min(typicalDurationMs ?? 0, elapsed);
+  const live = liveRuns(status, now);
+  const own = live.filter(({ first, last, control }) =>
+    !control && first <= ticket && ticket <= last
+  );
+  const elapsed = Math.max(
+    0,
+    ...(own.length > 0 ? own : live).map(({ startedAt }) => now - startedAt),
+  );
+  return waitMs - Math.min(status.typicalDurationMs ?? 0, elapsed);
 }
+
+/** Undefined unless the run has taken much longer than usual. */
+export function asSlowRun(
+  { typicalDurationMs: usualMs }: StatusDocument,
+  run: Run,
+  now: number,
+): SlowRun | undefined {
+  const elapsedMs = now - run.startedAt;
+  if (usualMs === null || elapsedMs < usualMs + Math.max(usualMs, SLOW_MARGIN_MS)) return undefined;
+  return {
+    ticket: run.last,
+    machine: run.machine,
+    isLocal: run.expiresAt === null,
+    elapsedMs,
+    usualMs,
+  };
+}
+
+/** The first slow run of the ticket or of those ahead. No estimate holds while there is one. */
+export const slowRunAhead = (
+  status: StatusDocument,
+  ticket: number,
+  now: number,
+): SlowRun | undefined =>
+  liveRuns(status, now).filter(({ first }) => first <= ticket)
+    .flatMap((run) => asSlowRun(status, run, now) ?? [])[0];

@@ -6,6 +6,7 @@ import { formatDuration } from "../../platform/format.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { wordForReason } from "../tasks/ledger/states.ts";
 import { type Attention, attentionSection } from "./attention.ts";
+import { summarySection } from "./costs/section.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
@@ -30,7 +31,10 @@ p { margin: 2px 0; }
 dl.cards { display: flex; flex-wrap: wrap; white-space: nowrap; }
 dl.cards > * { flex: auto; }
 .cards.wide { grid-template-columns: repeat(auto-fit, minmax(280px, 1fr)); }
-.cards > *, .section { padding: 10px 14px; background: var(--card); border: 1px solid var(--line); border-radius: 8px; }
+#summary { margin-top: 12px; }
+#summary .legend { margin: 0 0 8px -14px; }
+.shares { display: flex; gap: 2px; height: 18px; margin: 6px 0; border-radius: 4px; overflow: hidden; }
+.cards > *, .section, #summary { padding: 10px 14px; background: var(--card); border: 1px solid var(--line); border-radius: 8px; }
 dd { margin: 0; font-size: 22px; font-weight: 600; }
 table { width: 100%; border-collapse: collapse; }
 td { padding: 2px 0; vertical-align: top; }
@@ -114,6 +118,7 @@ export function renderPage(
 <p class="dim">${url} · Written ${
     formatTime(now)
   } · All times are UTC. A wait lasts from submission to result.</p>
+${summarySection(stats)}
 ${attentionSection({ ...attention, bypassed }, now)}
 <dl class="cards">${
     figures.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value ?? "–"}</dd></div>`)
@@ -125,7 +130,7 @@ ${attentionSection({ ...attention, bypassed }, now)}
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
 </div>
-<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>queued<i class="running"></i>checking<i class="search"></i>bisection or retry<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
+<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>queued<i class="running"></i>checking<i class="search"></i>failed or extra run<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
 ${rows.length === 0 && markup`<p>Nothing has been submitted to this queue yet.</p>`}
 ${unlisted > 0 && markup`<p class="dim">${unlisted} newer waiting tickets are not shown.</p>`}
 ${timeline(rows)}</html>

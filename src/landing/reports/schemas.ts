@@ -11,6 +11,7 @@ import {
 import { breakageSchema, decisionSchema } from "../chain/message-schemas.ts";
 import { taskStatusDocument } from "../tasks/ledger/schema.ts";
 import { STAGES, WAIT_REASONS } from "../train/states.ts";
+import { costsSchema } from "./costs/schema.ts";
 import { taskSummary, worktreesDocument } from "./worktrees/schemas.ts";
 
 export {
@@ -221,6 +222,8 @@ export const showDocument = z.object({
   })),
   /** With `--log`: the whole output of the checks, or null if this machine does not have it. */
   log: z.optional(z.nullable(z.string())),
+  /** With `--log`, before the result: the output so far, if the run is on this machine. */
+  logSoFar: z.optional(z.string()),
   /** With `--patch`: what the ticket changed on the branch or, if it has not landed, what its candidate changes. With `requires` 0.7, that leaves out the tasks below it. */
   patch: z.optional(z.string()),
 });
@@ -274,7 +277,13 @@ export const statsDocument = z.object({
   })),
   /** The 50 most frequent of each. */
   refusals: z.array(z.object({ reason: z.string(), count })),
-  flaky: z.array(z.object({ command: z.string(), count })),
+  flaky: z.array(z.object({
+    command: z.string(),
+    count,
+    /** Absent if no names were recorded. */
+    tests: z.optional(z.array(z.object({ name: z.string(), count }))),
+  })),
+  ...costsSchema.shape,
   /** The machines that had to leave tickets to others. Absent if there were none. */
   unfitMachines: z.optional(z.array(z.object({ machine: z.string(), count }))),
   /** From `status`, if tickets are waiting or the branch is broken. `stages` counts the oldest 128 tickets. */

@@ -1,18 +1,23 @@
 /** Computes the figures of `stats` and `report` from finished tickets. */
 import { groupBy } from "../../platform/group-by.ts";
+import { nullIfGap } from "../chain/messages.ts";
+import { REASONS } from "../chain/reasons.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { countWaiting } from "./activity.ts";
-import { between, type Finished } from "./history.ts";
+import { type Attempt, attemptOf, clipped, MAX_LISTED } from "./costs/attempt.ts";
+import { conflicts, failedRuns } from "./costs/causes.ts";
+import type { Costs } from "./costs/schema.ts";
+import { tasksBegunEarlier, timeToLand } from "./costs/time-to-land.ts";
+import { between, type Finished, validTime } from "./history.ts";
 import type { StatsDocument } from "./schemas.ts";
 
-/** Reasons and commands are cut to this many characters, and only the most frequent are listed. */
-const MAX_NAME = 200;
-const MAX_LISTED = 50;
 const HOUR_MS = 3_600_000;
 
 /** Collects figures one ticket at a time, so that the results themselves need not stay in memory. */
 export interface Tally {
   add(ticket: Finished): void;
+  /** After the last `add`: reads when the tasks began whose first ticket was not added. */
+  readFirstSubmits(queue: Queue, snapshot: Snapshot, signal?: AbortSignal): Promise<void>;
   document(queue: Queue, snapshot: Snapshot): StatsDocument;
 }
 
@@ -21,6 +26,9 @@ export function createTally(): Tally {
   const durations: number[] = [];
   const refusals = new Map<string, number>();
   const flaky = new Map<string, number>();
+  const flakyTests = new Map<string, Map<string, number>>();
+  const attempts: Attempt[] = [];
+  const firstSubmits = new Map<number, number>();
   const unfit = new Map<string, number>();
   const ticketsOfTask = new Map<string, number>();
   const landedTasks = new Set<string>();
@@ -28,7 +36,16 @@ export function createTally(): Tally {
   let [from, to] = [Infinity, -Infinity];
   let [first, last] = [Infinity, -Infinity];
   return {
-    add({ result: { message }, submittedAt, startedAt, endedAt }) {
+    async readFirstSubmits({ chains }, { queue: head }, signal) {
+      for (const number of tasksBegunEarlier(attempts)) {
+        const entry = await chains.find("queue", head!, number, signal).catch(nullIfGap);
+        const time = entry && validTime(entry.message.agentq?.submittedAt ?? entry.seconds * 1000);
+        if (time) firstSubmits.set(number, time);
+      }
+    },
+    add(finished) {
+      const { result: { message }, submittedAt, startedAt, endedAt } = finished;
+      attempts.push(attemptOf(finished));
       const { agentq } = message;
       tickets++;
       [first, last] = [Math.min(first, message.ticket), Math.max(last, message.ticket)];
@@ -36,7 +53,12 @@ export function createTally(): Tally {
       else increment(refusals, message.reason);
       if (agentq?.task) increment(ticketsOfTask, agentq.task);
       if (agentq?.task && message.landed) landedTasks.add(agentq.task);
-      for (const command of new Set(agentq?.flaky)) increment(flaky, command);
+      for (const command of new Set(agentq?.flaky)) {
+        increment(flaky, command);
+        const tests = flakyTests.get(clipped(command)) ?? new Map();
+        flakyTests.set(clipped(command), tests);
+        for (const name of agentq?.flakyTests ?? []) increment(tests, name);
+      }
       for (const machine of new Set(agentq?.unfit)) increment(unfit, machine);
       // Version 0.1 does not count runs, and made one for a ticket. Of weave nothing is known.
       if (agentq) {
@@ -75,10 +97,32 @@ export function createTally(): Tally {
       ...(ticketsOfTask.size > 0 &&
         { tasks: taskFigures([...ticketsOfTask.values()], landedTasks.size) }),
       refusals: mostFrequent(refusals).map(([reason, count]) => ({ reason, count })),
-      flaky: mostFrequent(flaky).map(([command, count]) => ({ command, count })),
+      flaky: mostFrequent(flaky).map(([command, count]) => {
+        const tests = mostFrequent(flakyTests.get(command)!).map(([name, count]) => ({
+          name,
+          count,
+        }));
+        return { command, count, ...(tests.length > 0 && { tests }) };
+      }),
+      ...costsOf(attempts, firstSubmits),
       ...(unfit.size > 0 &&
         { unfitMachines: mostFrequent(unfit).map(([machine, count]) => ({ machine, count })) }),
     }),
+  };
+}
+
+function costsOf(attempts: readonly Attempt[], firstSubmits: ReadonlyMap<number, number>): Costs {
+  const time = timeToLand(attempts, firstSubmits);
+  const lacksRuns = ({ startedAt, reason, otherRuns }: Attempt): boolean =>
+    startedAt === null || reason === REASONS.cancelled && otherRuns === undefined;
+  return {
+    timeToLand: time,
+    failedRuns: failedRuns(attempts),
+    conflicts: conflicts(attempts),
+    notRecorded: {
+      firstSubmits: attempts.filter(({ hasLanded }) => hasLanded).length - (time?.tasks ?? 0),
+      runs: attempts.filter(lacksRuns).length,
+    },
   };
 }
 
@@ -97,7 +141,7 @@ function taskFigures(counts: readonly number[], landed: number): StatsDocument["
 }
 
 function increment(counts: Map<string, number>, text: string): void {
-  const name = text.slice(0, MAX_NAME).toWellFormed();
+  const name = clipped(text);
   counts.set(name, (counts.get(name) ?? 0) + 1);
 }
 

@@ -78,6 +78,21 @@ export async function localRuns(state: string, queue: Queue): Promise<RunInProgr
 
 const keyOf = ({ origin, names }: Queue): string => queueKey(origin.url, names.lock);
 
+/** The log of a waiting ticket's run in the state directory: the oldest in progress, or else the last that ended. */
+export async function logSoFar(
+  state: string,
+  queue: Queue,
+  ticket: number,
+): Promise<string | undefined> {
+  const { openRunStore } = await import("../runs/run-store.ts");
+  const { readRunLog } = await import("../runs/logs.ts");
+  const runs = (openRunStore(state, keyOf(queue))?.list() ?? [])
+    .filter(({ subject: { first, last } }) => first <= ticket && ticket <= last)
+    .sort((a, b) => a.startedAt - b.startedAt);
+  const run = runs.find(({ outcome }) => outcome === null) ?? runs.at(-1);
+  return run && new TextDecoder().decode(readRunLog(state, run.id) ?? undefined);
+}
+
 /** Undefined if all job slots are free. */
 export async function jobSlots(state: string, queue: Queue): Promise<StatusDocument["jobSlots"]> {
   const { describeHolders } = await import("../runs/slot-holders.ts");

@@ -33,7 +33,11 @@ export interface Row extends TicketFacts {
   /** The files and the report of a refusal, and flaky checks. */
   readonly details: string;
   /** The run that decided the ticket, or that covers it now. */
-  readonly run: { readonly id: string; readonly machine: string } | null;
+  readonly run: {
+    readonly id: string;
+    readonly machine: string;
+    readonly endedAt?: number | undefined;
+  } | null;
   /** Failed batches, retries and control runs that ended with this ticket. */
   readonly otherRuns?: readonly PastRun[] | undefined;
 }
@@ -46,6 +50,7 @@ export function rowOfFinished(
   const { ticket, candidate, submitter, landed, reason, files = [], agentq } = message;
   const details = [
     ...(agentq?.flaky ?? []).map((command) => `Failed, then passed: ${command}`),
+    ...(agentq?.flakyTests ?? []).map((name) => `Flaky test: ${name}`),
     ...agentq?.approvedBy ? [`Approved by ${agentq.approvedBy}`] : [],
     ...files.slice(0, MAX_FILES),
     ...landed ? [] : [stripVTControlCharacters(message.report ?? "").replaceAll("\r\n", "\n")],
@@ -232,7 +237,11 @@ function machineRows(rows: readonly Row[], axis: Axis): Markup[] {
         machine: oldest.run!.machine,
         from: oldest.startedAt!,
         // A control run may follow it, before the result is recorded.
-        to: Math.min(oldest.endedAt!, ...startsAfter(oldest)),
+        to: Math.min(
+          oldest.endedAt!,
+          validTime(oldest.run!.endedAt) ?? Infinity,
+          ...startsAfter(oldest),
+        ),
         state: tickets[0]!.state,
         name: range(oldest.ticket, tickets[0]!.ticket),
       };

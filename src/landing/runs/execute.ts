@@ -28,7 +28,7 @@ import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { noteRunTime } from "./cache-worth.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
-import { failureDigest } from "./failure-names.ts";
+import { failedTests, failureDigest } from "./failure-names.ts";
 import { leaveCheckout } from "./handover.ts";
 import { openLog } from "./logs.ts";
 import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";
@@ -320,7 +320,9 @@ export async function execute(
         );
         const failed = { check: step.id, exit, timedOut };
         const digest = timedOut ? undefined : failureDigest(excerpt.failureLines());
-        return { ...verdict, failed, flaky: [], report, ...(digest && { failureDigest: digest }) };
+        const names = digest &&
+          { failureDigest: digest, failedTests: failedTests(excerpt.failureLines()) };
+        return { ...verdict, failed, flaky: [], report, ...names };
       }
       say(summary);
       if (reused) {

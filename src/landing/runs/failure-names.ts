@@ -34,6 +34,13 @@ export function failureNames(lines: readonly string[]): string[] {
   return [...new Set(names)].sort();
 }
 
+const MAX_TESTS = 10;
+const MAX_NAME = 200;
+
+/** As many of {@link failureNames} as a verdict keeps. */
+export const failedTests = (lines: readonly string[]): string[] =>
+  failureNames(lines).slice(0, MAX_TESTS).map((name) => name.slice(0, MAX_NAME).toWellFormed());
+
 /** A hash of {@link failureNames}, or undefined if there are none. */
 export function failureDigest(lines: readonly string[]): string | undefined {
   const names = failureNames(lines);

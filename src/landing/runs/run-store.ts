@@ -58,6 +58,7 @@ const outcomeSchema = z.union([
     report: z.string(),
     warning: z.optional(z.string()),
     failureDigest: z.optional(z.string()),
+    failedTests: z.optional(z.array(z.string())),
     usedCache: z.optional(z.boolean()),
     reused: z.optional(z.boolean()),
   }),

@@ -84,6 +84,8 @@ export interface RunVerdict {
   readonly usedCache?: boolean;
   /** The same for failures that name the same tests and files. See failure-names.ts. */
   readonly failureDigest?: string;
+  /** The first few of those names, from the redacted output. */
+  readonly failedTests?: readonly string[];
   /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */
   readonly reused?: boolean;
 }

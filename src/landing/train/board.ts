@@ -95,6 +95,7 @@ export function createBoard(
       reused,
       warning,
       failureDigest: outcome.failureDigest,
+      failedTests: outcome.failedTests,
       bySubmitter,
       passedBefore,
     };

@@ -52,6 +52,7 @@ export const factSchema = z.object({
     /** See `RunVerdict`. */
     warning: z.optional(z.string()),
     failureDigest: z.optional(name),
+    failedTests: z.optional(z.readonly(z.array(name))),
     usedCache: z.optional(z.boolean()),
     reused: z.optional(z.boolean()),
     /** The commit in the lane that holds the report. */

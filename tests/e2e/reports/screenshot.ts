@@ -28,11 +28,22 @@ Object.assign(tickets.findLast(({ reason }) => reason === "merge refused"), {
   reason: "needs approval",
   files: ["migrations/0042_drop_coupons.sql"],
 });
+// Each earlier refusal is repaired by a later ticket.
+for (const [number, ticket] of tickets.entries()) {
+  ticket.number ??= number;
+  if (ticket.flaky?.length) ticket.flakyTests = ["checkout keeps the cart after a login"];
+  if (!ticket.reason || ticket.reason === "landed" || ticket.task) continue;
+  const repair = tickets.find((one) =>
+    one.reason === "landed" && one.submittedAt > ticket.endedAt + 120_000 &&
+    one.number === undefined
+  );
+  if (repair) Object.assign(repair, { number, subject: ticket.subject, author: ticket.author });
+}
 writeHistory(origin, tickets, { holder: "runner-b", at: now, agentq: { running } });
 const { path, stats } = await runJson(makeAgent(origin), ["report", "--out", "report.html"]);
 const browser = await launchChromium();
 try {
-  const page = await browser.newPage({ viewport: { width: 1200, height: 960 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 1060 } });
   const html = readFileSync(path, "utf8");
   await page.setContent(html.replace(stats.url, "https://git.example.com/shop.git"));
   await page.screenshot({ path: join(import.meta.dirname, "../../../docs/report.png") });

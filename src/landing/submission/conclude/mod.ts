@@ -34,6 +34,7 @@ async function reportPending(
     ? null
     : await (await import("./outlook.ts")).outlookOf(context, queue, ticket);
   if (outlook?.remainingMs !== undefined) pending.remainingMs = outlook.remainingMs;
+  if (outlook?.slowRun) pending.slowRun = outlook.slowRun;
   if (outlook?.isCancelled) {
     const { stopRuns } = await import("./results.ts");
     await stopRuns(context, session, ({ last }) => last === ticket);

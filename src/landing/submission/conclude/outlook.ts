@@ -5,7 +5,7 @@ import { stateOrNull } from "../../call/session.ts";
 import { hasResult } from "../../chain/early.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
 import { readControl } from "../../lease/control.ts";
-import { timeLeft } from "../../reports/estimate.ts";
+import { type SlowRun, slowRunAhead, timeLeft } from "../../reports/estimate.ts";
 import { configAtTip, localRuns, recordedRuns } from "../../reports/surroundings.ts";
 import { statusOf } from "../../status.ts";
 
@@ -16,6 +16,7 @@ export interface Outlook {
   readonly isCancelled: boolean;
   /** The time that `status` would show for the ticket. */
   readonly remainingMs?: number | undefined;
+  readonly slowRun?: SlowRun | undefined;
 }
 
 /** If the origin cannot be read, the ticket is taken to be waiting. */
@@ -25,7 +26,7 @@ export async function outlookOf(context: Context, queue: Queue, ticket: number):
     const snapshot = await readSnapshot(queue, signal);
     const { cancelled } = await readControl(queue, snapshot.lock, signal);
     if (cancelled.includes(ticket)) return { isCancelled: true };
-    return { isCancelled: false, remainingMs: await estimate(context, queue, snapshot, ticket) };
+    return { isCancelled: false, ...await estimate(context, queue, snapshot, ticket) };
   } catch (error) {
     signal.throwIfAborted();
     if (!isAgentqError(error)) throw error;
@@ -38,7 +39,7 @@ async function estimate(
   queue: Queue,
   snapshot: Snapshot,
   ticket: number,
-): Promise<number | undefined> {
+): Promise<Omit<Outlook, "isCancelled"> | undefined> {
   const { signal, remote } = context;
   const { tip, done, next } = snapshot;
   if (tip === null || done === null || hasResult(snapshot, ticket) || ticket - next > MAX_AHEAD) {
@@ -65,5 +66,9 @@ async function estimate(
     signal,
   });
   const waitMs = status.tickets.find((one) => one.ticket === ticket)?.estimatedWaitMs ?? null;
-  return waitMs === null ? undefined : timeLeft(status, waitMs, Date.now());
+  const now = Date.now();
+  return {
+    remainingMs: waitMs === null ? undefined : timeLeft(status, ticket, waitMs, now),
+    slowRun: slowRunAhead(status, ticket, now),
+  };
 }

@@ -1,0 +1,55 @@
+/** What the account of costs keeps of a result. */
+import type { PastRun } from "../../chain/message-schemas.ts";
+import { type Finished, validTime } from "../history.ts";
+
+export const MAX_NAME = 200;
+export const MAX_LISTED = 50;
+
+export interface Attempt extends Pick<Finished, "submittedAt" | "startedAt" | "endedAt"> {
+  readonly name: { number: number | null; ticket: number; title: string | null };
+  /** The same for all tickets of one task. */
+  readonly task: string | number;
+  readonly hasLanded: boolean;
+  readonly reason: string;
+  readonly blame: string | undefined;
+  readonly files: readonly string[];
+  /** The run that decided it. Several tickets may share one. */
+  readonly run: { id: string; site: string; command: string | undefined; ms: number } | null;
+  readonly otherRuns: readonly PastRun[] | undefined;
+}
+
+export const clipped = (text: string): string => text.slice(0, MAX_NAME).toWellFormed();
+
+export function attemptOf(finished: Finished): Attempt {
+  const { result: { message }, subject, submittedAt, startedAt, endedAt } = finished;
+  const { ticket, landed, reason, files = [], agentq } = message;
+  return {
+    ...{ submittedAt, startedAt, endedAt, reason },
+    name: { number: agentq?.number ?? null, ticket, title: subject && clipped(subject) },
+    task: agentq?.number ?? agentq?.task ?? ticket,
+    hasLanded: Boolean(landed),
+    blame: agentq?.blame,
+    files: files.slice(0, MAX_LISTED).map(clipped),
+    run: runOf(finished),
+    otherRuns: agentq?.otherRuns,
+  };
+}
+
+function runOf({ result: { message }, startedAt, endedAt }: Finished): Attempt["run"] {
+  const { run, verify } = message.agentq ?? {};
+  if (!run && !verify || startedAt === null || endedAt === null) return null;
+  // Older landers record only the time of the commands, and a hosted run has none.
+  const end = validTime(run?.endedAt) ?? (verify?.ms ? startedAt + verify.ms : endedAt);
+  return {
+    id: run ? `${run.machine} ${run.id} ${run.commit}` : String(message.ticket),
+    site: run?.site ?? run?.machine ?? "",
+    command: verify?.cmd,
+    ms: Math.max(0, Math.round(Math.min(end, endedAt) - startedAt)),
+  };
+}
+
+export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+/** By the nearest-rank method. */
+export const median = (values: readonly number[]): number | null =>
+  values.toSorted((a, b) => a - b)[Math.ceil(values.length / 2) - 1] ?? null;

@@ -1,0 +1,46 @@
+/** The fields of `agentq.stats/1` that say where the time went. Times are in milliseconds. */
+import * as z from "zod/mini";
+import { count } from "../../result-schema.ts";
+
+const ms = z.number();
+/** `number` is null below `requires` 0.7. */
+const task = { number: z.nullable(count), ticket: count, title: z.nullable(z.string()) };
+
+export const costsSchema = z.object({
+  /** From a task's first submit to its landing. Null if none has landed. */
+  timeToLand: z.nullable(z.object({
+    tasks: count,
+    medianMs: ms,
+    longest: z.object({ ...task, ms }),
+    /** The median length of the runs that landed a task, and how many machines made them. */
+    checkMs: z.nullable(ms),
+    machines: count,
+    /** How many of the tasks had an earlier ticket. */
+    repeatedTasks: count,
+    /** The sum over all tasks. The shares add up to it. */
+    totalMs: ms,
+    sharesMs: z.object({ attempts: ms, waiting: ms, check: ms, publishing: ms, unknown: ms }),
+  })),
+  failedRuns: z.object({
+    count,
+    medianMs: z.nullable(ms),
+    /** The tasks that were in such runs, and were then refused or withdrawn. The costliest come first. */
+    tasks: z.array(z.object({ ...task, count, ms })),
+    checks: z.array(z.object({ command: z.string(), count, ms })),
+  }),
+  /** The refused merges. `setting` may spare a file its conflicts. */
+  conflicts: z.object({
+    count,
+    tasks: count,
+    files: z.array(z.object({
+      path: z.string(),
+      count,
+      setting: z.nullable(z.enum(["keepBoth", "mergeByName", "regenerate"])),
+    })),
+  }),
+  /** How many landed tasks lack the time of their first submit, and how many tickets lack their runs. */
+  notRecorded: z.object({ firstSubmits: count, runs: count }),
+});
+
+export type Costs = z.infer<typeof costsSchema>;
+export type Shares = NonNullable<Costs["timeToLand"]>["sharesMs"];

@@ -1,0 +1,158 @@
+/** Puts the costs into the sentences with which `stats` and `report` open. They hold users' text, so escape them. */
+import { formatDuration } from "../../../platform/format.ts";
+import { taskOrTicketName } from "../../chain/task-names.ts";
+import { quoteTitle } from "../../tasks/naming.ts";
+import type { StatsDocument } from "../schemas.ts";
+import type { Costs, Shares } from "./schema.ts";
+
+export interface Summary {
+  readonly headlines: readonly string[];
+  /** Largest first. The percentages add up to 100. */
+  readonly shares: readonly { name: keyof Shares; percent: number; label: string }[];
+  readonly findings: readonly Finding[];
+}
+
+interface Finding {
+  readonly fact: string;
+  readonly notes: readonly string[];
+}
+
+type TimeToLand = NonNullable<Costs["timeToLand"]>;
+
+const MAX_NAMED = 3;
+/** A shorter check is not worth any advice. */
+const SLOW_CHECK_MS = 5000;
+
+const REMEDIES = {
+  keepBoth: 'If such a file is a list, "keepBoth" keeps the entries of both sides.',
+  mergeByName: '"mergeByName" merges the unreleased entries of a changelog.',
+  regenerate: '"regenerate" resolves a lock file by generating it again.',
+} as const;
+
+const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+const listed = (items: readonly string[]): string =>
+  items.slice(0, MAX_NAMED).join(", ") +
+  (items.length > MAX_NAMED ? ` and ${items.length - MAX_NAMED} more` : "");
+
+export function summarize(stats: StatsDocument): Summary {
+  const { timeToLand: time } = stats;
+  return {
+    headlines: time ? headlinesOf(time) : [],
+    shares: time ? sharesOf(time) : [],
+    findings: [aboutFailures, aboutFlakes, aboutConflicts, aboutPace, aboutGaps].flatMap((about) =>
+      about(stats)
+    ),
+  };
+}
+
+function headlinesOf({ tasks, medianMs, longest, checkMs }: TimeToLand): string[] {
+  const slowest = `longest ${formatDuration(longest.ms)} (${
+    taskOrTicketName(longest.number ?? undefined, longest.ticket)
+  })`;
+  const lines = [
+    `${counted(tasks, "task")} landed. Time to land: median ${
+      formatDuration(medianMs)
+    }, ${slowest}.`,
+  ];
+  if (checkMs === null || checkMs < 100) return lines;
+  const checks = (medianMs / checkMs).toFixed(1);
+  return [...lines, `A check takes ${formatDuration(checkMs)}, so landing took ${checks} checks:`];
+}
+
+function sharesOf({ sharesMs, totalMs, repeatedTasks }: TimeToLand): Summary["shares"] {
+  const labels: Record<keyof Shares, string> = {
+    check: "the passing check",
+    attempts: `earlier attempts and repairs (${counted(repeatedTasks, "task")})`,
+    waiting: "waiting for the passing check to start",
+    publishing: "waiting for the tasks ahead, and publishing",
+    unknown: "not recorded",
+  };
+  const names = (Object.keys(labels) as (keyof Shares)[]).sort((a, b) => sharesMs[b] - sharesMs[a]);
+  // Rounding the running total keeps the sum at 100.
+  let [reachedMs, reached] = [0, 0];
+  return names.map((name) => {
+    const before = reached;
+    reachedMs += sharesMs[name];
+    reached = Math.round(100 * reachedMs / totalMs);
+    return { name, percent: reached - before, label: labels[name] };
+  }).filter(({ percent }) => percent > 0);
+}
+
+function aboutFailures({ failedRuns, timeToLand }: StatsDocument): Finding[] {
+  const { count, tasks, checks, medianMs } = failedRuns;
+  if (count === 0) return [];
+  const parts = tasks.map((task) => {
+    const name = taskOrTicketName(task.number ?? undefined, task.ticket);
+    const share = task.count < count ? `${task.count} ` : count > 1 ? "all " : "";
+    return `${share}with ${name}${task.title ? ` ${quoteTitle(task.title)}` : ""}`;
+  });
+  const notes = checks.slice(0, MAX_NAMED)
+    .map(({ command, count, ms }) =>
+      `${count} in ${quoteTitle(command)}, which cost ${formatDuration(ms)}.`
+    );
+  const checkMs = timeToLand?.checkMs ?? 0;
+  if (checkMs >= SLOW_CHECK_MS && medianMs! >= 0.8 * checkMs) {
+    notes.push("Failing took as long as passing. Let the check stop at its first failure.");
+  }
+  return [{
+    fact: `${counted(count, "run")} failed${parts.length > 0 ? `, ${listed(parts)}` : ""}.`,
+    notes,
+  }];
+}
+
+function aboutFlakes({ flaky }: StatsDocument): Finding[] {
+  return flaky.slice(0, MAX_NAMED).map(({ command, count, tests }) => ({
+    fact: `${quoteTitle(command)} is flaky: it failed and then passed for ${
+      counted(count, "task")
+    }.`,
+    notes: [
+      tests
+        ? `Tests to repair: ${listed(tests.map(({ name, count }) => `${name} (${count})`))}.`
+        : "The names of its tests were not recorded.",
+    ],
+  }));
+}
+
+function aboutConflicts({ conflicts: { count, tasks, files } }: StatsDocument): Finding[] {
+  if (count === 0) return [];
+  const where = listed(files.map(({ path, count }) => `${path} ${count}`));
+  const settings = new Set(files.slice(0, MAX_NAMED).flatMap(({ setting }) => setting ?? []));
+  return [{
+    fact: `${counted(count, "conflict")} in ${counted(tasks, "task")}${where && `: ${where}`}.`,
+    notes: [...settings].map((setting) => REMEDIES[setting]),
+  }];
+}
+
+function aboutPace({ timeToLand: time }: StatsDocument): Finding[] {
+  if (time === null || (time.checkMs ?? 0) < SLOW_CHECK_MS) return [];
+  const { sharesMs: { waiting, check }, totalMs, machines, tasks } = time;
+  if (waiting >= totalMs / 4) {
+    return [{
+      fact: `A task waited ${
+        formatDuration(waiting / tasks)
+      } for its passing check, on average. That includes failed runs ahead of it.`,
+      notes: [
+        machines === 1
+          ? 'One machine ran those checks. "jobs" lets it run several at once.'
+          : `${machines} machines ran those checks. "parallel" and "batch" limit how much they take at once.`,
+      ],
+    }];
+  }
+  if (check < totalMs / 2) return [];
+  return [{
+    fact: "Most of the time went to the check itself.",
+    notes: ['"cache" keeps its builds, and "paths" skips it for unrelated changes.'],
+  }];
+}
+
+function aboutGaps({ notRecorded: { firstSubmits, runs } }: StatsDocument): Finding[] {
+  const gaps = [
+    ...firstSubmits > 0 ? [`the first submit of ${counted(firstSubmits, "landed task")}`] : [],
+    ...runs > 0
+      ? [`the runs of ${counted(runs, "ticket")}, whose lander was weave or an older agentq`]
+      : [],
+  ];
+  return gaps.length === 0 ? [] : [{ fact: `Not recorded: ${gaps.join("; ")}.`, notes: [] }];
+}
