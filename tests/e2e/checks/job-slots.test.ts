@@ -31,7 +31,7 @@ function laptop() {
       calls.push(call);
       await until(
         "a run or a wait",
-        () => started().length > before || call.stderr().includes("a job slot"),
+        () => started().length > before || call.stderr().includes("this machine is checking"),
       );
       return { agent, ...call };
     },
@@ -52,7 +52,7 @@ scenario("slots go first come, first served, and a waiter names the holder", asy
     await call(busy, "submit");
     const { stdout } = await run(waiter.agent, ["status"]);
     for (const text of [waiter.stderr(), stdout]) {
-      assert.ok(text.includes(`held by task 0 of ${busy.url} main`), text);
+      assert.ok(text.includes(` task 0 of ${busy.url} main`), text);
     }
     assert.doesNotMatch(stdout, /no one is landing/);
   } finally {
@@ -68,7 +68,7 @@ scenario("agentq.json says how many runs share a machine, and --jobs overrides i
     await call(origin, "submit");
     await call(origin, "submit");
     const { stderr } = await call(origin, "try", "--jobs", "2");
-    assert.match(stderr(), /held by task 0 and tasks? (0 and )?1 /);
+    assert.match(stderr(), /checking task 0 and tasks? (0 and )?1 first/);
     assert.equal(started().length, 2);
   } finally {
     await finish();

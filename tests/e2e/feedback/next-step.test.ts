@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { git } from "../../helpers/git.ts";
-import { FIX, hintAfter, SUBMIT } from "../shared-tasks/steps.ts";
+import { container, FIX, hintAfter, SUBMIT } from "../shared-tasks/steps.ts";
 import { withWorld } from "../submit/world.ts";
 
 const setting = (text) =>
@@ -166,4 +166,14 @@ test("the conflict of a moved task names the landing that a repair has brought i
     assert.match(text, /list:22-26, changed by task 2 "Pears"/);
     assert.doesNotMatch(text, /gave up/);
     assert.doesNotMatch(await ada("sed -i '/^[<=>]/d' list; agentq submit"), /added:/);
+  }));
+
+test("a failure in a shallow clone names fullHistory only if it has to do with git", () =>
+  withWorld(async ({ ada, server }) => {
+    const enter = container("box", `${server.url}/origin.git`);
+    await ada("save First first; git push -q");
+    const fail = (text) =>
+      ada(`${enter}; agentq start; echo '#error ${text}' > one.c; agentq submit -m '${text}'`, 1);
+    assert.doesNotMatch(await fail("wrong sum"), /fullHistory/);
+    assert.match(await fail("git describe failed"), /set "fullHistory": true/);
   }));

@@ -84,7 +84,10 @@ scenario("a ticket that cannot be reverted leaves the working copy alone", async
   const { files, warnings, report } = await runJson(agent, ["revert", "0"], 1);
   assert.deepEqual(files, ["README"]);
   assert.match(warnings.join(), /Revert those tickets first/);
-  assert.match(report, /undo the change by hand and submit that\.$/);
+  assert.match(
+    report,
+    /undo the change by hand and submit that\. Begin its message with "Revert"\.$/,
+  );
   assert.match((await failure("1")).message, /did not land/);
   git(origin.dir, "update-ref", "refs/heads/main", origin.initial);
   assert.match((await failure("0")).message, /no longer on the branch/);

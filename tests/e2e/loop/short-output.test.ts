@@ -35,7 +35,9 @@ scenario("a landing says nothing about the failing ticket ahead of it", async ()
   assert.deepEqual(await output(ada, "submit", "--no-wait"), ["ticket 0: ID is queued"]);
   agentCommit(ben, { good: "x\n" });
   // Whether the ticket has to wait for a job slot depends on timing.
-  const lines = (await output(ben, "submit")).filter((line) => !line.includes("--jobs"));
+  const lines = (await output(ben, "submit")).filter((line) =>
+    !line.includes("this machine is checking")
+  );
   assert.deepEqual(lines, [
     "queued ID as ticket 1",
     "ticket 1: landed ID as ID on ID",

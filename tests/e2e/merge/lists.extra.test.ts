@@ -10,6 +10,10 @@ import { withWorld } from "../submit/world.ts";
 
 const START = `printf '# Options\\n\\n- old\\n' > README.md
   sed -i 's|"mergeByName": true|&, "keepBoth": ["/README.md"]|' agentq.json; save List; git push -q`;
+/** Keeps the lines of both sides, apart from those that either has removed. It knows only the three versions. */
+const RESOLVE = `for n in 1 2 3; do git show :$n:README.md > ~/$n; done
+  { grep -vxFf ~/2 ~/1; grep -vxFf ~/3 ~/1; } > ~/gone || true
+  grep -v '^[<=>]' README.md | grep -vxFf ~/gone | awk '!seen[$0]++' > ~/new; cp ~/new README.md`;
 const FIRST = Number(process.env.AGENTQ_TEST_SEED ?? 1);
 
 /** Three agents insert entries, remove their own, stack their tasks and sync. */
@@ -19,22 +23,20 @@ async function play(seed, { ada, server, origin }) {
   const [wanted, removed] = [new Set(["- old"]), new Set()];
   await ada(START);
 
-  /** A conflict is resolved by keeping each line once, apart from the removed ones. Only a removal may cause one. */
+  /** Resolves any conflict, which only a removal may cause. Returns false if there was one. */
   async function run(name, script) {
     const enter = container(name, `${server.url}/origin.git`);
     const text = await ada(`${enter}; (${script}) 2>&1 || echo FAILED`);
     if (process.env.AGENTQ_TEST_SEED) console.log(`${name}$ ${script}\n${text}`);
     if (!text.endsWith("FAILED\n")) return true;
-    assert.ok(removed.size > 0, text);
+    assert.ok(removed.size > 0 && /conflict|no longer applies/.test(text), text);
     const isSync = script === "agentq sync";
     const step = isSync
       ? "agentq sync --abort"
       : hintAfter("(?:run:|, run) (?=agentq reopen)", text);
     await ada(`${enter}; ${step}`);
     if (isSync) return false;
-    const gone = `^(${[...removed].join("|")})$`;
-    await ada(`${enter}; awk '/^<<</ { marked = 1 } /^>>>/ { marked = 0 }
-      !/^[<=>]/ && !(marked && (/${gone}/ || seen[$0]++))' README.md > ~/new; cp ~/new README.md`);
+    await ada(`${enter}; ${RESOLVE}`);
     await run(name, SUBMIT);
     return false;
   }

@@ -108,7 +108,7 @@ test("a period counts a task from its first submit, and says what was not record
     (await run(agent, ["stats", "--since", "1m"])).stdout,
     /no ticket has a result in this period/,
   );
-  assert.equal((await runJson(agent, ["stats", "--since", "noon"], 64)).code, "usage");
+  assert.equal((await runJson(agent, ["stats", "--since", "noon"], 64)).error.code, "usage");
 });
 
 test("a run that takes much longer than usual can be read", () =>

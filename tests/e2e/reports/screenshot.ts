@@ -39,6 +39,7 @@ for (const [number, ticket] of tickets.entries()) {
   );
   if (repair) Object.assign(repair, { number, subject: ticket.subject, author: ticket.author });
 }
+for (const ticket of tickets) ticket.task ??= `t${ticket.number + 1}-c`;
 writeHistory(origin, tickets, { holder: "runner-b", at: now, agentq: { running } });
 const { path, stats } = await runJson(makeAgent(origin), ["report", "--out", "report.html"]);
 const browser = await launchChromium();

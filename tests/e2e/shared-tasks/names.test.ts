@@ -18,10 +18,11 @@ story("an amend, a predicted conflict and a cancel name the task", async ({ ada,
 story("the advice of land for a blocked task names the task below it", async ({ ada, titles }) => {
   const text = await ada(`save One one.c; ${SUBMIT}; save Two two; ${SUBMIT}; agentq land`);
   assert.doesNotMatch(text, /--include|--set-aside/);
+  const status = await ada(/To see what it needs, run: (.*)/.exec(text)[1]);
+  assert.match(status, /waits for task 0/);
   const { command } = await ada.json("log -n 1");
-  assert.ok(text.includes(command), text);
-  assert.match(await ada(command), /waits for task 0/);
-  await ada(`agentq reopen 0; ${FIX}; agentq submit; agentq wait`);
+  assert.ok(status.includes(command), status);
+  await ada(`${command}; ${FIX}; agentq submit; agentq wait`);
   assert.deepEqual(titles(), ["One", "Two"]);
   assert.match(await ada("agentq revert 1 && agentq wait 1", 1), /Task 1 landed, but/);
 });

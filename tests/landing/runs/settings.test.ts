@@ -231,7 +231,7 @@ test("try waits for a job slot and holds it", async () => {
     candidate(),
     `echo 1 >${marks}/in; until test -e ${marks}/go; do sleep 0.02; done`,
   );
-  await until(() => notes.some((text) => text.includes("--jobs")));
+  await until(() => notes.some((text) => text.includes("this machine is checking")));
   await runner.forget(id);
   await numbersIn(`${marks}/in`);
   assert.equal(runner.hasFreeSlot(), false);

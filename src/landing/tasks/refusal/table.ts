@@ -28,6 +28,8 @@ const closing = (name: string, command: string): NextStep => ({
 });
 
 const hasEnded = (task: Task): boolean => taskState(task) === "given-up" || isCalledOff(task);
+const hasCancelledTicket = ({ tickets }: Task): boolean =>
+  tickets.some(({ reason }) => reason === REASONS.cancelled);
 const hasStopped = (task: Task): boolean =>
   ["refused", "reopened"].includes(taskState(task)) && !isCalledOff(task);
 
@@ -68,9 +70,13 @@ const OWN_ROWS: readonly Row<OwnFacts>[] = [
       ? closing(labelOf(task), spell("abandon", { branch: null }, ...wordsFor(task)))
       : READ),
   (facts) => facts.hasSeparateTasks && needsEdit(facts) && repair(facts.task),
-  ({ task, reason, prefersReopen }) => {
+  ({ task, below, reason, prefersReopen, holdsCandidate }) => {
     if (!prefersReopen || !isOpen(task) || isCalledOff(task)) return READ;
     if (reason === REASONS.cancelled || reason === REASONS.nothing) return undefined;
+    if (reason === REASONS.holdsCancelled && !below.some(hasCancelledTicket)) {
+      // The ticket is a colleague's, so only the report's steps take its work out.
+      return holdsCandidate ? READ : { ...repair(task), keepsChoices: true };
+    }
     if (reason !== REASONS.blocked) return repair(task);
     // Only the report says which ticket of a colleague it waits for.
     if (task.parent === null) return READ;
