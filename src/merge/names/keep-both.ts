@@ -17,6 +17,9 @@ const MAX_SHIFT = 100;
 /** The start of an entry, such as a step's number, a key, or a row's first cell. */
 const NAME = /^[^\w\x80-\xff]*[\w\x80-\xff].*?(?=[:.] | [|=-] |[\r\n]|$)/;
 
+/** A side may be the result of another merge. Its conflict markers are no entries. */
+const MARKER = /^(?:<{7}|>{7})/;
+
 const textOf = (block: Block): string => block.map(({ text }) => text).join("");
 
 /**
@@ -37,6 +40,7 @@ export function keepBoth(path: string, texts: Three<string>, onBranch: string): 
   }
 
   function bothOf(left: Insertion, right: Insertion, above: Block): Block | null {
+    if ([...left(0), ...right(0)].some(({ text }) => MARKER.test(text))) return null;
     const names = new Set(namesIn(left(0), old));
     if (namesIn(right(0), old).some((name) => names.has(name))) return null;
     const distance = positionOf(right(0)) - positionOf(left(0));

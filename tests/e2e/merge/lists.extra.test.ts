@@ -36,7 +36,8 @@ async function play(seed, { ada, server, origin }) {
       : hintAfter("(?:run:|, run) (?=agentq reopen)", text);
     await ada(`${enter}; ${step}`);
     if (isSync) return false;
-    await ada(`${enter}; ${RESOLVE}`);
+    // A later landing may have taken the conflict away.
+    await ada(`${enter}; if grep -q '^<<<' README.md; then ${RESOLVE}; fi`);
     await run(name, SUBMIT);
     return false;
   }
@@ -73,6 +74,17 @@ for (let seed = FIRST; seed < FIRST + size(3, 40); seed++) {
   test(`seed ${seed} ends with each wanted line once, and no removed one`, () =>
     withWorld((world) => play(seed, world)));
 }
+
+test("the removal of an entry between two new ones is resolved once", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(`${START}; echo '- pear' >> README.md; ${SUBMIT} -m Pear`);
+    await ben(
+      "agentq land; git pull -q; sed -i 's/- pear/- fig\\n&\\n- plum/' README.md; agentq submit -m More",
+    );
+    await ada("sed -i /pear/d README.md; agentq submit -m 'Revert the pear'", 1);
+    await ada(`agentq reopen 2; ${RESOLVE}; agentq submit`);
+    assert.equal(await ada("tail -3 README.md"), "- old\n- fig\n- plum\n");
+  }));
 
 test("a landing names the lists in which it kept both sides", () =>
   withWorld(async ({ ada, ben }) => {
