@@ -23,7 +23,8 @@ export const LANDER_FLAGS: readonly FlagSpec[] = [
     value: "S",
     default: "120",
     min: 0.1,
-    description: "take over the lock if its holder has not renewed it for S seconds",
+    description:
+      "take over the lock if its holder has not renewed it for S seconds; with the default, sooner once a result is due",
   },
   {
     name: "poll",

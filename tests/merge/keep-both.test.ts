@@ -88,6 +88,13 @@ for (
   });
 }
 
+test("a list keeps the branch's order even if it also merges by name", () => {
+  const [old, plum, pear] = ["old", "plum", "pear"].map((name) =>
+    `export { ${name} } from "./${name}.js";\n`
+  );
+  assert.equal(merge("index.js", [old, old + plum, old + pear]).text, old + plum + pear);
+});
+
 test("older settings ignore any value of keepBoth, with a warning", () => {
   const parse = (more) => parseBranchConfig(Buffer.from(JSON.stringify({ ...SETTINGS, ...more })));
   assert.match(parse({ requires: "0.8", keepBoth: 1 }).warnings[0], /"keepBoth".*"0\.9"/);

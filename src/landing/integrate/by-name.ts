@@ -66,7 +66,7 @@ export function describeByName(
   const others = all.filter((path) => !lists.includes(path));
   const ways = [
     ...others.length > 0 ? [`by merging by name in ${listPaths(others)}`] : [],
-    ...lists.length > 0 ? [`by "keepBoth" in ${listPaths(lists)}`] : [],
+    ...lists.length > 0 ? [`by "keepBoth" in ${listPaths(lists)} (no action is needed)`] : [],
   ];
   return ways.map((way) => `both sides' changes were kept ${way}`);
 }

@@ -8,6 +8,7 @@ import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { PastRun } from "../chain/message-schemas.ts";
+import { withoutWaysOut } from "../chain/report-parser.ts";
 import type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
 import { type StateWord, wordForReason } from "../tasks/ledger/states.ts";
 import type { RunInProgress } from "./activity.ts";
@@ -48,12 +49,14 @@ export function rowOfFinished(
   task?: TaskStatusDocument,
 ): Row {
   const { ticket, candidate, submitter, landed, reason, files = [], agentq } = message;
+  // The ways around the task below were for the submitter, at the time.
+  const report = withoutWaysOut(message.report ?? "");
   const details = [
     ...(agentq?.flaky ?? []).map((command) => `Failed, then passed: ${command}`),
     ...(agentq?.flakyTests ?? []).map((name) => `Flaky test: ${name}`),
     ...agentq?.approvedBy ? [`Approved by ${agentq.approvedBy}`] : [],
     ...files.slice(0, MAX_FILES),
-    ...landed ? [] : [stripVTControlCharacters(message.report ?? "").replaceAll("\r\n", "\n")],
+    ...landed ? [] : [stripVTControlCharacters(report).replaceAll("\r\n", "\n")],
   ].join("\n").trim();
   return {
     ...facts,

@@ -93,8 +93,11 @@ export function byNameResolver(
   const onBranch = (path: string): string => savedText(branch!.read(path)).body;
   const merge: ConflictResolver = (path, versions) => {
     const byName = appliesTo(path) ? mergeByName(path, versions) : null;
-    if (byName !== null || !branch?.isList(path)) return byName;
-    return mergeSaved(versions, (texts) => keepBoth(path, texts, onBranch(path)));
+    if (!branch?.isList(path)) return byName;
+    const asList = mergeSaved(versions, (texts) => keepBoth(path, texts, onBranch(path)));
+    if (byName === null || asList === null) return byName ?? asList;
+    // Merging by name can join two entries, but it does not keep the branch's order.
+    return sortedLines(byName) === sortedLines(asList) ? asList : byName;
   };
   const mergeAndNote: ConflictResolver = (path, versions) => {
     const merged = merge(path, versions);
@@ -121,6 +124,9 @@ export function byNameResolver(
   const forBases = Object.assign(merge, { correct });
   return Object.assign(mergeAndNote, { correct, dispute, forBases });
 }
+
+const sortedLines = (data: Uint8Array): string =>
+  savedText(data).body.split("\n").filter((line) => line.trim() !== "").sort().join("\n");
 
 function mergerFor(path: string): ((texts: Three<string>) => string | null) | null {
   if (isChangelog(path)) return mergeChangelog;

@@ -66,7 +66,7 @@ test("stats names the bad task, the flaky test and the contested file of a day",
     assert.match(text, /^5 tasks landed\. Time to land: median /);
     assert.equal(sum(text.match(/\d+(?=% )/g).map(Number)), 100);
     assert.match(text, /earlier attempts and repairs \(3 tasks\)/);
-    assert.match(text, /^2 runs failed, 1 with task 1 "Search"\.\n {2}2 in "make test"/m);
+    assert.match(text, /^2 runs failed, 1 with task 1 "Search"\.\n {2}.*failed in: make test$/ms);
     assert.match(text, /Tests to repair: logs in with … \(1\)/);
     assert.match(text, /^1 conflict in 1 task: README\.md 1\.\n.*"keepBoth"/m);
     assert.doesNotMatch(text, /not recorded/i);
@@ -76,6 +76,8 @@ test("stats names the bad task, the flaky test and the contested file of a day",
       page,
       /id="summary"><p><b>5 tasks landed[^]*class="shares"[^]*Tickets 1–2, failed/,
     );
+
+    assert.doesNotMatch(page, /--include|--set-aside/);
 
     assert.ok(!git(origin, "log", "--all").includes(SECRET));
     await ada("agentq pause; agentq purge --apply");

@@ -22,7 +22,7 @@ export function summarySection(stats: StatsDocument): Markup | null {
     markup`<span><i class="${CLASSES[name]}"></i>${percent}% ${label}</span> `
   );
   const lines = findings.map(({ fact, notes }) =>
-    markup`<p>${fact} <span class="dim">${notes.join(" ")}</span></p>`
+    markup`<p>${fact} <span class="dim">${notes.map((note) => ` · ${note}`)}</span></p>`
   );
   return markup`<section id="summary">${
     first !== undefined && markup`<p><b>${first}</b> ${others}</p>`

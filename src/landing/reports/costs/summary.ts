@@ -24,8 +24,10 @@ const MAX_NAMED = 3;
 const SLOW_CHECK_MS = 5000;
 
 const REMEDIES = {
-  keepBoth: 'If such a file is a list, "keepBoth" keeps the entries of both sides.',
-  mergeByName: '"mergeByName" merges the unreleased entries of a changelog.',
+  keepBoth:
+    'If such a file is a list, "keepBoth" keeps the new entries of both sides. Edits and removals still conflict.',
+  mergeByName:
+    '"mergeByName" merges the unreleased entries of a changelog. A release still conflicts.',
   regenerate: '"regenerate" resolves a lock file by generating it again.',
 } as const;
 
@@ -90,11 +92,11 @@ function aboutFailures({ failedRuns, timeToLand }: StatsDocument): Finding[] {
   });
   const notes = checks.slice(0, MAX_NAMED)
     .map(({ command, count, ms }) =>
-      `${count} in ${quoteTitle(command)}, which cost ${formatDuration(ms)}.`
+      `${count} of them, taking ${formatDuration(ms)}, failed in: ${command}`
     );
   const checkMs = timeToLand?.checkMs ?? 0;
   if (checkMs >= SLOW_CHECK_MS && medianMs! >= 0.8 * checkMs) {
-    notes.push("Failing took as long as passing. Let the check stop at its first failure.");
+    notes.unshift("Failing took as long as passing. Let the check stop at its first failure.");
   }
   return [{
     fact: `${counted(count, "run")} failed${parts.length > 0 ? `, ${listed(parts)}` : ""}.`,
@@ -104,9 +106,7 @@ function aboutFailures({ failedRuns, timeToLand }: StatsDocument): Finding[] {
 
 function aboutFlakes({ flaky }: StatsDocument): Finding[] {
   return flaky.slice(0, MAX_NAMED).map(({ command, count, tests }) => ({
-    fact: `${quoteTitle(command)} is flaky: it failed and then passed for ${
-      counted(count, "task")
-    }.`,
+    fact: `A flaky check failed and then passed for ${counted(count, "task")}: ${command}`,
     notes: [
       tests
         ? `Tests to repair: ${listed(tests.map(({ name, count }) => `${name} (${count})`))}.`
