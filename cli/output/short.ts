@@ -41,7 +41,7 @@ export function createShortOutput(progress: Pick<Progress, "line" | "remedy">): 
       if (kind === "warn") add("warning", `warning: ${text}`);
       else if (kind === "remedy") add("warning", text);
       else if (kind === "line" && !minor) add("notice", text);
-      else if (kind === "update" && !hasShownJobLimit && text.includes(MACHINE_IS_BUSY)) {
+      else if (kind === "update" && !hasShownJobLimit && isAboutJobLimit(text)) {
         // The queue does not show this wait, whose cause may be another project.
         hasShownJobLimit = true;
         add("notice", text);
@@ -57,6 +57,9 @@ export function createShortOutput(progress: Pick<Progress, "line" | "remedy">): 
     },
   };
 }
+
+const isAboutJobLimit = (text: string): boolean =>
+  text.includes(MACHINE_IS_BUSY) || text.includes("--jobs");
 
 const clip = (line: string): string =>
   line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line;

@@ -86,6 +86,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "revert --urgent",
     "scrub --accept",
     "self-test --origin",
+    "stats --since",
     "status --key",
     "status --watch",
     "status --worktrees",

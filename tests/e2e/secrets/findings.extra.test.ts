@@ -57,6 +57,8 @@ for (const clone of CLONES) {
       });
     }
     const before = await count("0.4", { binary: releasedBinary("0.4.0") });
+    // The second submit is behind a waiting ticket, so it lists the refs again just before its push.
+    before[1]++;
     const now = await count("0.9", {});
     assert.ok(now.every((requests, i) => requests <= before[i]), `${now}, but 0.4 made ${before}`);
     // With older settings, a clone that is behind also asks whether they have been upgraded.

@@ -154,8 +154,8 @@ story(
   async ({ ada, ben, titles }) => {
     await ada(BROKEN_STACK);
     await ben("agentq land");
-    const parent = await ben(hintAfter("To see what task 0 needs", await ben("agentq show 1")));
-    await ben(`${hintAfter("To repair task 0", parent)}; ${FIX}; agentq submit; agentq wait`);
+    const parent = await ben(hintAfter("To see what it needs", await ben("agentq show 1")));
+    await ben(`${hintAfter("To repair it", parent)}; ${FIX}; agentq submit; agentq wait`);
     assert.deepEqual(titles(), ["One", "Two"]);
   },
 );

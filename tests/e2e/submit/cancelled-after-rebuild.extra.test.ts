@@ -14,7 +14,7 @@ async function rebuild({ ada, ben }, hasConflict) {
   if (hasConflict) await ada("printf 'Theirs\\nRelease\\n' > version; agentq commit");
 }
 
-/** Cancels ticket 1, and returns the two commands in the refusal of ticket 2. */
+/** Cancels ticket 1, and returns the commands in the refusal of ticket 2. */
 async function cancelAndLand({ ada, ben, files }) {
   await ada("agentq cancel 1");
   await ben("agentq land");
@@ -23,8 +23,10 @@ async function cancelAndLand({ ada, ben, files }) {
   // A lander that lacks the commit knows only the title of its task.
   assert.match(report, /"Release" of cancelled ticket 1 \(|\w{12} of cancelled ticket 1 "Draft"/);
   assert.ok(!files().includes("notes"));
-  const [setAside, include] = [...report.matchAll(/run: (.*)/g)].map(([, command]) => command);
-  return { setAside, include };
+  const [reopen, setAside, include] = [...report.matchAll(/run: (.*)/g)].map(([, command]) =>
+    command
+  );
+  return { reopen, setAside, include };
 }
 
 const releaseFiles = (ada) => ada("git grep -l Release origin/main || true");
@@ -40,6 +42,15 @@ for (const hasConflict of [false, true]) {
       const { setAside } = await cancelAndLand(world);
       assert.equal((await ada.json("submit")).error.code, "earlier-work");
       await ada(setAside);
+      assert.deepEqual([titles().at(-1), await releaseFiles(ada)], ["Grammar", ""]);
+    }));
+
+  test(`the task above a ${kind} copy can be reopened without it`, () =>
+    withWorld(async (world) => {
+      const { ada, titles } = world;
+      await rebuild(world, hasConflict);
+      await ada("agentq submit --no-wait");
+      await ada(`${(await cancelAndLand(world)).reopen}; agentq submit`);
       assert.deepEqual([titles().at(-1), await releaseFiles(ada)], ["Grammar", ""]);
     }));
 
