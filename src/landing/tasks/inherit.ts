@@ -39,7 +39,10 @@ export function withFlags(request: SubmitRequest, flags: TaskFlags): SubmitReque
     ...request,
     ...flagsOf({ ...flags, urgent: false }),
     title: request.title ?? flags.title ?? null,
-    verifyCmd: request.verifyCmd ?? flags.verifyCmd ?? null,
+    // An empty command takes the task's own check away.
+    verifyCmd: flags.verifyCmd
+      ? (request.verifyCmd ?? flags.verifyCmd) || null
+      : request.verifyCmd ?? null,
     verifyTimeout: hasTimeout ? request.verifyTimeout : flags.verifyTimeout ?? DEFAULT_TIMEOUT,
     drops: union(flags.drops, request.drops),
     accepts: union(flags.accepts, request.accepts),

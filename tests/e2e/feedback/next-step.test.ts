@@ -15,7 +15,7 @@ async function stepsIn(agent, { number, ticket }) {
     JSON.parse(line)
   );
   return {
-    waitForOne: (await agent.json(`wait ${number} --wait-timeout 0`)).command,
+    waitForOne: (await agent.json(`wait ${number}`)).command,
     show: (await agent.json(`show ${ticket}`)).result.command,
     log: log.find((one) => one.ticket === ticket).command,
     status: (await agent.json(`status ${number}`)).command,
@@ -176,4 +176,24 @@ test("a failure in a shallow clone names fullHistory only if it has to do with g
       ada(`${enter}; agentq start; echo '#error ${text}' > one.c; agentq submit -m '${text}'`, 1);
     assert.doesNotMatch(await fail("wrong sum"), /fullHistory/);
     assert.match(await fail("git describe failed"), /set "fullHistory": true/);
+  }));
+
+test("a task with a forbidden command lands without it", () =>
+  withWorld(async ({ ada, titles }) => {
+    await ada(`${setting('"ticketCommands": "refuse"')}; save One one`);
+    const result = await ada.json("submit --verify-cmd true");
+    assert.equal(result.reason, "ticket command not allowed");
+    assert.deepEqual(await stepsIn(ada, result), same(result.command));
+    await ada(`${result.command}; agentq wait`);
+    assert.equal(titles().at(-1), "One");
+  }));
+
+test("an approval has a step for the agent, and one for the person", () =>
+  withWorld(async ({ ada, ben, titles }) => {
+    await ada(`${setting('"review": ["/one"]')}; save One one`);
+    const { reason, command } = await ada.json("submit");
+    assert.deepEqual([reason, command], ["needs approval", "agentq start"]);
+    await ada(command);
+    await ben(`${(await ben.json("status 0")).command} --yes`);
+    assert.equal(titles().at(-1), "One");
   }));

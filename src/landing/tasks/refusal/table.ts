@@ -69,6 +69,12 @@ const OWN_ROWS: readonly Row<OwnFacts>[] = [
     (prefersReopen
       ? closing(labelOf(task), spell("abandon", { branch: null }, ...wordsFor(task)))
       : READ),
+  // A repair would inherit the command.
+  ({ task, reason }) =>
+    reason === REASONS.command && task.shared && run(
+      `To queue ${describeTask(task)} without that command`,
+      spell("submit", { candidate: task.head.slice(0, 12), verifyCmd: "" }, wordsFor(task)[1]),
+    ),
   (facts) => facts.hasSeparateTasks && needsEdit(facts) && repair(facts.task),
   ({ task, below, reason, prefersReopen, holdsCandidate }) => {
     if (!prefersReopen || !isOpen(task) || isCalledOff(task)) return READ;
