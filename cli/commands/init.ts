@@ -6,10 +6,9 @@ import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
-import { failureExcerpt } from "../output/short.ts";
+import { trialLines } from "../output/trial.ts";
 
 const EXIT = { passed: 0, failed: 1, unchecked: 3 } as const;
-const MAX_REPORT_LINES = 30;
 
 export const init: CommandModule = command(async ({ context, client, flags, options, print }) => {
   // A command in the environment or in git config is meant for tickets, so nobody expects it to be stored.
@@ -59,24 +58,6 @@ function setupLines(
         `Work lands on its branch ${origin.branch}. ${spell("sync")} brings it into a worktree.`,
       ]
       : [],
-  ];
-}
-
-function trialLines({ trial, hosted }: InitDocument): string[] {
-  if (trial === undefined) return [];
-  const { outcome, report, advice } = trial;
-  if (outcome === "unchecked") return [`The checks were not tried. ${escapeLine(report)}`];
-  if (outcome === "passed") {
-    return [
-      `The checks pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`,
-    ];
-  }
-  return [
-    "The checks fail in a clean checkout:",
-    ...failureExcerpt(report.trimEnd(), MAX_REPORT_LINES, "--progress prints more").map((line) =>
-      `  ${line}`
-    ),
-    ...advice.map(escapeLine),
   ];
 }
 

@@ -1,6 +1,7 @@
 /** The `--json` documents of `init` and `try`. */
 import * as z from "zod/mini";
 import { nullableOid, oid } from "../result-schema.ts";
+import { trial } from "./trial-schema.ts";
 
 export const initDocument = z.object({
   schema: z.literal("agentq.init/1"),
@@ -39,12 +40,7 @@ export const initDocument = z.object({
     }),
   ),
   /** With `--try`. `unchecked`: no check gave a verdict, and `report` says why. */
-  trial: z.optional(z.object({
-    outcome: z.enum(["passed", "failed", "unchecked"]),
-    report: z.string(),
-    /** The likely causes of a failure, with their remedies. */
-    advice: z.array(z.string()),
-  })),
+  trial: z.optional(trial),
   /** With `--upgrade`: the changes as a unified diff, and what was left to the user. */
   upgrade: z.optional(
     z.object({ applied: z.boolean(), patch: z.string(), notes: z.array(z.string()) }),
