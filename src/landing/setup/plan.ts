@@ -10,6 +10,7 @@ import type { LeftOut } from "./ci/types.ts";
 import { commandLine, inFolder, type Install, NO_TESTS } from "./ecosystems/ecosystem.ts";
 import { findPackages, type FoundPackage } from "./ecosystems/find-packages.ts";
 import { leftOutTargets } from "./ecosystems/others.ts";
+import type { Kind } from "./kinds.ts";
 import { joinPath, pathWithin, type Project } from "./project.ts";
 import { contentInstalls } from "./repository-content.ts";
 
@@ -22,8 +23,29 @@ export interface DetectedSettings {
   readonly regenerate?: readonly Regenerate[];
 }
 
+/** One of the commands that a detected check joins with `&&`. */
+export interface DetectedCommand {
+  /** As the check has it, without its folder and variables. */
+  readonly text: string;
+  /** Runs it alone from the top folder, with its variables and its package's environment. */
+  readonly run: string;
+  readonly kind: Kind;
+  /** The steps that its CI job runs first, and that were left out. */
+  readonly skippedSteps: readonly string[];
+}
+
+export interface DetectedCheck {
+  /** The entry of `verify`. */
+  readonly run: string;
+  /** The folder of its package, or "" for the top. */
+  readonly folder: string;
+  readonly commands: readonly DetectedCommand[];
+}
+
 export interface Plan {
   readonly settings: DetectedSettings;
+  /** The parts of `settings.verify`. Empty if the user gave the command. */
+  readonly checks: readonly DetectedCheck[];
   /** The detected checks, each with its own install. */
   readonly standalone: readonly string[];
   readonly leftOut: readonly LeftOut[];
@@ -51,9 +73,10 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
     verifyCmd !== undefined || install?.inputs !== null;
 
   const given = verifyCmd === undefined ? null : inEnvironment(installed, verifyCmd);
-  const commands = given === null
-    ? checked.map((one) => checkCommand(one, !isInSetup(one.found)))
-    : [given.command];
+  const checks = given === null
+    ? checked.map((one) => detectedCheck(one, !isInSetup(one.found)))
+    : [];
+  const commands = given === null ? checks.map(({ run }) => run) : [given.command];
   const installs = commands.length === 0
     ? []
     : [...contentInstalls(project), ...installed.filter(isInSetup).flatMap(installFromTop)];
@@ -85,6 +108,7 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       verify: commands.map((run) => ({ run })),
       ...(regenerate.length > 0 && { regenerate }),
     },
+    checks,
     standalone: checked.map((one) => checkCommand(one, true)),
     leftOut: given === null ? [...targets, ...leftOut] : [],
     warnings: given?.warnings ?? [],
@@ -134,7 +158,25 @@ function commandsOf(
   const obstacle = typeof test === "string" ? testsNeed : test.reason;
   const last = typeof test === "string" && obstacle === null ? test : compile;
   const isNew = last !== undefined && !others.some(({ run }) => run === last);
-  return { commands: isNew ? [...others, { run: last }] : others, obstacle };
+  return {
+    commands: isNew ? [...others, { run: last, kind: last === test ? "tests" : "build" }] : others,
+    obstacle,
+  };
+}
+
+function detectedCheck(checked: Checked, withInstall: boolean): DetectedCheck {
+  const { found } = checked;
+  const commands = checked.commands.map((command): DetectedCommand => ({
+    text: command.run,
+    run: checkCommand({ found, commands: [command] }, false),
+    kind: command.kind,
+    skippedSteps: command.skippedSteps ?? [],
+  }));
+  if (withInstall && found.install) {
+    const text = found.install.run;
+    commands.unshift({ text, run: inFolder(found.folder, text), kind: "other", skippedSteps: [] });
+  }
+  return { run: checkCommand(checked, withInstall), folder: found.folder, commands };
 }
 
 function checkCommand({ found, commands }: Checked, withInstall: boolean): string {

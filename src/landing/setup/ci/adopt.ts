@@ -4,12 +4,16 @@
  */
 
 import type { FoundPackage } from "../ecosystems/find-packages.ts";
+import type { Kind } from "../kinds.ts";
 import { pathWithin } from "../project.ts";
 import { type ShellCommand, splitScript } from "./shell.ts";
 import { type CiJob, type LeftOut, NEEDS, type ShellStep } from "./types.ts";
 
 export interface Command {
   readonly run: string;
+  readonly kind: Kind;
+  /** The steps that its CI job runs first, and that were left out. */
+  readonly skippedSteps?: readonly string[];
   /** The variables with fixed values that the CI sets for it. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -64,7 +68,7 @@ const REASONS = {
 /** What the steps so far mean for the rest of a job. */
 interface JobState {
   needs: string | null;
-  isPrepared: boolean;
+  skippedSteps: string[];
   hasCheck: boolean;
 }
 
@@ -88,14 +92,14 @@ export function adoptCi(packages: readonly FoundPackage[], jobs: readonly CiJob[
   const relevant = new Set<string>();
   for (const { source, needs, steps } of jobs) {
     const ownSteps: string[] = [];
-    const job: JobState = { needs, isPrepared: true, hasCheck: false };
+    const job: JobState = { needs, skippedSteps: [], hasCheck: false };
     const record = (step: string, rejection: Rejection | null) => {
       if (rejection === null) return verdicts.set(step, null);
       if (!verdicts.has(step)) verdicts.set(step, { source, step, reason: rejection.reason });
       ownSteps.push(step);
       if (rejection.isCheck) checks.add(step);
       job.hasCheck ||= rejection.isCheck;
-      if (rejection.prepares) job.isPrepared = false;
+      if (rejection.prepares) job.skippedSteps.push(step);
       if (rejection.prepares && STARTS_SERVICES.test(step)) job.needs ??= NEEDS.services;
     };
     for (const step of steps) {
@@ -156,8 +160,14 @@ function adopt(
   const isUsual = purpose === "test" && commands.length === 0 && typeof owner.test === "string" &&
     `${run} `.startsWith(`${owner.test} `) && !/[$`]/.test(run);
   if (!isUsual && !command.isLiteral) return reject(REASONS.notLiteral);
-  if (!isUsual && !job.isPrepared) return reject(REASONS.unprepared);
-  commands.push({ run, env: fixedVariables({ ...step.env, ...command.env }) });
+  if (!isUsual && job.skippedSteps.length > 0) return reject(REASONS.unprepared);
+  const kind = purpose === "test" ? "tests" : purpose;
+  commands.push({
+    run,
+    kind,
+    skippedSteps: [...job.skippedSteps],
+    env: fixedVariables({ ...step.env, ...command.env }),
+  });
   return null;
 }
 
