@@ -1,24 +1,36 @@
 /** What `init --try` prints about its run. */
+import type { StepResult } from "../../src/landing/client/presentation.ts";
 import type { InitDocument } from "../../src/landing/client/schemas.ts";
+import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { failureExcerpt } from "./short.ts";
 
-const MAX_REPORT_LINES = 30;
+/** The failed commands share `total` lines, but each gets at least `each`. */
+const FAILURE_LINES = { total: 30, each: 12 } as const;
+
+const heading = ({ outcome, ms, command, isSetup }: StepResult): string =>
+  `${outcome.padEnd(7)} ${formatDuration(ms).padStart(6)}  ${isSetup ? "setup: " : ""}${
+    escapeLine(command)
+  }`;
+
+function outputLines({ outcome, output, isSetup }: StepResult, room: number): string[] {
+  if (isSetup && outcome === "passed") return [];
+  return output === "" ? ["(no output)"] : failureExcerpt(output, room, "--progress prints more");
+}
+
+const indented = (line: string): string => `    ${line}`.trimEnd();
 
 export function trialLines({ trial, hosted }: InitDocument): string[] {
   if (trial === undefined) return [];
-  const { outcome, report, advice } = trial;
+  const { outcome, report, advice, steps = [] } = trial;
   if (outcome === "unchecked") return [`The checks were not tried. ${escapeLine(report)}`];
-  if (outcome === "passed") {
-    return [
-      `The checks pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`,
-    ];
-  }
+  const failures = steps.filter((step) => step.outcome !== "passed").length;
+  const room = Math.max(FAILURE_LINES.each, Math.floor(FAILURE_LINES.total / (failures || 1)));
   return [
-    "The checks fail in a clean checkout:",
-    ...failureExcerpt(report.trimEnd(), MAX_REPORT_LINES, "--progress prints more").map((line) =>
-      `  ${line}`
-    ),
+    ...steps.flatMap((step) => [heading(step), ...outputLines(step, room).map(indented)]),
+    outcome === "passed"
+      ? `The checks pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`
+      : "The checks fail in a clean checkout.",
     ...advice.map(escapeLine),
   ];
 }

@@ -37,7 +37,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
       name: "try",
       kind: "boolean",
       argvOnly: true,
-      description: "also run the checks in a clean checkout, and explain a failure",
+      description: "also run the checks in a clean checkout, and show how each one ends",
     }, {
       name: "hook",
       kind: "boolean",

@@ -7,6 +7,7 @@ export { summarize } from "../reports/costs/summary.ts";
 export { asSlowRun, liveRuns, type SlowRun, slowRunAhead, timeLeft } from "../reports/estimate.ts";
 export { shortenLog } from "../runs/excerpt.ts";
 export { describeUnconfirmed, MACHINE_IS_BUSY, type UnconfirmedFailure } from "../runs/labels.ts";
+export type { StepResult } from "../runs/step-schema.ts";
 export type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
 export { describeWindow } from "../tasks/ledger/window-text.ts";
 export { addedAndDeleted } from "../working-copy/summary.ts";

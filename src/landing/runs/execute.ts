@@ -34,6 +34,8 @@ import { openLog } from "./logs.ts";
 import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";
 import { hasSameSetup, ticketIsolation } from "./sequence.ts";
 import { describeFailure, type Failure, type Step } from "./step.ts";
+import { recordStep, type StepRecorder } from "./step-results.ts";
+import type { StepResult } from "./step-schema.ts";
 import type { Check, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
 
 export interface Job {
@@ -65,6 +67,8 @@ export interface Job {
   readonly wasTried?: boolean;
   /** The warning of that pass. */
   readonly triedWarning?: string | undefined;
+  /** The checks after a failed one run too. The verdict and its report are those of the first failure. */
+  readonly keepsGoing?: boolean | undefined;
   /** History to fetch before the checks start. */
   readonly download?: HistoryDownload | undefined;
 }
@@ -112,11 +116,15 @@ export async function execute(
   const log = options.log === undefined ? null : openLog(options.log, hide);
   const warn = options.onWarning ?? ((text: string) => log?.write(`agentq: ${text}\n`));
   let excerpt: Excerpt;
+  let firstFailure: Failure | null = null;
+  let recorder: StepRecorder | null = null;
+  const steps = new Map<Step, StepResult>();
   /** The current step has mentioned a full disk. A test runner may print much more after it. */
   let hasComplained = false;
   const blocks = splitBlocks(hide, job.secrets, (block, isRedacted) => {
     log?.write(block);
-    excerpt.add(block);
+    if (firstFailure === null) excerpt.add(block);
+    recorder?.add(block);
     hasComplained ||= mentionsFullDisk(block);
     options.onOutput?.(new TextEncoder().encode(isRedacted ? block : hide(block)));
   });
@@ -183,10 +191,12 @@ export async function execute(
     current = step;
     options.onStep?.(step);
     hasComplained = false;
+    recorder = job.keepsGoing ? recordStep(step, hide) : null;
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
     ms += result.ms;
+    if (recorder) steps.set(step, recorder.end(result));
     if (result.exit !== 0) return { step, result };
-    excerpt.passed();
+    if (firstFailure === null) excerpt.passed();
     return null;
   }
 
@@ -212,6 +222,8 @@ export async function execute(
   async function runAll(checks: readonly Check[]): Promise<Failure | null> {
     excerpt = createExcerpt(hide);
     ms = 0;
+    firstFailure = null;
+    steps.clear();
     changed.clear();
     wasSuspended = false;
     const isolate = ticketIsolation(checks, (cache) => listUntracked(job, cache));
@@ -228,10 +240,12 @@ export async function execute(
       if (keeps !== null) await reset(keeps);
       copyLocalFiles(job.path, job.localFiles);
       const failure = await runStep(check);
-      if (failure !== null) return failure;
-      options.onPass?.(check);
+      if (failure === null) options.onPass?.(check);
+      else if (job.keepsGoing) assertNotInterrupted(failure);
+      else return failure;
+      firstFailure ??= failure;
     }
-    return null;
+    return firstFailure;
   }
 
   function assertHadSpace({ result }: Failure): void {
@@ -298,6 +312,7 @@ export async function execute(
         verify,
         usedCache,
         ...(warning && { warning }),
+        ...(job.keepsGoing && { steps: [...steps.values()] }),
       } as const;
       if (failure === null) {
         if (reused) {
@@ -349,7 +364,9 @@ export async function execute(
     // A stopped check can exit with any code, even 0. The wait is never longer than the checks took.
     if (options.isTied) await systemClock.sleep(Math.min(SHUTDOWN_MS, ms), signal);
     signal.throwIfAborted();
-    if (!verdict.failed?.timedOut) writeCacheState(job.gitDir, "sound");
+    const timedOut = verdict.failed?.timedOut ||
+      verdict.steps?.some(({ outcome }) => outcome === "timeout");
+    if (!timedOut) writeCacheState(job.gitDir, "sound");
     noteRunTime(job.gitDir, verdict);
     return verdict;
   } catch (error) {

@@ -24,7 +24,9 @@ import { triedPasses } from "./tried.ts";
 import type { LocalRun, Runner, RunRequest } from "./types.ts";
 import { urgentClaims } from "./urgent-claims.ts";
 
-export type CheckoutRequest = Omit<RunRequest, "subject"> & Pick<Job, "commit" | "wasTried">;
+export type CheckoutRequest =
+  & Omit<RunRequest, "subject">
+  & Pick<Job, "commit" | "wasTried" | "keepsGoing">;
 
 export interface PreparedRun {
   readonly job: Job;

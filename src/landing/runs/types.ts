@@ -6,6 +6,7 @@ import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { VerifyRecord } from "../chain/messages.ts";
 import type { Check } from "../checks/types.ts";
+import type { StepResult } from "./step-schema.ts";
 
 export type { Check };
 
@@ -88,6 +89,8 @@ export interface RunVerdict {
   readonly failedTests?: readonly string[];
   /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */
   readonly reused?: boolean;
+  /** With `Job.keepsGoing`: every command that ran, in order. */
+  readonly steps?: readonly StepResult[];
 }
 
 /** The run has no verdict: a check or the run's process was killed, the disk was full, or the clone vanished. */

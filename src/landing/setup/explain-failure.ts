@@ -1,9 +1,11 @@
-/** Suggests why the checks failed in `init --try`, from what differs between the clone and a clean checkout. */
+/** Suggests why the checks failed in `init --try` or in a set-up, from what differs between the clone and a clean checkout. */
 import fs from "node:fs";
 import { join } from "node:path";
 import { type BranchConfig, CONFIG_FILE } from "../checks/branch-config.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
 import type { IsIgnored } from "../checks/ignored-paths.ts";
+import type { StepResult } from "../runs/step-schema.ts";
+import type { DetectedCommand } from "./plan.ts";
 import { missingPrograms } from "./programs.ts";
 
 export interface FailedTrial {
@@ -14,10 +16,12 @@ export interface FailedTrial {
   readonly written: readonly string[];
   /** The real path of the folder that holds the checkouts. */
   readonly checkouts: string;
-  readonly command: string;
-  readonly timedOut: boolean;
-  /** What the command printed. */
-  readonly output: string;
+  readonly failures: readonly FailedCommand[];
+}
+
+export interface FailedCommand extends Pick<StepResult, "isSetup" | "outcome" | "output"> {
+  /** What `init` knows about it, if it is part of an unedited check. */
+  readonly detected?: (DetectedCommand & { readonly folder: string }) | undefined;
 }
 
 /** How shells, env and make report a missing program. */
@@ -26,15 +30,55 @@ const NOT_FOUND =
 const HIDDEN_FOLDER = /^.*?\/\.[^/]+/;
 const MAX_NAMED = 5;
 
-/** Sentences that each name a cause and its remedy. The last one always applies. */
+/** Sentences that each name a cause and its remedy. Doing without a command comes last. */
 export function explainFailure(trial: FailedTrial): string[] {
-  const { config, written, command, timedOut, output } = trial;
-  if (timedOut) {
-    return [
-      `The command did not end in time. If it watches files or waits for input, change it in ${CONFIG_FILE}. Otherwise raise its time limit there.`,
-      ...explainHiddenFolder(trial),
-    ];
-  }
+  const { failures } = trial;
+  const exited = failures.filter(({ outcome }) => outcome === "failed");
+  const sentences = [
+    ...failures.flatMap(missingSteps),
+    ...exited.length < failures.length ? explainTimeout(trial) : [],
+    ...exited.length > 0 ? explainOutput({ ...trial, failures: exited }) : [],
+    ...failures.flatMap(offerToDrop),
+  ];
+  return [...new Set(sentences)];
+}
+
+const nameOf = ({ text, folder }: NonNullable<FailedCommand["detected"]>): string =>
+  `\`${text}\`${folder && ` in ${folder}/`}`;
+
+function missingSteps({ detected }: FailedCommand): string[] {
+  if (!detected?.skippedSteps.length) return [];
+  const steps = detected.skippedSteps.map((step) => `\`${step}\``).join(", ");
+  // The steps are spelled for the top folder, which the check of a package leaves at once.
+  const place = detected.folder === "" ? "before that command" : "at the start of its check";
+  return [
+    `Before ${
+      nameOf(detected)
+    }, your CI runs ${steps}. Add what it needs to "verify" in ${CONFIG_FILE}, ${place} and joined with &&.`,
+  ];
+}
+
+/** Never the tests, nor a command of an unknown kind, which may run them. */
+function offerToDrop({ detected }: FailedCommand): string[] {
+  if (!detected || !["lint", "types", "build"].includes(detected.kind)) return [];
+  return [
+    `If ${
+      nameOf(detected)
+    } cannot work here, remove that command from "verify". Changes then land without passing it.`,
+  ];
+}
+
+function explainTimeout(trial: FailedTrial): string[] {
+  return [
+    `The command did not end in time. If it watches files or waits for input, change it in ${CONFIG_FILE}. Otherwise raise its time limit there.`,
+    ...explainHiddenFolder(trial),
+  ];
+}
+
+/** The last sentence always applies. */
+function explainOutput(trial: FailedTrial): string[] {
+  const { config, written, failures } = trial;
+  const output = failures.map((failure) => failure.output).join("\n");
   const reported = [...output.matchAll(NOT_FOUND)].map(([, shell, other]) => shell ?? other!);
   const programs = [...new Set([...reported, ...missingPrograms(config)])];
   const words = new Set(output.match(/[\w.@/-]*\w/g));
@@ -55,7 +99,7 @@ export function explainFailure(trial: FailedTrial): string[] {
       list(own)
     }, which init wrote. If the project's formatter objects, run it on these files.`,
     ...programs.length === 0 ? explainHiddenFolder(trial) : [],
-    command === config.setup?.run
+    failures.some(({ isSetup }) => isSetup)
       ? `The install failed, so no check ran. Fix the error above, or correct "setup" in ${CONFIG_FILE}.`
       : `If the command also fails in your clone, fix that or correct "verify" in ${CONFIG_FILE}. If it passes there, add the step that it relies on, such as a build.`,
   ].filter((sentence) => sentence !== false);

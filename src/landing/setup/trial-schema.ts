@@ -1,9 +1,12 @@
 /** What `init --try` adds to the document of `init`. */
 import * as z from "zod/mini";
+import { stepResult } from "../runs/step-schema.ts";
 
 export const trial = z.object({
   outcome: z.enum(["passed", "failed", "unchecked"]),
   report: z.string(),
+  /** The setup and the checks, in order. A detected check that is unedited has an entry for each of its commands. */
+  steps: z.optional(z.array(stepResult)),
   /** The likely causes of a failure, with their remedies. */
   advice: z.array(z.string()),
 });

@@ -177,6 +177,7 @@ export function createPreparer(
       const job: Job = {
         ...{ checks, retries, path, commit, tree, gitDir, caveats, usedCache, wasTried },
         stopTimeout,
+        keepsGoing: request.keepsGoing,
         download,
         buildFolders: Object.keys(buildFolders),
         hasDoubtfulCaches: usedCache && cacheState === "stopped" ||

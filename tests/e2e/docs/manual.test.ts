@@ -28,7 +28,7 @@ scenario("the README's tour prints what it shows", async () => {
   const origin = join(dir, "origin.git");
   git(dir, "init", "-q", "-b", "main", "seed");
   commit(join(dir, "seed"), "Start", {
-    "Makefile": "test:\n\tgrep -q Hello greeting.txt\n",
+    "Makefile": "test:\n\t@grep -q Hello greeting.txt && echo 1 test passed\n",
     "greeting.txt": "Hello\n",
   });
   git(dir, "clone", "-q", "--bare", "seed", origin);

@@ -22,9 +22,11 @@ scenario(
     ];
     const before = state();
     const { status, stdout } = await run(agent, ["init", "--try"]);
-    assert.deepEqual([status, stdout], [
+    assert.deepEqual([status, stdout.replace(/ +[\d.]+s /, " TIME ")], [
       0,
       `Required check: make test
+passed TIME  make test
+    (no output)
 The checks pass in a clean checkout.
 If the files are not on the branch yet, land them: agentq submit -m "Set up agentq"
 `,

@@ -1,6 +1,5 @@
 /** `init --try`: runs every check of the work tree's `agentq.json` as a lander would, without caches and without a merge. */
 import { join } from "node:path";
-import { stripVTControlCharacters } from "node:util";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { readIndex } from "../../../git/index/index-file.ts";
@@ -25,14 +24,20 @@ import {
 } from "../../checks/branch-config.ts";
 import { listChecks } from "../../checks/check-list.ts";
 import { checkoutsPlace, realPath } from "../../checks/checkouts.ts";
+import type { Check } from "../../checks/types.ts";
+import { ONLY_RECENT } from "../../runs/labels.ts";
 import type { LocalRunner } from "../../runs/runner.ts";
+import { readCi } from "../../setup/ci/steps.ts";
 import {
   explainFailure,
   explainHiddenFolder,
+  type FailedCommand,
   type FailedTrial,
 } from "../../setup/explain-failure.ts";
+import { type DetectedCheck, planChecks } from "../../setup/plan.ts";
 import type { InitDocument } from "../../setup/schemas.ts";
 import { copyUnpushed } from "../../setup/unpushed.ts";
+import { projectIn } from "../../setup/work-tree-project.ts";
 import { collectChanges } from "../../working-copy/changes.ts";
 import { openWorkingCopy } from "../../working-copy/state.ts";
 
@@ -64,7 +69,9 @@ export async function trySetup(
   const options = { ...landerOptions.parse({}), noDetach: true };
   const workspace = await landerOptionsOf(context, options, { ...session, origin }).workshop();
   const ticket = unqueuedTicket(commit, numberOf(queue) + 1);
-  const checks = listChecks(ticket, config);
+  const project = projectIn(files.top, files.isIgnored);
+  const plan = planChecks(project, await readCi(project));
+  const checks = listChecks(ticket, config).flatMap((check) => splitCheck(check, plan.checks));
   const { stopTimeout } = config;
   progress.line("running the checks in a clean checkout");
   const checkouts = realPath(
@@ -80,27 +87,42 @@ export async function trySetup(
   }, SLOW_RUN_MS);
   preparePipes();
   const end = await (workspace.runner as LocalRunner).tryOut(
-    { commit, tree, base: tip, tickets: [ticket], checks, retries: 0, stopTimeout, fresh: true },
+    {
+      commit,
+      tree,
+      base: tip,
+      tickets: [ticket],
+      checks,
+      retries: 0,
+      stopTimeout,
+      fresh: true,
+      keepsGoing: true,
+    },
     signal,
     () => progress.line("waiting for another run on this machine to end"),
   ).finally(() => clearTimeout(reminder)).finally(pipesPrepared);
   if (end.kind !== "verdict") return { outcome: "unchecked", report: end.why, advice: [] };
-  const { failed, report, verify } = end;
-  if (failed === null) return { outcome: "passed", report, advice: [] };
-  // The summary and the notes are agentq's own.
-  const output = stripVTControlCharacters(report).replace(
-    /^(agentq:|(a required check|the setup) in agentq\.json) .*/gm,
-    "",
-  );
-  const advice = explainFailure({
-    ...files,
-    config,
-    checkouts,
-    command: verify!.cmd,
-    timedOut: failed.timedOut,
-    output,
-  });
-  return { outcome: "failed", report, advice };
+  const { failed, report, warning } = end;
+  const steps = [...end.steps ?? []];
+  if (failed === null) return { outcome: "passed", report, steps, advice: [] };
+  if (warning) warnings.push(warning);
+  if (report.includes(ONLY_RECENT)) warnings.push(ONLY_RECENT);
+  const ofChecks = steps.filter(({ isSetup }) => !isSetup);
+  const failures = steps.filter(({ outcome }) => outcome !== "passed")
+    .map((step) => ({ ...step, detected: checks[ofChecks.indexOf(step)]?.detected }));
+  const advice = explainFailure({ ...files, config, checkouts, failures });
+  return { outcome: "failed", report, steps, advice };
+}
+
+/** The commands of a check that is just as `init` detects it. Any other stays whole, since its parts may share a shell's state. */
+function splitCheck(
+  check: Check,
+  detectedChecks: readonly DetectedCheck[],
+): (Check & Pick<FailedCommand, "detected">)[] {
+  const same = detectedChecks.find(({ run }) => run === check.command);
+  if (same === undefined) return [check];
+  const { commands, folder } = same;
+  return commands.map((one) => ({ ...check, command: one.run, detected: { ...one, folder } }));
 }
 
 /** Stores what `submit -m` would commit. No ref names the commit, and the index stays as it is. */
