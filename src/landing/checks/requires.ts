@@ -119,8 +119,6 @@ const FEATURES = {
   numbersOfLine: "0.9",
   /** Several `-m` are the paragraphs of one message. */
   messageParagraphs: "0.9",
-  /** On one machine, a run that has only just begun starts again with new tickets. */
-  restarts: "0.9",
   /** An unfit machine waits only briefly for others if none has run checks lately. */
   loneMachine: "0.9",
   /** A ticket that raises a time limit runs under the higher one. */

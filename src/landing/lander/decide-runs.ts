@@ -16,7 +16,6 @@ import {
 import { withInnerCars } from "../train/failed-batches.ts";
 import { obstaclesIn } from "../train/obstacles.ts";
 import { type Plan, planRuns } from "../train/plan.ts";
-import { runToRestart } from "../train/restart.ts";
 import { stageOf } from "../train/states.ts";
 import { carsOf, findingsAt, waitingCars } from "../train/train.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
@@ -117,7 +116,7 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
   const choice = front.left && mode !== "shared" ? null : choose(view, work, plan, front);
   if (choice === null) return wait(view, work, front, false);
   if (!machine.hasFreeSlot) {
-    if (!work.isUrgent) return restart(view, work) ?? wait(view, work, front, true);
+    if (!work.isUrgent) return wait(view, work, front, true);
     const overtaken = work.runs.findLast(({ id, outcome }) =>
       outcome === null && !train.facts.some((fact) => fact.id === id)
     );
@@ -137,14 +136,6 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
   const isRisky = !machine.detached && !front.left &&
     span.cars[0]!.ticket === train.places[0]!.ticket;
   return isRisky && withLock(view, actions) || actions;
-}
-
-/** Among several machines, another one takes the new tickets. */
-function restart(view: View, work: Work): Action[] | null {
-  const { config, mode, machine, crowd } = work;
-  if (!isEnabled(config, "restarts") || mode !== "shared" || !machine.isAlone || crowd) return null;
-  const run = runToRestart({ ...view, ...work }, (train) => planOf(view, { ...work, train }));
-  return run && [{ do: "stop", runs: [run] }];
 }
 
 /** Lets an ordinary run cover the cars ahead, unless `batch` asks for a run on every commit. */

@@ -5,8 +5,8 @@
  *   runs/logs/<id>.log
  *   runs/queues/<queue>/<id>.json    what the run verifies; written before it starts
  *   runs/queues/<queue>/<id>.end     its outcome
- *   runs/queues/<queue>/<id>.cheap   exists while stopping it would cost little
  *   runs/queues/<queue>/<key>.lock   held while a run with this key is in progress
+ *   runs/queues/<queue>/<n>.unfinished   a run in slot n has not cleaned up
  *   runs/queues/<queue>/passed/      the checks that have passed, by machine
  *
  * A record with neither an outcome nor a held lock is an interrupted run. Nothing is synced to disk: a
@@ -16,6 +16,7 @@ import fs from "node:fs";
 import { basename, join } from "node:path";
 import * as z from "zod/mini";
 import { hash, randomBytes } from "../../platform/hash.ts";
+import { MARK_SUFFIX } from "./leftovers.ts";
 import { isHeld, livesIn, type Lock, pruneLives, quietly, takeLock } from "./locks.ts";
 import { isRunId, logDirectory, logPath, pruneLogs } from "./logs.ts";
 import { queueKey, runsDirectory } from "./run-paths.ts";
@@ -102,7 +103,6 @@ export interface RunStore {
   /** Removes the run, which stops it. Returns a test of whether it is still stopping. */
   remove(id: string): () => boolean;
   logOf(id: string): string;
-  isRestartable(id: string): boolean;
   hasPassed(machine: string, check: string): boolean;
 }
 
@@ -122,7 +122,6 @@ export function openRunStore(state: string, queue: string): RunStore | null {
   if (!quietly(makeDirectories)) return null;
   const recordPath = (id: string) => join(directory, `${id}.json`);
   const outcomePath = (id: string) => join(directory, `${id}.end`);
-  const restartablePath = (id: string) => join(directory, `${id}.cheap`);
   const keyLock = ({ subject }: RunRecord) => join(directory, `${digest(subject.key)}.lock`);
   const passedPrefix = (machine: string) => join(passed, `${digest(machine)}-`);
   const ids = () =>
@@ -171,7 +170,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     }
     for (const name of namesIn(directory)) {
       const [path, stem] = [join(directory, name), name.split(".")[0]!];
-      const isInUse = name === "passed" || fs.existsSync(recordPath(stem)) ||
+      const isInUse = name === "passed" || name.endsWith(MARK_SUFFIX) || fs.existsSync(recordPath(stem)) ||
         isHeld(join(directory, `${stem}.lock`), lives);
       if (isInUse) continue;
       // Another process may be in the middle of starting a run.
@@ -209,7 +208,6 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     busySlots,
     takeSlot,
     logOf: (id) => logPath(state, id),
-    isRestartable: (id) => fs.existsSync(restartablePath(id)),
     hasPassed: (machine, check) => fs.existsSync(passedPrefix(machine) + check),
     list() {
       const runs = ids().map(read).filter((run) => run !== null);
@@ -234,7 +232,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
           record: recordPath(id),
           outcome: outcomePath(id),
           log: logPath(state, id),
-          restartable: restartablePath(id),
+          unfinished: join(directory, basename(slot.path, ".lock") + MARK_SUFFIX),
           keyLock: key.path,
           slotLock: slot.path,
           lives,

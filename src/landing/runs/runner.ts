@@ -257,10 +257,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
         relayOutput(id);
         followed.delete(id);
       }
-      const mayRestart = ({ id, outcome }: LocalRun) =>
-        outcome === null && store()?.isRestartable(id) && slotQueue?.isFirst() !== false;
-      return [...runs.values()].sort((a, b) => a.startedAt - b.startedAt)
-        .map((run) => mayRestart(run) ? { ...run, mayRestart: true } : run);
+      return [...runs.values()].sort((a, b) => a.startedAt - b.startedAt);
     },
     async start({ subject, ...request }, signal) {
       const { key, commit } = subject;

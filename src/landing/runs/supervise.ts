@@ -5,8 +5,8 @@ import { endUse } from "../../git/worktree/worktree-admin.ts";
 import { errnoOf } from "../../platform/fs/durable.ts";
 import { systemError } from "../../platform/system-error.ts";
 import { redactorFor } from "../secrets/redactor.ts";
-import { isColdRunMuchSlower } from "./cache-worth.ts";
 import { execute, type ExecuteOptions, type Job } from "./execute.ts";
+import { watchLeftovers } from "./leftovers.ts";
 import { adopt, quietly } from "./locks.ts";
 import { forgetHolder } from "./slot-holders.ts";
 import type { LocalRun, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
@@ -19,8 +19,8 @@ export interface RunFiles {
   readonly record: string;
   readonly outcome: string;
   readonly log: string;
-  /** Exists while stopping the run would cost little. */
-  readonly restartable?: string;
+  /** See leftovers.ts. A caller of an earlier version does not name it. */
+  readonly unfinished?: string;
   readonly keyLock: string;
   readonly slotLock: string;
   readonly lives: string;
@@ -55,22 +55,19 @@ export async function supervise(
   const locks = adopt([...worktreeLocks, files.slotLock, files.keyLock], files.lives);
   const forgotten = new AbortController();
   const watch = setInterval(() => fs.existsSync(files.record) || forgotten.abort(), WATCH_MS);
-  function setRestartable(isRestartable: boolean): void {
-    const path = files.restartable;
-    if (path) quietly(() => isRestartable ? fs.writeFileSync(path, "") : fs.unlinkSync(path));
-  }
   try {
-    const outcome = await settle(job, {
+    const leftovers = files.unfinished ? watchLeftovers(files.unfinished) : null;
+    const caveats = [...job.caveats, ...leftovers?.caveats ?? []];
+    const outcome = await settle({ ...job, caveats }, {
       ...options,
       signal: AbortSignal.any([options.signal, forgotten.signal]),
       log: files.log,
-      onStep: ({ isSetup }) => setRestartable(!isSetup && !isColdRunMuchSlower(job.gitDir)),
       onPass(check) {
         quietly(() => fs.writeFileSync(files.passed + check.id, ""));
         options.onPass?.(check);
       },
     });
-    setRestartable(false);
+    leftovers?.end(outcome);
     // Release these first, because a process that sees the outcome may start the next run immediately.
     endUse(job.gitDir);
     forgetHolder(files.slotLock);

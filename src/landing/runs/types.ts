@@ -118,8 +118,6 @@ export interface LocalRun {
   readonly startedAt: number;
   /** Null while the run is in progress. */
   readonly outcome: RunVerdict | RunError | RunLeft | RunInterrupted | null;
-  /** It is in progress, and stopping it would cost neither its setup, nor valuable caches, nor its job slot. */
-  readonly mayRestart?: boolean;
 }
 
 export interface Runner {

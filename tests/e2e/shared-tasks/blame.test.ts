@@ -1,6 +1,6 @@
-/** Controls, time limits and restarts, with real runs. */
+/** Controls, time limits and stopped checks, with real runs. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tempDir } from "../../helpers/git.ts";
 import { scenario, until } from "../harness/scenario.ts";
@@ -50,23 +50,18 @@ story("below 0.9, the old limit holds", async ({ ada }) => {
   assert.match(await ada("agentq submit -m Raise", 1), /has to be pushed directly/);
 });
 
-story("a run restarts for a new ticket, but not during its setup", async ({ ada, titles }) => {
-  const dir = tempDir();
-  const step = (name) =>
-    `echo ${name} $(ls one two 2>/dev/null) >> ${dir}/log; while test -e ${dir}/hold-${name}; do sleep 0.1; done`;
-  // The first landing records the usual length of a run, which must leave a busy machine enough time.
-  const check = `${step("check")}; test -e one || sleep 90; make test`;
-  configure(ada, { setup: { run: step("setup") }, verify: [{ run: check }] });
-  await ada(`${PUSH}; save First first; AGENTQ_POLL=2 AGENTQ_LEASE_TTL=120 agentq submit`);
-  await ada(`: > ${dir}/log; touch ${dir}/hold-setup ${dir}/hold-check; save One one; ${SUBMIT}`);
-  const log = () => readFileSync(`${dir}/log`, "utf8");
+story("a failure mentions a stopped run until another has passed", async ({ ada }) => {
+  const database = join(tempDir(), "database");
+  const run =
+    `mkdir ${database} || exit; test ! -e slow || sleep 600; rmdir ${database}; make test`;
+  configure(ada, { verify: [{ run }] });
+  await ada(`${PUSH}; save Slow slow; ${SUBMIT}`);
   const lander = ada.start("agentq land");
-  await until("the setup", () => log() !== "");
-  await ada(`save Two two; agentq submit --wait-timeout 2`, 3);
-  assert.equal(log(), "setup one\n");
-  await ada(`rm ${dir}/hold-setup`);
-  await until("the restart", () => log().includes("check one two"));
-  await ada(`rm ${dir}/hold-check; agentq wait`);
+  await until("the check", () => existsSync(database));
+  await ada("agentq cancel 0");
   await lander.done;
-  assert.deepEqual(titles().slice(2), ["One", "Two"]);
+  const stopped = /an earlier run on this machine was stopped/;
+  assert.match(await ada("agentq start; save One one; agentq submit", 1), stopped);
+  await ada(`rmdir ${database}; agentq start; save Two two; agentq submit`);
+  assert.doesNotMatch(await ada("save Bad bad.c; agentq submit", 1), stopped);
 });

@@ -1,4 +1,4 @@
-/** A failure, or a run that has just begun, holds the other tickets up as little as it can. */
+/** A failure holds the other tickets up as little as it can. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createFleet } from "./fleet.ts";
@@ -28,30 +28,10 @@ async function fleetOf(names, settings = {}, options = {}) {
   return { fleet, machines, play, ranges };
 }
 
-for (
-  const [when, names, settings, delay, expected] of [
-    ["a ticket arrives early", "a", {}, V / 10, ["1-1", "1-2"]],
-    ["a ticket arrives late", "a", {}, V / 2, ["1-1", "2-2"]],
-    ["the settings are older", "a", { requires: "0.8" }, V / 10, ["1-1", "2-2"]],
-    ["the batch is full", "a", { batch: 1 }, V / 10, ["1-1", "2-2"]],
-    ["another machine has run checks", "ba", {}, V / 10, ["1-1", "2-2"]],
-  ]
-) {
-  test(`the runs are ${expected.join(" and ")} if ${when}`, async () => {
-    const { play, ranges } = await fleetOf(names, settings);
-    await play(["a", "one"], ["a", "two", delay]);
-    assert.deepEqual(ranges(), expected);
-  });
-}
-
-test("a stream of tickets does not starve the first", async () => {
+test("a healthy run is not stopped for a ticket that arrives just after its start", async () => {
   const { play, ranges } = await fleetOf("a");
-  // Each arrives early enough for a restart.
-  let delay = 0;
-  const stream = Array.from({ length: 12 }, (_, i) => ["a", `file${i}`, delay += V / 2 / (i + 1)]);
-  const [first] = await play(...stream);
-  assert.deepEqual(ranges().slice(0, 3), ["1-1", "1-2", "1-3"]);
-  assert.ok(first.waited < 1.65 * V, `${first.waited}`);
+  await play(["a", "one"], ["a", "two", V / 10]);
+  assert.deepEqual(ranges(), ["1-1", "2-2"]);
 });
 
 test("the tickets behind a suspect get their run before its further retries", async () => {

@@ -131,7 +131,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
       hasFreeSlot,
       checksOf: async (ticket) => checksOf(ticket),
       skippedOf: async (ticket) => isDocs(ticket) ? [REQUIRED] : [],
-      list: () => runs.map((run) => ({ ...run, mayRestart: run.outcome === null })),
+      list: () => runs.map((run) => ({ ...run })),
       hasPassed: (check) => passed.has(check),
       isSubmittedHere: async (ticket) => ticket.message.submitter === name,
       forget: async (id) => drop(runs.find((run) => run.id === id)),
