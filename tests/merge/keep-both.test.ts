@@ -88,6 +88,53 @@ for (
   });
 }
 
+const ANY_FILE = { verify: [{ run: "true" }], mergeByName: false, keepBoth: ["*"] };
+const keepsBoth = (path, one, other, text = "old\n~") =>
+  merge(path, versions(text, `${one}\n`, `${other}\n`), ANY_FILE).clean;
+
+for (
+  const [path, ...spellings] of [
+    ["app.properties", "wait=1", "wait = 2", "wait:3", "wait 4", "  wait\t5"],
+    ["app.conf", "wait=1", "wait  = 2", "wait: 3", "wait :4", "wait\t5", '"wait":6', "wait ?= 7"],
+    ["env.sh", "export WAIT=1", "export  WAIT=2"],
+    ["requirements.txt", "flask==1.0", "flask >= 2.0"],
+    ["table.md", "| wait | 1 |", "| wait   | 2 |", "|wait|3|", "|  `wait` | a=b |", "wait | 5"],
+    ["list.md", "- `wait` — a=1", "-  `wait`—b", "* wait – c", "- **wait:** d", "- wait  - e"],
+  ]
+) {
+  test(`${path} never gets one key twice`, () => {
+    for (const [index, one] of spellings.entries()) {
+      for (const other of spellings.slice(index + 1)) {
+        assert.equal(keepsBoth(path, one, other), false, `${one} and ${other}`);
+        assert.ok(keepsBoth(path, one, other.replace(/wait|flask/i, "tries")), other);
+      }
+    }
+  });
+}
+
+test("a key counts even if another section has the same line", () => {
+  assert.equal(keepsBoth("app.ini", "wait=1", "wait=2", "[a]\nwait=1\n[b]\n~"), false);
+});
+
+test("entries that only begin alike are both kept", () => {
+  for (
+    const entry of [
+      "SOURCES += @.c",
+      'import "node:@";',
+      "use crate::@;",
+      'route(path="/@")',
+      '<script src="@.js"></script>',
+      "- https://example.com/@",
+      "- `test:@` — runs tests",
+      "org.example:@:1.0",
+      "[@]\nname=@",
+    ]
+  ) {
+    const [pear, plum] = ["pear", "plum"].map((name) => entry.replaceAll("@", name));
+    assert.ok(keepsBoth("list.txt", pear, plum), entry);
+  }
+});
+
 test("a list keeps the branch's order even if it also merges by name", () => {
   const [old, plum, pear] = ["old", "plum", "pear"].map((name) =>
     `export { ${name} } from "./${name}.js";\n`

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { diffLines } from "../text/diff.ts";
 import { unstableChunks } from "../text/diff3.ts";
 import { classifyLines, splitLines } from "../text/lines.ts";
+import { keyOfEntry } from "./entry-key.ts";
 import { linesOf, type NestedLine, nestedLines } from "./nesting.ts";
 import type { Three } from "./merge-blocks.ts";
 
@@ -19,6 +20,9 @@ const NAME = /^[^\w\x80-\xff]*[\w\x80-\xff].*?(?=[:.] | [|=-] |[\r\n]|$)/;
 
 /** A side may be the result of another merge. Its conflict markers are no entries. */
 const MARKER = /^(?:<{7}|>{7})/;
+
+/** The keys below such a line are those of another section. */
+const SECTION = /^\[.*\]\s*$/;
 
 const textOf = (block: Block): string => block.map(({ text }) => text).join("");
 
@@ -43,6 +47,7 @@ export function keepBoth(path: string, texts: Three<string>, onBranch: string): 
     if ([...left(0), ...right(0)].some(({ text }) => MARKER.test(text))) return null;
     const names = new Set(namesIn(left(0), old));
     if (namesIn(right(0), old).some((name) => names.has(name))) return null;
+    if (shareKey(path, left(0), right(0), old)) return null;
     const distance = positionOf(right(0)) - positionOf(left(0));
     const isLeftFirst = distance === 0 ? textOf(left(0)) < textOf(right(0)) : distance > 0;
     return isLeftFirst ? inOrder(left, right, above) : inOrder(right, left, above);
@@ -66,15 +71,36 @@ function insertionIn(lines: Block, start: number, count: number): Insertion {
   return (shift) => lines.slice(start - shift, start + count - shift);
 }
 
-/** The names of a block's outermost entries. A line that the file had before is boilerplate. */
-function namesIn(block: Block, old: ReadonlySet<string>): string[] {
+function outermostLines(block: Block): string[] {
   let outermost = Infinity;
   return block.flatMap(({ text, depth }) => {
-    const name = NAME.exec(text)?.[0];
-    if (name === undefined || depth > outermost) return [];
+    if (!NAME.test(text) || depth > outermost) return [];
     outermost = depth;
-    return old.has(text) ? [] : name;
+    return text;
   });
+}
+
+/** The names of a block's outermost entries. A line that the file had before is boilerplate. */
+function namesIn(block: Block, old: ReadonlySet<string>): string[] {
+  return outermostLines(block).filter((line) => !old.has(line))
+    .map((line) => NAME.exec(line)![0].replace(/(?<=\S)[ \t]+/g, ""));
+}
+
+/** Whether both blocks set one key. A line is boilerplate only if the file and both blocks have it. */
+function shareKey(path: string, left: Block, right: Block, old: ReadonlySet<string>): boolean {
+  function linesByKey(block: Block): Map<string, string> {
+    const found = new Map<string, string>();
+    for (const line of outermostLines(block)) {
+      if (SECTION.test(line)) break;
+      const key = keyOfEntry(path, line);
+      if (key !== undefined) found.set(key, line);
+    }
+    return found;
+  }
+  const others = linesByKey(right);
+  return [...linesByKey(left)].some(([key, line]) =>
+    others.has(key) && !(others.get(key) === line && old.has(line))
+  );
 }
 
 /** Both blocks, in an order that leaves the lower one in its item, list and section. Null if there is none. */
