@@ -13,6 +13,9 @@ import type { NextStep, OwnFacts, RefusalFacts, SharedFacts } from "./facts.ts";
 
 type Row<Facts> = (facts: RefusalFacts & Facts) => NextStep | false | undefined;
 
+/** Rows by name, in the order in which they are tried. */
+type Rows<Facts> = Readonly<Record<string, Row<Facts>>>;
+
 const READ: NextStep = { do: "read" };
 
 function run(sentence: string, command: string, blocker?: Task): NextStep & { do: "run" } {
@@ -39,44 +42,44 @@ export function commandForReason(reason: string): string | undefined {
   return reason === REASONS.waiting ? spell("submit", { urgent: true }) : undefined;
 }
 
-const FIRST_ROWS: readonly Row<unknown>[] = [
-  ({ shared }) => (shared?.needs === null || shared?.isClaimed) && { do: "nothing" },
-  ({ reason, shared }) =>
+const FIRST_ROWS: Rows<unknown> = {
+  overOrClaimed: ({ shared }) => (shared?.needs === null || shared?.isClaimed) && { do: "nothing" },
+  needsApproval: ({ reason, shared }) =>
     (shared ? shared.needs === "approval" : reason === REASONS.approval) && { do: "approve" },
-  ({ reason, hasCommand, shared }) =>
+  hasOwnCommand: ({ reason, hasCommand, shared }) =>
     hasCommand && !commandForReason(reason) && shared?.needs !== "requeue" && READ,
-];
+};
 
 /** These apply only if tasks are separate. */
-const STACK_ROWS: readonly Row<OwnFacts>[] = [
-  ({ task, ticket }) =>
+const STACK_ROWS: Rows<OwnFacts> = {
+  queuedAgain: ({ task, ticket }) =>
     alternativesIn(task.tickets).every((one) => one.ticket !== ticket) &&
     run(`${labelOf(task)} has been queued again. To follow it`, spell("wait", ...wordsFor(task))),
   ontoRepair,
-  (facts) =>
+  blockedInStack: (facts) =>
     isBlockedBy(facts.reason) && (aboveStopped(facts) ?? aboveEnded(facts) ?? aboveOpen(facts)),
-  ({ task, reason, holdsTask }) => needsSync(reason) && !holdsTask && repair(task),
-];
+  staleAndLeft: ({ task, reason, holdsTask }) => needsSync(reason) && !holdsTask && repair(task),
+};
 
-const OWN_ROWS: readonly Row<OwnFacts>[] = [
-  (facts) => facts.hasSeparateTasks && firstOf(STACK_ROWS, facts),
-  ({ reason, hasCommand }) => {
+const OWN_ROWS: Rows<OwnFacts> = {
+  inStack: (facts) => facts.hasSeparateTasks && firstOf(STACK_ROWS, facts),
+  decidedByReason: ({ reason, hasCommand }) => {
     const command = commandForReason(reason);
     return command !== undefined && (hasCommand ? READ : run("To go on with it", command));
   },
-  ({ task, isUnmergeable, prefersReopen }) =>
+  unmergeable: ({ task, isUnmergeable, prefersReopen }) =>
     isUnmergeable &&
     (prefersReopen
       ? closing(labelOf(task), spell("abandon", { branch: null }, ...wordsFor(task)))
       : READ),
   // A repair would inherit the command.
-  ({ task, reason }) =>
+  forbiddenCheck: ({ task, reason }) =>
     reason === REASONS.command && task.shared && run(
       `To queue ${describeTask(task)} without that command`,
       spell("submit", { candidate: task.head.slice(0, 12), verifyCmd: "" }, wordsFor(task)[1]),
     ),
-  (facts) => facts.hasSeparateTasks && needsEdit(facts) && repair(facts.task),
-  ({ task, below, reason, prefersReopen, holdsCandidate }) => {
+  needsEdit: (facts) => facts.hasSeparateTasks && needsEdit(facts) && repair(facts.task),
+  otherRefusal: ({ task, below, reason, prefersReopen, holdsCandidate }) => {
     if (!prefersReopen || !isOpen(task) || isCalledOff(task)) return READ;
     if (reason === REASONS.cancelled || reason === REASONS.nothing) return undefined;
     if (reason === REASONS.holdsCancelled && !below.some(hasCancelledTicket)) {
@@ -91,19 +94,19 @@ const OWN_ROWS: readonly Row<OwnFacts>[] = [
       reopen(task),
     );
   },
-];
+};
 
-const SHARED_ROWS: readonly Row<SharedFacts>[] = [
-  ({ number, flags, parent }) =>
+const SHARED_ROWS: Rows<SharedFacts> = {
+  parentClosed: ({ number, flags, parent }) =>
     parent?.isClosed &&
     run(
       `If task ${number} should land without task ${parent.number}`,
       spell("reopen", number, flags),
     ),
-  ({ number, flags, isUnmergeable }) =>
+  unmergeable: ({ number, flags, isUnmergeable }) =>
     isUnmergeable && closing(`task ${number}`, spell("cancel", number, flags)),
   // The report's steps would land or drop the task below, whose repair may be on its way.
-  ({ number, flags, needs, parent }) =>
+  waitsForParent: ({ number, flags, needs, parent }) =>
     needs === "parent" && {
       ...run(
         `Task ${number} is built on ${
@@ -113,10 +116,10 @@ const SHARED_ROWS: readonly Row<SharedFacts>[] = [
       ),
       blockedBy: parent?.number,
     },
-  ({ number, flags, needs }) =>
+  freeToRepair: ({ number, flags, needs }) =>
     (needs === "repair" || needs === "requeue") &&
     run(`If you are to repair task ${number}`, spell("reopen", number, flags)),
-];
+};
 
 export function stepAfterRefusal(facts: RefusalFacts): NextStep {
   const { own, shared } = facts;
@@ -137,10 +140,10 @@ export function commandOf(
 }
 
 function firstOf<Facts>(
-  rows: readonly Row<Facts>[],
+  rows: Rows<Facts>,
   facts: RefusalFacts & Facts,
 ): NextStep | undefined {
-  for (const row of rows) {
+  for (const row of Object.values(rows)) {
     const step = row(facts);
     if (step) return step;
   }
