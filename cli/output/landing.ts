@@ -56,9 +56,7 @@ export function describeResult(
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const task = isTerminal && result.number !== undefined ? `Task ${result.number}` : null;
-  const target = result.branch
-    ? [`This task is for ${result.branch}, not for the default branch.`]
-    : [];
+  const target = result.branch ? [`This task is for the branch ${result.branch}.`] : [];
   const notes = [
     ...target,
     ...result.repairedBy ? [`${result.repairedBy} has repaired this task.`] : [],
@@ -173,7 +171,14 @@ function withCommandBelow(line: string, commands: readonly (string | undefined)[
   return command ? [line.slice(0, -command.length).trimEnd(), `  ${command}`] : [line];
 }
 
+const NOT_AS_LANDED = "is no longer on the branch as it landed";
+
+/** Without a recorded revert, moved code looks like undone code. */
+const mayHaveMoved = (undone: ResultDocument["undone"]): boolean =>
+  undone?.how === "reverted" && (undone.ticket ?? undone.commit) === null;
+
 function describeState({ reason, undone, decision }: ResultDocument): string {
+  if (mayHaveMoved(undone)) return NOT_AS_LANDED;
   if (undone) return `was ${undone.how}`;
   const word = decision && reason !== REASONS.approval ? "cancelled" : wordForReason(reason);
   // These words stand for several reasons.
@@ -197,7 +202,8 @@ function expectation({ remainingMs = 0, slowRun }: ResultDocument): string {
 }
 
 /** What a person has decided, or must decide, is no verdict on the change. */
-function describeEnd({ candidate, reason, decision, blockedBy }: ResultDocument): string {
+function describeEnd({ candidate, reason, decision, blockedBy, undone }: ResultDocument): string {
+  if (mayHaveMoved(undone)) return `refused ${short(candidate)}: its change ${NOT_AS_LANDED}`;
   // `reopen` cancels a ticket, but not its task.
   if (reason === REASONS.holdsCancelled && blockedBy !== undefined) {
     return `refused ${short(candidate)}: blocked while task ${blockedBy} is repaired`;

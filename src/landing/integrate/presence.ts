@@ -16,6 +16,8 @@ export interface Presence {
   readonly undonePaths: readonly string[];
   /** The merges cannot tell, but the change's lines are there. That is too weak to overrule a recorded revert. */
   readonly hasAllLines?: boolean;
+  /** The files were compared, and cannot tell. */
+  readonly isAmbiguous?: boolean;
 }
 
 const MAX_TEXT_BYTES = 8 * 2 ** 20;
@@ -45,6 +47,7 @@ export function presenceIn(
   return {
     isPresent: isGone ? false : null,
     undonePaths: changed.filter((path) => !stillChanged.has(path)),
+    isAmbiguous: !isGone,
     hasAllLines: redo.isRedundant,
   };
 }

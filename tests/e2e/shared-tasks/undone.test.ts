@@ -109,3 +109,29 @@ story(
     await ben(`${container("job", `${server.url}/origin.git`)}; ${JOB}`, 1);
   },
 );
+
+story("every clone finds a git revert that the files hide", async ({ ada, ben, server }) => {
+  const job = "sed -i s/^5$/five/ list; agentq submit -m Five --key job";
+  await ada(`seq 9 > list; save List; git push -q; ${job}; ${GIT_REVERT}
+    sed -i s/^6$/six/ list; save Six; for n in $(seq 40); do save $n later; done; git push -q`);
+  const url = `${server.url}/origin.git`;
+  const none = `mkdir -p ~/none; cd ~/none; export AGENTQ_STATE=~/none.state AGENTQ_REMOTE=${url}`;
+  const [full, shallow] = [container("full", url, ""), container("shallow", url)];
+  for (const enter of [none, full, shallow]) {
+    assert.match(await ben(`${enter}; agentq wait --key job`, 1), /commit \w+ reverted it/);
+    assert.match(await ben(`${enter}; agentq status 0`), /no longer on the branch/);
+    if (enter !== none) await ben(`${enter}; ${job}`, 1);
+  }
+  assert.equal(await ben(`${shallow}; git rev-list --count origin/main`), "1\n");
+
+  const next = container("next", url);
+  const [, steps] = /land it again, run\s+(.*)/.exec(await ben(`${next}; agentq wait 0`, 1));
+  assert.match(await ben(`${next}; ${steps}`, 1), /Merge conflict in list/);
+});
+
+story("code that has moved is not called reverted", async ({ ada }) => {
+  await ada(`${JOB}; git rm -q one.c; echo 'long one = 0;' > all.c; save Move; git push -q`);
+  const text = await ada("agentq wait --key job", 1);
+  assert.match(text, /undone or moved/);
+  assert.doesNotMatch(text, /reverted/);
+});

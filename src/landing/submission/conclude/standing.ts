@@ -12,6 +12,7 @@ import { isEnabled } from "../../checks/requires.ts";
 import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
 import { revertOf, survivorOf, undoesOnly } from "../../integrate/provenance/reverts.ts";
 import type { Undone } from "../../result-schema.ts";
+import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { taskQueueOf } from "../../tasks/events.ts";
 import { revertInEffect } from "../../tasks/ledger/document.ts";
 import { titleOfShared } from "../../tasks/ledger/open.ts";
@@ -19,7 +20,14 @@ import { findTasks, isInQueue } from "../../tasks/task.ts";
 import { userEmail } from "../../working-copy/rebuild/choice.ts";
 import { readingTip } from "../../workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, reaches, worktreeOf } from "../../call/session.ts";
+import {
+  type LandingSession,
+  reaches,
+  recentRepository,
+  remoteForHints,
+  worktreeOf,
+} from "../../call/session.ts";
+import { shellWord } from "../../../advice/shell-word.ts";
 import { spell } from "../../../advice/spell.ts";
 import { ledgerSince } from "../sharing/lookup.ts";
 import { type Landed, presenceOnBranch } from "../sharing/on-branch.ts";
@@ -34,8 +42,9 @@ export async function howUndone(
 ): Promise<Undone | null> {
   if (!examinesTip) return await undoneInRecords(context, session, landing);
   const feature = examinesTip === "always" ? undefined : "presentLandings";
-  const { isPresent } = await presenceOnBranch(context, session, landing, feature);
+  const { isPresent, isAmbiguous } = await presenceOnBranch(context, session, landing, feature);
   if (isPresent) return null;
+  if (isAmbiguous) return await undoneSince(context, session, landing);
   const recorded = await undoneInRecords(context, session, landing);
   if (recorded !== null || isPresent === null) return recorded;
   const isInHistory = await reaches(context, session.origin, session.lastTip()!, landing.landed);
@@ -45,19 +54,47 @@ export async function howUndone(
     : { how: "removed", ...unknown, command: spell("sync") };
 }
 
+const hasHistory = (context: Context, { origin }: LandingSession): boolean =>
+  origin.objects() !== null || context.repositoryOrNull()?.shallow.size === 0;
+
+type HistoryReader = <T>(work: (objects: ObjectReader) => T) => Promise<T | null>;
+
+/**
+ * A full clone's answer. Any other clone fetches the commits since the landing, and stays as it is.
+ * @throws the errors of the origin
+ */
+export async function undoneSince(
+  context: Context,
+  session: LandingSession,
+  landing: Landed,
+): Promise<Undone | null> {
+  const { origin } = session;
+  if (hasHistory(context, session)) return await undoneInClone(context, session, landing);
+  try {
+    const { objects: store } = await recentRepository(context, origin, undefined);
+    const objects = createWorkingObjects(origin, store);
+    await objects.ensure([session.lastTip()!], context.signal);
+    const reading: HistoryReader = (work) =>
+      objects.withLazyFetch(() => work(objects), context.signal);
+    return await undoneInHistory(context, session, landing, reading);
+  } catch (error) {
+    if (!isAgentqError(error, "object-missing")) throw error;
+    return await undoneInRecords(context, session, landing);
+  }
+}
+
 /** Without the branch's history, only the queue's records count. */
 async function undoneInRecords(
   context: Context,
   session: LandingSession,
   landing: Landed,
 ): Promise<Undone | null> {
-  const { origin, snapshot } = session;
+  const { snapshot } = session;
   const clone = context.repositoryOrNull();
-  const hasHistory = origin.objects() !== null || clone?.shallow.size === 0;
-  if (hasHistory) return await undoneInHistory(context, session, landing);
+  if (hasHistory(context, session)) return await undoneInClone(context, session, landing);
   const recorded = await recordedRevert(context, session, landing.ticket);
   const mayShowMore = snapshot.removedHead !== undefined || clone?.objects.has(landing.landed);
-  return recorded ?? (mayShowMore ? await undoneInHistory(context, session, landing) : null);
+  return recorded ?? (mayShowMore ? await undoneInClone(context, session, landing) : null);
 }
 
 async function recordedRevert(
@@ -84,20 +121,37 @@ async function recordedRevert(
 }
 
 /** Null also if the branch cannot be read here. */
+async function undoneInClone(
+  context: Context,
+  session: LandingSession,
+  landing: Landed,
+): Promise<Undone | null> {
+  const place = { clone: context.repositoryOrNull(), signal: context.signal };
+  const reading: HistoryReader = (work) =>
+    readingTip(session.origin, session.lastTip(), place, work);
+  try {
+    return await undoneInHistory(context, session, landing, reading);
+  } catch (error) {
+    context.signal.throwIfAborted();
+    if (!isAgentqError(error)) throw error;
+    return null;
+  }
+}
+
 async function undoneInHistory(
   context: Context,
   session: LandingSession,
   { tip: before, landed }: Landed,
+  reading: HistoryReader,
 ): Promise<Undone | null> {
   const { signal } = context;
   const { origin, snapshot } = session;
   const tip = session.lastTip();
   if (tip === null || tip === landed) return null;
-  const place = { clone: context.repositoryOrNull(), signal };
-  const reading = <T>(work: (objects: ObjectReader) => T) => readingTip(origin, tip, place, work);
+  const clone = context.repositoryOrNull();
   async function findSurvivor(): Promise<Oid | null | undefined> {
     try {
-      const store = place.clone?.objects;
+      const store = clone?.objects;
       if (store && !store.has(landed)) await origin.fetch([landed], store, { signal });
       return await reading((objects) =>
         survivorOf(objects, tip!, landed, summaryOf(objects, before).tree)
@@ -108,43 +162,40 @@ async function undoneInHistory(
       return null;
     }
   }
-  try {
-    const removed = await readRemoved(origin, snapshot.removedHead, signal);
-    const isRemoved = removed.commits.has(landed) && !await reaches(context, origin, tip, landed);
-    const standing = isRemoved ? await findSurvivor() : landed;
-    if (!standing) return { how: "removed", ticket: null, commit: null, command: spell("sync") };
-    const revert = await reading((objects) => revertOf(objects, tip, standing));
-    if (revert === null) return null;
-    const { commit } = revert;
-    const ticket = await ticketOf(context, session, commit, landed);
-    const isExact = await reading((objects) => undoesOnly(objects, revert, before, landed));
-    const [from, to, undo] = [before, landed, commit].map((oid) => oid.slice(0, 12));
-    let steps = [spell("sync"), `git revert --no-edit ${undo}`, spell("submit")];
-    if (!isExact) {
-      // Reverting that commit would also undo its other changes.
-      steps = [
-        spell("sync"),
-        `git diff-tree -p --binary ${from} ${to} | git -C "$(git rev-parse --show-toplevel)" apply --3way`,
-        `git commit -m "Land ${to} again"`,
-        spell("submit"),
-      ];
-    } else if (ticket !== null && revert.isByAgentq) steps = [spell("revert", ticket)];
-    const undone = { how: "reverted", ticket, commit, command: steps.join(" && ") } as const;
-    const made = await reading((objects) => ({
-      ...summaryOf(objects, commit),
-      isShared: isEnabled(requirementAt(objects, tip), "sharedTasks"),
-    }));
-    if (!made?.isShared || isOwnTicket(context, session, ticket)) return undone;
-    return {
-      ...undone,
-      ...(steps.length === 1 && { command: spell("revert", ticket!, { revive: true }) }),
-      why: describeRevert(made.author, made.message),
-    };
-  } catch (error) {
-    signal.throwIfAborted();
-    if (!isAgentqError(error)) throw error;
-    return null;
+  const removed = await readRemoved(origin, snapshot.removedHead, signal);
+  const isRemoved = removed.commits.has(landed) && !await reaches(context, origin, tip, landed);
+  const standing = isRemoved ? await findSurvivor() : landed;
+  if (!standing) return { how: "removed", ticket: null, commit: null, command: spell("sync") };
+  const revert = await reading((objects) => revertOf(objects, tip, standing));
+  if (revert === null) return null;
+  const { commit } = revert;
+  const ticket = await ticketOf(context, session, commit, landed);
+  const isExact = await reading((objects) => undoesOnly(objects, revert, before, landed));
+  const [from, to, undo] = [before, landed, commit].map((oid) => oid.slice(0, 12));
+  let steps = [spell("sync"), `git revert --no-edit ${undo}`, spell("submit")];
+  if (!isExact) {
+    // Reverting that commit would also undo its other changes.
+    steps = [
+      spell("sync"),
+      `git diff-tree -p --binary ${from} ${to} | git -C "$(git rev-parse --show-toplevel)" apply --3way`,
+      `git commit -m "Land ${to} again"`,
+      spell("submit"),
+    ];
+  } else if (ticket !== null && revert.isByAgentq) steps = [spell("revert", ticket)];
+  if (steps.length > 1 && clone?.shallow.size && !clone.objects.has(before)) {
+    steps.unshift(`git fetch --unshallow ${shellWord(remoteForHints(context))}`);
   }
+  const undone = { how: "reverted", ticket, commit, command: steps.join(" && ") } as const;
+  const made = await reading((objects) => ({
+    ...summaryOf(objects, commit),
+    isShared: isEnabled(requirementAt(objects, tip), "sharedTasks"),
+  }));
+  if (!made?.isShared || isOwnTicket(context, session, ticket)) return undone;
+  return {
+    ...undone,
+    ...(steps.length === 1 && { command: spell("revert", ticket!, { revive: true }) }),
+    why: describeRevert(made.author, made.message),
+  };
 }
 
 const MAX_REASON = 300;
@@ -200,7 +251,7 @@ export function describeUndone(
     return `${name} landed, but was removed from the branch. To drop it from your clone too, run ${command}`;
   }
   if (ticket === null && commit === null) {
-    return `${name} landed, but later work has undone its change. Make it again only if the user asks you to.\nTo read that change, run ${command}`;
+    return `${name} landed, but later work has undone or moved its change. Make it again only if the user asks you to.\nTo read that change, run ${command}`;
   }
   const by = ticket === null ? `commit ${commit!.slice(0, 12)}` : `ticket ${ticket}`;
   if (why !== undefined) {
