@@ -49,14 +49,16 @@ export const RESULT: Descriptions = {
   remainingMs:
     "After a timeout: about how much longer the ticket needs, if it is expected to land.",
   undone: "The work landed, but is no longer on the branch.",
-  "undone.how": "Whether a commit has reverted it, or a force-push has removed it.",
+  "undone.how":
+    "Whether a commit has reverted it, or a force-push has removed it. Without `ticket` and `commit`, later work may only have moved it.",
   "undone.ticket": "The ticket that reverted it.",
   "undone.commit": "The commit that reverted it.",
   "undone.command":
     "The command that lands reverted work again, or drops removed work from a clone. If no reverting commit is known, it prints the change.",
   "undone.why": "For somebody else's revert under `requires` 0.7: its author and message.",
   command: "After some refusals: the command to run next.",
-  branch: "`submit`, `wait` and `revert` add the branch, unless it is the default one.",
+  branch:
+    "`submit`, `wait` and `revert` add the branch, unless it is the default one. `wait --key` also adds that one in a worktree of another branch.",
   task:
     "The name of the task in the clone that submitted it, such as `t3`. Other clones use the same names.",
   number: "With `requires` 0.7: the number of the task, which is the same in every clone.",

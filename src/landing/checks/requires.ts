@@ -119,6 +119,8 @@ const FEATURES = {
   numbersOfLine: "0.9",
   /** Several `-m` are the paragraphs of one message. */
   messageParagraphs: "0.9",
+  /** `reopen --next` leaves a revert that conflicts to a person. */
+  manualReverts: "0.9",
   /** An unfit machine waits only briefly for others if none has run checks lately. */
   loneMachine: "0.9",
   /** A ticket that raises a time limit runs under the higher one. */

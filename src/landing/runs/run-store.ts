@@ -170,7 +170,8 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     }
     for (const name of namesIn(directory)) {
       const [path, stem] = [join(directory, name), name.split(".")[0]!];
-      const isInUse = name === "passed" || name.endsWith(MARK_SUFFIX) || fs.existsSync(recordPath(stem)) ||
+      const isInUse = name === "passed" || name.endsWith(MARK_SUFFIX) ||
+        fs.existsSync(recordPath(stem)) ||
         isHeld(join(directory, `${stem}.lock`), lives);
       if (isInUse) continue;
       // Another process may be in the middle of starting a run.

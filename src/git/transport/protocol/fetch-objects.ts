@@ -109,17 +109,19 @@ export async function fetchObjects(
     }
   }
 
+  const named = await offered(wire, signal);
+  // Some servers hang up without a reason when they are asked for an object that they have not listed.
+  const mayAskById = named === null || missing.every((oid) => named.has(oid));
   if (refetch) {
     // If that is refused, the caller can still request the blobs by id.
-    await brings(() => missing, whole, { thin: true });
-    if (!depth || refusal === null || givesAny(await wire.describe(signal))) return;
+    if (mayAskById) await brings(() => missing, whole, { thin: true });
+    if (!depth || mayAskById && refusal === null || givesAny(await wire.describe(signal))) return;
     // This server serves only its refs, and nothing says how far below them the commits are.
     depth = UNLIMITED_DEPTH;
     const [scope] = await scopes(wire, listed, signal);
     if (scope) await brings(scope.tips, whole);
     return;
   }
-  const named = await offered(wire, signal);
   const server = await wire.describe(signal);
   const isOld = server.version !== 2;
   // Omit only objects that can be fetched by id later.
@@ -130,7 +132,7 @@ export async function fetchObjects(
     refusal = null as AgentqError | null;
   }
   let denied: Oid | undefined;
-  if (named === null || missing.every((oid) => named.has(oid))) {
+  if (mayAskById) {
     const isShallowClone = into.commonDir !== undefined && shallow.length > 0 && !promisor;
     if (keepShallow && isShallowClone && !depth && absent().length === missing.length) {
       const { fetchAboveBoundary } = await import("./shallow-clone.ts");

@@ -4,16 +4,16 @@ import { AgentqError } from "../../../errors.ts";
 import { openSessionOfTicket } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import { assertValidKey } from "../../call/key.ts";
-import { followLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
-import { type LandingSession, openSession } from "../../call/session.ts";
+import type { LandingSession } from "../../call/session.ts";
 import { findResult } from "../../chain/early.ts";
 import { nullIfGap } from "../../chain/messages.ts";
 import { documentOfResult } from "../../documents.ts";
 import { flagsForNumbers } from "../../submission/sharing/lookup.ts";
 import { commandOf } from "../../tasks/refusal/table.ts";
 import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
-import { taskOfKey, tasksOfResults } from "./task-documents.ts";
+import { findKey, type FoundTask } from "./find-key.ts";
+import { tasksOfResults } from "./task-documents.ts";
 
 export const OPTIONS = z.object({ key: z.optional(z.string()) });
 
@@ -24,13 +24,9 @@ export async function run(
   ticket: number,
 ): Promise<TaskStatusDocument> {
   assertValidKey(key);
-  if (key !== undefined) await followLine(context);
-  const session = key === undefined
-    ? await openSessionOfTicket(context, ticket, { cached: true })
-    : await openSession(context, { cached: true });
-  const task = key === undefined
-    ? await taskOfNumber(context, session, ticket)
-    : await taskOfKey(context, session, key);
+  const { session, task } = key === undefined
+    ? await findNumber(context, ticket)
+    : await findKey(context, key);
   const document = {
     ...task,
     onBranch: await isOnBranch(context, session, task),
@@ -67,17 +63,17 @@ async function isOnBranch(
   const landing = await landingOfTicket(context, session, ticket);
   const presence = landing && await presenceOnBranch(context, session, landing);
   if (typeof presence?.isPresent === "boolean") return presence.isPresent;
-  if (state === "reverted") return false;
+  if (landing && presence?.isAmbiguous) {
+    const { undoneSince } = await import("../../submission/conclude/standing.ts");
+    if (await undoneSince(context, session, landing)) return false;
+  } else if (state === "reverted") return false;
   return presence?.hasAllLines ? true : null;
 }
 
-async function taskOfNumber(
-  context: Context,
-  session: LandingSession,
-  ticket: number,
-): Promise<TaskStatusDocument> {
-  const [document] = await tasksOfResults(context, session, [{ ticket }]);
-  if (document) return document;
+async function findNumber(context: Call<unknown>, ticket: number): Promise<FoundTask> {
+  const session = await openSessionOfTicket(context, ticket, { cached: true });
+  const [task] = await tasksOfResults(context, session, [{ ticket }]);
+  if (task) return { session, task };
   throw new AgentqError("task-unknown", `${session.queue.names.branchName} has no task ${ticket}`, {
     details: { number: ticket },
   });

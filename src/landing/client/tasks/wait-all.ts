@@ -13,7 +13,7 @@ import { documentOfResult } from "../../documents.ts";
 import { waitForTicket } from "../../lander/wait-for-ticket.ts";
 import type { ResultDocument } from "../../result-schema.ts";
 import { assertNotRewound } from "../../submission/admit/rewound.ts";
-import { ledgerFrom, readerOf, withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { readerOf, withNewSnapshot } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
 import type { Ledger } from "../../tasks/ledger/derive.ts";
 import { openTasksIn } from "../../tasks/ledger/document.ts";
@@ -26,7 +26,7 @@ import { isCalledOff, isOpen, type Task, taskState } from "../../tasks/task.ts";
 import { openTasksOf, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, worktreeName } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
-import { isFreeToTake } from "./take-over.ts";
+import { isFreeToTake, ledgerForRepairs } from "./take-over.ts";
 import { untilChange } from "./watch.ts";
 import { openTaskQueue } from "./withdraw.ts";
 
@@ -64,7 +64,7 @@ export async function waitForAll(
       continue;
     }
 
-    const ledger = await ledgerFrom(context, session);
+    const ledger = await ledgerForRepairs(context, session);
     const own = hasClone ? await refreshTasks(tasksOf(context), session, signal) : [];
     const tasks = openTasksIn(ledger, readerOf(context, queue));
     const verdict = isEmpty ? verdictOn(context, ledger, tasks, own) : null;

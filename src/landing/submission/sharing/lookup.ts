@@ -24,7 +24,7 @@ const ledgerOptionsOf = (context: Context): LedgerOptions => ({
 export async function ledgerFrom(
   context: Context,
   view: QueueView,
-  selection: Selection = {},
+  selection: Selection & Pick<LedgerOptions, "repairsReverts"> = {},
 ): Promise<Recalled> {
   const { readLedger } = await import("../../tasks/ledger/recall.ts");
   return await readLedger(view, { ...selection, ...ledgerOptionsOf(context) });

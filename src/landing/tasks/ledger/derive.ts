@@ -94,7 +94,7 @@ export function liveClaim(task: SharedTask, now: number): RepairClaim | undefine
 }
 
 /** Returns the tasks in the order of their first tickets. */
-export function deriveTasks(records: Records): SharedTask[] {
+export function deriveTasks(records: Records, repairsReverts = false): SharedTask[] {
   const results = new Map(records.results.map((row) => [row.ticket, row]));
   const decisions = new Map(records.decisions.map((one) => [one.ticket, one]));
   const claims = new Map(records.claims.map((one) => [one.task, one]));
@@ -167,7 +167,12 @@ export function deriveTasks(records: Records): SharedTask[] {
       byId.get(ids.get(undone) ?? "")?.reverts.push(task.last.ticket);
     }
     const parent = byId.get(task.parent ?? "");
-    task.needs = needOf(task, parent && (carriers.get(parent) ?? parent).state, records.tip);
+    task.needs = needOf(
+      task,
+      parent && (carriers.get(parent) ?? parent).state,
+      records.tip,
+      repairsReverts,
+    );
   }
   return tasks;
 }
@@ -221,13 +226,14 @@ function needOf(
   task: SharedTask,
   parent: SharedTask["state"] | undefined,
   tip: Oid | null,
+  repairsReverts: boolean,
 ): Need | undefined {
   const { state, last, row, result, claim } = task;
   if (state !== "refused" && state !== "blocked" || !isTracked(task)) return undefined;
   if (last.reason === REASONS.approval && !last.withdrawn) return "approval";
   const isPurged = row.candidate !== last.candidate;
   if (parent === "closed" || isPurged || FOR_A_PERSON.includes(last.reason!)) return "person";
-  if (isConflictedRevert(task)) return "person";
+  if (isConflictedRevert(task) && !repairsReverts) return "person";
   if (result?.brokenTip === tip) return "branch";
   const needsNoEdit = state === "blocked" || last.branchWasBroken;
   if (parent && parent !== "landed" && (parent !== "waiting" || needsNoEdit)) return "parent";

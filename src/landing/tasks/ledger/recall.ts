@@ -65,7 +65,7 @@ export async function readLedger(
       throw error;
     }
   }
-  return await derive(view, await readRange(view, 0, options), options.signal);
+  return await derive(view, await readRange(view, 0, options), options);
 }
 
 /** What has become of some tickets. Their tasks may lack the tickets and parents before the oldest of them. */
@@ -79,7 +79,7 @@ export async function readSince(
   if (checkpointHead && next - oldest > NEARBY) {
     return await readLedger(view, { ...options, tickets });
   }
-  return await derive(view, await readRange(view, oldest, options), options.signal);
+  return await derive(view, await readRange(view, oldest, options), options);
 }
 
 /** How many results the ledger's checkpoint does not cover. */
@@ -89,7 +89,7 @@ export const resultsBeyond = ({ checkpoint }: Recalled, { next }: Snapshot): num
 async function derive(
   { snapshot }: QueueView,
   { queue, records: rows, first }: RowRange,
-  signal: AbortSignal | undefined,
+  { signal, repairsReverts }: LedgerOptions,
 ): Promise<Recalled> {
   const landed = new Set(rows.results.filter(({ landed }) => landed).map(({ ticket }) => ticket));
   const undecided = rows.tickets.map(({ ticket }) => ticket).filter((ticket) =>
@@ -97,7 +97,7 @@ async function derive(
   );
   const { decisions, from } = await readDecisions(queue, snapshot, signal, undecided);
   const records = { ...rows, decisions };
-  const tasks = deriveTasks(records);
+  const tasks = deriveTasks(records, repairsReverts);
   for (const task of tasks.filter(({ needs }) => needs === "repair" || needs === "requeue")) {
     if (newestTicket(task) < Math.max(snapshot.next - STALE_AFTER, from)) task.needs = "person";
   }
@@ -145,7 +145,7 @@ async function recall(
       tickets: [...tickets.values()].sort((a, b) => a.ticket - b.ticket),
       results: [...results.values()],
     };
-    const ledger = await derive(view, { ...range, records, first: 0 }, signal);
+    const ledger = await derive(view, { ...range, records, first: 0 }, options);
     const revivable = named.flatMap((ticket) => ledger.taskOf(ticket) ?? []).filter(({ state }) =>
       state === "closed"
     );

@@ -1,0 +1,41 @@
+/** Finds a job's task for `status --key` and `wait --key`. */
+import { isAgentqError } from "../../../errors.ts";
+import { followLine } from "../../call/line.ts";
+import type { Call } from "../../call/options.ts";
+import { type LandingSession, openSession } from "../../call/session.ts";
+import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
+import { taskOfKey } from "./task-documents.ts";
+
+export interface FoundTask {
+  readonly session: LandingSession;
+  readonly task: TaskStatusDocument;
+  /** The task is not of the branch that the worktree was started on. */
+  readonly isElsewhere?: boolean;
+}
+
+/**
+ * Looks on the worktree's branch, and then on the default one. The call goes on with the branch that has the key.
+ * @throws `task-unknown`
+ */
+export async function findKey(context: Call<unknown>, key: string): Promise<FoundTask> {
+  async function lookUp(): Promise<FoundTask> {
+    const session = await openSession(context, { cached: true });
+    return { session, task: await taskOfKey(context, session, key) };
+  }
+  const usual = context.branch;
+  await followLine(context);
+  const started = context.branch;
+  try {
+    return await lookUp();
+  } catch (error) {
+    if (started === usual || !isAgentqError(error, "task-unknown", "branch-unknown")) throw error;
+    Object.assign(context, { branch: usual });
+    const found = await lookUp().catch((second) => {
+      throw isAgentqError(second, "task-unknown") ? error : second;
+    });
+    context.progress.warn(
+      `no task of ${started} has this key, so the answer is for the branch ${found.task.branch}`,
+    );
+    return { ...found, isElsewhere: true };
+  }
+}

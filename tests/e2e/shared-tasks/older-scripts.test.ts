@@ -1,0 +1,56 @@
+/** Scripts that were written for 0.8 keep working. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { scenario } from "../harness/scenario.ts";
+import { withWorld } from "../submit/world.ts";
+import { container, requiring } from "./steps.ts";
+
+const story = (name, body) => scenario(name, () => withWorld(body));
+
+story("reopen --next takes a conflicting revert only below 0.9", async ({ ada, titles }) => {
+  await ada(`save Zero file; git push -q
+    save One file; agentq submit; save Two file; agentq submit`);
+  await ada("agentq revert 0", 1);
+  assert.equal((await ada.json("reopen --next")).outcome, "none");
+  await ada(requiring("0.8"));
+  const { command } = await ada.json("wait --all");
+  assert.equal(command, "agentq reopen --next");
+  await ada(`${command}; echo resolved > file; agentq submit; agentq wait --all`);
+  assert.match(titles().at(-1), /^Revert/);
+});
+
+story("a key that the worktree's branch lacks is found on the default one", async ({ ada }) => {
+  await ada(`git push -q origin main:release; save One one; agentq submit --key job
+    agentq start --branch release`);
+  for (const command of ["status", "wait"]) {
+    assert.match(await ada(`agentq ${command} --key job`), /the answer is for the branch main/);
+    assert.equal((await ada.json(`${command} --key job`)).branch, "main");
+    for (const words of ["--key job --branch release", "--key other"]) {
+      assert.equal((await ada.json(`${command} ${words}`)).error.code, "task-unknown");
+    }
+  }
+  await ada("test ! -e one; save Two two; agentq submit --key job");
+  assert.equal((await ada.json("status --key job")).branch, "release");
+});
+
+story(
+  "a shallow clone reverts on a server that hangs up over an unlisted commit",
+  async ({ ada, ben, origin, files }) => {
+    await ada("save One one; agentq submit; save Two two; agentq submit");
+    const server = createServer((socket) =>
+      socket.once("data", (request) => {
+        const service = request.includes("receive-pack") ? "receive-pack" : "upload-pack";
+        const child = spawn("git", [service, origin], { stdio: ["pipe", "pipe", "ignore"] });
+        socket.on("error", () => child.kill()).pipe(child.stdin).on("error", () => {});
+        child.stdout.on("data", (data) => data.includes("ERR ") || socket.write(data));
+        child.on("close", () => socket.end());
+      })
+    );
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const enter = container("job", `git://127.0.0.1:${server.address().port}/origin.git`);
+    await ben(`${enter}; agentq revert 0`).finally(() => server.close());
+    assert.deepEqual(files(), ["two"]);
+  },
+);
