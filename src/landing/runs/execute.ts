@@ -25,7 +25,6 @@ import { redactorFor } from "../secrets/redactor.ts";
 import type { HistoryDownload } from "../storage/full-history.ts";
 import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
-import { noteRunTime } from "./cache-worth.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
 import { failedTests, failureDigest } from "./failure-names.ts";
@@ -83,8 +82,6 @@ export interface ExecuteOptions {
   /** Default: warnings go to the log. */
   readonly onWarning?: ((text: string) => void) | undefined;
   readonly onPass?: ((check: Check) => void) | undefined;
-  /** Called before each command. */
-  readonly onStep?: ((step: Step) => void) | undefined;
 }
 
 /** The exit codes with which a shell says that it could not run a program. */
@@ -189,7 +186,6 @@ export async function execute(
 
   async function runStep(step: Step): Promise<Failure | null> {
     current = step;
-    options.onStep?.(step);
     hasComplained = false;
     recorder = job.keepsGoing ? recordStep(step, hide) : null;
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
@@ -367,7 +363,6 @@ export async function execute(
     const timedOut = verdict.failed?.timedOut ||
       verdict.steps?.some(({ outcome }) => outcome === "timeout");
     if (!timedOut) writeCacheState(job.gitDir, "sound");
-    noteRunTime(job.gitDir, verdict);
     return verdict;
   } catch (error) {
     if (signal.aborted) writeCacheState(job.gitDir, cachesAfterStop());
