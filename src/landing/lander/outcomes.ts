@@ -5,7 +5,6 @@ import { numberOf } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { isEnabled, type Requirement } from "../checks/requires.ts";
 import { describeDefect, isDefect, refusingOnDefect } from "../integrate/defects.ts";
-import { withoutHistoryCaveat } from "../runs/labels.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
 import { breakagesIn } from "../train/broken/record.ts";
 import type { Car } from "../train/cars.ts";
@@ -61,11 +60,7 @@ export async function outcomesOf(
     const explanation = broken ? explainBreakage(finding, snapshot.tip!) : explain(car, finding);
     const limit = failed!.timedOut && finding.check.by !== "ticket" ? explainLimit(config) : "";
     const whole = await board.report(finding.failure, signal);
-    // Only a required check has passed without the ticket, and so with as little history.
-    const isSettled = finding.on !== "branch" && finding.check.by === "branch";
-    const report = advice`${
-      isSettled ? withoutHistoryCaveat(whole) : whole
-    }\n${limit}${explanation}`;
+    const report = advice`${whole}\n${limit}${explanation}`;
     const reason = failed!.timedOut ? REASONS.timeout : REASONS.verify;
     const refusal = workspace.refusalOf?.(finding.failure.id) ??
       { verdict: "refused", reason, files: [], regions: [], ...reportOf(report), verify };

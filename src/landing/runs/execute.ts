@@ -29,8 +29,9 @@ import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
 import { failedTests, failureDigest } from "./failure-names.ts";
 import { leaveCheckout } from "./handover.ts";
+import { caveatsFor } from "./labels.ts";
 import { openLog } from "./logs.ts";
-import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";
+import { createExcerpt, type Excerpt, splitBlocks, stripColour } from "./output.ts";
 import { hasSameSetup, ticketIsolation } from "./sequence.ts";
 import { describeFailure, type Failure, type Step } from "./step.ts";
 import { recordStep, type StepRecorder } from "./step-results.ts";
@@ -325,7 +326,10 @@ export async function execute(
       const mayRetry = retries < job.retries && !NOT_RUNNABLE.includes(exit ?? 0);
       // A check that fixes files and fails, as formatters do, must not pass on its own changes.
       if (!(reused || mayRetry) || !await resetCheckout(job, signal, caches)) {
-        const notes = [...job.caveats, warning].filter(Boolean);
+        const output = stripColour(new TextDecoder().decode(failure.result.tail));
+        const notes = [...caveatsFor(job.caveats, `${step.command}\n${output}`), warning].filter(
+          Boolean,
+        );
         const report = excerpt.report(
           [summary, ...notes.map((text) => `agentq: ${text}`)].map(hide),
         );

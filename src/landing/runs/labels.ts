@@ -53,8 +53,9 @@ export const ONLY_RECENT =
   "checks see only recent commits and no tags, because the lander has no full clone. " +
   'If they need more, set "fullHistory": true in agentq.json';
 
-/** Takes that caveat out of a report, unless the failure has to do with git. */
-export function withoutHistoryCaveat(report: string): string {
-  const rest = report.replace(`\nagentq: ${ONLY_RECENT}`, "");
-  return /\bgit\b|^fatal: /im.test(rest) ? report : rest;
-}
+/** The folder `.git`, and addresses such as `git+https:` or `git@host`, say nothing about history. */
+const POINTS_TO_GIT = /(?<!\.)\bgit\b(?![+@])|^fatal: |\bshallow (clone|repo)|setuptools.scm/im;
+
+/** The caveats that may explain a failure, given the failed command and its output. */
+export const caveatsFor = (caveats: readonly string[], failure: string): string[] =>
+  caveats.filter((caveat) => caveat !== ONLY_RECENT || POINTS_TO_GIT.test(failure));

@@ -1,11 +1,7 @@
 /** Follows the unconfirmed failure of the ticket that a call waits for. */
 import { isAgentqError } from "../../errors.ts";
 import { firstMark } from "../runs/excerpt.ts";
-import {
-  describeUnconfirmed,
-  type UnconfirmedFailure,
-  withoutHistoryCaveat,
-} from "../runs/labels.ts";
+import { describeUnconfirmed, type UnconfirmedFailure } from "../runs/labels.ts";
 import type { Board } from "./board.ts";
 import type { Train } from "./train.ts";
 import { type Suspicion, suspicionOf, unconfirmedFailure } from "./unconfirmed.ts";
@@ -40,7 +36,7 @@ export function watchFailure(
     const report = await board.report(suspicion.run, signal).catch((error) =>
       isAgentqError(error) && !signal.aborted ? "" : Promise.reject(error)
     );
-    return unconfirmedFailure(suspicion, withoutHistoryCaveat(report));
+    return unconfirmedFailure(suspicion, report);
   }
 
   return {
