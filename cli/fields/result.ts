@@ -78,6 +78,11 @@ export const RESULT: Descriptions = {
     "`submit`, `wait` and `revert` add the files that a landing changed, if this machine has its commit.",
   "changed.count": "How many files it changed.",
   "changed.paths": "At most 100 of their paths.",
+  newChecks: "The checks that a landing added or changed, if this machine ran them.",
+  "newChecks.command": "The command.",
+  "newChecks.ms": "Its time in milliseconds.",
+  "newChecks.output": "Its last lines.",
+  advice: "For this clone's refused set-up: the likely causes and the next step.",
   giveUp:
     "After the refusal of this clone's work: the command that gives it up, and keeps it under a backup ref.",
   accepts: "The gate findings that the ticket accepted with `--accept`.",

@@ -24,6 +24,7 @@ import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
 import { conflictReport } from "./conflicts.ts";
+import { withNewChecks } from "./trial.ts";
 import { asPredicate } from "./states.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
@@ -107,18 +108,21 @@ export function describeResult(
           short(result.landed!)
         }${flagsNote(result)}`;
         return `${escapeLine(title ? `${headline}: ${title}` : headline)}\n${
-          indent(fold([...contentsOf(rest), ...notes], room - 1))
+          indent(withNewChecks([...contentsOf(rest), ...notes], result, room - 1))
         }`;
       }
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
         (result.tip === null ? "" : ` on ${short(result.tip)}`) +
-        `${flagsNote(result)}\n${indent(fold([...contentsOf(result), ...notes], room - 1))}`;
+        `${flagsNote(result)}\n${
+          indent(withNewChecks([...contentsOf(result), ...notes], result, room - 1))
+        }`;
     case "refused": {
       const log = result.machine === undefined
         ? []
         : [`For the whole output, run ${spell("show", ticket!, { log: true })}`];
       const { body, steps } = splitReport(result);
-      log.unshift(...remarks, ...steps, ...result.broken?.advice.map(escapeLine) ?? []);
+      const advice = result.broken?.advice ?? result.advice ?? [];
+      log.unshift(...remarks, ...steps, ...advice.map(escapeLine));
       if (result.refusedBefore !== undefined && !result.decision) {
         log.unshift(
           "This commit was refused for the same reason before.",

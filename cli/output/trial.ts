@@ -1,9 +1,9 @@
-/** What `init --try` prints about its run. */
+/** What `init --try` prints about its run, and a landing about its new checks. */
 import type { StepResult } from "../../src/landing/client/presentation.ts";
-import type { InitDocument } from "../../src/landing/client/schemas.ts";
+import type { InitDocument, ResultDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
-import { failureExcerpt } from "./short.ts";
+import { failureExcerpt, fold } from "./short.ts";
 
 /** The failed commands share `total` lines, but each gets at least `each`. */
 const FAILURE_LINES = { total: 30, each: 12 } as const;
@@ -33,4 +33,21 @@ export function trialLines({ trial, hosted }: InitDocument): string[] {
       : "The checks fail in a clean checkout.",
     ...advice.map(escapeLine),
   ];
+}
+
+/** Fits a landing's notes and new checks into `room` lines. Lines are joined, since any of them may count the tests. */
+export function withNewChecks(
+  notes: readonly string[],
+  { newChecks = [] }: ResultDocument,
+  room: number,
+): string[] {
+  const share = Math.max(1, Math.floor((room - notes.length) / newChecks.length));
+  const lines = newChecks.flatMap(({ command, ms, output }) => {
+    const title = `new check passed in ${formatDuration(ms)}: ${escapeLine(command)}`;
+    return fold(
+      [title, ...(output || "(no output)").split("\n").map((line) => `  ${line}`)],
+      share,
+    );
+  });
+  return fold([...notes, ...lines], room);
 }

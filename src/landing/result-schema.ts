@@ -80,6 +80,10 @@ export const resultDocument = z.object({
   needs: z.optional(z.string()),
   title: z.optional(z.string()),
   changed: z.optional(z.object({ count, paths: z.array(z.string()) })),
+  newChecks: z.optional(
+    z.array(z.object({ command: z.string(), ms: z.number(), output: z.string() })),
+  ),
+  advice: z.optional(z.array(z.string())),
   giveUp: z.optional(z.string()),
   accepts: z.optional(z.array(z.string())),
   blame: z.optional(z.string()),

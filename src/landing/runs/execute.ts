@@ -31,6 +31,7 @@ import { failedTests, failureDigest } from "./failure-names.ts";
 import { leaveCheckout } from "./handover.ts";
 import { caveatsFor } from "./labels.ts";
 import { openLog } from "./logs.ts";
+import { saveNewChecks } from "./new-checks.ts";
 import { createExcerpt, type Excerpt, splitBlocks, stripColour } from "./output.ts";
 import { hasSameSetup, ticketIsolation } from "./sequence.ts";
 import { describeFailure, type Failure, type Step } from "./step.ts";
@@ -188,7 +189,7 @@ export async function execute(
   async function runStep(step: Step): Promise<Failure | null> {
     current = step;
     hasComplained = false;
-    recorder = job.keepsGoing ? recordStep(step, hide) : null;
+    recorder = job.keepsGoing || step.by === "proposed" ? recordStep(step, hide) : null;
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
     ms += result.ms;
     if (recorder) steps.set(step, recorder.end(result));
@@ -364,6 +365,7 @@ export async function execute(
     // A stopped check can exit with any code, even 0. The wait is never longer than the checks took.
     if (options.isTied) await systemClock.sleep(Math.min(SHUTDOWN_MS, ms), signal);
     signal.throwIfAborted();
+    if (options.log && steps.size > 0) saveNewChecks(options.log, steps);
     const timedOut = verdict.failed?.timedOut ||
       verdict.steps?.some(({ outcome }) => outcome === "timeout");
     if (!timedOut) writeCacheState(job.gitDir, "sound");

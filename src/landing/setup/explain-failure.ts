@@ -14,7 +14,7 @@ export interface FailedTrial {
   readonly isIgnored: IsIgnored;
   /** The files that `init` looks after. */
   readonly written: readonly string[];
-  /** The real path of the folder that holds the checkouts. */
+  /** The real path of the folder that holds the checkouts. Empty if they are on another machine. */
   readonly checkouts: string;
   readonly failures: readonly FailedCommand[];
 }

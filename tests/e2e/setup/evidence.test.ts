@@ -64,3 +64,69 @@ scenario("a detected check is tried command by command, and the advice works", a
     assert.deepEqual(outcomes(edited.trial), [`passed ${replacement}make test`]);
   }
 });
+
+const SET_UP = ["submit", "-m", "Set up agentq"];
+
+scenario("a landing shows the last lines of its new checks, where they ran", async () => {
+  const { agent, newAgent } = await served({
+    ...C_PROJECT,
+    Makefile: `${C_PROJECT.Makefile}\t@printf '%s\\n' '0 passing' 2 3 4 5 6 7 $$API_TOKEN\n`,
+  });
+  await runJson(agent, ["init"]);
+  const { stdout, stderr } = await run(agent, SET_UP, { env: { API_TOKEN: "q7Zr41madeUp" } });
+  assert.match(stdout, /new check passed in \S+: make test\n {4}0 passing\n[^]*…\n$/);
+  assert.ok((stderr + stdout).trimEnd().split("\n").length <= 10, stderr + stdout);
+  assert.equal((await runJson(newAgent(), ["wait", "0"])).newChecks, undefined);
+
+  write(agent.dir, "note", "text\n");
+  assert.equal((await runJson(agent, ["submit", "-m", "Add a note"])).newChecks, undefined);
+
+  addSettings(agent, { verify: [{ run: "make test" }, { run: String.raw`printf 'tidy\007'` }] });
+  await runJson(agent, ["submit", "-m", "Add a linter", "--background"]);
+  const waited = (await run(agent, ["wait"])).stdout;
+  assert.match(waited, /new check passed in \S+: printf .*\n {4}tidy\\x07\n/);
+  assert.doesNotMatch(waited, /0 passing/);
+
+  write(agent.dir, "main.c", "int main(void) { return 1; }\n");
+  assert.equal((await runJson(agent, ["submit", "-m", "Break it"], 1)).advice, undefined);
+});
+
+/** Runs the command that follows `lead` in `text`. */
+async function follow(agent, text, lead) {
+  const [, line] = new RegExp(`${lead} agentq (.*)`).exec(text) ?? assert.fail(text);
+  const words = line.match(/"[^"]*"|\S+/g).map((word) => word.replaceAll('"', ""));
+  const { status, stdout, stderr } = await run(agent, words);
+  assert.equal(status, 0, stderr + stdout);
+  return stdout;
+}
+
+for (const isHere of [true, false]) {
+  scenario(`a set-up that failed ${isHere ? "here" : "elsewhere"} is explained`, async () => {
+    const { newAgent } = await served({
+      ...C_PROJECT,
+      Makefile: `${C_PROJECT.Makefile}\t@! grep -l agentq AGENTS.md || grep -q TIDY AGENTS.md\n`,
+    });
+    const agent = newAgent("--depth", "1");
+    await runJson(agent, ["init"]);
+    addSettings(agent, { setup: { run: "echo installed git hooks" } });
+    if (!isHere) {
+      await runJson(agent, [...SET_UP, "--no-wait"]);
+      await run(newAgent(), ["land"]);
+    }
+    const { stdout } = await run(agent, isHere ? SET_UP : ["wait"]);
+    assert.match(stdout, /The output names AGENTS.md, which init wrote/);
+    assert.doesNotMatch(stdout, /fullHistory/);
+    if (!isHere) await follow(agent, stdout, "run:");
+    write(agent.dir, "AGENTS.md", `${read(agent, "AGENTS.md")}\nTIDY\n`);
+    const tried = await follow(agent, stdout, "next step, run");
+    assert.match(await follow(agent, tried, "land them:"), /^ticket 1: landed/);
+    await runJson(agent, ["wait"]);
+  });
+}
+
+scenario("a set-up that needs tags is told about fullHistory", async () => {
+  const { newAgent } = await served({ Makefile: "test:\n\t@echo fatal: No names found; false\n" });
+  const agent = newAgent("--depth", "1");
+  assert.match((await runJson(agent, TRY, 1)).warnings.join(), /"fullHistory": true/);
+  assert.match((await runJson(agent, SET_UP, 1)).report, /"fullHistory": true/);
+});

@@ -11,6 +11,7 @@ import { forgetReported } from "./cleanup.ts";
 import { suggestMerge, withCauses } from "./conflicts.ts";
 import { withContents } from "./contents.ts";
 import { withDecision } from "./decision.ts";
+import { withNewChecks } from "./new-checks.ts";
 import { adoptRefused, noteResult, noteSeen, withTask } from "./task.ts";
 import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
@@ -55,7 +56,11 @@ export async function remember(
     withContents(context, session, result, document),
     { result, offersReopen },
   );
-  return await withDecision(session, described, context.signal);
+  return await withDecision(
+    session,
+    await withNewChecks(context, result, described),
+    context.signal,
+  );
 }
 
 /** The records stay until the caller has received the document, so that a later call can report it again. */

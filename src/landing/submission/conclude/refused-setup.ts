@@ -1,0 +1,52 @@
+/** Explains the failure of a set-up, which is a ticket that gives the branch its first checks, as `init --try` would. */
+import { spell } from "../../../advice/spell.ts";
+import type { Context } from "../../call/context.ts";
+import { stateOrNull } from "../../call/session.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { branchConfigAt, CONFIG_FILE } from "../../checks/branch-config.ts";
+import { checkoutsPlace, realPath } from "../../checks/checkouts.ts";
+import { ignoredPaths } from "../../checks/ignored-paths.ts";
+import type { StepResult } from "../../runs/step-schema.ts";
+import type { ResultDocument } from "../../schemas.ts";
+import { explainFailure } from "../../setup/explain-failure.ts";
+import { instructionFiles } from "../../setup/instruction-files.ts";
+
+/**
+ * The likely causes, and last the next step. Empty for any other ticket.
+ * @param command the one that failed
+ * @param steps empty if another machine ran them
+ * @throws `object-missing`, `pins-invalid`
+ */
+export function explainRefusedSetup(
+  context: Context,
+  { tip, candidate, reason, report }: ResultDocument,
+  command: string,
+  steps: readonly StepResult[],
+): string[] {
+  const clone = context.repository();
+  const { objects, workTree: top } = clone;
+  const before = branchConfigAt(objects, tip);
+  if (top === null || before.verify.length > 0 || before.hosted) return [];
+  const config = branchConfigAt(objects, candidate);
+  const isSetup = command === config.setup?.run;
+  if (config.verify.length === 0 || !isSetup && !config.verify.includes(command)) return [];
+
+  const local = steps.find(({ outcome }) => outcome !== "passed");
+  const outcome = reason === REASONS.timeout ? "timeout" : "failed";
+  const instructions = instructionFiles(top, { section: "", skill: "" }).map(([path]) => path);
+  const { isDefaultState } = context;
+  const place = { repository: clone, clone, state: stateOrNull(context), isDefaultState };
+  const causes = explainFailure({
+    config,
+    top,
+    isIgnored: ignoredPaths(clone, top),
+    // Every report names the settings, in agentq's own lines.
+    written: local ? [CONFIG_FILE, ...instructions] : instructions,
+    checkouts: local ? realPath(checkoutsPlace(place).directory) : "",
+    failures: [local ?? { isSetup, outcome, output: report }],
+  });
+  return [
+    ...causes,
+    `To test your repair and get the next step, run ${spell("init", { try: true })}`,
+  ];
+}
