@@ -1,6 +1,6 @@
 /** What the owner of a project sees of new checks. */
 import assert from "node:assert/strict";
-import { write } from "../../helpers/git.ts";
+import { tempDir, write } from "../../helpers/git.ts";
 import { run, runJson } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";
 import { addSettings, C_PROJECT, read, served } from "./project.ts";
@@ -123,6 +123,15 @@ for (const isHere of [true, false]) {
     await runJson(agent, ["wait"]);
   });
 }
+
+scenario("a refused set-up lands unchanged once the machine is repaired", async () => {
+  const machine = tempDir();
+  const { agent } = await served({ Makefile: `test:\n\tsh ${machine}/tool\n` });
+  await runJson(agent, ["init"]);
+  const { stdout } = await run(agent, SET_UP);
+  write(machine, "tool", "true\n");
+  assert.match(await follow(agent, stdout, "any file, run"), /^ticket 1: landed/);
+});
 
 scenario("a set-up that needs tags is told about fullHistory", async () => {
   const { newAgent } = await served({ Makefile: "test:\n\t@echo fatal: No names found; false\n" });

@@ -48,5 +48,6 @@ export function explainRefusedSetup(
   return [
     ...causes,
     `To test your repair and get the next step, run ${spell("init", { try: true })}`,
+    `If that passes without a change to any file, run ${spell("submit", { again: true })}`,
   ];
 }
