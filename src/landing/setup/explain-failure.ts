@@ -5,7 +5,7 @@ import { type BranchConfig, CONFIG_FILE } from "../checks/branch-config.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
 import type { IsIgnored } from "../checks/ignored-paths.ts";
 import type { StepResult } from "../runs/step-schema.ts";
-import type { DetectedCommand } from "./plan.ts";
+import type { DetectedCheck, DetectedCommand } from "./plan.ts";
 import { missingPrograms } from "./programs.ts";
 
 export interface FailedTrial {
@@ -21,7 +21,7 @@ export interface FailedTrial {
 
 export interface FailedCommand extends Pick<StepResult, "isSetup" | "outcome" | "output"> {
   /** What `init` knows about it, if it is part of an unedited check. */
-  readonly detected?: (DetectedCommand & { readonly folder: string }) | undefined;
+  readonly detected?: (DetectedCommand & { readonly check: DetectedCheck }) | undefined;
 }
 
 /** How shells, env and make report a missing program. */
@@ -43,14 +43,14 @@ export function explainFailure(trial: FailedTrial): string[] {
   return [...new Set(sentences)];
 }
 
-const nameOf = ({ text, folder }: NonNullable<FailedCommand["detected"]>): string =>
+const nameOf = ({ text, check: { folder } }: NonNullable<FailedCommand["detected"]>): string =>
   `\`${text}\`${folder && ` in ${folder}/`}`;
 
 function missingSteps({ detected }: FailedCommand): string[] {
   if (!detected?.skippedSteps.length) return [];
   const steps = detected.skippedSteps.map((step) => `\`${step}\``).join(", ");
   // The steps are spelled for the top folder, which the check of a package leaves at once.
-  const place = detected.folder === "" ? "before that command" : "at the start of its check";
+  const place = detected.check.folder === "" ? "before that command" : "at the start of its check";
   return [
     `Before ${
       nameOf(detected)
@@ -61,6 +61,8 @@ function missingSteps({ detected }: FailedCommand): string[] {
 /** Never the tests, nor a command of an unknown kind, which may run them. */
 function offerToDrop({ detected }: FailedCommand): string[] {
   if (!detected || !["lint", "types", "build"].includes(detected.kind)) return [];
+  // If no other command runs the tests, one such as `make check` may.
+  if (!detected.check.commands.some(({ kind }) => kind === "tests")) return [];
   return [
     `If ${
       nameOf(detected)

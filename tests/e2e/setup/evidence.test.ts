@@ -1,7 +1,8 @@
 /** What the owner of a project sees of new checks. */
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { tempDir, write } from "../../helpers/git.ts";
-import { run, runJson } from "../harness/agent.ts";
+import { run, runJson, toolPath } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";
 import { addSettings, C_PROJECT, read, served } from "./project.ts";
 
@@ -37,32 +38,50 @@ The checks fail in a clean checkout.
   assert.match(trial.report, /^installed\nwrong\na required check .* exited 1: echo wrong/);
 });
 
-scenario("a detected check is tried command by command, and the advice works", async () => {
-  const steps = ["sh generate.sh", "make lint", "make test"].map((run) => ({ run }));
-  const { agent } = await served({
-    ...C_PROJECT,
-    Makefile: `${C_PROJECT.Makefile}lint:\n\t@cc -fsyntax-only made.c\n`,
-    "generate.sh": "echo 'int made;' > made.c\n",
+const DENO = {
+  env: {
+    PATH: `${join(import.meta.dirname, "../../../node_modules/deno")}:${toolPath()}`,
+    DENO_DIR: tempDir(),
+    DENO_NO_UPDATE_CHECK: "1",
+  },
+};
+
+/** A Deno project that fails its linter, with these steps in its CI. */
+const untidy = (commands, files = {}) =>
+  served({
+    ...files,
+    "deno.json": "{}",
+    "main.js": "debugger;\n",
     ".github/workflows/ci.yml": JSON.stringify({
       on: "pull_request",
-      jobs: { all: { "runs-on": "ubuntu-latest", steps } },
+      jobs: { all: { "runs-on": "ubuntu-latest", steps: commands.map((run) => ({ run })) } },
     }),
   });
-  const outcomes = ({ steps }) => steps.map(({ outcome, command }) => `${outcome} ${command}`);
-  write(agent.dir, "main.c", "int main(void) { return 1; }\n");
-  const { trial } = await runJson(agent, TRY, 1);
-  assert.deepEqual(outcomes(trial), ["failed make lint", "failed make test"]);
-  const offers = trial.advice.flatMap((line) => /^If `(.*)`.* remove/.exec(line)?.[1] ?? []);
-  assert.deepEqual(offers, ["make lint"]);
+const outcomes = ({ steps }) => steps.map(({ outcome, command }) => `${outcome} ${command}`);
+const offers = ({ advice }) =>
+  advice.flatMap((line) => /^If `(.*)`.* remove/.exec(line)?.[1] ?? []);
 
-  write(agent.dir, "main.c", C_PROJECT["main.c"]);
+scenario("a detected check is tried command by command, and the advice works", async () => {
+  const { agent } = await untidy(["deno lint", "sh generate.sh", "deno test -A"], {
+    "generate.sh": "echo 'export {};' > made.js\n",
+    "main.test.js": 'import "./made.js";\nDeno.test("loads", () => {});\n',
+  });
+  const { trial } = await runJson(agent, TRY, 1, DENO);
+  assert.deepEqual(outcomes(trial), ["failed deno lint", "failed deno test -A"]);
+  assert.deepEqual(offers(trial), ["deno lint"]);
+
   const [, command, missing] = /^Before `(.*)`, your CI runs `(.*)`/.exec(trial.advice[0]);
-  const settings = read(agent, "agentq.json");
-  for (const replacement of ["", `${missing} && ${command} && `]) {
-    write(agent.dir, "agentq.json", settings.replace(`${command} && `, replacement));
-    const edited = await runJson(agent, TRY);
-    assert.deepEqual(outcomes(edited.trial), [`passed ${replacement}make test`]);
-  }
+  const settings = read(agent, "agentq.json").replace("deno lint && ", "");
+  write(agent.dir, "agentq.json", settings.replace(command, `${missing} && ${command}`));
+  const edited = (await runJson(agent, TRY, 0, DENO)).trial;
+  assert.deepEqual(outcomes(edited), ["passed sh generate.sh && deno test -A"]);
+  assert.match(edited.steps[0].output, /1 passed/);
+});
+
+scenario("a command may be dropped only if another one runs the tests", async () => {
+  const { agent } = await untidy(["deno lint"]);
+  const { trial } = await runJson(agent, TRY, 1, DENO);
+  assert.deepEqual([outcomes(trial), offers(trial)], [["failed deno lint"], []]);
 });
 
 const SET_UP = ["submit", "-m", "Set up agentq"];

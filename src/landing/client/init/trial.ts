@@ -121,8 +121,11 @@ function splitCheck(
 ): (Check & Pick<FailedCommand, "detected">)[] {
   const same = detectedChecks.find(({ run }) => run === check.command);
   if (same === undefined) return [check];
-  const { commands, folder } = same;
-  return commands.map((one) => ({ ...check, command: one.run, detected: { ...one, folder } }));
+  return same.commands.map((one) => ({
+    ...check,
+    command: one.run,
+    detected: { ...one, check: same },
+  }));
 }
 
 /** Stores what `submit -m` would commit. No ref names the commit, and the index stays as it is. */
