@@ -1,0 +1,53 @@
+/** What `init --try` prints about its run, and a landing about its new checks. */
+import type { StepResult } from "../../src/landing/client/presentation.ts";
+import type { InitDocument, ResultDocument } from "../../src/landing/client/schemas.ts";
+import { formatDuration } from "../../src/platform/format.ts";
+import { escapeLine } from "./escape.ts";
+import { failureExcerpt, fold } from "./short.ts";
+
+/** The failed commands share `total` lines, but each gets at least `each`. */
+const FAILURE_LINES = { total: 30, each: 12 } as const;
+
+const heading = ({ outcome, ms, command, isSetup }: StepResult): string =>
+  `${outcome.padEnd(7)} ${formatDuration(ms).padStart(6)}  ${isSetup ? "setup: " : ""}${
+    escapeLine(command)
+  }`;
+
+function outputLines({ outcome, output, isSetup }: StepResult, room: number): string[] {
+  if (isSetup && outcome === "passed") return [];
+  return output === "" ? ["(no output)"] : failureExcerpt(output, room, "--progress prints more");
+}
+
+const indented = (line: string): string => `    ${line}`.trimEnd();
+
+export function trialLines({ trial, hosted }: InitDocument): string[] {
+  if (trial === undefined) return [];
+  const { outcome, report, advice, steps = [] } = trial;
+  if (outcome === "unchecked") return [`The checks were not tried. ${escapeLine(report)}`];
+  const failures = steps.filter((step) => step.outcome !== "passed").length;
+  const room = Math.max(FAILURE_LINES.each, Math.floor(FAILURE_LINES.total / (failures || 1)));
+  return [
+    ...steps.flatMap((step) => [heading(step), ...outputLines(step, room).map(indented)]),
+    outcome === "passed"
+      ? `The checks pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`
+      : "The checks fail in a clean checkout.",
+    ...advice.map(escapeLine),
+  ];
+}
+
+/** Fits a landing's notes and new checks into `room` lines. Lines are joined, since any of them may count the tests. */
+export function withNewChecks(
+  notes: readonly string[],
+  { newChecks = [] }: ResultDocument,
+  room: number,
+): string[] {
+  const share = Math.max(1, Math.floor((room - notes.length) / newChecks.length));
+  const lines = newChecks.flatMap(({ command, ms, output }) => {
+    const title = `new check passed in ${formatDuration(ms)}: ${escapeLine(command)}`;
+    return fold(
+      [title, ...(output || "(no output)").split("\n").map((line) => `  ${line}`)],
+      share,
+    );
+  });
+  return fold([...notes, ...lines], room);
+}
