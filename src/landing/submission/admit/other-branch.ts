@@ -17,7 +17,7 @@ import { surveyOf } from "./own-work.ts";
 import type { Admission } from "./types.ts";
 
 /** A branch of the origin, as the clone last fetched it. */
-interface Branch {
+export interface Branch {
   readonly name: string;
   readonly ref: string;
   readonly tip: Oid;
@@ -72,7 +72,7 @@ async function examine(
   if (config.method === "merge") return null;
   const isAsked = isEnabled(config, "squashQuestion");
   if (request.merge && !isAsked) {
-    throw new AgentqError("config-invalid", '--merge needs "requires": "0.6" in agentq.json', {
+    throw new AgentqError("config-invalid", "--merge needs newer settings than the branch has", {
       hint: `Older landers would ignore it. To see how to upgrade, run ${
         spell("init", { upgrade: true })
       }`,
@@ -103,7 +103,7 @@ function otherBranches({ context, place }: Admission): Branch[] {
 }
 
 /** The other branches that have any of these commits. */
-function branchesWith(admission: Admission, commits: readonly Oid[]): Branch[] {
+export function branchesWith(admission: Admission, commits: readonly Oid[]): Branch[] {
   const { context } = admission;
   const info = (oid: Oid) => commitInfo(context.repository().objects, oid);
   const all = new Set(commits);
