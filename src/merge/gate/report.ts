@@ -128,9 +128,11 @@ function waysOut(listed: readonly Finding[], flags: Flags): Advice[] {
       }\` and \`${command("submit")}\`.`,
     ];
   }
+  // No merge is in progress, so the commit needs a message. These read as repairs, and so do not become a title.
+  const message = hasLosses ? "Repair the dropped changes" : "Resolve the conflicts";
   return [
     advice`To fix this, ${repair.filter(Boolean).join(" and ")}, then run \`${
-      command("commit")
+      command("commit", { message })
     }\` and \`${command("submit")}\`.${commands.length > 0 ? ` ${pick}` : ""}`,
     advice`If this is intended, run: ${accept}`,
   ];

@@ -45,6 +45,25 @@ test("a clone's own feature branch is squashed unasked, and a colleague's when t
     assert.deepEqual(titles(), ["Own", "Topic", "Next"]);
   }));
 
+test("a fix that was branched from a release is offered that branch first", () =>
+  withWorld(async ({ ada, ben, origin, files }) => {
+    await ada(
+      "save Old version; git push origin HEAD:old; save New version; git push origin HEAD:release",
+    );
+    await ben("git fetch; git merge --no-ff origin/release");
+    assert.doesNotMatch(await ben("agentq submit", 1), /--branch/);
+
+    await ben("git switch --no-track -c hotfix origin/release; echo fixed > fix");
+    const question = await ben("agentq submit -m 'Fix the crash'", 1);
+    const [first] = /agentq submit .*/.exec(question);
+    assert.equal(first, "agentq submit --branch release");
+    assert.doesNotMatch(question, /--branch old/);
+    assert.equal((await ben.json("submit")).error.details.branchCommand, first);
+    await ben(first);
+    assert.equal(git(origin, "show", "release:fix"), "fixed");
+    assert.deepEqual(files(), []);
+  }));
+
 test("with older settings nothing is asked, and --merge is refused", () =>
   withWorld(async ({ ada, ben }) => {
     await ada(`${setting('"0.9"', '"0.5"')}; save Topic topic; git push origin HEAD:topic`);

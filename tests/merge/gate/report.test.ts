@@ -18,7 +18,7 @@ test("a refusal names the file, the commit, the lines and two ways forward", () 
     `f: the conflict resolution drops 1 line from COMMIT ("the branch's change") [id ${id}]`,
     "@@ line 6 @@",
     "-a",
-    "To fix this, restore the changes, then run `agentq commit` and `agentq submit`.",
+    "To fix this, restore the changes, then run `agentq commit -m 'Repair the dropped changes'` and `agentq submit`.",
     `If this is intended, run: agentq submit --accept ${id}`,
     "",
   ]);

@@ -12,6 +12,7 @@ import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts
 import { isEnabled } from "../../checks/requires.ts";
 import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
 import { leadsTo } from "../../storage/same-origin.ts";
+import { orElse } from "../../tasks/holdings.ts";
 import { contains, upstreamOf } from "./clone-view.ts";
 import { surveyOf } from "./own-work.ts";
 import type { Admission } from "./types.ts";
@@ -83,8 +84,36 @@ async function examine(
   const added = provenance.commits.filter(({ oid, kind }) =>
     kind === "new" && !below.some(({ commit }) => contains(context, commit, oid))
   ).map(({ oid }) => oid);
-  const shared = await sharedAmong(admission, request, branchesWith(admission, added));
-  return shared.length === 0 ? null : question(admission, request, config, shared);
+  const branches = branchesWith(admission, added);
+  const shared = await sharedAmong(admission, request, branches);
+  if (shared.length === 0) return null;
+  const isBranchChosen = context.branch !== null || request.pr !== undefined;
+  const choices = isBranchChosen ? [] : branches.filter(({ name }) => shared.includes(name));
+  const bases = branchedFrom(admission, request.candidate, new Set(added), choices);
+  return question(admission, request, config, shared, bases);
+}
+
+/**
+ * The names of the branches that the candidate's first parents reach soonest. A branch does not count if it has the
+ * candidate already, or would get commits of the target with it.
+ * @param added the commits that the target lacks
+ */
+function branchedFrom(
+  { context }: Admission,
+  candidate: Oid,
+  added: ReadonlySet<Oid>,
+  branches: readonly Branch[],
+): string[] {
+  const { objects } = context.repository();
+  const forks = branches.flatMap(({ name, tip }) => {
+    const own = new Set(orElse([], () => commitsBetween(objects, tip, candidate)));
+    if (own.size === 0 || [...own].some((oid) => !added.has(oid))) return [];
+    let fork: Oid | undefined = candidate;
+    while (fork && own.has(fork)) fork = commitInfo(objects, fork).parents[0];
+    return fork && added.has(fork) ? [{ name, distance: own.size }] : [];
+  });
+  const least = Math.min(...forks.map(({ distance }) => distance));
+  return [...new Set(forks.filter(({ distance }) => distance === least).map(({ name }) => name))];
 }
 
 /** Leaves out the staging branches of hosted checks. */
@@ -148,10 +177,12 @@ function question(
   request: SubmitRequest,
   { method }: BranchConfig,
   branches: readonly string[],
+  bases: readonly string[],
 ): AgentqError {
   const again = submitFlags(request, context.repository().head().oid);
   const command = spell("submit", again, { merge: true });
   const flattenCommand = spell("submit", again, { flatten: true });
+  const submitTo = (branch: string): string => spell("submit", again, { branch });
   const more = branches.length > MAX_NAMED ? " and others" : "";
   const names = branches.slice(0, MAX_NAMED).join(", ") + more;
   return new AgentqError(
@@ -159,9 +190,19 @@ function question(
     `nothing was queued, because this would ${method} commits of ${names} onto ${place.branch}. ` +
       "A later merge of the branches could then bring deleted files back.",
     {
-      hint: `If those commits belong on ${place.branch}, land them as a merge: ${command}\n` +
+      hint: [
+        ...bases.slice(0, MAX_NAMED).map((base) =>
+          `If your change is for ${base}, land it there: ${submitTo(base)}`
+        ),
+        `If those commits belong on ${place.branch}, land them as a merge: ${command}`,
         `If the branches will never be merged again, ${method} them: ${flattenCommand}`,
-      details: { branches, command, flattenCommand },
+      ].join("\n"),
+      details: {
+        branches,
+        command,
+        flattenCommand,
+        ...(bases.length === 1 && { branchCommand: submitTo(bases[0]!) }),
+      },
     },
   );
 }
