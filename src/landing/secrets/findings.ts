@@ -5,11 +5,11 @@ import { newLeaves } from "../../git/history/new-leaves.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import { formatOf } from "../../git/objects/object-format.ts";
 import { asBuffer } from "../../git/objects/oid.ts";
-import { isFileMode, type TreeEntry } from "../../git/objects/tree.ts";
+import { isFileMode, isTreeMode, type TreeEntry } from "../../git/objects/tree.ts";
 import { quotePath } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import type { Version } from "../../merge/entry.ts";
-import { listedDifferences } from "../../merge/listed-paths.ts";
+import { listedDifferences, listedPaths } from "../../merge/listed-paths.ts";
 import { pathText } from "../../merge/state.ts";
 import { type Difference, treePaths } from "../../merge/tree-paths.ts";
 import { deletionFlood } from "./deletions.ts";
@@ -97,6 +97,7 @@ export function findingsIn(commit: Oid, search: Search): Finding[] {
     added,
     deleted: past.deleted,
     hadFolder: past.hadPath,
+    trackedIn: past.trackedIn,
     startOf: (leaf) => textOf(leaf).slice(0, KEY_FILE_BYTES),
     textOfDeleted: textOf,
     sizeOf,
@@ -182,6 +183,11 @@ function pastOf({ objects, published, candidate }: Search, tree: Oid, parents: r
   const replaced = () => new Set(changed().flatMap(({ left }) => oidOf(left)));
   return {
     hadPath: (path: string) => versionsAt(path).length > 0,
+    trackedIn: (folder: string) =>
+      from(parents, (old) => {
+        const { mode, oid } = trees.at(old, folder);
+        return isTreeMode(mode) ? listedPaths(objects, formatOf(oid).emptyTree, oid) : [];
+      }),
     /** A merge has not lost a file that one side deleted or changed. */
     isLost(path: string): boolean {
       const before = versionsAt(path, parents);

@@ -11,6 +11,7 @@ import type { Oid } from "../../git/types.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { hash } from "../../platform/hash.ts";
+import { fixtureFolders } from "./fixture-folders.ts";
 import { floodsAmong } from "./floods.ts";
 import { jsonHoldsSecret } from "./settings-files.ts";
 import {
@@ -36,6 +37,8 @@ export interface Change {
   /** The entries that are gone. */
   deleted(): readonly TreeLeaf[];
   hadFolder(path: string): boolean;
+  /** The files that a folder had before the change, relative to it. */
+  trackedIn(folder: string): readonly string[];
   /** The start of an added file, or the target of a link. Empty if it is binary or unreadable. */
   startOf(leaf: TreeLeaf): string;
   textOfDeleted(leaf: TreeLeaf): string;
@@ -104,6 +107,7 @@ export function suspectsIn(change: Change): Suspect[] {
   const folderOf = dependencyFolders(change.added.map(({ path }) => path));
   const added = change.added.filter(({ path }) => !change.isAllowed(path));
   const moves = movesIn(change);
+  const isFixture = fixtureFolders(change.trackedIn);
   const suspects: Suspect[] = [];
   const ordinary: TreeLeaf[] = [];
   function report(verdict: Verdict, path: string, paths: readonly string[], blob?: Oid): void {
@@ -114,7 +118,8 @@ export function suspectsIn(change: Change): Suspect[] {
   for (const [folder, files] of groupBy(added, ({ path }) => folderOf(path))) {
     // A dependency folder that the project tracks, or that it moves, is there on purpose.
     const isInstalled = folder !== null && !change.isAllowed(folder, true) &&
-      !change.hadFolder(folder) && files.filter(moves.keepsContent).length < files.length / 2;
+      !change.hadFolder(folder) && files.filter(moves.keepsContent).length < files.length / 2 &&
+      !isFixture(folder, files);
     if (isInstalled) {
       report({ kind: DEPENDENCIES, category: "dependencies", mayBeWork: false }, folder, [folder]);
       continue;

@@ -59,6 +59,10 @@ export function findAccidents(
     added,
     deleted: () => deleted,
     hadFolder: holder(committed),
+    trackedIn: (folder) =>
+      committed.flatMap(({ path }) =>
+        path.startsWith(`${folder}/`) ? path.slice(folder.length + 1) : []
+      ),
     isAllowed: pathMatcher(allow),
     wasRejected: (path) => earlier.has(path),
   }).filter(({ category, mayBeWork }) => {

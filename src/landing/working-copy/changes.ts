@@ -5,6 +5,7 @@
  *   a path that cannot be read               keeps its committed version
  *   a submodule that a merge left behind     keeps its committed version, unless it is named
  *   a file that only another task ignored    stays out, unless it is named or staged
+ *   a file with the output of `submit -m`    stays out, unless it is named or staged
  *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
 import { spell } from "../../advice/spell.ts";
@@ -25,6 +26,7 @@ import { treePaths } from "../../merge/tree-paths.ts";
 import { type AccidentOptions, findAccidents } from "./accidents.ts";
 import { readUnignored } from "./left-out.ts";
 import { selector } from "./named-paths.ts";
+import { type OutputFile, withoutOwnOutput } from "./own-output.ts";
 import type { WorkingCopy } from "./state.ts";
 
 export interface ChangeOptions extends AccidentOptions, Pick<StageOptions, "selects" | "onBlob"> {
@@ -41,8 +43,8 @@ export function collectChanges(
   repository: Repository,
   { workTree, merging }: WorkingCopy,
   options: ChangeOptions,
-): Staged & { readonly leftOut: readonly string[] } {
-  const { objects } = repository;
+): Staged & { readonly leftOut: readonly string[]; readonly outputs: readonly OutputFile[] } {
+  const { objects, gitDir } = repository;
   const { index, committed, named = [], selects, onBlob } = options;
   const warnings: string[] = [];
   const trees = treePaths(objects);
@@ -101,7 +103,18 @@ export function collectChanges(
     );
   }
 
-  const changes = changedLeaves(committed, staged.entries);
+  const { entries: work, outputs } = withoutOwnOutput(
+    { gitDir, workTree },
+    index.entries,
+    staged.entries,
+    options,
+  );
+  if (outputs.length > 0) {
+    const paths = listPaths(outputs.map(({ path }) => path));
+    warnings.push(`left out ${paths} (agentq's own output). Keep such files outside the clone.`);
+  }
+
+  const changes = changedLeaves(committed, work);
   const deleted = changes.flatMap(({ before, after }) => after ? [] : before!);
   const added = changes.flatMap(({ path, before, after }) => {
     if (after === null || selects?.(path) === false) return [];
@@ -113,11 +126,11 @@ export function collectChanges(
   const lists = { added, deleted, committed, staged: indexed };
   const { leftOut, warnings: more } = findAccidents(repository, workTree, lists, options);
   warnings.push(...more);
-  if (leftOut.length === 0) return { entries: staged.entries, warnings, leftOut };
+  if (leftOut.length === 0) return { entries: work, warnings, leftOut, outputs };
   const isLeftOut = selector(leftOut);
   const entries = [
-    ...staged.entries.filter(({ path }) => !isLeftOut(path)),
+    ...work.filter(({ path }) => !isLeftOut(path)),
     ...committed.filter(({ path }) => isLeftOut(path)).map((leaf) => newEntry(leaf, UNKNOWN_STAT)),
   ];
-  return { entries: entries.sort(compareEntries), warnings, leftOut };
+  return { entries: entries.sort(compareEntries), warnings, leftOut, outputs };
 }

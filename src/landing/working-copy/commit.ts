@@ -24,7 +24,7 @@ import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { collectChanges } from "./changes.ts";
 import { commitHooks, type Draft, type HookOptions } from "./hooks.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
-import { noteLeftOut } from "./left-out.ts";
+import { noteLeftOut, noteOutputs } from "./left-out.ts";
 import { refuseConflictMarkers, refuseUntouchedConflicts } from "./markers.ts";
 import { combine, pathInClone, refuseUnknownPaths, selector } from "./named-paths.ts";
 import { finishRebuild } from "./rebuild/conflict.ts";
@@ -112,7 +112,8 @@ export async function commit(
         selects: selects ?? options.resolved,
       });
       staged = result.entries;
-      noteLeftOut(gitDir, result.leftOut);
+      noteLeftOut(gitDir, [...result.leftOut, ...result.outputs.map(({ path }) => path)]);
+      noteOutputs(gitDir, result.outputs.flatMap(({ identity }) => identity ?? []));
       warnings.push(...result.warnings);
       refuseUnknownPaths(named, [staged, base.leaves, index.entries]);
       const entries = selects ? combine(base.leaves, staged, selects) : staged;

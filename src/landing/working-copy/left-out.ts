@@ -3,6 +3,7 @@
  *
  *   left out     `submit -m` left it out, `scrub` took it out, or the origin rejected it for its size
  *   unignored    it was ignored until agentq took the task with that rule out of the worktree
+ *   outputs      it received the output of `submit -m`. See own-output.ts.
  */
 import fs from "node:fs";
 import { join } from "node:path";
@@ -15,6 +16,7 @@ import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 
 const LEFT_OUT = "AGENTQ_LEFT_OUT";
 const UNIGNORED = "AGENTQ_UNIGNORED";
+const OUTPUTS = "AGENTQ_OUTPUTS";
 
 /** @throws `io-error` */
 export const readLeftOut = (gitDir: string): Set<string> => readPaths(join(gitDir, LEFT_OUT));
@@ -29,6 +31,13 @@ export const readUnignored = (gitDir: string): Set<string> => readPaths(join(git
 /** @throws `io-error` */
 export const noteUnignored = (gitDir: string, paths: readonly string[]): void =>
   addPaths(join(gitDir, UNIGNORED), paths);
+
+/** @throws `io-error` */
+export const readOutputs = (gitDir: string): Set<string> => readPaths(join(gitDir, OUTPUTS));
+
+/** @throws `io-error` */
+export const noteOutputs = (gitDir: string, identities: readonly string[]): void =>
+  addPaths(join(gitDir, OUTPUTS), identities);
 
 /** Call it before the files change from `before` to `after`. Afterwards, its result lists those that are no longer ignored. */
 export function watchIgnored(

@@ -1,0 +1,67 @@
+/**
+ * Keeps the file of `submit -m MSG > FILE` out of that commit, and out of later ones. The file is known by its inode, so
+ * another one of the same name is ordinary work.
+ */
+import fs, { type BigIntStats } from "node:fs";
+import { newEntry } from "../../git/checkout/checkout-plan.ts";
+import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
+import type { IndexEntry } from "../../git/index/index-format.ts";
+import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import type { AccidentOptions } from "./accidents.ts";
+import { readOutputs } from "./left-out.ts";
+
+export interface OutputFile {
+  readonly path: string;
+  /** Recognizes the file later. Inodes are reused, so it is null on a file system without creation times. */
+  readonly identity: string | null;
+}
+
+const inodeOf = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
+
+/** The inodes of stdout and stderr, if they are regular files. */
+function outputInodes(): string[] {
+  return [1, 2].flatMap((descriptor) => {
+    try {
+      const stat = fs.fstatSync(descriptor, { bigint: true });
+      return stat.isFile() ? [inodeOf(stat)] : [];
+    } catch {
+      // The descriptor is closed.
+      return [];
+    }
+  });
+}
+
+/**
+ * @param indexed the entries of the index
+ * @param staged the entries that describe the work tree
+ * @throws `io-error`
+ */
+export function withoutOwnOutput(
+  { gitDir, workTree }: { readonly gitDir: string; readonly workTree: string },
+  indexed: readonly IndexEntry[],
+  staged: readonly IndexEntry[],
+  { named = [], cautious, discards }: AccidentOptions,
+): { entries: readonly IndexEntry[]; outputs: OutputFile[] } {
+  const current = cautious ? outputInodes() : [];
+  const earlier = readOutputs(gitDir);
+  const outputs: OutputFile[] = [];
+  if (current.length === 0 && earlier.size === 0) return { entries: staged, outputs };
+  const files = openWorkTree(workTree);
+  const tracked = new Map(indexed.map((entry) => [entry.path, entry]));
+  const entries = staged.flatMap((entry) => {
+    const { path } = entry;
+    const old = tracked.get(path);
+    const stat = old?.oid === entry.oid || named.includes(path) ? null : files.lstat(path);
+    if (stat === null) return entry;
+    const identity = stat.birthtimeNs ? `${stat.ino}:${stat.birthtimeNs}:${path}` : null;
+    const isCurrent = current.includes(inodeOf(stat));
+    // A tracked file may hold edits too, unless the shell has just emptied it.
+    const staysOut = old
+      ? isCurrent && stat.size === 0n && old.stage === 0 && !discards
+      : isCurrent || identity !== null && earlier.has(identity);
+    if (!staysOut) return entry;
+    outputs.push({ path, identity });
+    return old ? newEntry(old, UNKNOWN_STAT) : [];
+  });
+  return { entries, outputs };
+}
