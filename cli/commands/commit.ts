@@ -20,6 +20,7 @@ export const { run }: CommandModule = command(async ({ client, context, args, op
   const made = `${amended ? "amended as" : "committed"} ${
     commit.slice(0, 12)
   }: ${subject} (${count})`;
-  print(document, () => [made, ...addedAndDeleted(document)].join("\n"));
+  const { objects } = context.repository();
+  print(document, () => [made, ...addedAndDeleted(document, objects)].join("\n"));
   return 0;
 });

@@ -21,6 +21,7 @@ import { awaitResult, leftToWaiter, namingTicket, type Waiter, withWaiter } from
 import { conclude, reportRepeat } from "./conclude/mod.ts";
 import { deliver, saveForLater } from "./deliver/mod.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
+import { announceContents } from "./feedback/announce.ts";
 import { openTarget, type Target } from "./prepare/target.ts";
 import { withNewSnapshot } from "./sharing/lookup.ts";
 import { assertNoRefusedKey } from "./sharing/refused-key.ts";
@@ -101,6 +102,7 @@ async function submitTo(
       return await runSubmit(pipeline, { request: { ...prepared.request, candidate }, session });
     }
   }
+  await announceContents(pipeline, admitted, prepared);
   if (unreachable) return await saveForLater(pipeline, admitted, unreachable);
   const repeatOfCopy = admitted.isCopy &&
     await reportRepeat(pipeline, admitted.admission, admitted);

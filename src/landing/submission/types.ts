@@ -12,6 +12,8 @@ import type { Doubt } from "../train/watch-failure.ts";
 
 export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly attempts: number;
+  /** The text of `submit -m`. */
+  readonly message?: string | undefined;
   readonly noWait?: boolean;
   /** With `noWait`: have the ticket checked and landed after the call. */
   readonly background?: boolean | undefined;

@@ -1,13 +1,41 @@
 /** The lines of output that name a commit's new and deleted files. */
+import { parseCommit } from "../../git/objects/commit.ts";
+import { isTreeMode } from "../../git/objects/tree.ts";
 import { shownPath } from "../../git/paths/path-quote.ts";
+import type { ObjectReader } from "../../git/types.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
+import { groupBy } from "../../platform/group-by.ts";
 import type { CommitDocument } from "./schemas.ts";
 
 const LISTED = 10;
 
-export function addedAndDeleted({ files }: CommitDocument): string[] {
-  return ["added", "deleted"].flatMap((status) => {
-    const paths = files.filter((file) => file.status === status).map(({ path }) => shownPath(path));
-    const more = paths.length > LISTED ? ` and ${paths.length - LISTED} more` : "";
-    return paths.length === 0 ? [] : `${status}: ${paths.slice(0, LISTED).join(", ")}${more}`;
-  });
+/** A new folder with several files is one entry, so that it cannot push another file off the list. */
+export function addedAndDeleted(
+  { files, parents, amended }: CommitDocument,
+  objects: ObjectReader,
+): string[] {
+  const trees = treePaths(objects);
+  const previous = amended ?? parents[0];
+  const before = previous && parseCommit(objects.read(previous).data, previous).tree;
+  const isNew = (folder: string): boolean =>
+    !before || !isTreeMode(trees.at(before, byteString(folder)).mode);
+  const newFolderOf = (path: string): string | undefined =>
+    [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index)).find(isNew);
+  const having = (status: string): string[] =>
+    files.filter((file) => file.status === status).map(({ path }) => path);
+
+  const added = [...groupBy(having("added"), (path) => newFolderOf(path) ?? path)]
+    .map(([folder, paths]) =>
+      paths.length === 1
+        ? shownPath(paths[0]!)
+        : `${shownPath(`${folder}/`)} (${paths.length} files)`
+    );
+  const deleted = having("deleted").map((path) => shownPath(path));
+  return [...lineOf("added", added), ...lineOf("deleted", deleted)];
+}
+
+function lineOf(label: string, entries: readonly string[]): string[] {
+  const more = entries.length > LISTED ? ` and ${entries.length - LISTED} more` : "";
+  return entries.length === 0 ? [] : [`${label}: ${entries.slice(0, LISTED).join(", ")}${more}`];
 }

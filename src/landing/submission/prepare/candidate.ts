@@ -173,8 +173,8 @@ async function commitChanges(
     }
     progress.line(`committed ${made.commit.slice(0, 12)}: ${made.subject}`);
     // A merge's list would name the branch's files, even if it has become a plain commit of a moved task.
-    for (const line of isMerging || made.parents.length > 1 ? [] : addedAndDeleted(made)) {
-      progress.line(line);
+    if (!isMerging && made.parents.length < 2) {
+      for (const line of addedAndDeleted(made, repository.objects)) progress.line(line);
     }
     for (const warning of made.warnings) warn(warning);
     return made;

@@ -1,0 +1,88 @@
+/** Which commits and files a submit publishes, and what it says about them. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { git, write } from "../../helpers/git.ts";
+import { withoutIds, withWorld } from "./world.ts";
+
+test("submit -m names the commits that it takes along, and counts the files of a new folder", () =>
+  withWorld(async ({ ada }) => {
+    await ada(
+      "mkdir src; export GIT_AUTHOR_NAME=Zoë; save 'WIP do not push' src/old; git switch -c task",
+    );
+    for (let i = 0; i < 12; i++) write(ada.dir, `src/generated/${i}/file`, `${i}\n`);
+    const text = await ada("echo 1 > src/notes; agentq submit -m Feature --no-wait");
+    assert.deepEqual(withoutIds(text).split("\n").slice(0, 3), [
+      "committed ID: Feature",
+      "added: src/generated/ (12 files), src/notes",
+      'warning: this submit takes along an earlier commit: ID "WIP do not push" by Zoë',
+    ]);
+    const repeated = await ada("agentq submit -m Feature --no-wait");
+    const stacked = await ada("echo 1 > second; agentq submit -m Second");
+    const onLanded = await ada("echo 1 > third; agentq submit -m Third");
+    assert.doesNotMatch(repeated + stacked + onLanded, /takes along/);
+  }));
+
+test("a repair does not name its task's commits, even in another clone", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada("echo broken > bad.c; agentq submit -m Feature", 1);
+    await ben("save Other other; git push");
+    const own = await ada("agentq reopen 0; echo worse > bad.c; agentq submit -m Again", 1);
+    const other = await ben("agentq reopen 0; echo 'int x;' > bad.c; agentq submit -m Fix");
+    assert.doesNotMatch(own + other, /takes along/);
+  }));
+
+test("the tags that a squash leaves behind are named", () =>
+  withWorld(async ({ ada }) => {
+    await ada("git tag old; save Release version; git tag -am v1 v1; git pack-refs --all");
+    const text = await ada("git tag -am v2 v2; git tag v3; agentq submit");
+    assert.match(text, /^warning: the squash will leave the tags v1, v2, v3 off the branch/);
+    const merged = await ada("save Next version; git tag v4; agentq submit --merge");
+    assert.doesNotMatch(merged, /v4/);
+  }));
+
+test("a submit's output never lands, but another file of that name does", () =>
+  withWorld(async ({ ada, files, origin }) => {
+    // Only the binary has the shell's file descriptors.
+    async function redirected(script) {
+      const { status, text } = await ada.start(script).done;
+      assert.equal(status, 0, text);
+    }
+    await redirected("echo 1 > one; agentq submit -m One --json > result.json 2> log");
+    assert.match(await ada("cat log"), /left out log, result.json \(agentq's own output\)/);
+    await ada("echo 2 > two; agentq submit -m Two");
+    assert.deepEqual(files(), ["one", "two"]);
+
+    await ada("rm result.json; echo work > result.json; git add log; agentq submit -m Three");
+    await redirected("echo edit > one; agentq submit -m Four --json > result.json 2>> one");
+    assert.deepEqual(files(), ["log", "one", "result.json", "two"]);
+    assert.equal(git(origin, "show", "main:result.json", "main:one"), "work\nedit");
+  }));
+
+test("a node_modules fixture lands beside a tracked one, and installed folders stay out", () =>
+  withWorld(async ({ ada, files }) => {
+    const fixtures = ["test/one/node_modules/dep.js", "test/two/node_modules/dep.js"];
+    const installed = [
+      "node_modules/dep.js",
+      "web/node_modules/dep.js",
+      "test/app/node_modules/.package-lock.json",
+    ];
+    write(ada.dir, fixtures[0], "one\n");
+    await ada("save Fixture; git push");
+    for (const path of [fixtures[1], ...installed]) write(ada.dir, path, `${path}\n`);
+    await ada("agentq submit -m 'Add a test'");
+    assert.deepEqual(files(), fixtures);
+  }));
+
+test("the commands after conflict markers work as printed", () =>
+  withWorld(async ({ ada, titles }) => {
+    write(
+      ada.dir,
+      "list",
+      "<<<<<<< Updated upstream\none\n=======\ntwo\n>>>>>>> Stashed changes\n",
+    );
+    const refusal = await ada("agentq submit -m 'Add a list'", 1);
+    const [reopen] = /agentq reopen.*/.exec(refusal);
+    const [, commit, submit] = /then run `(.*?)` and `(.*?)`/.exec(refusal);
+    await ada(`${reopen}; echo both > list; ${commit}; ${submit}`);
+    assert.deepEqual(titles(), ["Add a list"]);
+  }));
