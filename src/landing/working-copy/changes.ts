@@ -23,10 +23,10 @@ import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { type Staged, type StageOptions, stageWorkTree } from "../../git/worktree/stage.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
+import { type OutputFile, withoutOwnOutput } from "../secrets/own-output.ts";
 import { type AccidentOptions, findAccidents } from "./accidents.ts";
-import { readUnignored } from "./left-out.ts";
+import { readOutputs, readUnignored } from "./left-out.ts";
 import { selector } from "./named-paths.ts";
-import { type OutputFile, withoutOwnOutput } from "./own-output.ts";
 import type { WorkingCopy } from "./state.ts";
 
 export interface ChangeOptions extends AccidentOptions, Pick<StageOptions, "selects" | "onBlob"> {
@@ -104,10 +104,10 @@ export function collectChanges(
   }
 
   const { entries: work, outputs } = withoutOwnOutput(
-    { gitDir, workTree },
+    workTree,
     index.entries,
     staged.entries,
-    options,
+    { ...options, earlier: readOutputs(gitDir) },
   );
   if (outputs.length > 0) {
     const paths = listPaths(outputs.map(({ path }) => path));

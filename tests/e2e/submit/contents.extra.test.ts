@@ -75,14 +75,15 @@ test("a node_modules fixture lands beside a tracked one, and installed folders s
 
 test("the commands after conflict markers work as printed", () =>
   withWorld(async ({ ada, titles }) => {
+    await ada("save Start list; git push");
     write(
       ada.dir,
       "list",
       "<<<<<<< Updated upstream\none\n=======\ntwo\n>>>>>>> Stashed changes\n",
     );
-    const refusal = await ada("agentq submit -m 'Add a list'", 1);
+    const refusal = await ada("agentq submit -m 'Edit the list'", 1);
     const [reopen] = /agentq reopen.*/.exec(refusal);
     const [, commit, submit] = /then run `(.*?)` and `(.*?)`/.exec(refusal);
     await ada(`${reopen}; echo both > list; ${commit}; ${submit}`);
-    assert.deepEqual(titles(), ["Add a list"]);
+    assert.deepEqual(titles(), ["Start", "Edit the list"]);
   }));

@@ -7,8 +7,16 @@ import { newEntry } from "../../git/checkout/checkout-plan.ts";
 import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
 import type { IndexEntry } from "../../git/index/index-format.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import type { AccidentOptions } from "./accidents.ts";
-import { readOutputs } from "./left-out.ts";
+
+interface OutputOptions {
+  /** The identities of the files that earlier commands wrote to. */
+  readonly earlier: ReadonlySet<string>;
+  readonly named?: readonly string[];
+  /** Leave out this command's files too. */
+  readonly cautious?: boolean | undefined;
+  /** The tracked files are about to be replaced, so their entries must describe them. */
+  readonly discards?: boolean;
+}
 
 export interface OutputFile {
   readonly path: string;
@@ -37,13 +45,12 @@ function outputInodes(): string[] {
  * @throws `io-error`
  */
 export function withoutOwnOutput(
-  { gitDir, workTree }: { readonly gitDir: string; readonly workTree: string },
+  workTree: string,
   indexed: readonly IndexEntry[],
   staged: readonly IndexEntry[],
-  { named = [], cautious, discards }: AccidentOptions,
+  { earlier, named = [], cautious, discards }: OutputOptions,
 ): { entries: readonly IndexEntry[]; outputs: OutputFile[] } {
   const current = cautious ? outputInodes() : [];
-  const earlier = readOutputs(gitDir);
   const outputs: OutputFile[] = [];
   if (current.length === 0 && earlier.size === 0) return { entries: staged, outputs };
   const files = openWorkTree(workTree);
