@@ -11,7 +11,6 @@ import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import type { TaskClaim } from "../../tasks/claim.ts";
 import { findHoldings, isMerge, orElse } from "../../tasks/holdings.ts";
 import { quoteTitle, ticketNumbers } from "../../tasks/naming.ts";
-import { type Task, taskState } from "../../tasks/task.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import type { Admitted } from "../admit/types.ts";
 import { configAt } from "../prepare/advice.ts";
@@ -41,17 +40,14 @@ export async function announceContents(
 /** Names the commits that the message does not describe, and that no task accounts for. */
 function otherCommits(
   context: Context,
-  { name, head, commits }: TaskClaim,
-  { request, namesOtherWork }: Prepared,
+  { head, commits }: TaskClaim,
+  { namesOtherWork }: Prepared,
 ): string | null {
   const clone = context.repository();
-  function isExpected(task: Task): boolean {
-    // A task without a ticket may come from a submit that failed before it could name anything.
-    if (task.name === name) return ticketNumbers(task).length > 0;
-    return taskState(task) === "waiting" || request.includes?.includes(task.head) === true;
-  }
+  // A task without a ticket may come from a submit that failed before it could name anything.
+  const submitted = tasksOf(context).list().filter((task) => ticketNumbers(task).length > 0);
   const search = { commits, history: cloneHistory(clone, null), rewritten: new Set<Oid>() };
-  const others = findHoldings(clone, tasksOf(context).list().filter(isExpected), search).fresh
+  const others = findHoldings(clone, submitted, search).fresh
     .filter((oid) => (namesOtherWork || oid !== head) && !isMerge(clone, oid));
   if (others.length === 0) return null;
   const named = others.map((oid) => {
