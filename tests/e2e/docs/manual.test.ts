@@ -79,6 +79,26 @@ test("every setting of agentq.json has a valid example", () => {
   assert.deepEqual(parseBranchConfig(new TextEncoder().encode(file)).warnings, []);
 });
 
+test("every whole example of agentq.json is safe to copy, and every part fits into one", () => {
+  const { requires, secrets } = initialSettings({ verify: [] }, null, false);
+  const examples = PAGES.filter((page) => page !== "CHANGELOG.md").flatMap((page) =>
+    [...read(page).matchAll(/^ *```jsonc?\n([^]*?)\n *```$/gm)].map(([, text]) => {
+      const isWhole = !text.trimStart().startsWith('"');
+      return { page, isWhole, shown: JSON.parse(isWhole ? text : `{${text}}`) };
+    })
+  ).filter(({ shown }) => Object.keys(shown).some((key) => key in branchConfigSchema.shape));
+  assert.ok(examples.some(({ isWhole }) => isWhole));
+  for (const { page, isWhole, shown } of examples) {
+    assert.ok(isWhole || !("requires" in shown), page);
+    const file = isWhole ? shown : { requires, secrets, verify: [{ run: "true" }], ...shown };
+    const config = parseBranchConfig(new TextEncoder().encode(JSON.stringify(file)));
+    assert.deepEqual(
+      [page, config.requires, config.secrets.guard, config.warnings, config.unknown],
+      [page, requires, "refuse", [], []],
+    );
+  }
+});
+
 test("the page about init shows the settings that it writes", () => {
   const [, shown] = /^```json\n([^]*?)\n```$/m.exec(read("docs/guides/setup.md"));
   assert.deepEqual(
