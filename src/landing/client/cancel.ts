@@ -162,7 +162,7 @@ async function cancelTicket(
     ? { schema: "agentq.cancel/1", ticket, cancelled: outcome === "cancelled" }
     : documentOfResult(outcome);
   if ((typeof outcome === "string" ? outcome : outcome.message.reason) === "cancelled") {
-    const warnings = await dependentsOfCancelled(context, session, ticket);
+    const warnings = await dependentsOfCancelled(context, session, ticket, context.progress.warn);
     for (const warning of warnings) context.progress.warn(warning);
     document = withWarnings(document, warnings);
   }

@@ -2,10 +2,10 @@
  * Finds submissions that contain a cancelled or dropped commit and would still land it. Nothing is fetched,
  * and a failure to read is ignored.
  */
+import type { Flags } from "../../../advice/command.ts";
 import { spell } from "../../../advice/spell.ts";
 import { isAncestor } from "../../../git/history/history.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { hasResult } from "../../chain/early.ts";
 import { nameOfTicket } from "../../chain/task-names.ts";
 import { readControl } from "../../lease/control.ts";
@@ -21,11 +21,15 @@ import { cloneOf, dropCommand } from "./record-clone.ts";
 /** How many waiting tickets are examined. */
 const MAX_TICKETS = 256;
 
-/** Returns warnings about the waiting tickets and outbox records that can land the commit of a cancelled ticket. */
+/**
+ * Returns warnings about the waiting tickets and outbox records that can land the commit of a cancelled ticket.
+ * @param onDoubt gets one warning about the later tickets whose history this machine lacks
+ */
 export async function dependentsOfCancelled(
   context: Context,
   session: LandingSession,
   ticket: number,
+  onDoubt?: (text: string) => void,
 ): Promise<string[]> {
   const { signal } = context;
   const { queue, snapshot } = session;
@@ -35,20 +39,25 @@ export async function dependentsOfCancelled(
       (await queue.chains.find("queue", snapshot.queue!, ticket, signal)).message;
     const { cancelled } = await readControl(queue, snapshot.lock, signal);
     const place = placeOfQueue(context, queue);
-    const isCarriedUnasked = context.repositoryOrNull() === null ||
-      policyOf(await requirementOf(context, session)) === "combine";
+    const isCarriedUnasked = policyOf(await requirementOf(context, session)) === "combine";
     const mayCarry = (other: Oid, includes: readonly Oid[] = []): boolean =>
       isCarriedUnasked || other === candidate || includes.includes(candidate);
+    const objects = session.origin.objects() ?? context.repositoryOrNull()?.objects;
+    const unknown: number[] = [];
     for (const { message: other } of await oldestTickets(queue, snapshot, MAX_TICKETS, signal)) {
       if (other.ticket === ticket || cancelled.includes(other.ticket)) continue;
       if (hasResult(snapshot, other.ticket)) continue;
       if (!mayCarry(other.candidate, other.agentq?.includes)) continue;
-      if (!contains(context.repositoryOrNull(), other.candidate, candidate)) continue;
+      const isCarrier = other.agentq?.after?.some(({ commit }) => commit === candidate) ||
+        contains(objects, other.candidate, candidate);
+      if (isCarrier === null && other.ticket > ticket) unknown.push(other.ticket);
+      if (!isCarrier) continue;
       const cancel = spell("cancel", other.ticket, queue.flags);
       warnings.push(
         warningFor(candidate, nameOfTicket(other), `To cancel that too, run ${cancel}`),
       );
     }
+    if (unknown.length > 0) onDoubt?.(doubtAbout(candidate, unknown, queue.flags));
     const kept = await (await outboxOrNull(context))?.list({ undelivered: true }) ?? [];
     const carriers = kept.filter((one) =>
       isForQueue(one, place) && mayCarry(one.candidate, one.includes)
@@ -91,7 +100,7 @@ function among(context: Context, records: readonly SubmissionRecord[], commit: O
 function recordContains(context: Context, record: SubmissionRecord, commit: Oid): boolean {
   try {
     const { repository, close } = cloneOf(context, record);
-    const found = contains(repository, record.candidate, commit);
+    const found = contains(repository?.objects, record.candidate, commit) === true;
     close();
     return found;
   } catch {
@@ -99,12 +108,22 @@ function recordContains(context: Context, record: SubmissionRecord, commit: Oid)
   }
 }
 
-function contains(clone: Repository | null, candidate: Oid, commit: Oid): boolean {
+/** Null if that history is not here. */
+function contains(objects: ObjectReader | undefined, candidate: Oid, commit: Oid): boolean | null {
+  if (candidate === commit) return true;
   try {
-    return clone === null ? candidate === commit : isAncestor(clone.objects, commit, candidate);
+    if (!objects?.has(candidate)) return null;
+    return objects.has(commit) && isAncestor(objects, commit, candidate);
   } catch {
-    return false; // The clone lacks that history.
+    return null;
   }
+}
+
+function doubtAbout(commit: Oid, [first, ...rest]: readonly number[], flags?: Flags): string {
+  const carriers = rest.length === 0 ? `ticket ${first}` : `ticket ${first} or a later one`;
+  const show = spell("show", first, { patch: true }, flags);
+  return `${commit.slice(0, 12)} may still land with ${carriers}, if that is built on it. ` +
+    `To see what ticket ${first} changes, run ${show}`;
 }
 
 const warningFor = (commit: Oid, carrier: string, remedy: string): string =>

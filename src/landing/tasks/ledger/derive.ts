@@ -177,6 +177,12 @@ export function deriveTasks(records: Records, repairsReverts = false): SharedTas
   return tasks;
 }
 
+/** The commits of the tickets below a landing. Under older rules, they land with it even if they were refused. */
+export function landedBelow({ row: { shared, after = [] }, last }: SharedTask): Oid[] {
+  if (shared || !last.landed) return [];
+  return after.filter(({ original }) => original === undefined).map(({ commit }) => commit);
+}
+
 /** A task that has stopped shares the fate of a later one that carries its commit. Returns those later ones. */
 function settleIncluded(tasks: readonly SharedTask[]): Map<SharedTask, SharedTask> {
   const carrying = new Map<Oid, SharedTask>();
@@ -189,7 +195,9 @@ function settleIncluded(tasks: readonly SharedTask[]): Map<SharedTask, SharedTas
       task.carrier = carrier.last.ticket;
       carriers.set(task, carrier);
     } else if (task.state !== "closed" && (!hasStopped || isTracked(task))) {
-      for (const commit of [task.last.candidate, ...task.row.includes ?? []]) {
+      for (
+        const commit of [task.last.candidate, ...task.row.includes ?? [], ...landedBelow(task)]
+      ) {
         if (carrying.get(commit)?.state !== "landed") carrying.set(commit, task);
       }
     }

@@ -1,7 +1,7 @@
 /** Which tasks must be derived together for their states to be right. It mirrors what derive.ts looks at. */
 import type { Oid } from "../../../git/types.ts";
 import { fateOf, isOnBranch } from "../task.ts";
-import { type Ledger, revertedTicket, type SharedTask } from "./derive.ts";
+import { landedBelow, type Ledger, revertedTicket, type SharedTask } from "./derive.ts";
 
 export const parentTickets = ({ rows }: SharedTask): number[] =>
   rows.flatMap(({ after = [] }) => after.map(({ ticket }) => ticket));
@@ -13,9 +13,10 @@ export function ticketsNamedBy(task: SharedTask): number[] {
 }
 
 /** The commits by which a task can carry another. */
-export const carriedCommits = ({ tickets, rows }: SharedTask): Oid[] => [
-  ...tickets.map(({ candidate }) => candidate),
-  ...rows.flatMap(({ includes = [] }) => includes),
+export const carriedCommits = (task: SharedTask): Oid[] => [
+  ...task.tickets.map(({ candidate }) => candidate),
+  ...task.rows.flatMap(({ includes = [] }) => includes),
+  ...landedBelow(task),
 ];
 
 /** The commits by which another task can carry this one. */
