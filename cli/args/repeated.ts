@@ -1,6 +1,7 @@
 /** Handles a flag that takes one value and was given several. */
 import type { Context } from "../context.ts";
 import type { Parsed } from "./parse.ts";
+import { spell } from "../../src/advice/spell.ts";
 
 /** Warns of each flag that loses a value. Returns the flags whose values were joined instead. */
 export async function resolveRepeats(
@@ -16,7 +17,7 @@ export async function resolveRepeats(
       // The values stay out of the warning, because they may hold credentials.
       context.progress.warn(
         `--${name} was given ${values.length} times, and only the last value counts.` +
-          (isMessage ? ' With "requires": "0.9" in agentq.json, each is a paragraph.' : ""),
+          (isMessage ? ` After ${spell("init", { upgrade: true })}, each is a paragraph.` : ""),
       );
     }
   }

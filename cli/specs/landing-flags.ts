@@ -101,7 +101,8 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     name: "verify-cmd",
     kind: "text",
     value: "CMD",
-    description: "a shell command to run on the merged files; the commit lands only if it exits 0",
+    description:
+      "a shell command that must pass at the top of a fresh checkout of the merged files",
   },
   {
     name: "verify-timeout",

@@ -144,7 +144,10 @@ test("a list keeps the branch's order even if it also merges by name", () => {
 
 test("older settings ignore any value of keepBoth, with a warning", () => {
   const parse = (more) => parseBranchConfig(Buffer.from(JSON.stringify({ ...SETTINGS, ...more })));
-  assert.match(parse({ requires: "0.8", keepBoth: 1 }).warnings[0], /"keepBoth".*"0\.9"/);
+  assert.match(
+    parse({ requires: "0.8", keepBoth: 1 }).warnings[0],
+    /"keepBoth".*agentq init --upgrade/,
+  );
   assert.throws(() => parse({ keepBoth: 1 }), { code: "pins-invalid" });
 });
 

@@ -25,6 +25,7 @@ import {
 } from "./config-schema.ts";
 import { repeatedKeys } from "./repeated-keys.ts";
 import { isEnabled, requiresAtLeast } from "./requires.ts";
+import { UPGRADE_COMMAND } from "./rules-advice.ts";
 
 export { branchConfigSchema };
 
@@ -223,7 +224,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
     warnings.push(`${CONFIG_FILE} has ${keys} more than once, and only the last counts.`);
   }
   if (data.localFiles && !requiresAtLeast({ requires: data.requires ?? null }, "0.5")) {
-    warnings.push('Older landers ignore "localFiles". Set "requires" to "0.5".');
+    warnings.push(`Older landers ignore "localFiles". To stop them, run ${UPGRADE_COMMAND}`);
   }
   const defaults = DEFAULT_CONFIG;
   const verifyTimeout = data.verifyTimeout ?? defaults.verifyTimeout;
@@ -321,7 +322,9 @@ function dropUnusableSettings(settings: Settings): string[] {
 function examineEarlyReview(settings: Settings): string[] {
   const warnings = dropMalformed(settings, "review");
   if (settings.review === undefined) return warnings;
-  return ['Older landers ignore "review", and land without approval. Set "requires" to "0.6".'];
+  return [
+    `Older landers ignore "review", and land without approval. To stop them, run ${UPGRADE_COMMAND}`,
+  ];
 }
 
 /** All landers of a queue must make the same merges. Returns the warnings. */
@@ -329,7 +332,7 @@ function dropEarlyKeepBoth(settings: Settings): string[] {
   const requires = typeof settings.requires === "string" ? settings.requires : null;
   if (settings.keepBoth === undefined || isEnabled({ requires }, "keepBoth")) return [];
   delete settings.keepBoth;
-  return [`"keepBoth" in ${CONFIG_FILE} is ignored. Set "requires" to "0.9".`];
+  return [`"keepBoth" in ${CONFIG_FILE} is ignored. To turn it on, run ${UPGRADE_COMMAND}`];
 }
 
 /** Older landers accept any value of a setting that they do not know, so it must not stop this one. Returns the warnings. */

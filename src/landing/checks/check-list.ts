@@ -126,7 +126,7 @@ const milliseconds = (seconds: number): number =>
   Math.max(1, Math.min(MAX_TIMEOUT_MS, Math.round(seconds * 1000)));
 
 const ownCommand = ({ verify_cmd }: TicketEntry["message"], config: BranchConfig): string | null =>
-  typeof verify_cmd === "string" && !config.verify.includes(verify_cmd) ? verify_cmd : null;
+  verify_cmd?.trim() && !config.verify.includes(verify_cmd) ? verify_cmd : null;
 
 /** The arguments are weave's. The base is a variable, so that the check's id does not depend on it. */
 function semCommand(checkers: unknown, seconds: number): string {

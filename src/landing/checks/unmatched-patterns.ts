@@ -8,6 +8,7 @@ import { type BranchConfig, CONFIG_FILE } from "./branch-config.ts";
 import type { Change } from "./check-list.ts";
 import { pathMatcher } from "./path-patterns.ts";
 import { requiresAtLeast } from "./requires.ts";
+import { UPGRADE_COMMAND } from "./rules-advice.ts";
 
 /** In a larger tree, the search gives up and reports nothing. */
 const MAX_FILES = 200_000;
@@ -75,7 +76,7 @@ function warningsAbout(
       ? [
         `Landers before 0.4 do not expand the braces in ${
           listed(withBraces)
-        }. Add "requires": "0.4" to ${CONFIG_FILE}.`,
+        }. To stop them, run ${UPGRADE_COMMAND}`,
       ]
       : [],
   ];

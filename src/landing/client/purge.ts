@@ -26,6 +26,7 @@ import { participantId } from "../submit/participant.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, flag } from "../call/options.ts";
 import { type LandingSession, openSession, workingRepository } from "../call/session.ts";
+import { UPGRADE_COMMAND } from "../checks/rules-advice.ts";
 
 export const OPTIONS = z.object({ apply: flag });
 
@@ -247,8 +248,8 @@ async function oldLanderWarnings(
   const config = await objects.withLazyFetch(() => branchConfigAt(objects, tip), signal)
     .catch((error) => isAgentqError(error, "pins-invalid") ? null : Promise.reject(error));
   return config?.stopsOldLanders && requiresAtLeast(config, "0.4") ? [] : [
-    "a lander older than 0.4 can land the removed commits again. To stop such landers, set " +
-    '"requires": "0.4" in agentq.json, and write a check as an object, such as "verify": [{"run": "npm test"}].',
+    "a lander older than 0.4 can land the removed commits again. To stop such landers, " +
+    `write a check in agentq.json as an object, such as "verify": [{"run": "npm test"}], and run ${UPGRADE_COMMAND}`,
   ];
 }
 

@@ -1,6 +1,6 @@
 /** `try`: merges, gates and checks a commit as a lander would, without writing to the origin. */
 import * as z from "zod/mini";
-import { spellReport } from "../../advice/spell.ts";
+import { spell, spellReport } from "../../advice/spell.ts";
 import { followLine } from "../call/line.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { NO_TIP } from "../chain/messages.ts";
@@ -118,7 +118,23 @@ export async function run(
     );
   if (elsewhere) warnings.push(elsewhere.warning);
   const begin = () => progress.update("running the checks");
-  return await report(await workspace.verify(ticket, tip, merge, signal, begin), {
+  const end = await workspace.verify(ticket, tip, merge, signal, begin);
+  if (end.verdict === "refused" && end.verify?.cmd === checked.verifyCmd) {
+    const { explainFailedCheck, OFFER_INSTALL } = await import(
+      "../submission/feedback/fresh-checkout.ts"
+    );
+    const verifyCmd = await explainFailedCheck(context, end.verify.cmd, [tip, candidate]);
+    const { drop, accept, allowProtected } = options;
+    const again = spell("try", {
+      candidate: options.candidate,
+      drop,
+      accept,
+      allowProtected,
+      verifyCmd,
+    });
+    if (verifyCmd) progress.line(`hint: ${OFFER_INSTALL}, run: ${again}`);
+  }
+  return await report(end, {
     tree: merge.tree,
     checks: checks.map(({ command }) => command),
     ...(elsewhere && { notRun: elsewhere.notRun }),

@@ -29,6 +29,8 @@ import { missingSandbox } from "../checks/sandbox.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { readingTip } from "../workspace/read-tip.ts";
 import { createWorkingObjects } from "../storage/working-objects.ts";
+import { isEnabled } from "../checks/requires.ts";
+import { describeOldestRules, howToGetRules } from "../checks/rules-advice.ts";
 
 export interface BranchCheckOptions {
   /** The clone, or null if there is none. Its objects are tried before the origin is asked. */
@@ -196,11 +198,27 @@ async function pinsChecks(
   const needs = needsChecks(length > 0 ? pins : localConfig(options.clone) ?? pins, options.clone);
   return [
     said,
+    ...rulesCheck(names.branchName, pins, localConfig(options.clone)),
     ...ineffective,
     ...needs,
     ...sandboxCheck(pins),
     ...signingCheck(pins, options.clone),
   ];
+}
+
+/** @param local stands in for a branch without `requires`, because the output of `init` has yet to land */
+function rulesCheck(branch: string, landed: BranchConfig, local: BranchConfig | null): Check[] {
+  const config = landed.requires === null ? local ?? landed : landed;
+  if (config.requires === null) {
+    return [check("rules", "warn", describeOldestRules(branch), howToGetRules(local !== null))];
+  }
+  if (!isEnabled(config, "extendedGuard") || config.secrets.guard === "refuse") return [];
+  return [check(
+    "rules",
+    "warn",
+    `${CONFIG_FILE} has "requires" without a guard that refuses, so a submit publishes a staged .env`,
+    `Set "secrets": { "guard": "refuse" } in ${CONFIG_FILE}, and submit it.`,
+  )];
 }
 
 /** Warns about programs and files that the checks need. Other machines may have them, so it is no failure. */

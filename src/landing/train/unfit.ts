@@ -16,6 +16,7 @@ import { type Fact, hasFailed, lacksProgram } from "./facts.ts";
 import { isOpen, type Open, type Train } from "./train.ts";
 import { isControl } from "./run-kind.ts";
 import type { TipDoubt } from "./tip.ts";
+import { WHERE_CHECKS_RUN } from "../checks/rules-advice.ts";
 
 /** A machine that seems to be the only one waits just long enough for an idle lander's next poll. */
 const LONE_WAIT_MS = 10_000;
@@ -67,7 +68,8 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
     };
   }
   if (!lacksProgram(found.failure)) return { state: "broken", finding: { ...found, on: "branch" } };
-  const hint = advice`Install what the check needs on a lander, or run ${
+  const place = found.check.by === "ticket" && !found.check.setup ? `${WHERE_CHECKS_RUN} ` : "";
+  const hint = advice`${place}Install what the check needs on a lander, or run ${
     command("land")
   } on a machine that has it. Then submit again.`;
   const message = `${why}, and no other machine has run the checks\n${report}`;

@@ -21,6 +21,9 @@ function setUp() {
   );
 }
 
+const RULES = "hint: main has the oldest rules, so refused, cancelled or another branch's work " +
+  "can land with a change. To guard against that, run agentq init --upgrade";
+
 const BAD = { bad: `${failures(1, 3000).join("\n")}\n` };
 
 async function output(agent, ...args) {
@@ -32,7 +35,7 @@ async function output(agent, ...args) {
 scenario("a landing says nothing about the failing ticket ahead of it", async () => {
   const [ada, ben] = setUp();
   agentCommit(ada, BAD);
-  assert.deepEqual(await output(ada, "submit", "--no-wait"), ["ticket 0: ID is queued"]);
+  assert.deepEqual(await output(ada, "submit", "--no-wait"), [RULES, "ticket 0: ID is queued"]);
   agentCommit(ben, { good: "x\n" });
   // Whether the ticket has to wait for a job slot depends on timing.
   const lines = (await output(ben, "submit")).filter((line) =>
@@ -51,12 +54,13 @@ scenario("a refusal takes 60 lines and names the command that has the rest", asy
   agentCommit(ada, BAD);
   assert.deepEqual(await output(ada, "submit"), [
     "queued ID as ticket 0",
+    RULES,
     "ticket 0: refused ID: verify command failed",
     ...[
       "building",
       ...failures(1, 28),
-      "[agentq: 2949 lines omitted]",
-      ...failures(2978, 3000),
+      "[agentq: 2950 lines omitted]",
+      ...failures(2979, 3000),
       "a required check in agentq.json exited 1: sh check.sh",
       "It ran on MACHINE, on commit ID. To reproduce it: agentq try --candidate ID",
       "… shortened; agentq show 0 prints more",
@@ -76,6 +80,7 @@ scenario("a ticket that is still queued says what it waits for", async () => {
   const lines = await output(ada, "submit", "--wait-timeout", "3");
   assert.deepEqual(lines.map((line) => line.replace(/\(.*paused.*\)/, "(PAUSED)")), [
     "queued ID as ticket 0",
+    RULES,
     "ticket 0: ID is still queued (PAUSED)",
     "  To keep waiting, run agentq wait 0 --wait-timeout 3",
   ]);

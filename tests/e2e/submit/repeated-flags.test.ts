@@ -30,7 +30,7 @@ scenario(
       assert.doesNotMatch(await ada(`echo a > a; agentq commit -m A ${lossless}`), /only the last/);
       assert.match(
         await ada(`echo '{"requires": "0.8"}' > agentq.json; agentq commit -m One -m Two`),
-        /--message was given 2 times.*"requires": "0.9"/,
+        /--message was given 2 times.*agentq init --upgrade/,
       );
       assert.equal(git(ada.dir, "log", "-1", "--format=%B"), "Two\n");
     }),

@@ -57,7 +57,10 @@ export async function resolveWith(
   const missing = [tip, theirs].filter((oid) => !repository.objects.has(oid));
   if (missing.length > 0) await session.origin.fetch(missing, repository.objects, { signal });
   if (!isEnabled(await requirementOf(context, session), "separateTasks")) {
-    throw nothingToResolve(task, '--with needs "requires": "0.6" in agentq.json');
+    throw nothingToResolve(
+      task,
+      `--with needs newer settings. To see how to upgrade, run ${spell("init", { upgrade: true })}`,
+    );
   }
   const merged = await mergeWithTicket(
     repository,

@@ -51,5 +51,7 @@ export async function reportEarlier(
   const again = spell("submit", submitFlags(request, context.repository().head().oid), {
     again: true,
   });
-  return await report(context, queued, landed ? document : { command: again, ...document });
+  // Scripts retry a failed check by this command, so an offer to install stays in the report.
+  const command = reason === REASONS.verify ? again : document.command ?? again;
+  return await report(context, queued, landed ? document : { ...document, command });
 }

@@ -27,6 +27,7 @@ import { requirementOf } from "../admit/requirement.ts";
 import { withNewSnapshot } from "../sharing/lookup.ts";
 import { offerToCombine } from "./combine.ts";
 import { ownFactsOf, recordOf, refusalFactsOf, stepFinder, withStep } from "./step.ts";
+import { withOfferToInstall } from "./own-check.ts";
 
 /** The result stands even if the record cannot be written. A later call reads it from the queue again. */
 function ignoreFailure(error: unknown): void {
@@ -129,7 +130,8 @@ export async function withTask(
   });
   const combine = step.do === "run" && isEnabled(requirement, "unseenRefusals") &&
     offerToCombine(tasksOf(context).list(), task);
-  return { ...withStep(document, step), giveUp, ...(combine && { combine }) };
+  const offered = result && await withOfferToInstall(context, task, document, result.message, step);
+  return { ...offered ?? withStep(document, step), giveUp, ...(combine && { combine }) };
 }
 
 /** Whether the worktree is on the refused commit, and had no other work when the refusal was first reported. */

@@ -22,6 +22,7 @@ import { isConnectionLost, saveOffline } from "./offline.ts";
 import { deliverOutbox, type Delivery } from "./saved.ts";
 import { withOutboxHint } from "./warnings.ts";
 import { nameOfTicket } from "../../chain/task-names.ts";
+import { carriesOtherWork, hintAtOldestRules } from "../feedback/oldest-rules.ts";
 
 /** Queues the request behind this clone's saved submissions. With `--offline`, a temporary failure is returned. */
 export async function deliver(
@@ -42,6 +43,8 @@ export async function deliver(
       });
     }
     if (earlier?.obstacle) throw earlier.obstacle;
+    // Delivery absorbs the records of the tasks that ride along.
+    const isUnguarded = !admission.requires && carriesOtherWork(admitted);
     const { ticket: entry, record, fresh } = await deliverAsTask(
       admitted,
       "push",
@@ -49,6 +52,9 @@ export async function deliver(
       ({ ticket }) => numberOf(ticket),
     );
     const ticket = numberOf(entry);
+    if (fresh && !admission.requires && (ticket === 0 || isUnguarded)) {
+      await hintAtOldestRules(context, session);
+    }
     (await configWarnings(context, session, request.candidate, ticket)).forEach(warn);
     await earlier?.rest?.().catch(namingTicket(ticket));
     if (options.noWait) await pruneOutbox(context, outbox, session, [record]);

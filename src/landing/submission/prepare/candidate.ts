@@ -29,6 +29,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { withFlags } from "../../tasks/inherit.ts";
 import { isRepairOf, reopenedTask } from "./task.ts";
 import { resolvingTask } from "../resolution/admit.ts";
+import { checkPlaceWarning } from "./check-place.ts";
 
 /** The default of `--verify-timeout`, in seconds. */
 export const VERIFY_TIMEOUT = 1800;
@@ -71,7 +72,7 @@ export async function prepareRequest(
   const { message, candidate, noVerify, verifyTimeout, createBranch } = options;
   const repository = context.repository();
   const terms = {
-    verifyCmd: options.verifyCmd ?? null,
+    verifyCmd: options.verifyCmd?.trim() === "" ? "" : options.verifyCmd ?? null,
     verifyTimeout,
     title: options.title ?? null,
     drops: options.drop,
@@ -87,6 +88,8 @@ export async function prepareRequest(
     ...worktreeOf(context),
   };
   checkRequest(terms);
+  const misplaced = terms.verifyCmd && checkPlaceWarning(repository.workTree, terms.verifyCmd);
+  if (misplaced) context.progress.warn(misplaced);
   await finishRebuild(repository, context.signal);
   if (message === undefined) {
     if (command === "try" && candidate !== undefined) await fetchSubmitted(context, candidate);

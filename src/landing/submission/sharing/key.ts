@@ -176,7 +176,7 @@ async function keyUnsupported(
   const withoutKey = spell("submit", submitFlags(request, context.repository().head().oid), {
     key: null,
   });
-  return new AgentqError("config-invalid", '--key needs "requires": "0.7" in agentq.json', {
+  return new AgentqError("config-invalid", "--key needs newer settings than the branch has", {
     hint: lacksSettings
       ? `The branch has no such file yet. To write one, run ${
         spell("init")
