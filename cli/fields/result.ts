@@ -92,6 +92,7 @@ export const RESULT: Descriptions = {
   "broken.failedOn":
     "The ids of the sites on which the branch has failed it. A site is a host with a state directory.",
   "broken.lastPass": "The last landing that passed the check, if one is known.",
+  "broken.passedOn": "The site on which that landing passed it.",
   "broken.count": "How many commits have bypassed the queue since then.",
   "broken.commits": "The newest of those commits.",
   "broken.commits.commit": "The commit's id.",

@@ -133,6 +133,7 @@ export const breakageSchema = z.object({
   check: text,
   failedOn: z.array(text),
   lastPass: nullableOid,
+  passedOn: z.optional(text),
   count,
   commits: z.array(z.object({ commit: oid, author: text, subject: text, isMerge: z.boolean() })),
   asked: z.object({ ticket: count, task: z.optional(text), who: text, at: number }),

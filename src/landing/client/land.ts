@@ -50,13 +50,14 @@ export async function run(
     await context.report({ schema: "agentq.flush/1", delivered: [], kept: failed });
   }
   const { watch, max, label } = options;
+  const runsChecks = options.jobs !== 0;
   const results: ResultDocument[] = [];
   const failures: unknown[] = [];
   let reported: Promise<unknown> | undefined;
   const lander: Parameters<typeof landQueue>[2] = {
     ...landerOptionsOf(context, { ...options, noDetach: true }, session),
     watch,
-    ...(watch && { beforeTurn: keepQueueing(context, session) }),
+    ...(watch && { beforeTurn: keepQueueing(context, session, runsChecks) }),
     ...(max !== undefined && { max }),
     onResult: (entry) => {
       const document = withStepOfNew(
@@ -72,8 +73,8 @@ export async function run(
     },
   };
   const landing = label === undefined
-    ? landAndRequeue(context, { ...session, snapshot }, lander, results)
-    : (await import("./labels/mod.ts")).landLabelled(context, session, lander, label);
+    ? landAndRequeue(context, { ...session, snapshot }, lander, results, runsChecks)
+    : (await import("./labels/mod.ts")).landLabelled(context, session, lander, label, runsChecks);
   const end = await landing.finally(() => reported);
   if (failures.length > 0) throw failures[0];
   if (end.why === "paused") {
@@ -91,13 +92,15 @@ async function landAndRequeue(
   session: LandingSession,
   lander: Parameters<typeof landQueue>[2],
   results: readonly ResultDocument[],
+  runsChecks: boolean,
 ): Promise<LandEnd> {
   for (;;) {
     const left = lander.max === undefined ? {} : { max: lander.max - results.length };
     const end = await landQueue(session.queue, session.snapshot, { ...lander, ...left });
     const isOver = end.why !== "idle" || results.length >= (lander.max ?? Infinity);
     if (isOver || !mayBeShared(session.snapshot)) return end;
-    if (await requeueReady(context, await withNewSnapshot(context, session)) === 0) return end;
+    const now = await withNewSnapshot(context, session);
+    if (await requeueReady(context, now, { runsChecks }) === 0) return end;
     session = await withNewSnapshot(context, session);
   }
 }
@@ -106,6 +109,7 @@ async function landAndRequeue(
 function keepQueueing(
   context: Context,
   session: LandingSession,
+  runsChecks: boolean,
 ): (snapshot: Snapshot) => Promise<void> {
   const deliver = keepDelivering(context, session);
   let [seen, seenAt] = ["", -Infinity];
@@ -115,7 +119,7 @@ function keepQueueing(
     // A claim can end without any change to the refs.
     if (systemClock.monotonic() - seenAt < (state === seen ? RETRY_MS : LOOK_MS)) return;
     [seen, seenAt] = [state, systemClock.monotonic()];
-    await requeueReady(context, { ...session, snapshot });
+    await requeueReady(context, { ...session, snapshot }, { runsChecks });
   };
 }
 

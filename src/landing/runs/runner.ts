@@ -6,9 +6,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
-import { nodeOs } from "../../platform/builtins.ts";
 import { systemClock } from "../../platform/clock.ts";
-import { hash } from "../../platform/hash.ts";
 import { GRACE_MS } from "../../platform/process/process.ts";
 import type { Job } from "./execute.ts";
 import { detach } from "./detach.ts";
@@ -16,6 +14,7 @@ import { execute } from "./execute.ts";
 import { labelOf } from "./labels.ts";
 import { type Lock, quietly } from "./locks.ts";
 import { newRunId, readLogFrom } from "./logs.ts";
+import { machineName, siteName } from "./machine-name.ts";
 import { openRunStore, type Reservation, type RunRecord, type RunStore } from "./run-store.ts";
 import { describeHolders, forgetHolder, nameHolder } from "./slot-holders.ts";
 import { openSlotQueue } from "./slot-queue.ts";
@@ -228,7 +227,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       return machine();
     },
     get site() {
-      return machineName([state, store()?.identity]);
+      return siteName(state, store()?.identity);
     },
     get detached() {
       return canDetach && store() !== null;
@@ -335,10 +334,4 @@ function releaseHandedOver({ job, release }: PreparedRun, reservation: Reservati
   reservation.release();
   quietly(release);
   quietly(() => fs.writeFileSync(inUse, "agentq runs a check in it\n"));
-}
-
-function machineName(parts: readonly unknown[]): string {
-  const host = nodeOs().hostname();
-  const readable = host.split(".")[0]!.replace(/[^\w-]/g, "").slice(0, 40) || "machine";
-  return `${readable}-${hash("sha256", JSON.stringify([host, ...parts])).slice(0, 8)}`;
 }

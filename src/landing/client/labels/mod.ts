@@ -33,6 +33,7 @@ export async function landLabelled(
   session: LandingSession,
   options: Parameters<typeof landQueue>[2],
   label: string,
+  runsChecks: boolean,
 ): Promise<LandEnd> {
   const { signal, progress } = context;
   const { origin, queue } = session;
@@ -110,7 +111,9 @@ export async function landLabelled(
   for (;;) {
     const end = await land(snapshot);
     const failure = await look();
-    if (end.why === "idle") await requeueReady(context, await withNewSnapshot(context, session));
+    if (end.why === "idle") {
+      await requeueReady(context, await withNewSnapshot(context, session), { runsChecks });
+    }
     snapshot = await readSnapshot(queue, signal);
     if (end.why === "idle" && snapshot.unacked > 0) continue;
     if (failure) throw failure;

@@ -65,6 +65,7 @@ async function looseRecords(context: Call<unknown>): Promise<SubmissionRecord[]>
 export function createSurveyor(
   context: Call<unknown>,
   rateLimitWaitMs: number,
+  runsChecks: boolean,
 ): () => Promise<Survey[]> {
   const calls = new Map<string, Call<unknown>>();
   const tried = new Set<string>();
@@ -76,7 +77,7 @@ export function createSurveyor(
     for (const [key, queue] of new Map(pending.map((one) => [queueKey(one), one]))) {
       const call = calls.get(key) ?? Object.assign(callOn(context, queue), { rateLimitWaitMs });
       calls.set(key, call);
-      const survey = await withQueueFlags(call, () => surveyQueue(call, key, tried));
+      const survey = await withQueueFlags(call, () => surveyQueue(call, key, tried, runsChecks));
       // Two names may lead to one queue.
       const known = surveys.flatMap(({ items }) => items.flatMap(({ task }) => task?.name ?? []));
       surveys.push({
@@ -93,6 +94,7 @@ async function surveyQueue(
   call: Call<unknown>,
   key: string,
   tried: Set<string>,
+  runsChecks: boolean,
 ): Promise<Survey> {
   const session = await openTaskQueue(call);
   const place = taskQueueOf(session.queue);
@@ -101,6 +103,14 @@ async function surveyQueue(
   );
   await noteRequirement(call, session, tasks);
   const facts = await readFacts(call, session, tasks);
+  const isStranded = [...facts.refusals.values()].some(({ tip, agentq }) =>
+    tip === facts.tip && agentq?.broken?.failedOn.length === 1
+  );
+  if (runsChecks && isStranded && facts.urgent === undefined) {
+    const { requeueReady } = await import("../../submission/sharing/ready.ts");
+    const queued = await requeueReady(call, session, { runsChecks, onlyDoubted: true });
+    if (queued > 0) return await surveyQueue(call, key, tried, false);
+  }
   const items: Item[] = [];
   for (const task of tasks) {
     const { ticket } = lastTicket(task);
@@ -109,7 +119,7 @@ async function surveyQueue(
     if (step.do === "requeue" && !tried.has(attempt)) {
       tried.add(attempt);
       await requeue(call, session, [task]);
-      return await surveyQueue(call, key, tried);
+      return await surveyQueue(call, key, tried, runsChecks);
     }
     items.push({ task, ticket, step });
   }

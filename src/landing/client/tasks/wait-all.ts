@@ -50,7 +50,9 @@ export async function waitForAll(
   const results: ResultDocument[] = [];
 
   for (let isFirst = true;; isFirst = false, session = await withNewSnapshot(context, session)) {
-    if (await requeueReady(context, session) > 0) session = await withNewSnapshot(context, session);
+    if (await requeueReady(context, session, { runsChecks: options.jobs !== 0 }) > 0) {
+      session = await withNewSnapshot(context, session);
+    }
     const { queue, snapshot } = session;
     let last = numberOf(snapshot.queue);
     while (last >= snapshot.next && hasResult(snapshot, last)) last--;

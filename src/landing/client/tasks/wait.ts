@@ -73,7 +73,12 @@ async function waitForOwn(
     ...options,
     waitTimeout: Math.max(0, deadline - systemClock.monotonic()) / 1000,
   });
-  const surveyAll = createSurveyor(context as Call<unknown>, options.waitTimeout * 1000);
+  const runsChecks = options.jobs !== 0 && options.waitTimeout > 0;
+  const surveyAll = createSurveyor(
+    context as Call<unknown>,
+    options.waitTimeout * 1000,
+    runsChecks,
+  );
   const landings: ResultDocument[] = [];
   let waiting: Waiting[] = [];
 

@@ -21,9 +21,21 @@ import { cancelIfClosed } from "../deliver/cancel.ts";
 import { ledgerFrom, mayBeShared } from "./lookup.ts";
 
 const REQUEUE = "requeue-";
+const SECOND_OPINION = `${REQUEUE}doubt-`;
+
+interface RequeueOptions {
+  /** The caller is going to run checks, so it also takes the tasks for which one other machine has blamed the branch. */
+  readonly runsChecks?: boolean;
+  /** It takes no other tasks. */
+  readonly onlyDoubted?: boolean;
+}
 
 /** Returns how many tasks got a ticket. A failure is only a warning, because the tasks stay open. */
-export async function requeueReady(context: Context, session: LandingSession): Promise<number> {
+export async function requeueReady(
+  context: Context,
+  session: LandingSession,
+  { runsChecks, onlyDoubted }: RequeueOptions = {},
+): Promise<number> {
   if (!mayBeShared(session.snapshot)) return 0;
   const { progress, signal } = context;
   let queued = 0;
@@ -33,12 +45,18 @@ export async function requeueReady(context: Context, session: LandingSession): P
     return null;
   }
   const ledger = await ledgerFrom(context, session).catch(warn);
+  const stranded = ledger?.tasks.filter(({ needs }) => needs === "branch") ?? [];
+  const isDoubted = runsChecks && stranded.length > 0 &&
+    await (await import("./second-opinion.ts")).needsSecondOpinion(context, session, stranded)
+      .catch(warn);
   for (const task of ledger?.tasks ?? []) {
-    if (task.needs !== "requeue" || !task.row.shared || liveClaim(task, Date.now())) continue;
+    const isReady = task.needs === "branch" ? isDoubted : task.needs === "requeue" && !onlyDoubted;
+    if (!isReady || !task.row.shared || liveClaim(task, Date.now())) continue;
     const ticket = await queueUnchanged(context, session, ledger!, task).catch(warn);
     if (ticket === null) continue;
+    const why = task.needs === "branch" ? ", because only one machine has blamed the branch" : "";
     progress.line(
-      `queued task ${task.number} ${quoteTitle(titleOfShared(task))} again`,
+      `queued task ${task.number} ${quoteTitle(titleOfShared(task))} again${why}`,
     );
     queued++;
   }
@@ -60,7 +78,9 @@ async function queueUnchanged(
     task.last.ticket,
     signal,
   );
-  if (task.state === "blocked" && message.agentq!.submission.startsWith(REQUEUE)) return null;
+  const prefix = task.needs === "branch" ? SECOND_OPINION : REQUEUE;
+  const hasOneTry = task.state === "blocked" || task.needs === "branch";
+  if (hasOneTry && message.agentq!.submission.startsWith(prefix)) return null;
   for (const { ticket, commit } of task.row.after ?? []) {
     const { landed, candidate } = ledger.taskOf(ticket)?.last ?? {};
     if (!landed || candidate !== commit && !await reaches(context, origin, candidate!, commit)) {
@@ -74,7 +94,7 @@ async function queueUnchanged(
     by: task.last.by,
   };
   // Every lander derives the same submission id.
-  const sender = { submission: REQUEUE + oid, submitter: participantId(), submittedAt: Date.now() };
+  const sender = { submission: prefix + oid, submitter: participantId(), submittedAt: Date.now() };
   const { objects } = await repositoryWith(context, session, [message.candidate]);
   const draft = { ...requestOf(message), follows, ...sender };
   const options = { clock: systemClock, objects, signal, since: snapshot.queueHead };

@@ -15,6 +15,7 @@ export function adviseOnBreakage(ticket: number, broken: Breakage): BrokenAdvice
   if (broken.asked.ticket === ticket) return askToRepair(broken, "Please repair the branch.");
   const command = spell("wait");
   const advice = [
+    ...doubtAbout(broken),
     `${whoWasAsked(broken)} was asked to repair the branch, so carry on with your work.`,
     `To queue this task again once the branch has moved, run ${command}`,
   ];
@@ -39,9 +40,11 @@ function askToRepair(broken: Breakage, request: string): BrokenAdvice {
   // The refused task's own check says nothing about a repair.
   const flags = { urgent: true, verifyCmd: null, verifyTimeout: null };
   const [only] = broken.count === 1 ? broken.commits.filter(({ isMerge }) => !isMerge) : [];
+  const doubt = doubtAbout(broken);
   const advice = [
-    request,
-    ...causesOf(broken),
+    ...doubt.length > 0
+      ? [...doubt, "Repair the branch only if that machine is not the cause."]
+      : [request, ...causesOf(broken)],
     `To begin the repair, run ${command}`,
     `Fix the failure, then run ${spell("submit", { message: "Repair the branch" }, flags)}`,
   ];
@@ -52,6 +55,18 @@ function askToRepair(broken: Breakage, request: string): BrokenAdvice {
   }
   advice.push(`Afterwards, or if the cause was an outage that has ended, run ${spell("wait")}`);
   return { broken: { ...broken, advice }, command };
+}
+
+/** Empty unless one machine fails what another has passed. */
+function doubtAbout({ failedOn, passedOn, lastPass, count }: Breakage): string[] {
+  if (!passedOn || !lastPass || count > 0) return [];
+  if (failedOn.length !== 1 || failedOn[0] === passedOn) return [];
+  return [
+    `Commit ${
+      short(lastPass)
+    } passed this check on ${passedOn}, and the branch has failed it only on ${failedOn[0]}.`,
+    "Look at that machine first: its variables, tools and services.",
+  ];
 }
 
 function causesOf({ lastPass, count, commits }: Breakage): string[] {

@@ -21,7 +21,7 @@ export interface Branch {
   readonly workspace: Workspace;
 }
 
-type Changes = Pick<Breakage, "lastPass" | "count" | "commits">;
+type Changes = Pick<Breakage, "lastPass" | "passedOn" | "count" | "commits">;
 
 const UNKNOWN: Changes = { lastPass: null, count: 0, commits: [] };
 
@@ -31,11 +31,11 @@ export async function sinceLastPass(
   signal: AbortSignal,
 ): Promise<Changes> {
   const { snapshot: { tip }, workspace } = branch;
-  const gaps = await gapsSincePass(branch, check, signal);
+  const { gaps, passedOn } = await gapsSincePass(branch, check, signal);
   if (gaps.length === 0) return UNKNOWN;
   try {
     const objects = await workspace.reading(tip!, signal);
-    const list = (): Changes => changesIn(objects, gaps);
+    const list = (): Changes => changesIn(objects, gaps, passedOn);
     return await workspace.withLazyFetch?.(list, signal) ?? list();
   } catch (error) {
     // What a force-push removed may be gone, and that must not hold up the refusal.
@@ -52,7 +52,7 @@ async function gapsSincePass(
   { chains, snapshot: { tip, done, early } }: Branch,
   check: Check,
   signal: AbortSignal,
-): Promise<Gap[]> {
+): Promise<{ gaps: Gap[]; passedOn?: string | undefined }> {
   const gaps: Gap[] = [];
   let upTo = tip!;
   let count = 0;
@@ -60,13 +60,13 @@ async function gapsSincePass(
     if (++count > MAX_RESULTS) break;
     if (!message.landed) continue;
     gaps.push([message.landed, upTo]);
-    if (hasLandedWith(message, check)) return gaps;
+    if (hasLandedWith(message, check)) return { gaps, passedOn: message.agentq?.run?.site };
     upTo = message.tip;
   }
-  return [];
+  return { gaps: [] };
 }
 
-function changesIn(objects: ObjectReader, gaps: readonly Gap[]): Changes {
+function changesIn(objects: ObjectReader, gaps: readonly Gap[], passedOn?: string): Changes {
   if (!gaps.every(([after, upTo]) => isAncestor(objects, after, upTo))) return UNKNOWN;
   const all = gaps.flatMap(([after, upTo]) => commitsBetween(objects, after, upTo));
   const commits = all.slice(0, MAX_LISTED).map((commit) => {
@@ -78,7 +78,7 @@ function changesIn(objects: ObjectReader, gaps: readonly Gap[]): Changes {
       isMerge: parsed.parents.length > 1,
     };
   });
-  return { lastPass: gaps.at(-1)![0], count: all.length, commits };
+  return { lastPass: gaps.at(-1)![0], ...(passedOn && { passedOn }), count: all.length, commits };
 }
 
 const firstLine = (text: string): string =>

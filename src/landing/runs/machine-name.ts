@@ -1,0 +1,13 @@
+/** The names under which a machine posts its runs. */
+import { nodeOs } from "../../platform/builtins.ts";
+import { hash } from "../../platform/hash.ts";
+
+export function machineName(parts: readonly unknown[]): string {
+  const host = nodeOs().hostname();
+  const readable = host.split(".")[0]!.replace(/[^\w-]/g, "").slice(0, 40) || "machine";
+  return `${readable}-${hash("sha256", JSON.stringify([host, ...parts])).slice(0, 8)}`;
+}
+
+/** The name that all clones with this host and state directory share. */
+export const siteName = (state: string | null, identity: string | undefined): string =>
+  machineName([state, identity]);
