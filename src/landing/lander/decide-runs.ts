@@ -66,8 +66,9 @@ export function planOf(
 /** Stops the runs that can no longer matter. */
 export function cleanUp({ now, branch, control }: View, work: Work, { horizon }: Plan): Action[] {
   const { train, machine, unposted } = work;
+  // Several machines make the same retry on purpose, so one that stopped it would start it again.
   const isClaimedElsewhere = (fact: Fact) =>
-    unposted.includes(fact) && now - fact.startedAt < work.graceMs * 2 &&
+    !isWarmRetry(fact) && unposted.includes(fact) && now - fact.startedAt < work.graceMs * 2 &&
     train.facts.some((one) => !one.local && isRunning(one) && one.subject.key === fact.subject.key);
   // A crowd has machines to spare for the runs behind a failure, which count if that was flaky.
   // A run that began after the refs were read may belong to a newer train.
@@ -129,7 +130,9 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
   const start: Action = { do: "start", span: maySaveRetry ? withInnerCars(whole) : whole, fresh };
   if (mode !== "shared") return withLock(view, [start]) ?? waitForLock(view);
   // Among neighbours, the job slot settles who runs it, which is cheaper than a race for the claim.
-  const actions: Action[] = isUncontested || machine.hasNeighbours
+  // That does not hold for a retry, which every idle machine wants.
+  const isSettledBySlot = machine.hasNeighbours && (machine.isAlone || !isWarmRetry(span));
+  const actions: Action[] = isUncontested || isSettledBySlot
     ? [start]
     : [claimOf(view, work, span), start];
   // A run in this process may kill it, and only the lock counts such deaths.
