@@ -2,7 +2,7 @@
  * Finds the waiting tickets that need no check to be refused. The lander's assembler has to refuse such a ticket in
  * two trains:
  *
- *     tip ── the waiting tickets that it contains ── ticket     nobody else's unchecked work is the cause
+ *     tip ── the waiting tickets that it stands on ─ ticket     nobody else's unchecked work is the cause
  *     tip ── all tickets ahead ───────────────────── ticket     no revert or new setting is about to save it
  */
 import { numberOf, type TicketEntry } from "../../chain/chain.ts";
@@ -46,7 +46,11 @@ export async function findDoomed(session: Session, state: QueueState): Promise<D
     const below: TicketEntry[] = [];
     for (const other of order.slice(0, order.indexOf(ticket))) {
       const commit = other.message.candidate;
-      if (await workspace.contains(ticket.message.candidate, commit, signal)) below.push(other);
+      // A ticket names the resolution that it stands on, but does not contain it.
+      const isNamed = ticket.message.agentq?.after?.some((one) => one.ticket === numberOf(other));
+      if (isNamed || await workspace.contains(ticket.message.candidate, commit, signal)) {
+        below.push(other);
+      }
     }
     return [...below, ticket];
   }
