@@ -93,7 +93,7 @@ export function describeFindings(
   const hasLosses = listed.some(({ rule }) => rule !== 1);
   return text([
     hasLosses
-      ? "The candidate drops committed changes (-: this line is missing, +: this line should be gone)."
+      ? `${describeLoss(db, findings)} (-: this line is missing, +: this line should be gone).`
       : "The candidate has unresolved conflicts.",
     ...listed.flatMap((finding) => [headline(db, finding), ...diffOf(finding)]),
     ...rest.length === 0 ? [] : [
@@ -107,6 +107,18 @@ export function describeFindings(
       "starts at the top of the repository.",
     ],
   ]);
+}
+
+/** Somebody may undo a landing by hand on purpose, and then has to recognize that in the report. */
+function describeLoss(db: ObjectReader, findings: readonly Finding[]): string {
+  if (findings.some(({ rule }) => rule !== 5)) return "The candidate drops committed changes";
+  const landings = findings.map(({ source }) => {
+    const oid = source!();
+    const message = commitMessage(parseCommit(db.read(oid).data, oid));
+    const ticket = /^Agentq-Ticket: (\d{1,15})$/m.exec(message)?.[1];
+    return ticket === undefined ? `commit ${short(oid)}` : `ticket ${ticket}`;
+  });
+  return `This change undoes the work of ${abridged(landings)}, so it needs your confirmation`;
 }
 
 function waysOut(listed: readonly Finding[], flags: Flags): Advice[] {
