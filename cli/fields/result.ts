@@ -104,6 +104,14 @@ export const RESULT: Descriptions = {
   "broken.dueAt":
     "When this ticket's agent is asked if no repair has come, in milliseconds since 1970.",
   "broken.advice": "What to do, as lines of text.",
+  changedMeanwhile:
+    "From `submit` and `wait`: up to five files that a failing log mentions, and that other tasks have changed since this one's base. It is no blame.",
+  "changedMeanwhile.path": "The file.",
+  "changedMeanwhile.how": "What the other task did to it. A rename is a removal and an addition.",
+  "changedMeanwhile.task": "That task's number, if it has one.",
+  "changedMeanwhile.ticket": "Its ticket.",
+  "changedMeanwhile.title": "Its title.",
+  "changedMeanwhile.hasLanded": "False while it is ahead in the queue.",
   unconfirmedFailure: "While queued: a check has failed, but the ticket may still land.",
   ...within("unconfirmedFailure", UNCONFIRMED_FAILURE),
   flaky: "Commands that failed and then passed on a retry.",

@@ -6,6 +6,7 @@ import type { Flags } from "../../src/advice/command.ts";
 import { callerFlags, spell } from "../../src/advice/spell.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import {
+  describeMeanwhile,
   describeUnconfirmed,
   HOST,
   REASONS,
@@ -79,13 +80,14 @@ export function describeResult(
       ? ["The check also fails on the branch without this task."]
       : [],
   ].map(escapeLine);
+  const meanwhile = describeMeanwhile(result.changedMeanwhile).map(escapeLine);
   switch (result.outcome) {
     case "queued":
       return `${task ?? `ticket ${ticket}: ${short(candidate)}`} is ${result.reason}` +
         (result.report === "" ? "" : ` (${escapeLine(result.report)})`) +
         target.map((line) => `\n  ${escapeLine(line)}`).join("") +
         (result.unconfirmedFailure
-          ? `\n${indent(unconfirmedLines(result.unconfirmedFailure)).trimEnd()}`
+          ? `\n${indent([...unconfirmedLines(result.unconfirmedFailure), ...meanwhile]).trimEnd()}`
           : "") +
         // Unlike a check, a merge does not go on between calls.
         (result.report.endsWith(": merging")
@@ -122,7 +124,7 @@ export function describeResult(
         : [`For the whole output, run ${spell("show", ticket!, { log: true })}`];
       const { body, steps } = splitReport(result);
       const advice = result.broken?.advice ?? result.advice ?? [];
-      log.unshift(...remarks, ...steps, ...advice.map(escapeLine));
+      log.unshift(...meanwhile, ...remarks, ...steps, ...advice.map(escapeLine));
       if (result.refusedBefore !== undefined && !result.decision) {
         log.unshift(
           "This commit was refused for the same reason before.",

@@ -6,7 +6,12 @@ export { describeAsked } from "../reports/activity.ts";
 export { summarize } from "../reports/costs/summary.ts";
 export { asSlowRun, liveRuns, type SlowRun, slowRunAhead, timeLeft } from "../reports/estimate.ts";
 export { shortenLog } from "../runs/excerpt.ts";
-export { describeUnconfirmed, MACHINE_IS_BUSY, type UnconfirmedFailure } from "../runs/labels.ts";
+export {
+  describeMeanwhile,
+  describeUnconfirmed,
+  MACHINE_IS_BUSY,
+  type UnconfirmedFailure,
+} from "../runs/labels.ts";
 export type { StepResult } from "../runs/step-schema.ts";
 export type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
 export { describeWindow } from "../tasks/ledger/window-text.ts";

@@ -131,7 +131,9 @@ async function step(
       const view = await observe(session, snapshot, lock, now, signal);
       if (view.work) {
         rememberFront(session, view.work);
-        await session.options.onTrain?.(view.work.train, session.tools!.board);
+        const { board, workspace } = session.tools!;
+        const branch = { chains: session.queue.chains, snapshot, workspace };
+        await session.options.onTrain?.(view.work.train, board, branch);
       }
       let next: Next = snapshot;
       for (const action of decide(view)) {

@@ -34,6 +34,10 @@ export function failureNames(lines: readonly string[]): string[] {
   return [...new Set(names)].sort();
 }
 
+/** The first line that names a failed test or file. */
+export const firstFailure = (log: string): string | undefined =>
+  log.split("\n").find((line) => failureNames([line]).length > 0)?.trim();
+
 const MAX_TESTS = 10;
 const MAX_NAME = 200;
 

@@ -1,4 +1,6 @@
 /** How messages name runs, and the waits for them. */
+import { groupBy } from "../../platform/group-by.ts";
+import { taskOrTicketName } from "../chain/task-names.ts";
 import type { RunSubject } from "./types.ts";
 
 const MAX_NAMED = 6;
@@ -59,3 +61,27 @@ const POINTS_TO_GIT = /(?<!\.)\bgit\b(?![+@])|^fatal: |\bshallow (clone|repo)|se
 /** The caveats that may explain a failure, given the failed command and its output. */
 export const caveatsFor = (caveats: readonly string[], failure: string): string[] =>
   caveats.filter((caveat) => caveat !== ONLY_RECENT || POINTS_TO_GIT.test(failure));
+
+export interface ChangedFile {
+  readonly path: string;
+  readonly how: "added" | "changed" | "removed";
+}
+
+/** A file that a failing log mentions, and that another task has changed since the failed one's base. */
+export interface OtherChange extends ChangedFile {
+  readonly task: number | null;
+  readonly ticket: number;
+  readonly title: string;
+  readonly hasLanded: boolean;
+}
+
+/** One sentence for each of the other tasks. */
+export function describeMeanwhile(changes: readonly OtherChange[] = []): string[] {
+  return [...groupBy(changes, ({ ticket }) => ticket).values()].map((files) => {
+    const { task, ticket, title, hasLanded } = files[0]!;
+    const name = `${taskOrTicketName(task ?? undefined, ticket)} ${JSON.stringify(title)}`;
+    const what = files.map(({ how, path }) => `${how} ${path}`).join(", ");
+    const state = hasLanded ? "" : " It has not landed yet, so keep waiting.";
+    return `Meanwhile ${name} ${what}.${state}`;
+  });
+}

@@ -12,7 +12,7 @@ import { charge } from "../outbox/wait-for-holder.ts";
 import { requirementOf } from "./admit/requirement.ts";
 import { relayWaiterWarnings } from "./background/warnings.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
-import type { UnconfirmedFailure } from "../runs/labels.ts";
+import type { OtherChange, UnconfirmedFailure } from "../runs/labels.ts";
 import type { Pipeline, Queued } from "./types.ts";
 import { leaveResolution, resolvedBy } from "./resolution/follow.ts";
 
@@ -25,6 +25,7 @@ export interface Awaited {
   /** This call refused the ticket without waiting. */
   readonly isPrompt?: boolean;
   readonly unconfirmedFailure?: UnconfirmedFailure | undefined;
+  readonly changedMeanwhile?: OtherChange[];
 }
 
 const willLand = ({ options, budget }: Pipeline): boolean =>
@@ -93,7 +94,14 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
         onNote: context.aside ?? context.progress.line,
       }),
   );
-  return { result, waitsFor, unconfirmedFailure: result ? undefined : await failure.current() };
+  if (result === null) {
+    const unconfirmedFailure = await failure.current();
+    return { result, waitsFor, unconfirmedFailure, changedMeanwhile: await failure.meanwhile() };
+  }
+  if (result.message.agentq?.blame !== "ticket") return { result, waitsFor };
+  const { changedUnderRefusal } = await import("./feedback/failure-causes.ts");
+  const changedMeanwhile = await changedUnderRefusal(context, queued, result, lander);
+  return { result, waitsFor, changedMeanwhile };
 }
 
 /** Whether a detached waiter takes the ticket of a background submit. Otherwise the submit starts the checks itself. */

@@ -1,25 +1,37 @@
 /** Follows the unconfirmed failure of the ticket that a call waits for. */
 import { isAgentqError } from "../../errors.ts";
 import { firstMark } from "../runs/excerpt.ts";
-import { describeUnconfirmed, type UnconfirmedFailure } from "../runs/labels.ts";
+import { firstFailure } from "../runs/failure-names.ts";
+import {
+  describeMeanwhile,
+  describeUnconfirmed,
+  type OtherChange,
+  type UnconfirmedFailure,
+} from "../runs/labels.ts";
 import type { Board } from "./board.ts";
-import type { Train } from "./train.ts";
+import type { Branch } from "./broken/since-last-pass.ts";
+import { changedMeanwhile } from "./meanwhile.ts";
+import { carsOf, type Train } from "./train.ts";
 import { type Suspicion, suspicionOf, unconfirmedFailure } from "./unconfirmed.ts";
 
 /** A failure that is settled sooner than this needs no notice before its result. */
 const NOTICE_AFTER_MS = 10_000;
 
-/** The tickets of a run whose failure is unconfirmed, and how long ago it failed. */
+/** The tickets of a run whose failure is unconfirmed, and how long ago it began. A retry takes as long again. */
 export interface Doubt extends Pick<UnconfirmedFailure, "first" | "last"> {
   readonly ageMs: number;
+  /** `awaitsOther`: the log mentions a file of a task ahead that has not landed. */
+  readonly involved?: { readonly awaitsOther: boolean };
 }
 
 export interface FailureWatch {
   /** Like `current`, without reading the report. */
   doubt(): Doubt | undefined;
-  see(train: Train, board: Board): Promise<void>;
+  see(train: Train, board: Board, branch?: Branch): Promise<void>;
   /** The failure in the last train that was seen. */
   current(): Promise<UnconfirmedFailure | undefined>;
+  /** What other tasks have changed among the files that its log mentions. */
+  meanwhile(): Promise<OtherChange[]>;
 }
 
 /** @param onNotice called once, when a failure has stayed unconfirmed for a while */
@@ -28,7 +40,8 @@ export function watchFailure(
   signal: AbortSignal,
   onNotice: (text: string) => void,
 ): FailureWatch {
-  let seen: { suspicion: Suspicion; board: Board } | null = null;
+  let seen: { suspicion: Suspicion; board: Board; train: Train; branch?: Branch } | null = null;
+  let examined = { key: "", changes: [] as OtherChange[] };
   let hasNotified = false;
 
   async function read(suspicion: Suspicion, board: Board): Promise<UnconfirmedFailure> {
@@ -39,25 +52,43 @@ export function watchFailure(
     return unconfirmedFailure(suspicion, report);
   }
 
+  async function meanwhile(): Promise<OtherChange[]> {
+    if (!seen?.branch?.workspace.changedFiles) return [];
+    const { suspicion, board, train, branch } = seen;
+    const own = train.places.find((place) => place.ticket.message.ticket === ticket)!;
+    const ahead = carsOf(train).filter(({ number }) => number < ticket);
+    const key = [suspicion.run.id, branch.snapshot.tip, ahead.at(-1)?.merge.commit].join();
+    if (key !== examined.key) {
+      const { report: log } = await read(suspicion, board);
+      const failed = { ticket: own.ticket.message, log, ahead };
+      examined = { key, changes: await changedMeanwhile(failed, branch, signal) };
+    }
+    return examined.changes;
+  }
+
+  let awaitsOther = false;
   return {
-    async see(train, board) {
+    async see(train, board, branch) {
       const suspicion = suspicionOf(train, ticket);
-      seen = suspicion && { suspicion, board };
-      if (!suspicion || hasNotified || board.age(suspicion.run.at) < NOTICE_AFTER_MS) return;
+      seen = suspicion && { suspicion, board, train, branch };
       // The failure of a batch says nothing about this ticket yet.
-      const { first, last } = unconfirmedFailure(suspicion, "");
-      if (first !== last) return;
+      const isAlone = suspicion !== null && suspicion.first === suspicion.run.subject.last;
+      const changes = isAlone ? await meanwhile() : [];
+      awaitsOther = changes.some(({ hasLanded }) => !hasLanded);
+      if (!isAlone || hasNotified || board.age(suspicion.run.at) < NOTICE_AFTER_MS) return;
       hasNotified = true;
       const failure = await read(suspicion, board);
-      onNotice(
-        [describeUnconfirmed(failure), firstMark(failure.report)].filter(Boolean).join(": "),
-      );
+      const line = firstFailure(failure.report) ?? firstMark(failure.report);
+      onNotice([describeUnconfirmed(failure), line].filter(Boolean).join(": "));
+      if (changes.length > 0) onNotice(describeMeanwhile(changes).join(" "));
     },
     doubt() {
       if (seen === null) return undefined;
       const { first, last } = unconfirmedFailure(seen.suspicion, "");
-      return { first, last, ageMs: seen.board.age(seen.suspicion.run.at) };
+      const ageMs = seen.board.age(seen.suspicion.run.startedAt);
+      return { first, last, ageMs, involved: { awaitsOther } };
     },
     current: async () => seen ? await read(seen.suspicion, seen.board) : undefined,
+    meanwhile,
   };
 }

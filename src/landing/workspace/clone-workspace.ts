@@ -3,8 +3,11 @@ import { parseCommit } from "../../git/objects/commit.ts";
 import { isAncestor } from "../../git/history/history.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../git/types.ts";
+import { listedDifferences } from "../../merge/listed-paths.ts";
+import { pathText } from "../../merge/state.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import { pipesPrepared, preparePipes } from "../../platform/process/pipes.ts";
+import type { ChangedFile } from "../runs/labels.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { branchConfigAt, readBranchConfig } from "../checks/branch-config.ts";
 import { admitChecks, type Change, listChecks, skippedChecks } from "../checks/check-list.ts";
@@ -159,6 +162,16 @@ export function createCloneWorkspace(
     }), signal);
   }
 
+  function changedFiles(from: Oid, to: Oid, signal: AbortSignal): Promise<ChangedFile[]> {
+    const treeOf = (commit: Oid): Oid => parseCommit(objects.read(commit).data, commit).tree;
+    const list = (): ChangedFile[] =>
+      listedDifferences(objects, treeOf(from), treeOf(to)).map(({ path, left, right }) => ({
+        path: pathText(path),
+        how: left.mode === 0 ? "added" : right.mode === 0 ? "removed" : "changed",
+      }));
+    return objects.withLazyFetch(list, signal);
+  }
+
   const checksOf: Runner["checksOf"] = async (ticket, base, tree, signal) => {
     const { config, proposed, paths } = await changeOf(base, tree, signal);
     return listChecks(ticket, config, proposed, paths);
@@ -217,6 +230,7 @@ export function createCloneWorkspace(
   return {
     isShallow: repository.objects.depth !== undefined,
     contains: guard(contains),
+    changedFiles: guard(changedFiles),
     merge: guard(merge),
     prefetch: guard(objects.ensure),
     reading: guard(reading),

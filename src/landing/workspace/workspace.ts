@@ -2,6 +2,7 @@
  * The interface between the lander and its machine: merging, running checks and walking history. The landing protocol
  * uses clones, worktrees and commands only through it, so it can be tested without them.
  */
+import type { ChangedFile } from "../runs/labels.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
@@ -21,6 +22,8 @@ export interface Verified {
 }
 
 export interface Workspace extends Integrator {
+  /** The files that differ between two commits, which may be merges of this workspace. Paths are text. */
+  changedFiles?(from: Oid, to: Oid, signal: AbortSignal): Promise<ChangedFile[]>;
   /** True when `ancestor` is `commit` or reachable from it. */
   contains(commit: Oid, ancestor: Oid, signal: AbortSignal): Promise<boolean>;
   /** Applies the branch's rules at `tip` and this lander's restrictions. Null means that the ticket may proceed. */

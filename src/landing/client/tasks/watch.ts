@@ -16,7 +16,7 @@ type Options = Parameters<typeof waitForOne>[1];
 /** How often a queue is read while it has nothing to land, in seconds. */
 const IDLE_POLL = 5;
 
-/** An agent's tool shows output only at the end, so a failure that stays unconfirmed for this long ends the call. */
+/** An agent's tool shows output only at the end, so an unconfirmed failure ends the call this long after its run began. */
 const FOREWARN_AFTER_MS = 30_000;
 
 export interface Waiting {
@@ -65,6 +65,8 @@ export async function untilNews(
     let failing: Task | null = null;
     function isFailing(doubt?: Doubt): boolean {
       if (!forewarns || !task || lastTicket(task).forewarned || !doubt) return false;
+      // Until the other task has landed, `reopen` would show nothing to fix.
+      if (doubt.involved?.awaitsOther) return false;
       const { first, last, ageMs } = doubt;
       const own = tickets.filter((one) => first <= one && one <= last);
       if (ageMs >= FOREWARN_AFTER_MS && own.length > last - first) failing = task;

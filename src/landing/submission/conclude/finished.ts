@@ -6,6 +6,7 @@ import { readSnapshot } from "../../chain/snapshot.ts";
 import { withWarnings } from "../../documents.ts";
 import { termsOf } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
+import type { Awaited } from "../await.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
 import { forgetReported } from "./cleanup.ts";
 import { suggestMerge, withCauses } from "./conflicts.ts";
@@ -25,11 +26,12 @@ export async function repairOrReport(
   pipeline: Pipeline,
   queued: Queued,
   result: ResultEntry,
-  isPrompt = false,
+  { isPrompt, changedMeanwhile }: Pick<Awaited, "isPrompt" | "changedMeanwhile"> = {},
 ): Promise<Conclusion> {
   const { context, warnings, warn } = pipeline;
   const { session, submitted } = queued;
   const document = await remember(context, queued, result, pipeline.options.offersReopen);
+  if (changedMeanwhile?.length) document.changedMeanwhile = changedMeanwhile;
   if (document.reason === REASONS.merge) {
     const mayRepair = isPrompt || !pipeline.options.noWait;
     const repair = mayRepair && await repairOf(pipeline, queued, document);

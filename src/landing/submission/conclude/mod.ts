@@ -11,16 +11,16 @@ import { withTask } from "./task.ts";
 export async function conclude(
   pipeline: Pipeline,
   queued: Queued,
-  { result, isPrompt, ...progress }: Awaited,
+  { result, ...progress }: Awaited,
 ): Promise<Conclusion> {
   if (result === null) return { document: await reportPending(pipeline, queued, progress) };
-  return await (await import("./finished.ts")).repairOrReport(pipeline, queued, result, isPrompt);
+  return await (await import("./finished.ts")).repairOrReport(pipeline, queued, result, progress);
 }
 
 async function reportPending(
   { context, options: { noWait }, warnings }: Pipeline,
   { session, ticket, outbox, records: [record], submitted }: Queued,
-  { waitsFor, unconfirmedFailure }: Omit<Awaited, "result">,
+  { waitsFor, unconfirmedFailure, changedMeanwhile }: Omit<Awaited, "result">,
 ): Promise<ResultDocument> {
   const { queue, snapshot } = session;
   async function fromQueue(): Promise<Pick<ResultDocument, "candidate" | "drops">> {
@@ -30,6 +30,7 @@ async function reportPending(
   const what = record ?? await fromQueue();
   let pending = documentOfQueued(what, ticket, noWait ? "queued" : "still queued", waitsFor);
   if (unconfirmedFailure) pending = { ...pending, unconfirmedFailure };
+  if (changedMeanwhile?.length) pending = { ...pending, changedMeanwhile };
   const outlook = noWait
     ? null
     : await (await import("./outlook.ts")).outlookOf(context, queue, ticket);

@@ -18,7 +18,8 @@ import { resultsSince } from "../../chain/early.ts";
 import { commandForReason } from "../../tasks/refusal/table.ts";
 import type { Queued } from "../types.ts";
 
-const hasOvertaken = ({ message }: ResultEntry): boolean => message.agentq?.overtook !== undefined;
+export const hasOvertaken = ({ message }: ResultEntry): boolean =>
+  message.agentq?.overtook !== undefined;
 
 /** Brings the clone and the local runs up to date with a result, and returns its document. */
 export async function concludeResult(

@@ -1,0 +1,81 @@
+/** Finds the tasks that have changed the files of a failing log under a ticket. It decides nothing about blame. */
+import { isAgentqError } from "../../errors.ts";
+import { isZeroOid } from "../../git/objects/object-format.ts";
+import type { Oid } from "../../git/types.ts";
+import { resultsInTime } from "../chain/landings.ts";
+import type { Ticket } from "../chain/messages.ts";
+import { taskNumberOf } from "../chain/task-names.ts";
+import { CONFIG_FILE } from "../checks/branch-config.ts";
+import type { OtherChange } from "../runs/labels.ts";
+import { mentionedIn } from "./mentioned-files.ts";
+import type { Branch } from "./broken/since-last-pass.ts";
+import type { Car } from "./cars.ts";
+import { MAX_RESULTS } from "./past-results.ts";
+
+const MAX_CHANGES = 5;
+const MAX_TITLE = 100;
+
+export interface FailedTicket {
+  readonly ticket: Ticket;
+  readonly log: string;
+  /** The unlanded tickets that it was checked with. */
+  readonly ahead: readonly Car[];
+}
+
+/** What one ticket does to the branch. */
+interface BranchMove extends Omit<OtherChange, "path" | "how"> {
+  readonly candidate: Oid;
+  readonly from: Oid | null;
+  readonly to: Oid;
+}
+
+/** Removals come first, and then the newest changes. They only explain, so there are none after an error. */
+export async function changedMeanwhile(
+  failed: FailedTicket,
+  branch: Branch,
+  signal: AbortSignal,
+): Promise<OtherChange[]> {
+  const { workspace } = branch;
+  if (!workspace.changedFiles) return [];
+  const { candidate: own, agentq } = failed.ticket;
+  const isMentioned = mentionedIn(failed.log);
+  const changes: OtherChange[] = [];
+  try {
+    for await (const { candidate, from, to, ...other } of movesBefore(failed, branch, signal)) {
+      if (other.hasLanded && await workspace.contains(own, to, signal)) break;
+      const isBelow = agentq?.after?.some(({ ticket }) => ticket === other.ticket);
+      if (isBelow || from === null || isZeroOid(from)) continue;
+      // Every report names the settings.
+      const files = (await workspace.changedFiles(from, to, signal))
+        .filter(({ path }) => path !== CONFIG_FILE && isMentioned(path));
+      if (files.length === 0 || await workspace.contains(own, candidate, signal)) continue;
+      const title = other.title.slice(0, MAX_TITLE).toWellFormed();
+      for (const file of files) changes.push({ ...other, ...file, title });
+    }
+  } catch (error) {
+    if (signal.aborted || !isAgentqError(error)) throw error;
+    return [];
+  }
+  const rank = ({ how }: OtherChange): number => how === "removed" ? 0 : 1;
+  return changes.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_CHANGES);
+}
+
+/** Newest first. */
+async function* movesBefore(
+  { ahead }: FailedTicket,
+  { chains, snapshot: { done, early } }: Branch,
+  signal: AbortSignal,
+): AsyncGenerator<BranchMove> {
+  for (const { ticket: { message }, base, merge } of ahead.toReversed()) {
+    const { ticket, candidate, agentq } = message;
+    const [task, title] = [taskNumberOf(message) ?? null, agentq?.title || agentq?.subject || ""];
+    yield { task, ticket, title, hasLanded: false, candidate, from: base, to: merge.commit };
+  }
+  let count = 0;
+  for await (const { message } of resultsInTime(chains, done, early, signal)) {
+    if (++count > MAX_RESULTS) return;
+    const { ticket, candidate, tip, landed, agentq } = message;
+    const [task, title] = [agentq?.number ?? null, agentq?.subject ?? ""];
+    if (landed) yield { task, ticket, title, hasLanded: true, candidate, from: tip, to: landed };
+  }
+}

@@ -1,0 +1,56 @@
+/** When two tasks collide, the agent hears with whom. */
+import assert from "node:assert/strict";
+import { scenario } from "../harness/scenario.ts";
+import { container, hintAfter, SUBMIT } from "../shared-tasks/steps.ts";
+import { withWorld } from "../submit/world.ts";
+
+const story = (name, body) => scenario(name, () => withWorld(body));
+
+story("a refusal names the task that removed a file", async ({ ada, ben, server, titles }) => {
+  const enter = container("job", `${server.url}/origin.git`);
+  await ada("echo 'extern int x;' > old.h; agentq submit -m Header");
+  await ben(enter);
+  await ada("mv old.h new.h; agentq submit -m Rename; save Other other; agentq submit");
+  const text = await ben(`${enter}; echo '#include "old.h"' > use.c; agentq submit -m Use`, 1);
+  assert.match(text, /Meanwhile task 1 "Rename" removed old\.h\.\n/);
+  const { results: [result] } = JSON.parse(await ben(`${enter}; agentq wait --json --quiet`, 1));
+  assert.deepEqual([result.blame, result.changedMeanwhile], ["ticket", [
+    { path: "old.h", how: "removed", task: 1, ticket: 1, title: "Rename", hasLanded: true },
+  ]]);
+  await ben(`${enter}; ${result.command}; test ! -e old.h; sed -i s/old/new/ use.c; agentq submit`);
+  assert.equal(titles().at(-1), "Use");
+});
+
+for (const landed of [0, 2]) {
+  story(
+    `a stack above a resolution hears of its conflict, with ${landed} results`,
+    async (world) => {
+      const { ada, ben } = world;
+      await ada("save Files one two; git push -q");
+      await ben("git pull -q");
+      await ada(`save First one; ${SUBMIT}; agentq start`);
+      const offer = await ben(`save Second one; ${SUBMIT}`);
+      await ada(`save Rival two; ${SUBMIT}`);
+      await ben(`${hintAfter("To resolve", offer)}; echo both > one; ${SUBMIT}`);
+      if (landed > 0) await ada(`agentq land --max ${landed}`);
+      const text = await ben(`save Lower two; ${SUBMIT}`);
+      assert.match(text, /conflicts in two with task 2 "Rival"/);
+      await ben(`save Upper three; ${SUBMIT}`);
+      assert.equal((await ada.json("status 5")).state, "queued");
+      await ben(`${hintAfter("To resolve", text)}; echo both > two; ${SUBMIT}; agentq wait`);
+      assert.equal(
+        await ada("git fetch -q; git show origin/main:one origin/main:two"),
+        "both\nboth\n",
+      );
+      assert.equal(world.titles().at(-1), "Upper");
+    },
+  );
+}
+
+story("a change that undoes a landing by hand is asked to confirm that", async ({ ada, files }) => {
+  await ada("echo 'int bug;' > bug.c; agentq submit -m Bug");
+  const text = await ada("rm bug.c; echo note > note; agentq submit -m Tidy", 1);
+  assert.match(text, /This change undoes the work of ticket 0/);
+  await ada(hintAfter("If this is intended", text));
+  assert.deepEqual(files(), ["note"]);
+});
