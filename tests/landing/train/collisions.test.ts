@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { watchFailure } from "../../../src/landing/train/watch-failure.ts";
+import { size } from "../../helpers/size.ts";
 import { createFleet } from "./fleet.ts";
 
 const SETTINGS = { requires: "0.9", stopsOldLanders: true, parallel: 8, batch: 16, retries: 1 };
@@ -35,7 +36,7 @@ test("a failure is as old as its run, and waits for the other task to land", asy
 });
 
 test("machines with several waiters start a retry at most once", async () => {
-  for (const seed of [1, 2, 3]) {
+  for (const seed of size([1], [1, 2, 3])) {
     const fleet = createFleet(seed, SETTINGS);
     const clock = fleet.world.clock("test");
     await fleet.run(Promise.all([..."abcdef"].map(async (name, index) => {
