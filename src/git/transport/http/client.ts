@@ -33,6 +33,7 @@ export interface HttpResponse {
 
 export interface HttpClient {
   request(request: HttpRequest): Promise<HttpResponse>;
+  /** Ends the idle connections now, and each of the others after its response. */
   close(): void;
 }
 
@@ -66,6 +67,7 @@ export function createHttpClient(options: ClientOptions): HttpClient {
   const idle = new Map<string, Held & { until: number }>();
   /** Servers that closed a keep-alive connection before its second use. */
   const closesEarly = new Set<string>();
+  let isClosed = false;
 
   /** Records that an idle connection was closed. */
   function closed({ origin }: URL, { served }: Held): void {
@@ -110,8 +112,10 @@ export function createHttpClient(options: ClientOptions): HttpClient {
       clearTimeout(timer);
       request.signal?.removeEventListener("abort", onAbort);
       const { origin } = request.url;
-      if (reusable && connection.usable() && !closesEarly.has(origin)) {
+      if (reusable && !isClosed && connection.usable() && !closesEarly.has(origin)) {
         const until = performance.now() + keepMs;
+        // Simultaneous requests each have a connection, and only one is kept.
+        idle.get(origin)?.connection.destroy();
         idle.set(origin, { ...held, served: served + 1, until });
       } else connection.destroy();
     };
@@ -174,6 +178,7 @@ export function createHttpClient(options: ClientOptions): HttpClient {
       }
     },
     close() {
+      isClosed = true;
       for (const { connection } of idle.values()) connection.destroy();
       idle.clear();
     },
