@@ -199,8 +199,11 @@ export interface Origin {
    * asked again after a push.
    */
   shallow?(signal?: AbortSignal): Promise<readonly Oid[]>;
-  /** The user name and password that the HTTP server accepts for a push, or null if none is used. */
-  login?(signal?: AbortSignal): Promise<Login | null>;
+  /**
+   * The user name and password that the HTTP server accepts for a push, or null if none is used. With `fresh`, the
+   * server is asked again, which replaces an expired token.
+   */
+  login?(signal?: AbortSignal, options?: { readonly fresh?: boolean }): Promise<Login | null>;
   /** Direct access to the objects of an origin on disk, else null. */
   objects(): ObjectReader | null;
   /** Fetches `wants` and everything they reach that `into` lacks. */

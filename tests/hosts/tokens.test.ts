@@ -118,3 +118,16 @@ test("gh's variable, then its login, serve git and the API", async () => {
   assert.deepEqual(await tokensSent(env), only("right"));
   assert.deepEqual(await tokensSent({ ...env, GH_HOST: host }), only("old", "right"));
 });
+
+test("AGENTQ_TOKEN follows the URL's token, but only if that is rejected", async () => {
+  const sent = (own: string, login: string) => tokensSent({ AGENTQ_TOKEN: own }, {}, login);
+  assert.deepEqual(await sent("other", "x-access-token:right@"), only("right"));
+  assert.deepEqual(await sent("right", "x-access-token:old@"), only("old", "right"));
+  assert.deepEqual((await sent("right", "old:x-oauth-basic@")).byApi, ["old", "right"]);
+});
+
+test("a helper whose token has just been replaced is asked again", async () => {
+  const helper = `!f() { [ $1 = get ] || return 0; echo username=x-access-token
+    if [ -s asked ]; then : >asked; echo password=right; else echo >asked; echo password=old; fi; }; f`;
+  assert.deepEqual(await tokensSent({}, { "credential.helper": helper }), only("old", "right"));
+});

@@ -6,7 +6,7 @@
  * A lookup of one value searches from the left and stops at the first match. All values of a key are listed
  * from the right, as in git, so the last one wins.
  */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Input } from "../../platform/fs/inputs.ts";
 import { commandEntries } from "./config-command.ts";
 import { type ConfigEntry, normalizeKey, parseBoolean, parseInteger } from "./config-file.ts";
@@ -38,6 +38,8 @@ export interface GitConfig {
   entries(): readonly ConfigValue[];
   /** The files that the configuration is read from, or null if they include others. */
   inputs(): readonly Input[] | null;
+  /** The configuration as its files are now, or null if they have become unreadable. This object does not change. */
+  reread?(): GitConfig | null;
 }
 
 const LEVELS: readonly ConfigLevel[] = ["system", "global", "local", "worktree", "command"];
@@ -142,5 +144,16 @@ export function openConfig(sources: ConfigSources): GitConfig {
       LEVELS.flatMap(level).some(({ key }) => /^include(if\..*)?\.path$/s.test(key))
         ? null
         : LEVELS.flatMap((name) => filesOf(name, sources, env)).map((path) => ["text", path]),
+    reread: () => {
+      const repository = sources.repository && { ...sources.repository, local: undefined };
+      const current = openConfig({ ...sources, repository });
+      try {
+        current.entries();
+        return current;
+      } catch (error) {
+        if (!isAgentqError(error)) throw error;
+        return null;
+      }
+    },
   };
 }

@@ -14,7 +14,13 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { type GitConfig, openConfig } from "../config/config.ts";
 import { promisorOf } from "../objects/missing-blobs.ts";
 import type { RateLimitOptions } from "./protocol/rate-limit.ts";
-import { parseRemoteUrl, redactUrl, type RemoteLocation, resolveRemote } from "./remote.ts";
+import {
+  parseRemoteUrl,
+  redactUrl,
+  type Remote,
+  type RemoteLocation,
+  resolveRemote,
+} from "./remote.ts";
 import type { Repository } from "../repository/repository.ts";
 import type { Dial } from "./stream/channel.ts";
 import type { ObjectFormat, Oid, Origin } from "../types.ts";
@@ -141,7 +147,8 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
   const base = options.base ?? repository?.workTree ?? repository?.gitDir ?? process.cwd();
   const remote = resolveRemote(config, nameOrUrl, base, options.reading);
   // Reads and pushes must use the same URL, because the compare-and-swap depends on what was read.
-  const url = options.reading ? remote.fetchUrl : remote.pushUrl;
+  const urlOf = ({ fetchUrl, pushUrl }: Remote): string => options.reading ? fetchUrl : pushUrl;
+  const url = urlOf(remote);
   const location = parseRemoteUrl(url, base, env);
   const printable = nameOf(url, location);
   const localHaves = () => repository ? clonesOwnCommits(repository) : [];
@@ -183,6 +190,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         timeouts: options.timeouts ?? {},
         limiter: await newLimiter(),
         remote: remote.name,
+        urlIn: (current) => urlOf(resolveRemote(current, nameOrUrl, base, options.reading)),
         ...shown,
         localHaves,
       });

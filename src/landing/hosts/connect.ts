@@ -2,7 +2,7 @@
 import process from "node:process";
 import * as z from "zod/mini";
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import { openConfig } from "../../git/config/config.ts";
+import { type GitConfig, openConfig } from "../../git/config/config.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { createRateLimiter } from "../../git/transport/protocol/rate-limit.ts";
 import { resolveRemote } from "../../git/transport/remote.ts";
@@ -46,7 +46,8 @@ export async function findHost(
   const config = clone?.config ?? openConfig({ repository: null });
   const base = clone?.workTree ?? clone?.gitDir ?? process.cwd();
   const remote = resolveRemote(config, caller.remote, base);
-  const options = { config, env: process.env, base, remote: remote.name };
+  const urlIn = (current: GitConfig): string => resolveRemote(current, caller.remote, base).pushUrl;
+  const options = { config, env: process.env, base, remote: remote.name, urlIn };
   const address = addressOf(remote.pushUrl, options);
   if (address === null) return null;
   const wire = openWire(address.url, options);

@@ -5,19 +5,20 @@ import { authorization, type Credential } from "../../git/transport/http/authori
 import type { ConnectOptions } from "../../git/transport/http/connect.ts";
 import {
   type FoundCredential,
-  givenCredential,
+  givenCredentials,
   OWN_TOKEN,
   storedCredentials,
 } from "../../git/transport/http/credentials.ts";
 import { hostTokens } from "../../git/transport/http/host-tokens.ts";
+import { rereadSettings } from "../../git/transport/http/reread.ts";
 import { noteSent } from "../../git/transport/redaction.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { HOST_NAMES, type HostKind, PERMISSIONS } from "./host.ts";
-import type { Wire } from "./wire.ts";
+import { configuredHeaders, type Wire } from "./wire.ts";
 
 /**
  * Hosts answer 404 to an anonymous request for a private repository, so no request goes without a credential.
- * After a 401 the search starts again, because a helper may have renewed its token. Helpers are not told to
+ * After a 401 the search starts again, because a token may have been renewed. Helpers are not told to
  * erase anything, since git may accept a password that the API does not.
  */
 export function withLogin(
@@ -31,15 +32,18 @@ export function withLogin(
 
   async function* credentials(signal: AbortSignal): AsyncGenerator<FoundCredential> {
     if (accepted) yield accepted;
-    const given = givenCredential(home, options.env, options.config);
-    if (given?.source === OWN_TOKEN) yield given;
-    if (wire.authorization) {
-      yield { ...fromHeader(wire.authorization), source: "http.extraHeader" };
+    const { url, config } = rereadSettings(home, options);
+    const given = givenCredentials(url, options.env, config);
+    if (given[0]?.source === OWN_TOKEN) yield given[0];
+    const header = configuredHeaders(config, url).authorization;
+    if (header) {
+      yield { ...fromHeader(header), source: "http.extraHeader" };
+      yield* given.filter(({ source }) => source === OWN_TOKEN);
       return;
     }
-    if (given) yield given;
-    yield* hostTokens(home, { ...options, signal });
-    yield* storedCredentials(home, { ...options, problems: [], signal });
+    yield* given;
+    yield* hostTokens(url, { ...options, signal });
+    yield* storedCredentials(url, { ...options, config, problems: [], signal });
   }
 
   return async (request, signal) => {

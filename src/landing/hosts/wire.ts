@@ -1,6 +1,7 @@
 /** Exchanges JSON with a host, under git's proxy, TLS and header settings for the remote. It follows no redirect. */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
+import type { GitConfig } from "../../git/config/config.ts";
 import { createHttpClient } from "../../git/transport/http/client.ts";
 import { type ConnectOptions, connector } from "../../git/transport/http/connect.ts";
 import { extraHeaders } from "../../git/transport/http/extra-headers.ts";
@@ -30,8 +31,6 @@ export interface Reply {
 }
 
 export interface Wire {
-  /** The Authorization of `http.extraHeader`, which `send` does not add by itself. */
-  readonly authorization: string | null;
   send(request: Request, signal: AbortSignal): Promise<Reply>;
   close(): void;
 }
@@ -46,17 +45,23 @@ export function downloadLog(
   return wire.send({ method: "GET", url: url.href, isLog: true }, signal).finally(wire.close);
 }
 
+/** The headers of `http.extraHeader`, by their names in lower case. */
+export function configuredHeaders(config: GitConfig, url: URL): Record<string, string> {
+  return Object.fromEntries(
+    extraHeaders(httpSettings(config, url).all("extraHeader"))
+      .flatMap(([name, value]) => value === null ? [] : [[name.toLowerCase(), value]]),
+  );
+}
+
 export function openWire(home: URL, options: ConnectOptions, hasExtraHeaders = true): Wire {
   const client = createHttpClient({
     connect: connector(home, options, { connectMs: 30_000, idleMs: 120_000 }),
     totalMs: 120_000,
   });
-  const { authorization = null, ...configured } = Object.fromEntries(
-    extraHeaders(hasExtraHeaders ? httpSettings(options.config, home).all("extraHeader") : [])
-      .flatMap(([name, value]) => value === null ? [] : [[name.toLowerCase(), value]]),
-  );
+  const configured = hasExtraHeaders ? configuredHeaders(options.config, home) : {};
+  // The login decides when to send that header.
+  delete configured.authorization;
   return {
-    authorization,
     async send({ method, url, headers, body, isLog }, signal) {
       const response = await client.request({
         method,

@@ -3,10 +3,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { commandEntries } from "../../git/config/config-command.ts";
+import type { ConfigEntry } from "../../git/config/config-file.ts";
 import type { Repository } from "../../git/repository/repository.ts";
+import { decode } from "../../git/transport/http/credential-bytes.ts";
 import { givenCredential } from "../../git/transport/http/credentials.ts";
-import { parseRemoteUrl, resolveRemote } from "../../git/transport/remote.ts";
+import { parseRemoteUrl, type RemoteLocation, resolveRemote } from "../../git/transport/remote.ts";
 import type { Login, Origin } from "../../git/types.ts";
+import { throwIfAborted } from "../../platform/clock.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { withoutSecrets } from "../secrets/redactor.ts";
 import { isInstalled } from "../checks/sandbox.ts";
@@ -78,8 +81,21 @@ export async function uploadLfs(
   // git-lfs checks that the server has locally missing content only when it pushes a commit.
   if (incomplete) pushes.push(`-- ${to} ${incomplete}`);
   for (const words of pushes) {
-    const push = () => runLfs(`push ${words}`, { cwd, env, settings, login, idleMs, signal });
+    const push = () => {
+      const all = [...settings, ...withoutRejectedPassword(name ?? UNNAMED, location, login)];
+      return runLfs(`push ${words}`, { cwd, env, settings: all, login, idleMs, signal });
+    };
     let ended = await push();
+    if (login && ended.why !== "done") {
+      // The token may have expired during the upload. If the origin fails too, the upload's failure is reported.
+      const renewed = await origin.login?.(signal, { fresh: true }).catch(() =>
+        throwIfAborted(signal)
+      );
+      if (renewed && (renewed.password !== login.password || renewed.username !== login.username)) {
+        login = renewed;
+        ended = await push();
+      }
+    }
     if (ended.why === "login-rejected" && login?.isHelped) {
       login = null;
       ended = await push();
@@ -111,6 +127,23 @@ export async function uploadLfs(
       incomplete && /missing|Unable to find/i.test(said) ? fetchHint(incomplete) : undefined,
     );
   }
+}
+
+/** git-lfs prefers a password in the URL to any other, so it must not see one that the origin has replaced. */
+function withoutRejectedPassword(
+  remote: string,
+  location: RemoteLocation,
+  login: Login | null,
+): ConfigEntry[] {
+  if (location.kind !== "http" || login?.server.origin !== location.url.origin) return [];
+  const url = new URL(location.url);
+  const isInUse = decode(url.username) === login.username &&
+    decode(url.password) === login.password;
+  if (url.password === "" || isInUse) return [];
+  // With a user name, the URL does not match an `insteadOf` that would add the password again.
+  url.username = "x-access-token";
+  url.password = "";
+  return [{ key: `remote.${remote}.pushurl`, value: url.href }];
 }
 
 /** git-lfs times out silent connections itself, but hangs if a batch response omits an object. */

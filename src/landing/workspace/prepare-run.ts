@@ -172,6 +172,8 @@ export function createPreparer(
       const secrets = secretsIn(process.env, [
         ...repository.config.entries(),
         ...place?.clone?.config.entries() ?? [],
+        // A token may have been renewed since this process started.
+        ...(place?.clone ?? repository).config.reread?.()?.entries() ?? [],
         { key: "agentq.remote", value: place?.remote ?? null },
       ], secretSettingsAt(objects, [commit, base]).variables);
       const job: Job = {

@@ -5,10 +5,10 @@ import { dirname } from "node:path";
 import { MAX_TAIL_BYTES } from "../../../src/platform/process/process.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { git } from "../../helpers/git.ts";
-import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
+import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { lfsAgent, lfsOrigin, PASSWORD } from "../harness/lfs.ts";
 import { makeOrigin } from "../harness/origin.ts";
-import { scenario } from "../harness/scenario.ts";
+import { scenario, until } from "../harness/scenario.ts";
 
 for (const path of ["/info/lfs/", "/git-receive-pack", "/info/refs"]) {
   scenario(`a login that ${path} echoes is redacted in every encoding`, async () => {
@@ -114,3 +114,31 @@ scenario("a login that a response header echoes is redacted", async () => {
     await server.close();
   }
 });
+
+scenario(
+  "a token that is renewed under a running lander is redacted before its first use",
+  async () => {
+    const origin = makeOrigin();
+    const [owner, agent] = [makeAgent(origin), makeAgent(origin)];
+    const lander = start(owner, ["land", "--watch"]);
+    async function reportWith(token: string): Promise<string> {
+      git(owner.dir, "config", "http.extraHeader", `Authorization: Custom ${token}`);
+      agentCommit(agent, { note: crypto.randomUUID() });
+      const check = `grep Custom ${owner.dir}/.git/config; false`;
+      const { ticket } = await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check]);
+      await until("the refusal", async () => (await runJson(agent, ["status"])).unacked === 0);
+      return (await runJson(agent, ["show", `${ticket}`])).result.report;
+    }
+    try {
+      for (const token of ["first-hour", "second-hour"]) {
+        assert.match(
+          await reportWith(token),
+          /Custom …/,
+        );
+      }
+    } finally {
+      lander.kill("SIGTERM");
+      await lander.done;
+    }
+  },
+);

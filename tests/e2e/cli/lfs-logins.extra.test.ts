@@ -110,3 +110,21 @@ scenario("git-lfs times out when it waits for an object that the server left out
     assert.match(error.message, /no progress in 20 s/);
   });
 });
+
+for (const when of ["before", "during"]) {
+  scenario(`AGENTQ_TOKEN replaces a token in the URL that expires ${when} the upload`, async () => {
+    const origin = lfsOrigin();
+    let hasExpired = when === "before";
+    function passwordFor(path: string): string {
+      hasExpired ||= path.includes("/lfs/");
+      return hasExpired ? "renewed" : PASSWORD;
+    }
+    await withServer(origin, async (url, stored) => {
+      const agent = lfsAgent(origin);
+      git(agent.dir, "remote", "set-url", "origin", url);
+      agentCommit(agent, { "x.bin": "x" });
+      await runJson(agent, ["submit", "--no-wait"], 0, { env: { AGENTQ_TOKEN: "renewed" } });
+      assert.equal(stored.size, 1);
+    }, passwordFor);
+  });
+}

@@ -36,6 +36,7 @@ export function holds(origin: TestOrigin, content: string): boolean {
 export async function withServer(
   origin: TestOrigin,
   body: (url: string, stored: Map<string, Buffer>) => Promise<void>,
+  passwordFor: (path: string) => string = () => PASSWORD,
 ): Promise<void> {
   const stored = new Map<string, Buffer>();
   const server = createServer(async (request, response) => {
@@ -45,7 +46,10 @@ export async function withServer(
     if (input === null) return;
     const url = new URL(request.url!, `http://${headers.host}`);
     const isClosed = url.pathname.includes("/closed/");
-    if (isClosed || !atob(headers.authorization?.slice(6) ?? "").endsWith(`:${PASSWORD}`)) {
+    if (
+      isClosed ||
+      !atob(headers.authorization?.slice(6) ?? "").endsWith(`:${passwordFor(url.pathname)}`)
+    ) {
       response.writeHead(401, { "WWW-Authenticate": 'Basic realm="x"' }).end();
     } else if (url.pathname.endsWith("/forgetful/objects/batch")) {
       response.writeHead(200, { "Content-Type": "application/vnd.git-lfs+json" }).end(

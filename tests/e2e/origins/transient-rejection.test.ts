@@ -1,12 +1,11 @@
 /** A landing that the origin rejects for a while. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { rejectPush } from "../../git/transport-http/rejection.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin, setHook } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-
-const packet = (text) => (text.length + 4).toString(16).padStart(4, "0") + text;
 
 scenario(
   "a push is repeated after the host's own failure, but not if a hook only quotes one",
@@ -25,20 +24,16 @@ scenario(
             "GitLab: Internal API unreachable",
             0,
           ],
+          ["refs/heads/main", "failed", "", 0],
           ["refs/heads/main", "unpacker error", "fatal: write error", 0, "index-pack failed"],
           ["refs/heads/main", "pre-receive hook declined", "Internal Server Error", 2],
         ]
       ) {
-        server.intercept = ({ url, body }, response) => {
+        server.intercept = (exchange, response) => {
+          const { url, body } = exchange;
           if (!url.endsWith("/git-receive-pack") || !body.includes(` ${ref}`)) return false;
           server.intercept = null;
-          const refs = body.toString("latin1").match(/refs\/[a-z/]+/g);
-          const report = [`unpack ${unpack}\n`, ...refs.map((one) => `ng ${one} ${reason}\n`)].map(
-            packet,
-          );
-          response.setHeader("Content-Type", "application/x-git-receive-pack-result");
-          response.end(`${packet(`\x02${output}\n`)}${packet(`\x01${report.join("")}0000`)}0000`);
-          return true;
+          return rejectPush(exchange, response, reason, output, unpack);
         };
         agentCommit(agent, { note: output });
         await runJson(agent, ["submit"], exit);

@@ -153,7 +153,6 @@ const ask = { GIT_ASKPASS: "@ask" };
 const encoded = encodeURIComponent(SECRET);
 const same: Record<string, Case> = {
   "a helper with the right password": { config: ["credential.helper=@right"] },
-  "a helper with an outdated password": { config: ["credential.helper=@wrong"] },
   "a helper with arguments": { config: ["credential.helper=@right --some 'a b'"] },
   "a shell helper": { config: ["credential.helper=!@right in; @mute"] },
   "one helper for the user name, another for the password": {
@@ -234,6 +233,15 @@ for (const [name, given] of Object.entries(same)) {
     assert.deepEqual(await byUs(given), theirs);
   });
 }
+
+test("an outdated password is erased as with git, and its helper is then asked once more", async () => {
+  const given = { config: ["credential.helper=@wrong"] };
+  const theirs = await byGit(given);
+  const [get] = theirs.log.split("== wrong erase");
+  server.log.length = 0;
+  assert.deepEqual(await byUs(given), { ...theirs, log: theirs.log + get });
+  assert.equal(server.log.filter(({ headers }) => headers.authorization).length, 1);
+});
 
 test("store uses a saved credential and erases only one that was rejected", async () => {
   const place = server.url.slice("http://".length);

@@ -22,6 +22,8 @@ export interface ConnectOptions {
   readonly base: string;
   /** The remote's name, for `remote.<name>.proxy`, or null if a URL was given. */
   readonly remote?: string | null;
+  /** Finds the remote's URL in a newer configuration, where it may have a renewed token. */
+  readonly urlIn?: (config: GitConfig) => string;
 }
 
 /** Returns a function that opens connections for the origin whose URL is `home`. */

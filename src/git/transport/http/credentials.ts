@@ -5,7 +5,8 @@
  * credential in an error, a log or a process's arguments.
  *
  *   get ▶ helper 1 ▶ helper 2 … ▶ askpass ──▶ 200: every helper is told to store what was found
- *                                       └──▶ 401: every helper is told to erase it, the search goes on
+ *                                       └──▶ 401: every helper is told to erase it, its helper is asked
+ *                                                 once more, and the search goes on
  */
 import type { GitConfig } from "../../config/config.ts";
 import {
@@ -70,6 +71,17 @@ export function givenCredential(url: URL, env: Env, config: GitConfig): FoundCre
   return null;
 }
 
+/** {@link givenCredential}, and then `AGENTQ_TOKEN` if the URL's password goes before it. */
+export function givenCredentials(url: URL, env: Env, config: GitConfig): FoundCredential[] {
+  const first = givenCredential(url, env, config);
+  if (first === null) return [];
+  if (first.source === OWN_TOKEN) return [first];
+  // Before a dummy password, the user name is the URL's token.
+  const username = /^x(-oauth-basic)?$/.test(url.password) ? "" : url.username;
+  const own = givenCredential(Object.assign(new URL(url), { username, password: "" }), env, config);
+  return own ? [first, own] : [first];
+}
+
 /** Yields git's stored credentials one by one, until the server accepts one. */
 export async function* storedCredentials(
   url: URL,
@@ -92,10 +104,10 @@ export async function* storedCredentials(
       }
       if (found === null) continue;
       const username: string = found.get("username") ?? place.username ?? "";
-      const password = found.get("password");
-      const header = headerOf(found);
-      if ((header ?? password) !== undefined && !expired(found)) {
-        yield { username, password: password ?? "", header, source, helped: true, more: found };
+      const credential = credentialIn(found, place, source);
+      if (credential) {
+        yield credential;
+        yield* renewedBy(helper, credential, place, context);
       } else if (username !== "") place = { ...place, username };
       // After a `url` field, git asks no more helpers.
       if (found.has("url")) break;
@@ -162,6 +174,33 @@ export async function notifyHelpers(
       });
     }
   }
+}
+
+/** The credential in a helper's answer, or null if it has none that is still valid. */
+function credentialIn(
+  found: ReadonlyMap<string, string>,
+  place: CredentialPlace,
+  source: string,
+): StoredCredential | null {
+  const username = found.get("username") ?? place.username ?? "";
+  const password = found.get("password");
+  const header = headerOf(found);
+  if ((header ?? password) === undefined || expired(found)) return null;
+  return { username, password: password ?? "", header, source, helped: true, more: found };
+}
+
+/** Asks a helper again after a rejection. It may have dropped a cached token, or its token has just been replaced. */
+async function* renewedBy(
+  helper: string,
+  rejected: StoredCredential,
+  place: CredentialPlace,
+  context: CredentialContext,
+): AsyncGenerator<StoredCredential, void, undefined> {
+  const found = await askHelper(helper, place, context);
+  if (found === null || typeof found === "string") return;
+  const next = credentialIn(found, place, rejected.source);
+  if (next?.username !== rejected.username) return;
+  if (next.password !== rejected.password || next.header !== rejected.header) yield next;
 }
 
 const isStore = (helper: string) => /^store(\s|$)/.test(helper);

@@ -150,7 +150,8 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
   return {
     kind: "http",
     url: printable,
-    async login(signal) {
+    async login(signal, { fresh = false } = {}) {
+      if (fresh) receives = null;
       // A public server asks for credentials only on a push.
       await receivePack(signal);
       return server.login();

@@ -13,23 +13,13 @@ import { AGENT } from "../protocol/agent.ts";
 import type { RateLimiter } from "../protocol/rate-limit.ts";
 import { redactUrl } from "../remote.ts";
 import type { Login } from "../../types.ts";
-import { authorization } from "./authorization.ts";
 import { createHttpClient, type HttpResponse } from "./client.ts";
 import { type ConnectOptions, connector } from "./connect.ts";
-import {
-  type CredentialContext,
-  givenCredential,
-  notifyHelpers,
-  OWN_TOKEN,
-  type StoredCredential,
-  storedCredentials,
-} from "./credentials.ts";
-import { extraHeaders } from "./extra-headers.ts";
-import { drain, expectType, failureOf, headerRefusal, unauthorized } from "./failure.ts";
-import { hostTokens } from "./host-tokens.ts";
+import { drain, expectType, failureOf } from "./failure.ts";
 import { redirected } from "./redirect.ts";
 import { hasControl, type HttpRequest } from "./send.ts";
 import { checkHttpSettings, httpSettings, lowSpeed, redirectMode } from "./settings.ts";
+import { createSignIn, type Header } from "./sign-in.ts";
 
 export type Service = "git-upload-pack" | "git-receive-pack";
 
@@ -59,7 +49,6 @@ export interface SmartOptions extends ConnectOptions {
 
 const ASKED = { "git-upload-pack": "the request", "git-receive-pack": "the push" };
 const MAX_REDIRECTS = 5;
-const MAX_CREDENTIALS = 8;
 const REDIRECTS = [301, 302, 303, 307, 308];
 
 export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
@@ -82,95 +71,24 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   if (hasControl(userAgent)) {
     throw new AgentqError("config-invalid", "GIT_HTTP_USER_AGENT has a control character in it.");
   }
-  let credential = givenCredential(base, env, config);
-  /** The credential whose outcome is reported to the helpers. */
-  let helped: StoredCredential | null = null;
-  let told = false;
-  /** The server before any redirect. Secrets are sent only there. */
-  const home = base.origin;
+  const signIn = createSignIn(base, options);
   const first = base;
   const name = () => redactUrl(base.href);
 
-  /** The `http.extraHeader` headers. They may carry a token, so they do not follow a redirect to another server. */
-  function configuredHeaders(): (readonly [string, string | null])[] {
-    if (base.origin !== home) return [];
-    return extraHeaders(httpSettings(config, base).all("extraHeader"));
-  }
-
-  const isAuthorization = ([name]: readonly [string, unknown]) => /^authorization$/i.test(name);
-
-  function headersFor(extra: Readonly<Record<string, string>>): (readonly [string, string])[] {
-    const configured = configuredHeaders()
-      .filter((header) => credential?.source !== OWN_TOKEN || !isAuthorization(header));
-    const named = new Set(configured.map(([name]) => name.toLowerCase()));
-    const own: [string, string][] = Object.entries({
-      "User-Agent": userAgent,
-      "Accept-Encoding": "deflate, gzip",
-      ...extra,
-      ...(credential ? { Authorization: authorization(credential) } : {}),
-    });
-    // As in curl, a header without a value only removes ours.
-    return [
-      ...own.filter(([name]) => !named.has(name.toLowerCase())),
-      ...configured.flatMap(([name, value]) => value === null ? [] : [[name, value] as const]),
-    ];
-  }
-
-  /** Sends a request, and retries with the next credential after each 401. */
-  async function authorized(
-    service: Service,
-    make: () => HttpRequest,
-    signal: AbortSignal | undefined,
-  ): Promise<HttpResponse> {
-    const rejected: string[] = [];
-    const problems: string[] = [];
-    const context = { config, env, problems, base: options.base, ...(signal ? { signal } : {}) };
-    let more: AsyncGenerator<StoredCredential, void, undefined> | undefined;
-    for (let tries = 0;; tries++) {
-      const isOwnToken = credential?.source === OWN_TOKEN;
-      const response = await options.limiter.run(async () => {
-        const answer = await client.request(make());
+  /** Sends a request for the current base URL with a credential that the server accepts. */
+  function authorized(service: Service, request: HttpRequest): Promise<HttpResponse> {
+    const own: HttpRequest["headers"] = [["User-Agent", userAgent], [
+      "Accept-Encoding",
+      "deflate, gzip",
+    ], ...request.headers];
+    const send = (added: readonly Header[]): Promise<HttpResponse> =>
+      options.limiter.run(async () => {
+        const answer = await client.request({ ...request, headers: overridden(own, added) });
         const isFailure = answer.status >= 400 && answer.status !== 401;
         if (isFailure) throw await failureOf(answer, name(), ASKED[service]);
         return answer;
-      }, signal);
-      if (response.status !== 401) {
-        if (helped && !told && response.status === 200) {
-          told = true;
-          await notifyHelpers("store", base, helped, context);
-        }
-        return response;
-      }
-      await drain(response);
-      if (credential) rejected.push(credential.source);
-      if (configuredHeaders().some(isAuthorization)) {
-        if (!isOwnToken) {
-          throw rejected.includes(OWN_TOKEN)
-            ? unauthorized(name(), [OWN_TOKEN, "http.extraHeader"], problems)
-            : headerRefusal(name());
-        }
-        credential = null;
-        continue;
-      }
-      if (helped) await notifyHelpers("erase", base, helped, context);
-      helped = null;
-      if (tries >= MAX_CREDENTIALS) throw unauthorized(name(), rejected, problems);
-      more ??= furtherCredentials(base, context);
-      const next = await more.next();
-      if (next.done) throw unauthorized(name(), rejected, problems, withheld());
-      credential = next.value;
-      helped = next.value.helped ? next.value : null;
-      told = false;
-    }
-  }
-
-  /** The original URL if its credential was withheld after a redirect to another server, otherwise null. */
-  function withheld(): string | null {
-    const left = new URL(url);
-    if (base.origin === home) return null;
-    const had = givenCredential(left, env, config) !== null ||
-      httpSettings(config, left).all("extraHeader").length > 0;
-    return had ? redactUrl(left.href) : null;
+      }, request.signal);
+    return signIn.request(send, request.signal);
   }
 
   const followRedirects = () => redirectMode(httpSettings(config, base));
@@ -178,7 +96,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   function redirect(response: HttpResponse, requested: URL, suffix: string): void {
     const mode = followRedirects();
     const next = redirected(response, { base, requested, suffix, mode, name: name() });
-    if (next.origin !== base.origin) credential = helped = null;
+    signIn.redirect(next);
     base = next;
   }
 
@@ -199,21 +117,18 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
     async advertise(service, signal) {
       const suffix = `/info/refs?service=${service}`;
       for (let redirects = 0;; redirects++) {
-        let requested = at(suffix);
-        const response = await authorized(service, () => {
-          requested = at(suffix);
-          return {
-            method: "GET",
-            url: requested,
-            repeatable: true,
-            headers: headersFor({
-              Accept: "*/*",
-              Pragma: "no-cache",
-              ...(service === "git-upload-pack" ? { "Git-Protocol": "version=2" } : {}),
-            }),
-            signal,
-          };
-        }, signal);
+        const requested = at(suffix);
+        const response = await authorized(service, {
+          method: "GET",
+          url: requested,
+          repeatable: true,
+          headers: Object.entries({
+            Accept: "*/*",
+            Pragma: "no-cache",
+            ...(service === "git-upload-pack" ? { "Git-Protocol": "version=2" } : {}),
+          }),
+          signal,
+        });
         if (REDIRECTS.includes(response.status)) {
           await drain(response);
           if (redirects >= MAX_REDIRECTS) {
@@ -232,10 +147,10 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
       const suffix = `/${service}`;
       for (let redirects = 0;; redirects++) {
         const requested = at(suffix);
-        const response = await authorized(service, () => ({
+        const response = await authorized(service, {
           method: "POST",
           url: requested,
-          headers: headersFor({
+          headers: Object.entries({
             Accept: `application/x-${service}-result`,
             "Content-Type": `application/x-${service}-request`,
             ...encoding,
@@ -245,7 +160,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
           repeatable: service === "git-upload-pack",
           signal,
           onSent,
-        }), signal);
+        });
         if (response.status === 200) {
           await expectType(response, `application/x-${service}-result`, name());
           return response.body;
@@ -260,21 +175,18 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
         redirect(response, requested, suffix);
       }
     },
-    login: () =>
-      credential && helped?.header === undefined
-        ? { ...credential, server: new URL(base.origin), isHelped: helped !== null }
-        : null,
+    login: signIn.login,
     close: () => client.close(),
   };
 }
 
-/** Git's own sources come first, so that agentq pushes as the same account as git. */
-async function* furtherCredentials(
-  url: URL,
-  context: CredentialContext,
-): AsyncGenerator<StoredCredential, void, undefined> {
-  yield* storedCredentials(url, context);
-  yield* hostTokens(url, context);
+/** As in curl, a header replaces ours of the same name, and one without a value only removes it. */
+function overridden(own: HttpRequest["headers"], added: readonly Header[]): HttpRequest["headers"] {
+  const named = new Set(added.map(([name]) => name.toLowerCase()));
+  return [
+    ...own.filter(([name]) => !named.has(name.toLowerCase())),
+    ...added.flatMap(([name, value]) => value === null ? [] : [[name, value] as const]),
+  ];
 }
 
 /** As in git, a fetch request larger than this many bytes is compressed. Packs are already compressed. */
