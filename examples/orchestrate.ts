@@ -27,8 +27,10 @@ async function cloneFor(key: string): Promise<string> {
   return directory;
 }
 
-function runAgent(cwd: string, input: string): void {
-  const { status, signal, error } = spawnSync(agent, { cwd, input, stdio: ["pipe", 2, 2] });
+function runAgent(key: string, cwd: string, input: string): void {
+  // If the agent submits by itself, the key finds that task.
+  const env = { ...process.env, AGENTQ_KEY: key };
+  const { status, signal, error } = spawnSync(agent, { cwd, env, input, stdio: ["pipe", 2, 2] });
   if (status !== 0) throw new Error(`the agent failed: ${status ?? signal ?? error?.message}`);
 }
 
@@ -36,7 +38,7 @@ async function submit(key: string, message: string): Promise<void> {
   const repo = await cloneFor(key);
   // If only the submit failed, the agent must not do its work twice.
   const marker = join(repo, ".git/agent-finished");
-  if (!existsSync(marker)) runAgent(repo, message);
+  if (!existsSync(marker)) runAgent(key, repo, message);
   writeFileSync(marker, "");
   await client.submit({ repo, key, message, noWait: true });
 }
@@ -45,7 +47,7 @@ async function repair({ key, number, ticket, needs, message }: Task): Promise<vo
   const repo = await cloneFor(key!);
   const { result } = await client.show(ticket, { repo });
   await client.reopen(number, { repo });
-  if (needs === "repair") runAgent(repo, `${message}\n\nIt was refused:\n${result?.report}`);
+  if (needs === "repair") runAgent(key!, repo, `${message}\n\nIt was refused:\n${result?.report}`);
   const next = await client.submit({ repo, noWait: true });
   if (next.ticket === ticket) throw new Error("the repair changed nothing");
 }

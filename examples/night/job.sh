@@ -4,6 +4,7 @@
 set -eu
 export AGENTQ_KEY="$AGENTQ_MESSAGE_ID"
 saved=$PWD/$AGENTQ_KEY
+kept=$PWD/.kept
 cd "$(mktemp -d)"
 cat >job.txt
 title=$(LC_ALL=C sed -n '/[^[:space:]]/{p;q;}' job.txt)
@@ -35,7 +36,18 @@ cp ../job.txt "$saved"
 result=$(agentq submit -m "$title" --no-wait --json) && exit
 printf '%s\n' "$result"
 case $result in
-  *'"code":"nothing-to-commit"'* | *'"code":"key-conflict"'*) exit 65 ;;
-  *'"schema":"agentq.result/1"'*'"number":'*) ;; # The origin has the refused task, for repair.sh.
-  *) exit 1 ;;
+  *'"code":"nothing-to-commit"'*) exit 65 ;;
+  *'"code":"key-conflict"'*) status=65 ;;
+  *'"schema":"agentq.result/1"'*'"number":'*) exit 0 ;; # The origin has the refused task, for repair.sh.
+  *) status=1 ;;
 esac
+
+# The edits may hold a secret, so they go into a private folder on the host, and not into the log or the origin.
+mkdir -p "$kept"
+echo '*' >"$kept/.gitignore"
+attempt=$(mktemp -d "$kept/$AGENTQ_KEY.XXXXXX")
+sed 's|\(https\{0,1\}://\)[^/]*@|\1|' .git/config >../config-without-login
+mv ../config-without-login .git/config
+cp -RP . "$attempt/work"
+echo "The submit failed. The edits are kept in $attempt/work"
+exit $status

@@ -27,7 +27,8 @@ step jobs agentq queue work night --until-empty --concurrency 4 --max-failures 8
   --fail-status 65 --pause-status 75 --job-timeout "${AGENTQ_JOB_TIMEOUT:-3600}" \
   --log-dir ../logs -- "$CONTAINER" "$scripts/job.sh"
 
-cp -R jobs repairs/.git/
+mkdir -p repairs/.git/jobs
+find jobs -maxdepth 1 -type f -exec cp {} repairs/.git/jobs \;
 echo $deadline >repairs/.git/deadline
 # A repair container that is killed exits with more than 128, and the next one continues its task.
 until step repairs "$CONTAINER" "$scripts/repair.sh"; [ $? -le 128 ]; do sleep 1; done

@@ -161,3 +161,25 @@ scenario(
       assert.equal(git(origin, "show", "main:half.txt"), "half");
     }),
 );
+
+/** Submits its work and its repair by itself, and waits for the result. */
+const SUBMITTING_AGENT = `#!/bin/sh
+case $(cat) in
+  *"It was refused"*) echo fixed > $AGENTQ_KEY.txt; '${binary()}' submit;;
+  *) echo $AGENTQ_KEY > $AGENTQ_KEY.txt; '${binary()}' submit -m "Add $AGENTQ_KEY" || true;;
+esac
+`;
+
+scenario(
+  "the orchestrator counts what an agent has submitted by itself",
+  () =>
+    withProject(async ({ ada, url, origin }) => {
+      const jobs = [["good", "Work"], ["bad", "Work"]];
+      const { orchestrate } = setUpOrchestrator(ada, url, SUBMITTING_AGENT, jobs);
+      const { status, stdout, stderr } = await orchestrate().done;
+      assert.equal(status, 0, stderr);
+      const [good, bad] = git(origin, "rev-parse", "main~", "main").split("\n");
+      assert.equal(stdout, `good landed ${good}\nbad landed ${bad}\n`, stderr);
+      assert.doesNotMatch(stderr, /^(good|bad): /m);
+    }),
+);

@@ -3,11 +3,12 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { rejectPush } from "../../git/transport-http/rejection.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { needs } from "../../helpers/groups.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { processesOf } from "../harness/waiters.ts";
-import { withWorld } from "../submit/world.ts";
+import { isPush, withWorld } from "../submit/world.ts";
 
 const NIGHT = join(import.meta.dirname, "../../../examples/night/night.sh");
 const JOBS = Array.from({ length: 20 }, (_, index) => index + 1);
@@ -150,5 +151,35 @@ scenario(
         } job.sh`,
       );
       assert.deepEqual(words.match(/-e (GIT_\w+|AGENTQ_TOKEN)/g), ["-e GIT_AUTHOR_NAME"]);
+    }),
+);
+
+scenario(
+  "a job whose submit fails keeps its edits in private, and they can land from there",
+  () =>
+    withWorld(async ({ ada, server, origin, titles }) => {
+      const secret = `ghp_${"DqgDg3tU1QII3uwBLY"}sPvAfrJPKMkbec7f4b`;
+      const shell = setUp(server, '#!/bin/sh\nprintf "work\\n$MORE" > $AGENTQ_KEY', "");
+      const url = `${server.url.replace("//", "//bot:hourly-token@")}/origin.git`;
+      for (const [key, more] of [["declined", ""], ["leaky", secret]]) {
+        server.intercept = (exchange, response) =>
+          isPush(exchange) && rejectPush(exchange, response, "pre-receive hook declined");
+        const log = await ada(
+          `${shell}; mkdir box; cp .gitconfig box; trap 'rm -rf box' EXIT
+        echo Add ${key} | TMPDIR=~/box HOME=~/box ORIGIN=${url} MORE=${more} AGENTQ_MESSAGE_ID=${key} ${
+            join(NIGHT, "../job.sh")
+          }`,
+          1,
+        );
+        server.intercept = null;
+        const kept = /kept in (.*)/.exec(log)[1];
+        assert.ok(!log.includes(secret) && !log.includes("hourly-token"), log);
+        assert.equal(fs.statSync(join(kept, "..")).mode & 0o777, 0o700);
+        await ada(`grep -r hourly-token ${kept}`, 1);
+        if (more) await ada(`cd ${kept}; ${/agentq scrub/.exec(log)[0]}`);
+        await ada(`cd ${kept}; sed -i /ghp_/d ${key}; agentq submit --key ${key} -m "Add ${key}"`);
+        assert.equal(git(origin, "show", `main:${key}`), "work");
+      }
+      assert.deepEqual(titles(), ["Add declined", "Add leaky"]);
     }),
 );
