@@ -40,6 +40,8 @@ async function submit(key: string, message: string): Promise<void> {
   const marker = join(repo, ".git/agent-finished");
   if (!existsSync(marker)) runAgent(key, repo, message);
   writeFileSync(marker, "");
+  // If the agent's own submit was refused, another ticket would only use up the repair.
+  if ((await findTask(key))?.needs === "repair") return;
   await client.submit({ repo, key, message, noWait: true });
 }
 
