@@ -15,6 +15,7 @@ export const RELEASED_COMMITS = {
   "0.6.0": "ea6c07346adf6048139df00c2b9e1b5f75b639f7",
   "0.7.0": "feb4602301934ef59120c1d40ffed96deac8d5de",
   "0.8.0": "defb6e5c2479b0547d078c535079be4f75f9bd50",
+  "0.9.0": "405dcfdd64b97f6b2fe463d464a11df79791d50f",
 };
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';

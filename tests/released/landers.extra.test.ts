@@ -16,7 +16,7 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-for (const version of [...sample(["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"], 2), "0.8.0"]) {
+for (const version of [...sample(["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"], 3), "0.9.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };

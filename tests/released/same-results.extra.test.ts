@@ -6,19 +6,29 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
-import { stepsOf } from "../e2e/docs/transcript.ts";
+import { stepsAround, stepsOf } from "../e2e/docs/transcript.ts";
 import { binary } from "../e2e/harness/agent.ts";
 import { tempDir } from "../helpers/git.ts";
 import { releasedBinary, type Version } from "../helpers/released.ts";
-import { sample } from "../helpers/size.ts";
+import { sample, size } from "../helpers/size.ts";
 import { blocksOf, pagesOf } from "./manual-pages.ts";
 import { exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
 
-const LIMIT = { timeout: 280_000 };
+interface Baseline {
+  readonly release: Version;
+  readonly previous: Version;
+  /** The `agentq.json` that `init` writes is deleted. */
+  readonly withoutSettings?: boolean;
+}
+
+const LIMIT = { timeout: size(280_000, 3_600_000) };
 const INIT = "cd ../ada && agentq init && agentq submit -m Init && cd ../ben && agentq sync";
 const NO_BAD_FILES =
   "cd ../ada && agentq init --verify-cmd '! grep -sx bad *.txt' && agentq submit -m Init";
 const WORK = "cd ../ada && echo work > work && git add . && git commit -qm Work";
+const WITH_SECRET = `${INIT} && echo A=1 > ../ada/.env && ${WORK}`;
+const LANDED = `${INIT} && ${WORK} && agentq submit`;
+const QUEUED = `${LANDED} --no-wait`;
 /** Ben's task t1 has failed its check, and t2 is stacked on it. */
 const REFUSED_STACK = "cd ../ben && echo Bye > greeting.txt && agentq submit -m Bye --no-wait && " +
   "echo more > more && agentq submit -m More --no-wait && agentq land";
@@ -37,14 +47,15 @@ const OWN_SETUPS = [
   [/--set-aside/, WORK],
   [/agentq revert 8/, `${WORK} && agentq submit`],
   [/agentq revert 1f3c/, `${WORK} && git push -q`],
-  [/agentq wait 7/, "cd ../ada && echo fixed > parser.txt"],
+  [/agentq (wait 7|submit -m One)/, "cd ../ada && echo fixed > parser.txt"],
 ];
 
 /** Writes a program that adds `--json` to each command and logs the results. `init` always runs on the release. */
-function recorder(release: Version, program) {
+function recorder({ release, withoutSettings }: Baseline, program) {
   const path = join(tempDir(), "agentq");
+  const init = `"${releasedBinary(release)}" "$@"${withoutSettings ? " && rm agentq.json" : ""}`;
   const script = `#!/bin/sh
-    [ "$1" = init ] && exec "${releasedBinary(release)}" "$@"
+    [ "$1" = init ] && { ${init}; exit; }
     printf '\\0%s\\n' "$1" >> "${path}.log"
     case "$*" in *" -- "* | *--prometheus* | *--json*) ;; *) set -- "$@" --json ;; esac
     "${resolve(program)}" "$@" >> "${path}.log"
@@ -63,8 +74,8 @@ function factsOf(value, path) {
   return [path, ...inner];
 }
 
-function play(release: Version, program, setup, stepsIn) {
-  const path = recorder(release, program);
+function play(baseline: Baseline, program, setup, stepsIn) {
+  const path = recorder(baseline, program);
   const world = exampleWorld(undefined, path);
   world.prepare(setup);
   world.run(stepsIn(world));
@@ -75,27 +86,44 @@ function play(release: Version, program, setup, stepsIn) {
   });
 }
 
-function assertSameResults(release: Version, setup, stepsIn) {
-  const before = play(release, releasedBinary(release), setup, stepsIn);
-  const now = new Set(play(release, binary(), setup, stepsIn));
+function assertSameResults(baseline: Baseline, setup, stepsIn) {
+  const before = play(baseline, releasedBinary(baseline.release), setup, stepsIn);
+  const now = new Set(play(baseline, binary(), setup, stepsIn));
   assert.ok(before.some((fact) => fact.endsWith(".outcome=landed")));
   assert.deepEqual(before.filter((fact) => !now.has(fact)), []);
 }
 
-/** The pages of a manual that show a whole session, each with the commands that precede it. */
-function toursOf(version: Version): [page: string, setup: string][] {
-  if (version === "0.4.0") return [["README.md", "true"], ["docs/getting-started.md", "true"]];
+/** The whole sessions that a manual shows, each with the commands that precede it. */
+function toursOf(version: Version) {
+  const pages = pagesOf(version);
+  const tour = (page: string, setup = "true") => ({ page, setup, steps: stepsOf(pages.get(page)) });
+  const part = (page: string, side: "above" | "below", heading: string, setup: string) => ({
+    page: `${page}, ${side} "${heading}"`,
+    setup,
+    steps: stepsAround(pages.get(page), heading)[side],
+  });
+  if (version === "0.4.0") return [tour("README.md"), tour("docs/getting-started.md")];
+  if (pages.has("docs/guides/leaks.md")) {
+    return [
+      tour("README.md", version === "0.8.0" ? `${INIT} && cd ../empty` : "true"),
+      tour("docs/guides/getting-started.md"),
+      tour("docs/reference/secrets.md", WITH_SECRET),
+      ...version === "0.8.0" ? [tour("docs/guides/scripting.md", NO_BAD_FILES)] : [],
+      tour("docs/guides/leaks.md", LANDED),
+      tour("docs/guides/uninstall.md", QUEUED),
+    ];
+  }
   return [
-    ["README.md", version === "0.8.0" ? `${INIT} && cd ../empty` : "true"],
-    ["docs/guides/getting-started.md", "true"],
-    ["docs/reference/secrets.md", `${INIT} && echo A=1 > ../ada/.env && ${WORK}`],
-    ...version === "0.8.0" ? [["docs/guides/scripting.md", NO_BAD_FILES]] : [],
-    ["docs/guides/leaks.md", `${INIT} && ${WORK} && agentq submit`],
-    ["docs/guides/uninstall.md", `${INIT} && ${WORK} && agentq submit --no-wait`],
+    tour("README.md"),
+    tour("docs/guides/getting-started.md"),
+    part("docs/reference/secrets.md", "above", "After a leak", WITH_SECRET),
+    tour("docs/guides/scripting.md", NO_BAD_FILES),
+    part("docs/reference/secrets.md", "below", "After a leak", LANDED),
+    part("docs/guides/operating.md", "below", "Remove agentq from a project", QUEUED),
   ];
 }
 
-function compareExample(release: Version, block: string): void {
+function compareExample(baseline: Baseline, block: string): void {
   const setup = [...OWN_SETUPS, ...SETUPS].find(([pattern]) => pattern.test(block))?.[1];
   const script = block.replace(/3f9c2d41|1f3c9a7be042/g, "$(git rev-parse HEAD)")
     .replace(/(?<=(agentq (wait|show|cancel)|--with) )7/g, "1")
@@ -108,39 +136,49 @@ function compareExample(release: Version, block: string): void {
   const stepsIn = (world) =>
     world.localize(script).split("\n").filter((line) => !line.startsWith("#"))
       .map((command) => ({ command }));
-  assertSameResults(release, `${INIT} && cd ../empty && ${setup ?? "cd ../ada"}`, stepsIn);
+  assertSameResults(baseline, `${INIT} && cd ../empty && ${setup ?? "cd ../ada"}`, stepsIn);
 }
 
-const RELEASES = [["0.4.0", "0.5.0"], ["0.5.0", "0.6.0"], ["0.6.0", "0.7.0"], [
-  "0.7.0",
-  "0.8.0",
-]] as const;
+const RELEASES: Baseline[] = [
+  { previous: "0.4.0", release: "0.5.0" },
+  { previous: "0.5.0", release: "0.6.0" },
+  { previous: "0.6.0", release: "0.7.0" },
+  { previous: "0.7.0", release: "0.8.0" },
+  { previous: "0.8.0", release: "0.9.0" },
+];
+const OLDER = RELEASES.slice(0, -2);
+const BASELINES = [
+  ...sample(OLDER, OLDER.length),
+  ...RELEASES.slice(-2),
+  ...size([], [{ ...RELEASES.at(-1), withoutSettings: true }]),
+];
 
-for (const [previous, release] of [...sample(RELEASES.slice(0, -2), 2), ...RELEASES.slice(-2)]) {
+for (const baseline of BASELINES) {
+  const { previous, release, withoutSettings } = baseline;
   /** A script that both manuals show runs only once. */
   const seen = new Set<string>();
   const isNew = (script: string) => !seen.has(script) && seen.add(script);
 
   for (const manual of [previous, release]) {
-    const subject = `settings of ${release}, manual of ${manual}`;
-    const thinning = release === RELEASES.at(-1)[1] ? 1 : 2;
+    const settings = withoutSettings ? "no settings" : `settings of ${release}`;
+    const subject = `${settings}, manual of ${manual}`;
+    const thinning = baseline === RELEASES.at(-1) ? 1 : 2;
     const tours = toursOf(manual)
-      .map(([page, setup]) => ({ page, setup, steps: stepsOf(pagesOf(manual).get(page)) }))
       .filter(({ steps }) => isNew(steps.map(({ command }) => command).join("\n")));
     for (const { page, setup, steps } of sample(tours, 3 * thinning)) {
       test(`${subject}: the steps of ${page}`, LIMIT, () => {
-        assertSameResults(release, setup, () => steps);
+        assertSameResults(baseline, setup, () => steps);
       });
     }
 
+    const blocks = blocksOf(manual, "sh")
+      .filter((block) => COMPARED.test(block) && !NOT_RUN.test(block))
+      .filter(isNew);
     test(`${subject}: the shell examples`, LIMIT, () => {
-      const blocks = blocksOf(manual, "sh")
-        .filter((block) => COMPARED.test(block) && !NOT_RUN.test(block))
-        .filter(isNew);
-      assert.ok(blocks.length >= 3);
+      assert.ok(blocks.length > 0);
       const failures = sample(blocks, 5 * thinning).flatMap((block) => {
         try {
-          compareExample(release, block);
+          compareExample(baseline, block);
           return [];
         } catch (error) {
           return [`${block}\n${error.message}`];

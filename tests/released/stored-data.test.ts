@@ -25,13 +25,13 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"];
+const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"];
 const isBefore = (a: string, b: string): boolean => VERSIONS.indexOf(a) < VERSIONS.indexOf(b);
 
 /** Returns a function that defines a test for `first`, for the newest version, and for a sample of those between. */
 const since = (first: string) => (name: string, body: (version: string) => unknown) => {
   const between = VERSIONS.slice(VERSIONS.indexOf(first) + 1, -1);
-  for (const version of new Set([first, ...sample(between, 2), VERSIONS.at(-1)])) {
+  for (const version of new Set([first, ...sample(between, 3), VERSIONS.at(-1)])) {
     test(`${version} ${name}`, LIMIT, () => body(version));
   }
 };
@@ -314,6 +314,20 @@ since("0.8.0")("checkpoint: its index leads from a key to its task", async (vers
   } finally {
     await origin.close();
   }
+});
+
+since("0.9.0")("failures: stats name the failed commands and the flaky test", (version) => {
+  const { json } = unpack(`${version}/failures`);
+  const { flaky, failedRuns } = json(["stats", "--remote", "/mnt/origin.git"]);
+  assert.deepEqual(flaky, [{
+    command: "sh flaky.sh",
+    count: 1,
+    tests: [{ name: "adds", count: 1 }],
+  }]);
+  assert.deepEqual(failedRuns.checks.map(({ command, count }) => [command, count]), [[
+    "! grep bad *.txt",
+    2,
+  ], ["sh flaky.sh", 1]]);
 });
 
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {

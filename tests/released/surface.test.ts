@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import manifest from "../../package.json" with { type: "json" };
 import { binary } from "../e2e/harness/agent.ts";
+import { RELEASED_COMMITS } from "../helpers/groups.ts";
 import { lostFacts, parseSurface, type Surface, surfaceOf } from "./surface.ts";
 
 const here = import.meta.dirname;
@@ -15,18 +16,18 @@ const subjects = (surface: Surface, kind: string) =>
   [...surface.keys()].filter((subject) => subject.startsWith(`${kind} `));
 const current = await surfaceOf(join(here, "../.."), binary());
 
-for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]) {
+for (const version of Object.keys(RELEASED_COMMITS)) {
   test(`every export, command, flag, error code and JSON field of ${version} remains`, () => {
     assert.deepEqual(lostFacts(released(version), current), []);
   });
 }
 
-test("the package exports the paths of 0.8.0 and no others", () => {
-  assert.deepEqual(subjects(current, "exports"), subjects(released("0.8.0"), "exports"));
+test("the package exports the paths of 0.9.0 and no others", () => {
+  assert.deepEqual(subjects(current, "exports"), subjects(released("0.9.0"), "exports"));
 });
 
 test("the binary knows every released command", () => {
-  const commands = subjects(released("0.8.0"), "command");
+  const commands = subjects(released("0.9.0"), "command");
   assert.ok(commands.length > 43);
   for (const words of commands.map((subject) => subject.split(" ").slice(1))) {
     const { status, stdout } = spawnSync(binary(), [...words, "--help"], { encoding: "utf8" });

@@ -1,9 +1,10 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
  * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
- * ea6c0734 (0.6.0), feb46023 (0.7.0) and defb6e5c (0.8.0). Never write them again to make a test pass.
+ * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0) and 405dcfdd (0.9.0).
+ * Never write them again to make a test pass.
  *
- *   git worktree add ../released defb6e5c && ../released/compile.sh
+ *   git worktree add ../released 405dcfdd && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -238,6 +239,20 @@ function writeCheckpoint(): void {
   archive("checkpoint", dir, "origin.git");
 }
 
+/** Task 0 landed after its test "adds" had failed once. Task 1 failed its check. Their results record the failed runs. */
+function writeFailures(): void {
+  const verify = [{ run: "sh flaky.sh" }, { run: "! grep bad *.txt" }];
+  const { dir, submit } = landingPlace({
+    "agentq.json": JSON.stringify({ requires: "0.9", verify, retries: 1, method: "squash" }),
+    "flaky.sh": 'test -e /mnt/failed || { touch /mnt/failed; echo "not ok 1 - adds"; exit 1; }\n',
+  });
+  submit({ "flaky.txt": "good\n" }, []);
+  submit({ "refused.txt": "bad\n" }, [], 1);
+  const results = git(join(dir, "origin.git"), "log", "refs/weave/main/done");
+  for (const field of [/"flakyTests"/, /"otherRuns".*"command"/]) assert.match(results, field);
+  archive("failures", dir, "origin.git");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -299,6 +314,7 @@ async function writeRedis(): Promise<void> {
 rmSync(fixture(""), { recursive: true, force: true });
 mkdirSync(fixture(""));
 writeFileSync(fixture("surface.txt"), formatSurface(await surfaceOf(checkout, binary)));
+writeFailures();
 writeChains("chains", "sha1");
 writeChains("sha256", "sha256");
 writeTaskNotes();
