@@ -212,7 +212,11 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
     }
   },
   async conflict() {
-    for (const resolvesAhead of requires && requires < "0.6" ? [false] : [true, false]) {
+    for (
+      const resolvesAhead of requires && !requiresAtLeast({ requires }, "0.6")
+        ? [false]
+        : [true, false]
+    ) {
       await measureConflicts("10% conflicts", {
         share: 0.1,
         rival: "previous task",

@@ -16,7 +16,9 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-for (const version of [...sample(["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"], 3), "0.9.0"]) {
+for (
+  const version of [...sample(["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"], 3), "0.9.0"]
+) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -44,12 +46,40 @@ scenario(
   },
 );
 
-const TOO_OLD = [["0.5", "0.4.0"], ["0.6", "0.5.0"], ["0.7", "0.6.0"], ["0.8", "0.7.0"], [
-  "0.9",
-  "0.8.0",
-]];
+scenario(
+  "with the settings of init, 0.9.0 and this version finish each other's tasks",
+  async () => {
+    const origin = makeOrigin();
+    const [a, b] = [makeAgent(origin), makeAgent(origin)];
+    const old = { binary: releasedBinary("0.9.0") };
+    await runJson(a, ["init", "--verify-cmd", "! grep -qs bad change-*"]);
+    await runJson(a, ["submit", "-m", "Set up agentq"], 0, old);
+    assert.equal(JSON.parse(git(origin.dir, "show", "main:agentq.json")).requires, "0.9");
 
-for (const [requires, version] of [...sample(TOO_OLD.slice(0, -1), 2), TOO_OLD.at(-1)]) {
+    for (const [task, author, other] of [["old", old, {}], ["new", {}, old]]) {
+      await runJson(a, ["start"], 0, author);
+      agentCommit(a, { [`change-${task}`]: "bad" });
+      await runJson(a, ["submit", "--no-wait", "--key", task], 0, author);
+      await runJson(b, ["land"], 0, other);
+      await runJson(b, ["reopen", "--next"], 0, other);
+      agentCommit(b, { [`change-${task}`]: "good" });
+      await runJson(b, ["submit", "--no-wait"], 0, other);
+      await runJson(a, ["wait", "--key", task], 0, author);
+      assert.equal(git(origin.dir, "show", `main:change-${task}`), "good");
+    }
+  },
+);
+
+const TOO_OLD = [
+  ["0.5", "0.4.0"],
+  ["0.6", "0.5.0"],
+  ["0.7", "0.6.0"],
+  ["0.8", "0.7.0"],
+  ["0.9", "0.8.0"],
+  ["0.10", "0.9.0"],
+];
+
+for (const [requires, version] of [...sample(TOO_OLD.slice(0, -1), 5), TOO_OLD.at(-1)]) {
   scenario(
     `where ${requires} is required, ${version} queues and reads results but lands nothing`,
     async () => {

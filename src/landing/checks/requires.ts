@@ -9,6 +9,7 @@ export interface Requirement {
   readonly requires?: string | null | undefined;
 }
 
+/** The highest level, which may be older than this release. CONTRIBUTING.md says when to add one. */
 export const NEWEST: Version = "0.9";
 
 /** What each value of `requires` turns on. */

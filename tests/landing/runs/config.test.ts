@@ -4,6 +4,8 @@ import { parseBranchConfig } from "../../../src/landing/checks/branch-config.ts"
 import { listChecks } from "../../../src/landing/checks/check-list.ts";
 import { environmentWarnings } from "../../../src/landing/checks/environment-warnings.ts";
 import { pathMatcher } from "../../../src/landing/checks/path-patterns.ts";
+import { requiresAtLeast } from "../../../src/landing/checks/requires.ts";
+import { upgradeSettings } from "../../../src/landing/setup/upgrade/settings.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { ticketFor } from "./setting.ts";
 
@@ -50,6 +52,22 @@ test("a wrong or newer setting is named", () => {
     ]
   ) assert.throws(() => parse(settings), { code: "pins-invalid", message });
   assert.equal(parse({ verify, requires: "0.2.9" }).requires, "0.2.9");
+});
+
+test("0.10 follows 0.9, and an upgrade leaves both as they are", () => {
+  for (const requires of ["0.9", "0.9.99", "0.10", "0.10.0"]) {
+    assert.ok(requiresAtLeast(parse({ verify, requires }), "0.9"), requires);
+    const text = JSON.stringify({ verify, requires });
+    assert.equal(upgradeSettings(text).text, text);
+  }
+  for (const requires of ["0.1", "0.8.10"]) {
+    const { text } = upgradeSettings(JSON.stringify({ verify, requires }));
+    assert.equal(JSON.parse(text).requires, "0.9");
+  }
+  for (const requires of ["0.10.99", "0.20", "1"]) {
+    assert.throws(() => parse({ verify, requires }), /requires agentq [\d.]+ or later/);
+  }
+  assert.throws(() => parse({ verify, requires: 0.10 }), /not a version in quotes/);
 });
 
 test("the last matching pattern wins, also below a matched folder", () => {
