@@ -18,6 +18,7 @@ agentq submit -m "Describe the change" --background
 \`\`\`
 
 It commits all your changes and returns at once. Files that it warns of leaving out may hold secrets: do not commit them.
+To see your changes first, run \`agentq diff\`, which needs no git.
 Begin your next task right away, on top of this one. When you have no more work, run
 \`agentq wait --wait-timeout SECONDS\`, for as long as your tool allows. It may update your files from the branch.
 A task keeps its number, and each attempt to land it is a ticket with a number of its own.

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { AGENTS_SECTION, SKILL } from "../../../src/landing/setup/instructions.ts";
 import { TOKENS } from "../../helpers/dummy-secrets.ts";
 import { git, write } from "../../helpers/git.ts";
-import { runJson } from "../harness/agent.ts";
+import { run, runJson } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";
 import { addWorktree, makeLaptop } from "./laptop.ts";
 
@@ -59,6 +59,8 @@ scenario("every command in the instructions does what they say", async () => {
   write(ada.dir, "text", "ada\n");
   write(ada.dir, "image", "\0ada");
   assert.equal((await follow(ada, "agentq diff --stat")).files.length, 2);
+  followed.add("agentq diff");
+  assert.match((await run(ada, ["diff"])).stdout, /^-old\n\+ada$/m);
   write(ada.dir, ".env", "KEY=1\n");
   assert.match((await land(ada)).warnings.join(), /\.env/);
   fs.rmSync(join(ada.dir, ".env"));

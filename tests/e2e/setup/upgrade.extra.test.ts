@@ -13,6 +13,7 @@ import { upgradeSettings } from "../../../src/landing/setup/upgrade/settings.ts"
 import { LABEL_INSTRUCTIONS } from "../../../src/landing/setup/workflow.ts";
 import { git, write } from "../../helpers/git.ts";
 import { releasedBinary, releasedFiles } from "../../helpers/released.ts";
+import { sample } from "../../helpers/size.ts";
 import { run, runJson } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";
 import { newWorld, refusal } from "../secrets/world.ts";
@@ -21,14 +22,25 @@ import { C_PROJECT, read, served } from "./project.ts";
 const SKILL_FILE = ".agents/skills/agentq/SKILL.md";
 const APPLY = ["init", "--upgrade", "--apply"];
 
-for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]) {
+for (
+  const version of [
+    "0.2.0",
+    "0.3.0",
+    "0.4.0",
+    "0.5.0",
+    ...sample(["0.6.0", "0.7.0"], 2),
+    "0.8.0",
+    "0.9.0",
+  ]
+) {
   scenario(`the files of ${version} become today's, and land`, async () => {
     const { agent } = await served(C_PROJECT);
     const old = { binary: releasedBinary(version) };
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    assert.match(stdout, /^\+ {2}"requires": "0.9",$[^]*run agentq init --upgrade --apply\n$/m);
+    assert.equal(/^\+ {2}"requires": "0.9",$/m.test(stdout), version !== "0.9.0");
+    assert.match(stdout, /^\+.*`agentq diff`[^]*run agentq init --upgrade --apply\n$/m);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
     const expected = initialSettings({ verify: [{ run: "make test" }] }, null, false);
@@ -98,7 +110,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
   });
 }
 
-for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]) {
+for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"]) {
   scenario(
     `the instructions of ${version} for approvals and labels stay of their kind`,
     async () => {
@@ -107,6 +119,11 @@ for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]) {
         ...await import(`${folder}/instructions.ts`),
         ...await import(`${folder}/workflow.ts`),
       };
+      assert.equal(upgradeInstructions("a", old.SKILL, "skill").text, SKILL);
+      assert.equal(
+        upgradeInstructions("a", old.AGENTS_SECTION + old.LABEL_INSTRUCTIONS, "section").text,
+        AGENTS_SECTION + LABEL_INSTRUCTIONS,
+      );
       for (const host of ["github", "gitlab", "gitea"]) {
         const [before, now] = [old.approvalInstructions(host), approvalInstructions(host)];
         assert.equal(upgradeInstructions("a", before.skill, "skill").text, now.skill);

@@ -1,6 +1,6 @@
 /**
  * The instructions that each release wrote, as the `fingerprint` of each of their `paragraphsOf`. Add a release here
- * before you change its texts.
+ * before you change its texts, unless they are those of the release before it, as in 0.9.
  */
 import type { HostKind } from "../../hosts/host.ts";
 import type { Instructions } from "../instructions.ts";
