@@ -79,6 +79,20 @@ function cutOff(signal: string): AgentqError {
   });
 }
 
+/**
+ * A signal also kills child processes and aborts calls of the runtime, which then fail in ways that have no code.
+ * Such a failure is reported as the interruption. `--verbose` shows it as the cause.
+ */
+function errorToReport(thrown: unknown, signal: AbortSignal): AgentqError {
+  const error = toAgentqError(thrown);
+  if (error.code !== "internal" || !signal.aborted) return error;
+  const { message, details } = signal.reason as AgentqError;
+  return new AgentqError("interrupted", message, {
+    cause: error.cause ?? error,
+    details: { ...error.details, ...details },
+  });
+}
+
 /** Whether the error reports an outcome, known or unknown, rather than an interruption. */
 function describesOutcome({ code, retryable }: AgentqError): boolean {
   return !retryable || OUTCOME_UNKNOWN.includes(code);
@@ -184,7 +198,7 @@ async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): P
     return code === STOPPED || signalExit === PIPE_EXIT ? signalExit : code;
   } catch (thrown) {
     close();
-    const error = toAgentqError(thrown);
+    const error = errorToReport(thrown, abort.signal);
     printError(error, { json, verbose });
     return describesOutcome(error) && signalExit !== PIPE_EXIT ? error.exitCode : signalExit ||
       error.exitCode;

@@ -67,10 +67,20 @@ export function agentq(
   args: readonly string[],
 ): Promise<Finished> {
   const env = environmentOf(dir, agent);
-  return runAgentq(agent, args, { cwd, env, stdio: ["ignore", "pipe", "inherit"], signal });
+  return runAgentq(agent, args, {
+    cwd,
+    env,
+    stdio: ["ignore", "pipe", "inherit"],
+    signal,
+    // Ctrl-C has reached the child too. Any other signal would count as a second one, and cut its cleanup short.
+    killSignal: "SIGINT",
+  });
 }
 
-/** Like {@link agentq}, in any environment. Standard output must be a pipe. */
+/**
+ * Like {@link agentq}, in any environment. Standard output must be a pipe.
+ * @throws the reason of `options.signal`, once the child has ended and its directory can be removed
+ */
 export function runAgentq(
   agent: string,
   args: readonly string[],
@@ -78,11 +88,18 @@ export function runAgentq(
 ): Promise<Finished> {
   const [program, ...leading] = selfCommand();
   return new Promise((resolve, reject) => {
+    const { signal } = options;
+    signal?.throwIfAborted();
     const child = spawn(program!, [...leading, ...args, "--json", "--quiet"], options);
     let out = "";
     child.stdout!.setEncoding("utf8").on("data", (text: string) => out += text);
-    child.on("error", reject);
+    child.on("error", (error) => {
+      if (error.name !== "AbortError") reject(error);
+    });
     child.on("close", (code, killed) => {
+      if (signal?.aborted) return reject(signal.reason);
+      // The child's death may be noticed before this process's own signal.
+      if (killed === "SIGINT") return reject(new AgentqError("interrupted", "stopped by SIGINT"));
       try {
         resolve({ agent, code: code ?? 2, document: JSON.parse(out) });
       } catch (cause) {
