@@ -21,7 +21,7 @@ import { binary } from "./agent.ts";
 
 /** These neither read standard input nor start agentq again. */
 const COMMANDS =
-  "abandon|cancel|clone|commit|diff|flush|land|log|pause|reopen|resume|revert|scrub|show|start|stats|status|submit|sync|wait";
+  "abandon|cancel|clone|commit|diff|doctor|flush|init|land|log|pause|reopen|resume|revert|scrub|show|start|stats|status|submit|sync|wait";
 // As in the binary, most code runs too briefly for compiling it to pay off.
 Bun.unsafe.setJITPolicy(128);
 mock.module("../../../src/platform/jit.ts", () => ({

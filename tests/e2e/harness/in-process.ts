@@ -44,9 +44,11 @@ function replaceEnvironment(env): void {
 
 /** A detached waiter costs a second, so `submit --background` leaves one only `withWaiters`. */
 export async function runInProcess(args: string[], { cwd, env, withWaiters, onOutput }) {
-  const before = { cwd: process.cwd(), env: { ...process.env } };
+  const before = { argv: process.argv, cwd: process.cwd(), env: { ...process.env } };
   const listeners = SIGNALS.flatMap((signal) => process.listeners(signal));
   current = { stdout: "", stderr: "", withWaiters, onOutput };
+  // Errors hide the passwords that they find there.
+  process.argv = [...before.argv.slice(0, 2), ...args];
   process.chdir(cwd);
   replaceEnvironment(env);
   try {
@@ -54,6 +56,7 @@ export async function runInProcess(args: string[], { cwd, env, withWaiters, onOu
     return { status, text: current.stderr + current.stdout };
   } finally {
     current.onOutput = undefined;
+    process.argv = before.argv;
     process.chdir(before.cwd);
     replaceEnvironment(before.env);
     for (const signal of SIGNALS) {
