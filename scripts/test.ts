@@ -19,12 +19,13 @@ import { parseArgs } from "node:util";
 import { installFromCondaForge } from "./test/conda.ts";
 import { installCommand, installDebianPackages, isMissing, packagesOf } from "./test/debian.ts";
 import { checkJob, type Job, type Outcome, testJob, type TestOptions } from "./test/jobs.ts";
-import { runInLanes } from "./test/lanes.ts";
+import { idleMilliseconds, runInLanes } from "./test/lanes.ts";
 import { plan, type PlannedTest, STATIC_CHECKS } from "./test/plan.ts";
 import { scratchRoot } from "./test/scratch.ts";
 import { LEFT_OUT, suiteOf } from "./test/suites.ts";
 
 const totals = { passed: 0, failed: 0, cpuSeconds: 0 };
+const idleAtStart = idleMilliseconds();
 const failures: { job: Job; outcome: Outcome }[] = [];
 const notRun: string[] = [];
 let runsLeftOut = 0;
@@ -152,7 +153,8 @@ function printSummary(): void {
     console.log("To install their programs and run them too: npm run test:all");
   }
   const seconds = Math.round(performance.now() / 1000);
-  console.log(`\nTook ${seconds} s, CPU ${Math.round(totals.cpuSeconds)} s.`);
+  const idle = Math.round((idleMilliseconds() - idleAtStart) / 1000);
+  console.log(`\nTook ${seconds} s, CPU ${Math.round(totals.cpuSeconds)} s, idle cores ${idle} s.`);
   console.log(`${totals.passed} passed, ${totals.failed} failed`);
 }
 

@@ -9,7 +9,8 @@ const SAMPLE_MS = 250;
 /** Another job starts if this much of one core was idle during the last sample. */
 const SPARE_CORES = 0.4;
 
-function idleMilliseconds(): number {
+/** How long the cores have been idle since the machine started, added up. */
+export function idleMilliseconds(): number {
   return cpus().reduce((sum, { times }) => sum + times.idle, 0);
 }
 
