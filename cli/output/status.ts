@@ -189,6 +189,11 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
   if (holders.length > status.runs.filter(({ expiresAt }) => expiresAt === null).length) {
     lines.push(`job slots on this machine: held by ${holders.join(" and ")}`);
   }
+  if (status.tickets.some(({ waitReason }) => waitReason === "slot")) {
+    lines.push(
+      'a run waits for a job slot: if checks can run side by side, raise "jobs" in agentq.json',
+    );
+  }
   for (const { first, last, control, machine, endedAt, passed } of status.finishedRuns ?? []) {
     const subject = describeSubject(status, first, last, control);
     const ago = formatDuration(now - endedAt);

@@ -2,7 +2,6 @@
  * The page that `agentq report` writes. It is one file without scripts, and its content security
  * policy forbids every request.
  */
-import { formatDuration } from "../../platform/format.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { wordForReason } from "../tasks/ledger/states.ts";
 import { type Attention, attentionSection } from "./attention.ts";
@@ -89,7 +88,7 @@ export function renderPage(
   bypassed?: Bypassed,
   attention: Omit<Attention, "bypassed"> = {},
 ): string {
-  const { url, branch, tickets, landed, waiting, waitMs, refusals, flaky } = stats;
+  const { url, branch, tickets, landed, waiting, refusals, flaky } = stats;
   // A ticket that names no task counts as one.
   const repeats = (stats.tasks?.byTickets ?? []).reduce(
     (sum, one) => sum + (one.tickets - 1) * one.count,
@@ -98,8 +97,6 @@ export function renderPage(
   const figures: [string, string | number | null][] = [
     ["Tasks landed", `${landed} of ${Math.max(landed, tickets - repeats)}`],
     ["Landed per hour", stats.landedPerHour && Number(stats.landedPerHour.toPrecision(3))],
-    ["Median wait", waitMs && formatDuration(waitMs.median)],
-    ["95th-percentile wait", waitMs && formatDuration(waitMs.p95)],
     ["Runs per ticket", stats.runsPerTicket?.toFixed(2) ?? null],
     ["Queued now", waiting],
   ];
@@ -117,7 +114,7 @@ export function renderPage(
 <h1>Landing queue of ${branch}</h1>
 <p class="dim">${url} · Written ${
     formatTime(now)
-  } · All times are UTC. A wait lasts from submission to result.</p>
+  } · All times are UTC. A ticket's wait lasts from submission to result.</p>
 ${summarySection(stats)}
 ${attentionSection({ ...attention, bypassed }, now)}
 <dl class="cards">${

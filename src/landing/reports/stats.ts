@@ -45,7 +45,8 @@ export function createTally(): Tally {
     },
     add(finished) {
       const { result: { message }, submittedAt, startedAt, endedAt } = finished;
-      attempts.push(attemptOf(finished));
+      const attempt = attemptOf(finished);
+      attempts.push(attempt);
       const { agentq } = message;
       tickets++;
       [first, last] = [Math.min(first, message.ticket), Math.max(last, message.ticket)];
@@ -71,7 +72,7 @@ export function createTally(): Tally {
       }
       const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endedAt)];
       if (wait !== null) waits.push(wait);
-      if (duration !== null && agentq?.verify) durations.push(duration);
+      if (duration !== null && agentq?.verify && !attempt.hasReusedPass) durations.push(duration);
       for (const time of [submittedAt, endedAt]) {
         if (time !== null) [from, to] = [Math.min(from, time), Math.max(to, time)];
       }

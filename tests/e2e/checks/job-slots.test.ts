@@ -46,7 +46,8 @@ scenario("slots go first come, first served, and a waiter names the holder", asy
   const { project, call, finish, started } = laptop();
   const [busy, quiet] = [project("busy"), project("quiet")];
   try {
-    await call(busy, "submit");
+    const holder = await call(busy, "submit");
+    assert.doesNotMatch((await run(holder.agent, ["status"])).stdout, /"jobs"/);
     const waiter = await call(quiet, "submit", "--poll", "1");
     await call(project("tried"), "try");
     await call(busy, "submit");
@@ -54,6 +55,8 @@ scenario("slots go first come, first served, and a waiter names the holder", asy
     for (const text of [waiter.stderr(), stdout]) {
       assert.ok(text.includes(` task 0 of ${busy.url} main`), text);
     }
+    assert.match(stdout, /raise "jobs" in agentq\.json/);
+    assert.doesNotMatch(waiter.stderr(), /"jobs"/);
     assert.doesNotMatch(stdout, /no one is landing/);
   } finally {
     await finish();

@@ -1,5 +1,6 @@
 /** What the account of costs keeps of a result. */
 import type { PastRun } from "../../chain/message-schemas.ts";
+import { reusedPassIn } from "../../chain/report-parser.ts";
 import { type Finished, validTime } from "../history.ts";
 
 export const MAX_NAME = 200;
@@ -15,6 +16,8 @@ export interface Attempt extends Pick<Finished, "submittedAt" | "startedAt" | "e
   readonly files: readonly string[];
   /** The run that decided it. Several tickets may share one. */
   readonly run: { id: string; site: string; command: string | undefined; ms: number } | null;
+  /** That run skipped checks which `try` had passed, so its length says nothing about them. */
+  readonly hasReusedPass: boolean;
   readonly otherRuns: readonly PastRun[] | undefined;
 }
 
@@ -22,7 +25,7 @@ export const clipped = (text: string): string => text.slice(0, MAX_NAME).toWellF
 
 export function attemptOf(finished: Finished): Attempt {
   const { result: { message }, subject, submittedAt, startedAt, endedAt } = finished;
-  const { ticket, landed, reason, files = [], agentq } = message;
+  const { ticket, landed, reason, files = [], report = "", agentq } = message;
   return {
     ...{ submittedAt, startedAt, endedAt, reason },
     name: { number: agentq?.number ?? null, ticket, title: subject && clipped(subject) },
@@ -31,6 +34,7 @@ export function attemptOf(finished: Finished): Attempt {
     blame: agentq?.blame,
     files: files.slice(0, MAX_LISTED).map(clipped),
     run: runOf(finished),
+    hasReusedPass: Boolean(landed) && reusedPassIn(report).length > 0,
     otherRuns: agentq?.otherRuns,
   };
 }

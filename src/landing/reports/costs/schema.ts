@@ -6,20 +6,32 @@ const ms = z.number();
 /** `number` is null below `requires` 0.7. */
 const task = { number: z.nullable(count), ticket: count, title: z.nullable(z.string()) };
 
+const waitedSchema = z.object({
+  /** While a run that landed other tasks was in progress. */
+  behindPasses: ms,
+  /** While no recorded run was in progress. */
+  withoutRun: ms,
+});
+
 export const costsSchema = z.object({
   /** From a task's first submit to its landing. Null if none has landed. */
   timeToLand: z.nullable(z.object({
     tasks: count,
     medianMs: ms,
     longest: z.object({ ...task, ms }),
-    /** The median length of the runs that landed a task, and how many machines made them. */
+    /** The median length of the runs that landed a task, except those that reused the pass of `try`. */
     checkMs: z.nullable(ms),
+    /** How many machines made the runs that landed a task. */
     machines: count,
+    /** Set if the host's CI made any of them. */
+    hosted: z.optional(z.boolean()),
     /** How many of the tasks had an earlier ticket. */
     repeatedTasks: count,
     /** The sum over all tasks. The shares add up to it. */
     totalMs: ms,
     sharesMs: z.object({ attempts: ms, waiting: ms, check: ms, publishing: ms, unknown: ms }),
+    /** Parts of the share `waiting`. The rest went to failed runs and the search for their cause. */
+    waitedMs: z.optional(waitedSchema),
   })),
   failedRuns: z.object({
     count,
@@ -43,4 +55,5 @@ export const costsSchema = z.object({
 });
 
 export type Costs = z.infer<typeof costsSchema>;
+export type Waited = z.infer<typeof waitedSchema>;
 export type Shares = NonNullable<Costs["timeToLand"]>["sharesMs"];

@@ -127,24 +127,47 @@ function aboutConflicts({ conflicts: { count, tasks, files } }: StatsDocument): 
 
 function aboutPace({ timeToLand: time }: StatsDocument): Finding[] {
   if (time === null || (time.checkMs ?? 0) < SLOW_CHECK_MS) return [];
-  const { sharesMs: { waiting, check }, totalMs, machines, tasks } = time;
-  if (waiting >= totalMs / 4) {
-    return [{
-      fact: `A task waited ${
-        formatDuration(waiting / tasks)
-      } for its passing check, on average. That includes failed runs ahead of it.`,
-      notes: [
-        machines === 1
-          ? 'One machine ran those checks. "jobs" lets it run several at once.'
-          : `${machines} machines ran those checks. "parallel" and "batch" limit how much they take at once.`,
-      ],
-    }];
-  }
-  if (check < totalMs / 2) return [];
+  const waits = aboutWaits(time);
+  if (waits.length > 0 || time.sharesMs.check < time.totalMs / 2) return waits;
   return [{
     fact: "Most of the time went to the check itself.",
-    notes: ['"cache" keeps its builds, and "paths" skips it for unrelated changes.'],
+    notes: time.hosted
+      ? []
+      : ['"cache" keeps its builds, and "paths" skips it for unrelated changes.'],
   }];
+}
+
+/** Higher limits shorten only the wait behind runs that pass. */
+function aboutWaits(time: TimeToLand): Finding[] {
+  const { waitedMs, sharesMs, totalMs, tasks } = time;
+  if (waitedMs === undefined) return [];
+  const { behindPasses, withoutRun } = waitedMs;
+  const parts = [
+    { ms: behindPasses, when: "behind the passing checks of other tasks", notes: [limitsOf(time)] },
+    {
+      ms: sharesMs.waiting - behindPasses - withoutRun,
+      when: "behind failed or extra runs",
+      notes: [],
+    },
+    {
+      ms: withoutRun,
+      when: "while no run was recorded",
+      notes: [
+        "The results do not say why. A pause, a missing lander and a stopped run all look like this.",
+      ],
+    },
+  ];
+  return parts.filter(({ ms }) => ms > 0 && ms >= totalMs / 4).map(({ ms, when, notes }) => ({
+    fact: `On average, a task waited ${formatDuration(ms / tasks)} ${when}.`,
+    notes,
+  }));
+}
+
+function limitsOf({ machines, hosted }: TimeToLand): string {
+  if (hosted) return '"parallel" and "batch" limit how much the host checks at once.';
+  return machines === 1
+    ? 'One machine ran those checks. "jobs" and "parallel" limit how many it runs at once.'
+    : `${machines} machines ran those checks. "parallel" and "batch" limit how much they take at once.`;
 }
 
 function aboutGaps({ notRecorded: { firstSubmits, runs } }: StatsDocument): Finding[] {

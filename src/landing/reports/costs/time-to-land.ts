@@ -4,8 +4,10 @@
  *     first submit ── attempts ── last submit ── waiting ── run starts ── check ── run ends ── publishing ── result
  */
 import { groupBy } from "../../../platform/group-by.ts";
+import { HOST } from "../../train/facts.ts";
 import { type Attempt, median, sum } from "./attempt.ts";
 import type { Costs, Shares } from "./schema.ts";
+import { explainWaits } from "./waits.ts";
 
 /** The numbers of the landed tasks whose first ticket is not among `attempts`. */
 export function tasksBegunEarlier(attempts: readonly Attempt[]): number[] {
@@ -30,19 +32,24 @@ export function timeToLand(
     const first = firstSubmitOf(landing);
     if (first === null || landing.endedAt === null) return [];
     const shares = sharesOf(landing, first, landing.endedAt);
-    return { ...landing, shares, ms: sum(Object.values(shares)) };
+    const from = first + shares.attempts;
+    const wait = { from, to: from + shares.waiting };
+    return { ...landing, shares, wait, ms: sum(Object.values(shares)) };
   });
   if (landings.length === 0) return null;
 
   const longest = landings.reduce((a, b) => b.ms > a.ms ? b : a);
   const runs = [...new Map(landings.flatMap(({ run }) => run ? [[run.id, run]] : [])).values()];
+  const reused = new Set(attempts.filter((one) => one.hasReusedPass).map(({ run }) => run?.id));
+  const sites = new Set(runs.map(({ site }) => site));
   const total = (share: keyof Shares): number => sum(landings.map(({ shares }) => shares[share]));
   return {
     tasks: landings.length,
     medianMs: median(landings.map(({ ms }) => ms))!,
     longest: { ...longest.name, ms: longest.ms },
-    checkMs: median(runs.map(({ ms }) => ms)),
-    machines: new Set(runs.map(({ site }) => site)).size,
+    checkMs: median(runs.filter(({ id }) => !reused.has(id)).map(({ ms }) => ms)),
+    machines: sites.size,
+    ...(sites.has(HOST) && { hosted: true }),
     repeatedTasks: landings.filter(({ shares }) => shares.attempts > 0).length,
     totalMs: sum(landings.map(({ ms }) => ms)),
     sharesMs: {
@@ -52,6 +59,7 @@ export function timeToLand(
       publishing: total("publishing"),
       unknown: total("unknown"),
     },
+    waitedMs: explainWaits(landings.map(({ wait }) => wait), attempts),
   };
 }
 
