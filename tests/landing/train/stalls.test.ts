@@ -8,11 +8,11 @@ import { BRANCH, createFleet } from "./fleet.ts";
 const SETTINGS = { requires: "0.9", stopsOldLanders: true, parallel: 8, batch: 16, retries: 1 };
 const [V, TTL] = [6000, 120_000];
 
-function fleetOf(settings = {}) {
+function fleetOf(settings = {}, runMs = V) {
   const fleet = createFleet(1, { ...SETTINGS, ...settings }, ["base"], TTL);
   const clock = fleet.world.clock("test");
   async function submit(who, ttl = TTL) {
-    const machine = fleet.machine(who, { runMs: V });
+    const machine = fleet.machine(who, { runMs });
     const { queue } = await fleet.open(who);
     const reservation = createLockReservation(queue, { ...fleet.optionsOf(who, machine), ttl });
     const began = clock.wall();
@@ -23,6 +23,17 @@ function fleetOf(settings = {}) {
   }
   const takeovers = () => fleet.messages.filter((text) => text.includes("has not published"));
   return { fleet, clock, submit, takeovers };
+}
+
+function delayPublications(fleet, ms) {
+  const { as } = fleet.fake;
+  fleet.fake.as = (who) => ({
+    ...as(who),
+    async push(updates, ...rest) {
+      if (updates.some(({ ref }) => ref === BRANCH)) await fleet.world.clock(who).sleep(ms);
+      return await as(who).push(updates, ...rest);
+    },
+  });
 }
 
 for (
@@ -47,16 +58,16 @@ for (
   });
 }
 
+test("a holder that was silent during a long check gets time to publish it", async () => {
+  const { fleet, clock, submit, takeovers } = fleetOf({}, 20_000);
+  delayPublications(fleet, 6000);
+  await fleet.run(Promise.all([submit("a"), clock.sleep(1000).then(() => submit("b"))]));
+  assert.deepEqual(takeovers(), []);
+});
+
 test("landers with slow publications take the lock early only once for a ticket", async () => {
   const { fleet, clock, submit, takeovers } = fleetOf();
-  const { as } = fleet.fake;
-  fleet.fake.as = (who) => ({
-    ...as(who),
-    async push(updates, ...rest) {
-      if (updates.some(({ ref }) => ref === BRANCH)) await fleet.world.clock(who).sleep(30_000);
-      return await as(who).push(updates, ...rest);
-    },
-  });
+  delayPublications(fleet, 30_000);
   const later = (who) => clock.sleep(1000).then(() => submit(who));
   const waits = await fleet.run(Promise.all([submit("a"), later("b"), later("c")]));
   assert.equal(takeovers().length, 1);
