@@ -180,12 +180,16 @@ const missingGroup = (failure: string): string | undefined =>
 
 /** A test file under one runtime. A crash, or a file without tests, counts as one failure. */
 export function testJob(test: PlannedTest, options: TestOptions): Job {
-  const { file, runtime, shard, redis, newestGit } = test;
-  const env: Record<string, string | undefined> = { ...options.env, AGENTQ_TEST_SHARD: shard };
+  const { file, runtime, shard, redis, newestGit, settings } = test;
+  const env: Record<string, string | undefined> = {
+    ...options.env,
+    AGENTQ_TEST_SHARD: shard,
+    AGENTQ_TEST_SETTINGS: settings,
+  };
   return {
     file,
     name: file + (runtime === "deno" ? " under Deno" : "") +
-      (newestGit ? " with the newest git" : "") +
+      (newestGit ? " with the newest git" : "") + (settings ? " with init's settings" : "") +
       (redis ? ` on the newest ${redis}` : "") + (shard ? `, shard ${shard}` : ""),
     run: () =>
       withScratch(options.scratch, async (scratch) => {

@@ -102,6 +102,24 @@ export const IN_PROCESS: readonly string[] = [
   "e2e/setup/upgrade.",
 ];
 
+/** These test kills, lost answers and traffic. They run again on origins that have the `agentq.json` of `init`. */
+export const WITH_INIT_SETTINGS: readonly string[] = [
+  "e2e/lander/fetched-once.",
+  "e2e/lander/killed-leftovers.",
+  "e2e/lander/killed.",
+  "e2e/lander/lostanswer.",
+  "e2e/lander/shallow-costs.",
+  "e2e/origins/old-protocol-costs.",
+  "e2e/origins/wire-costs.",
+  "e2e/outbox/drop-unanswered.",
+  "e2e/outbox/kept-again.",
+  "e2e/outbox/kept-for-head.",
+  "e2e/outbox/kept-held-by-another.",
+  "e2e/outbox/kept-in-order.",
+  "e2e/outbox/shared-push.",
+  "e2e/outbox/told.",
+];
+
 /** These run on a real disk, where a sync takes time and inode numbers are used again. */
 export const ON_DISK: readonly string[] = ["platform/", "store/identity.", "store/store."];
 
@@ -208,6 +226,8 @@ export interface PlannedTest {
   readonly inProcess: boolean;
   /** Such as `2/8`. See `shard` in tests/helpers/size.ts. */
   readonly shard?: string;
+  /** See tests/e2e/harness/settings.ts. */
+  readonly settings?: "init";
   readonly program?: CondaProgram;
   /** conda-forge's git takes the place of the one on PATH. */
   readonly newestGit?: boolean;
@@ -263,6 +283,7 @@ function runsOf(file: string, scope: Selection["scope"]): PlannedTest[] {
   const runs = [plain];
   // The simulated systems run the binary, so the runtime of their tests does not matter.
   if (isIn(UNDER_DENO) && !isIn(["platform/simulated/"])) runs.push({ ...plain, runtime: "deno" });
+  if (isIn(WITH_INIT_SETTINGS)) runs.push({ ...plain, settings: "init" });
   if (scope === "quick") return runs;
 
   const long = scope === "long";

@@ -85,7 +85,7 @@ scenario("a fleet with kills and cancels lands exactly the good tickets", () => 
       assert.ok(logLines(passes).includes(tree), `the branch moved ${move} without a pass`);
     }
     assert.match(git(origin.dir, "for-each-ref"), /main\/spec\//);
-    checkLaws(origin, { killed: true, lockHeld: true, batches: true });
+    checkLaws(origin, { killed: true, lockHeld: true });
   });
 });
 
@@ -104,6 +104,6 @@ scenario(
       agentCommit(agent, { last: "last\n" });
       await runJson(agent, ["submit"]);
       assert.deepEqual(results(origin).map(({ reason }) => reason), Array(7).fill("landed"));
-      checkLaws(origin, { batches: true });
+      checkLaws(origin);
     }),
 );

@@ -6,15 +6,16 @@
  * - one result a ticket, in ticket order, for the ticket's own candidate;
  * - the branch moved exactly to the landed results (and to what was pushed from outside), each move a
  *   fast-forward of the one before;
- * - everything landed on a ticket with a verify command was verified, as that very commit and tree;
+ * - everything that landed passed its checks, alone or in its batch (see landing-laws.ts);
  * - `git fsck` finds nothing, no lock or temporary file is left, the lock is free.
  */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { git, tryGit } from "../../helpers/git.ts";
-import { type Entry, isAncestor, readChain, readCommit } from "./chains.ts";
-import { logLines, refOf, type TestOrigin, tipOf } from "./origin.ts";
+import { tryGit } from "../../helpers/git.ts";
+import { type Entry, readChain } from "./chains.ts";
+import { checkBranch, checkMoves, checkVerified, landingsOf } from "./landing-laws.ts";
+import { refOf, type TestOrigin, tipOf } from "./origin.ts";
 
 const EMPTY_TREE =
   /^(4b825dc642cb6eb9a060e54bf8d69288fbee4904|6ef19b41225c5369f1c104d45d8d85efa9b057b53b14b4b9b939dd74decc5321)$/;
@@ -33,8 +34,6 @@ export interface LawOptions {
   rewound?: boolean;
   /** Tickets whose verify command isn't the harness's own script. */
   foreignVerify?: boolean;
-  /** One move of the branch may land several tickets. */
-  batches?: boolean;
 }
 
 /** Throws an assertion error that names the first broken law. */
@@ -43,8 +42,13 @@ export function checkLaws(origin: TestOrigin, options: LawOptions = {}): void {
   const done = checkDone(origin, tickets);
   assert.equal(done.length, options.done ?? tickets.length, "number of results");
   checkLock(origin, options);
-  if (!options.rewound) checkBranch(origin, tickets, done, options);
-  if (!options.foreignVerify) checkVerified(origin, tickets, done);
+  const landings = landingsOf(origin, tickets, done);
+  if (!options.rewound) {
+    const outside = new Set(options.outside);
+    checkBranch(origin, landings, outside);
+    checkMoves(origin, landings, outside, options.killed);
+  }
+  if (!options.foreignVerify) checkVerified(origin, landings);
   checkRepository(origin, options);
 }
 
@@ -133,77 +137,6 @@ function checkLock(origin: TestOrigin, options: LawOptions): void {
   });
   if (chain.length > 0 && !options.lockHeld) {
     assert.equal(chain.at(-1)!.message.holder, null, "the lock was left held");
-  }
-}
-
-function checkBranch(
-  origin: TestOrigin,
-  tickets: Entry[],
-  done: Entry[],
-  options: LawOptions,
-): void {
-  const outside = new Set(options.outside ?? []);
-  const moves: [string, string][] = [];
-  let at = origin.initial;
-  for (const { message } of done) {
-    if (message.landed === null) continue;
-    const n = message.ticket;
-    if (message.tip !== at) {
-      assert.ok(outside.has(message.tip), `ticket ${n} landed on ${message.tip}, not on ${at}`);
-      at = message.tip;
-    }
-    assert.ok(isAncestor(origin.dir, at, message.landed), `ticket ${n}: not a fast-forward`);
-    const candidate = tickets[n]!.message.candidate;
-    if (message.landed !== candidate) {
-      assert.deepEqual(
-        readCommit(origin.dir, message.landed).parents,
-        [message.tip, candidate],
-        `ticket ${n}: the merge's parents`,
-      );
-    } else {
-      assert.ok(isAncestor(origin.dir, message.tip, candidate), `ticket ${n}: fast-forward`);
-    }
-    assert.notEqual(message.landed, at, `ticket ${n}: landed nothing`);
-    moves.push([message.tip, message.landed]);
-    at = message.landed;
-  }
-  const tip = tipOf(origin);
-  if (tip !== at) assert.ok(outside.has(tip), `the branch is at ${tip}, not at ${at}`);
-  checkMoves(origin, moves, outside, options);
-}
-
-/** The post-receive log: every landing once, nothing else but outside pushes, all fast-forwards. */
-function checkMoves(
-  origin: TestOrigin,
-  moves: [string, string][],
-  outside: ReadonlySet<string>,
-  options: LawOptions,
-): void {
-  const logged = logLines(origin.movesLog);
-  assert.equal(new Set(logged).size, logged.length, "a move of the branch was logged twice");
-  for (const line of logged) {
-    const [from, to] = line.split(" ") as [string, string];
-    assert.ok(isAncestor(origin.dir, from, to), `the branch moved ${line}: not a fast-forward`);
-    const ours = moves.some(([tip, landed]) => (options.batches || tip === from) && landed === to);
-    assert.ok(ours || outside.has(to), `the branch moved ${line}: no result says so`);
-  }
-  if (options.killed || options.batches) return;
-  for (const [tip, landed] of moves) {
-    assert.ok(logged.includes(`${tip} ${landed}`), `post-receive saw no move ${tip} ${landed}`);
-  }
-}
-
-function checkVerified(origin: TestOrigin, tickets: Entry[], done: Entry[]): void {
-  const passed = new Set(
-    logLines(origin.verifyLog).filter((line) => line.startsWith("ok ")).map((line) =>
-      line.slice(3)
-    ),
-  );
-  for (const { message } of done) {
-    if (message.landed === null || tickets[message.ticket]!.message.verify_cmd === null) continue;
-    const tree = git(origin.dir, "rev-parse", `${message.landed}^{tree}`);
-    const line = `${message.ticket} ${message.landed} ${tree} ${message.tip}`;
-    assert.ok(passed.has(line), `landed without verification: ${line}`);
   }
 }
 

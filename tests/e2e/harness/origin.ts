@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { commit, git, tempDir, tryGit } from "../../helpers/git.ts";
+import { initFiles, WITH_INIT } from "./settings.ts";
 
 /** An origin and what the checker needs to know about it. */
 export interface TestOrigin {
@@ -35,6 +36,8 @@ export interface OriginOptions {
   branch?: string;
   /** Files of the first commit. */
   files?: Record<string, string | Uint8Array>;
+  /** Adds the `agentq.json` of `init`, unless `files` has one. For the default, see settings.ts. */
+  init?: boolean;
   /** Lines put in front of the standard pre-receive; they see $old $new $ref for each update. */
   preReceive?: string;
   /** Git configuration set in the bare repository. */
@@ -63,11 +66,10 @@ export function makeOrigin(options: OriginOptions = {}): TestOrigin {
   const dir = join(root, options.name ?? "origin.git");
   const seed = join(root, "seed");
   git(root, "init", "-q", "--template=", "-b", branch, seed);
-  const initial = commit(
-    seed,
-    "first",
-    options.files ?? { "shared.txt": SHARED_FILE, "README": "hello\n" },
-  );
+  const { init = WITH_INIT, files = { "shared.txt": SHARED_FILE, "README": "hello\n" } } = options;
+  const script = join(root, "verify.sh");
+  const settings = init ? initFiles(requiredCommand({ verifyScript: script })) : {};
+  const initial = commit(seed, "first", { ...settings, ...files });
   git(root, "clone", "-q", "--bare", seed, dir);
   git(dir, "config", "--remove-section", "remote.origin");
   appendFileSync(join(dir, "config"), STANDARD_CONFIG);
@@ -79,7 +81,7 @@ export function makeOrigin(options: OriginOptions = {}): TestOrigin {
     initial,
     movesLog: join(root, "moves.log"),
     verifyLog: join(root, "verify.log"),
-    verifyScript: join(root, "verify.sh"),
+    verifyScript: script,
     cloneConfig: {},
   };
   installHooks(origin, options.preReceive ?? "");
@@ -130,25 +132,45 @@ export function shellQuote(text: string): string {
  * The verify command of the tests. It uses the host's git by its absolute path to record what the
  * worktree really is (the agent's own PATH has none), refuses an unclean worktree, then runs its
  * argument. `ok` is written only when everything passed.
+ * The required check has no argument, and is logged only among the passes.
  */
 function verifyScript(log: string): string {
   return `set -e
 export GIT_OPTIONAL_LOCKS=0 GIT_CONFIG_NOSYSTEM=1 GIT_CONFIG_GLOBAL=/dev/null
 here=$(/usr/bin/git rev-parse HEAD 'HEAD^{tree}' | while read -r line; do printf '%s ' "$line"; done)
-echo "start $AGENTQ_TICKET $here$AGENTQ_TIP" >> ${shellQuote(log)}
+[ $# = 0 ] || echo "start $AGENTQ_TICKET $here$AGENTQ_TIP" >> ${shellQuote(log)}
 dirt=$(/usr/bin/git status --porcelain)
 if [ -n "$dirt" ]; then echo "worktree is not clean: $dirt"; exit 9; fi
 [ "$AGENTQ_TICKET" = "$WEAVE_QUEUE_TICKET" ]
 [ "$AGENTQ_CANDIDATE" = "$WEAVE_QUEUE_CANDIDATE" ]
 [ -n "$AGENTQ_REPO" ]
 eval "$1"
-echo "ok $AGENTQ_TICKET $here$AGENTQ_TIP" >> ${shellQuote(log)}
+printf '%s\\0' "$AGENTQ_TICKET $here$AGENTQ_TIP\${1+ $1}" >> ${shellQuote(`${log}.passes`)}
+[ $# = 0 ] || echo "ok $AGENTQ_TICKET $here$AGENTQ_TIP" >> ${shellQuote(log)}
 `;
 }
 
 /** The verify command for `--verify-cmd`; `then` is shell code run in the worktree after logging. */
 export function verifyCommand(origin: TestOrigin, then = ":"): string {
   return `sh ${shellQuote(origin.verifyScript)} ${shellQuote(then)}`;
+}
+
+/** The required check of an origin that has `init`'s settings. */
+export function requiredCommand({ verifyScript }: Pick<TestOrigin, "verifyScript">): string {
+  return `sh ${shellQuote(verifyScript)}`;
+}
+
+/** Every run of the verify script that has passed. */
+export function passesOf(origin: TestOrigin) {
+  const path = `${origin.verifyLog}.passes`;
+  const records = existsSync(path) ? readFileSync(path, "utf8").split("\0").slice(0, -1) : [];
+  return records.map((record) => {
+    const [ticket, commit, tree, base, ...words] = record.split(" ");
+    const command = words.length > 0
+      ? verifyCommand(origin, words.join(" "))
+      : requiredCommand(origin);
+    return { ticket: Number(ticket), commit, tree, base, command };
+  });
 }
 
 /** A log file's lines, none when the file doesn't exist. */

@@ -28,7 +28,8 @@ for (const protocol of [0, 2]) {
         const author = makeAgent(origin);
         const bytes: number[] = [];
         for (const [round, flags] of [[], ["--verify-cmd", "true"], []].entries()) {
-          git(author.dir, "pull", "-q", "--ff-only");
+          git(author.dir, "fetch", "-q");
+          git(author.dir, "reset", "-q", "--hard", "origin/main");
           for (const name of ["a", "b"]) {
             agentCommit(author, { [name]: `${round}\n` });
             await runJson(author, ["submit", "--no-wait", ...flags]);

@@ -102,7 +102,7 @@ for (const isFirst of [true, false]) {
       await run(agent, ["land"], faultAt(join(verify, "z"), "openat:signal=KILL"));
       assert.deepEqual(readdirSync(join(verify, "gen")), ["1"]);
       await runJson(agent, ["cancel", String(ticket)]);
-      git(agent.dir, "reset", "-q", "--hard", "HEAD~");
+      git(agent.dir, "reset", "-q", "--hard", isFirst ? "HEAD~2" : "HEAD~");
       agentCommit(agent, { b: "b\n" });
       await runJson(agent, [
         "submit",

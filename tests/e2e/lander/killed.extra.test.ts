@@ -23,6 +23,7 @@ import {
   spread,
   suspendOutsideRefLocks,
 } from "../harness/faults.ts";
+import { assertLandedAlone } from "../harness/landing-laws.ts";
 import { checkLaws } from "../harness/laws.ts";
 import {
   installHooks,
@@ -278,7 +279,8 @@ scenario(
       if (killed.signal === "SIGKILL" || killed.status === 137) kills++;
       const result = await runJson(agent, ["submit"]);
       const where = `killed at ${place.call} ${place.nth}`;
-      assert.deepEqual([result.ticket, result.landed], [0, candidate], where);
+      assert.deepEqual([result.ticket, result.landed], [0, tipOf(origin)], where);
+      assertLandedAlone(origin, candidate, where);
       assert.equal(results(origin).length, 1, where);
       checkLaws(origin, { killed: true });
     }

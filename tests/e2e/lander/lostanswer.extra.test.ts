@@ -5,7 +5,7 @@ import { sample, size } from "../../helpers/size.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { results } from "../harness/chains.ts";
 import { checkLaws } from "../harness/laws.ts";
-import { makeOrigin, type TestOrigin, tipOf, verifyCommand } from "../harness/origin.ts";
+import { logLines, makeOrigin, type TestOrigin, tipOf, verifyCommand } from "../harness/origin.ts";
 import {
   type Fault,
   type FaultProxy,
@@ -14,6 +14,7 @@ import {
   startProxy,
 } from "../harness/proxy.ts";
 import { scenario } from "../harness/scenario.ts";
+import { sampleWithInit, WITH_INIT } from "../harness/settings.ts";
 import { webServer } from "../harness/transports.ts";
 
 /** An origin whose url leads through a fault proxy, and the url that bypasses it. */
@@ -84,13 +85,33 @@ for (const [turn, fault] of (["cut-half", "cut-before", "cut-after"] as const).e
   });
 }
 
+scenario("three waiting tickets land once when the answer to a landing is lost", async () => {
+  for (const isKilled of [false, true]) {
+    const { origin, proxy } = await proxied();
+    for (const name of ["a", "b", "c"]) {
+      const author = makeAgent({ ...origin, url: origin.dir });
+      agentCommit(author, { [name]: `${name}\n` });
+      await runJson(author, ["submit", "--no-wait"]);
+    }
+    const landing = start(makeAgent(origin), ["land"]);
+    const fault = isKilled ? { after: () => landing.kill("SIGKILL") } : "cut-after";
+    proxy.decide = nth(0, fault, (one) => pushes(one) && one.body.includes("refs/heads/main"));
+    assert.equal((await landing.done).status, isKilled ? null : 0);
+    await runJson(makeAgent(origin), ["wait", "2"]);
+    proxy.stop();
+    assert.deepEqual(results(origin).map(({ reason }) => reason), Array(3).fill("landed"));
+    assert.equal(logLines(origin.movesLog).length, WITH_INIT ? 1 : 3);
+    checkLaws(origin, { lockHeld: isKilled });
+  }
+});
+
 const busy = httpAnswer("503 busy", "later", ["Retry-After: 0"]);
 const FAULTY: readonly (readonly [string, Fault])[] = [
   ["cut in half", "cut-half"],
   ["cut off", "cut-after"],
   ["answered with 503", { answer: busy }],
 ];
-for (const [turn, [how, fault]] of FAULTY.entries()) {
+for (const [turn, [how, fault]] of sampleWithInit([...FAULTY.entries()], 3)) {
   scenario(`a submit lands when one of its reads is ${how}`, async () => {
     const reads = (request: ProxiedRequest) => !pushes(request);
     const total = await countRequests(reads);

@@ -13,10 +13,12 @@ import { results } from "../harness/chains.ts";
 import { type Counted, serveCounted, type Wire } from "../harness/counted.ts";
 import { makeOrigin, pushOutside, SHARED_FILE, type TestOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
+import { sampleWithInit, WITH_INIT } from "../harness/settings.ts";
 
 const env = { AGENTQ_LEASE_TTL: "60", PATH: "/usr/bin:/bin" };
 const SHALLOW = { env, clone: ["--depth=1"] };
 const big = () => randomBytes(200_000).toString("hex");
+const BIG_PACKED_BYTES = 230_000;
 const edited = (line: number, text: string) => SHARED_FILE.replace(`line ${line}\n`, `${text}\n`);
 
 function heavyOrigin(): TestOrigin {
@@ -35,14 +37,21 @@ async function served(wire: Wire, work: (origin: TestOrigin, server: Counted) =>
   await work(origin, server).finally(server.stop);
 }
 
-async function assertCheap(server: Counted, work: () => Promise<unknown>) {
+async function assertCheap(server: Counted, work: () => Promise<unknown>, needed = 0) {
   const { received } = await server.during(work);
-  assert.ok(received < 100_000, `${received} bytes`);
+  assert.ok(received < needed + 100_000, `${received} bytes`);
+}
+
+/** With the settings of `init`, checks are promised old files only under `fullHistory`. */
+function promiseOldFiles(origin: TestOrigin): void {
+  if (!WITH_INIT) return;
+  const settings = JSON.parse(git(origin.dir, "show", "main:agentq.json"));
+  pushOutside(origin, { "agentq.json": JSON.stringify({ ...settings, fullHistory: true }) });
 }
 
 const CLONES = [["http"], ["git://"], ["http", "--filter=blob:none"]] as const;
 
-for (const [wire, ...flags] of CLONES.slice(size(1, 0))) {
+for (const [wire, ...flags] of sampleWithInit(CLONES.slice(size(1, 0)), 2)) {
   scenario(
     `a checked merge at depth 1 downloads big files at most once [${[wire, ...flags]}]`,
     () =>
@@ -81,6 +90,8 @@ scenario(
       await assertCheap(
         server,
         () => run(a, ["land", "--remote", origin.url], { cwd: tempDir(), env }),
+        // A required check needs the current version of the big file.
+        WITH_INIT ? BIG_PACKED_BYTES : 0,
       );
       assert.deepEqual(results(origin).map(({ reason }) => reason), Array(4).fill("landed"));
       assert.equal(git(origin.dir, "show", "main:moved.txt"), "shared.txt");
@@ -94,6 +105,7 @@ scenario(
       const a = makeAgent(origin, SHALLOW);
       agentCommit(a, { mine: "unchecked\n" });
       await assertCheap(server, () => runJson(a, ["submit"]));
+      promiseOldFiles(origin);
       agentCommit(a, { mine: "checked\n" });
       await runJson(a, ["submit", "--verify-cmd", "GIT_ALLOW_PROTOCOL=none git log --stat"]);
     }),
@@ -103,6 +115,7 @@ scenario(
   "old files cost about as much as a full fetch, and later ones come as deltas",
   () =>
     served("git://", async (origin, server) => {
+      promiseOldFiles(origin);
       // Equal sizes, so that only the paths identify good delta bases.
       const texts = Array.from({ length: size(30, 60) }, () => randomBytes(10_000).toString("hex"));
       const change = (n: number) =>
@@ -129,6 +142,7 @@ scenario(
 
 scenario("a check without credentials reads old files", async () => {
   const origin = heavyOrigin();
+  promiseOldFiles(origin);
   const server = await serveGit(dirname(origin.dir), { basic: "x-access-token:SECRET123" });
   try {
     origin.url = `${server.url}/origin.git`;
@@ -180,6 +194,7 @@ scenario(
   "a shallow clone that is behind doesn't download what it has just pushed",
   () =>
     served("http", async (origin, server) => {
+      promiseOldFiles(origin);
       const a = makeAgent(origin, SHALLOW);
       const submit = () => runJson(a, ["submit", "--verify-cmd", "git log --stat"]);
       agentCommit(a, { first: "first\n" });

@@ -3,8 +3,10 @@ import assert from "node:assert/strict";
 import { LONG, size } from "../../helpers/size.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { away, submitAway } from "../harness/keeping.ts";
+import { assertLandedAlone } from "../harness/landing-laws.ts";
 import { installHooks, makeOrigin, setHook, tipOf } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
+import { WITH_INIT } from "../harness/settings.ts";
 
 for (const isAway of [true, false]) {
   scenario(
@@ -40,9 +42,10 @@ for (const [hook, tickets] of [["pre-receive", 1], ["post-receive", 2]] as const
         setHook(origin, hook, "kill -9 $PPID\n");
         assert.equal((await run(agent, ["submit", "--verify-cmd", "false"])).signal, "SIGKILL");
         installHooks(origin);
-        await submitAway(agent, origin, ["--again"]);
+        // With the settings of init, a task keeps its check until it is given another.
+        await submitAway(agent, origin, ["--again", ...WITH_INIT ? ["--verify-cmd", "true"] : []]);
         await run(agent, next);
-        assert.equal(tipOf(origin), candidate);
+        assertLandedAlone(origin, candidate);
         assert.deepEqual((await runJson(agent, ["flush"])).delivered, []);
         const status = await runJson(agent, ["status"]);
         assert.deepEqual([status.next, status.unacked], [tickets, 0]);

@@ -76,7 +76,10 @@ scenario(
       assert.deepEqual(tickets.map((ticket) => seen.queued()[ticket]), commits);
       assert.deepEqual([seen.pushes(), seen.queued().length, seen.markers()], [2, 4, []]);
       assert.equal((await start(agents[0], ["land"]).done).status, 0);
-      assert.match(git(origin.dir, "ls-tree", "--name-only", "main"), /\na\nb\nc\nfirst\n/);
+      assert.equal(
+        git(origin.dir, "diff", "--name-only", origin.initial, "main"),
+        "a\nb\nc\nfirst",
+      );
     }),
 );
 

@@ -5,8 +5,10 @@ import { LONG, size } from "../../helpers/size.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { readChain } from "../harness/chains.ts";
 import { countCalls, DURABLE_CALLS, killAtCall, spread } from "../harness/faults.ts";
-import { makeOrigin, type TestOrigin } from "../harness/origin.ts";
+import { assertLandedAlone } from "../harness/landing-laws.ts";
+import { makeOrigin, type TestOrigin, tipOf } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
+import { sampleWithInit } from "../harness/settings.ts";
 
 const ticketsOf = (origin: TestOrigin, candidate: string) =>
   readChain(origin, "queue").filter(({ message }) => message.candidate === candidate).length;
@@ -35,7 +37,7 @@ for (const [turn, command] of PLACES.entries()) {
       const last = made.slice(-10).filter((_, at) => LONG || at % 2 === turn);
       const places = [...spread(made.slice(0, -10), 3), ...last];
       let untold = 0;
-      for (const place of places) {
+      for (const place of sampleWithInit(places, 3)) {
         const { origin, agent, candidate } = await begin();
         const killed = await killAtCall(agent, args, place);
         if (killed.stdout.endsWith("}\n")) continue;
@@ -43,7 +45,8 @@ for (const [turn, command] of PLACES.entries()) {
         const where = `killed at ${place.call} ${place.nth}`;
         const told = await run(agent, ["submit", "--json"]);
         assert.equal(told.status, 0, where + told.stdout + told.stderr);
-        assert.deepEqual([told.json.ticket, told.json.landed], [0, candidate], where);
+        assert.deepEqual([told.json.ticket, told.json.landed], [0, tipOf(origin)], where);
+        assertLandedAlone(origin, candidate, where);
         assert.equal(ticketsOf(origin, candidate), 1, where);
       }
       assert.ok(untold > 0, "some were killed before they had answered");
@@ -69,7 +72,8 @@ for (const [n, command] of ["submit", "submit --no-wait", "wait 0"].entries()) {
       await run(agent, command.split(" "), { wrapper });
       assert.deepEqual(await own(agent), [[0, "landed"]], where);
       const told = await runJson(agent, ["submit"]);
-      assert.deepEqual([told.ticket, told.landed], [0, candidate], where);
+      assert.deepEqual([told.ticket, told.landed], [0, tipOf(origin)], where);
+      assertLandedAlone(origin, candidate, where);
       assert.equal(ticketsOf(origin, candidate), 1);
       assert.deepEqual(await own(agent), []);
     }
