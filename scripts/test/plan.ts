@@ -104,20 +104,24 @@ export const IN_PROCESS: readonly string[] = [
 
 /** These test kills, lost answers and traffic. They run again on origins that have the `agentq.json` of `init`. */
 export const WITH_INIT_SETTINGS: readonly string[] = [
-  "e2e/lander/fetched-once.",
-  "e2e/lander/killed-leftovers.",
   "e2e/lander/killed.",
   "e2e/lander/lostanswer.",
   "e2e/lander/shallow-costs.",
   "e2e/origins/old-protocol-costs.",
   "e2e/origins/wire-costs.",
   "e2e/outbox/drop-unanswered.",
-  "e2e/outbox/kept-again.",
   "e2e/outbox/kept-for-head.",
   "e2e/outbox/kept-held-by-another.",
+  "e2e/outbox/told.",
+];
+
+/** These do so only at full size. */
+export const LONG_WITH_INIT_SETTINGS: readonly string[] = [
+  "e2e/lander/fetched-once.",
+  "e2e/lander/killed-leftovers.",
+  "e2e/outbox/kept-again.",
   "e2e/outbox/kept-in-order.",
   "e2e/outbox/shared-push.",
-  "e2e/outbox/told.",
 ];
 
 /** These run on a real disk, where a sync takes time and inode numbers are used again. */
@@ -283,7 +287,9 @@ function runsOf(file: string, scope: Selection["scope"]): PlannedTest[] {
   const runs = [plain];
   // The simulated systems run the binary, so the runtime of their tests does not matter.
   if (isIn(UNDER_DENO) && !isIn(["platform/simulated/"])) runs.push({ ...plain, runtime: "deno" });
-  if (isIn(WITH_INIT_SETTINGS)) runs.push({ ...plain, settings: "init" });
+  if (isIn(WITH_INIT_SETTINGS) || scope === "long" && isIn(LONG_WITH_INIT_SETTINGS)) {
+    runs.push({ ...plain, settings: "init" });
+  }
   if (scope === "quick") return runs;
 
   const long = scope === "long";

@@ -6,6 +6,7 @@ import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
 import {
   IN_PROCESS,
+  LONG_WITH_INIT_SETTINGS,
   ON_DISK,
   ON_NEW_SERVERS,
   plan,
@@ -102,6 +103,7 @@ test("the lists of the plan name tests that exist", () => {
       ...UNDER_NODES,
       ...WITH_NEWEST_GIT,
       ...WITH_INIT_SETTINGS,
+      ...LONG_WITH_INIT_SETTINGS,
       ...WITHOUT_GIT,
       ...IN_PROCESS,
       ...Object.keys(WITH_PROGRAM),
