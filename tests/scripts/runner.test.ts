@@ -6,12 +6,14 @@ import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
 import {
   IN_PROCESS,
+  LONG_WITH_INIT_SETTINGS,
   ON_DISK,
   ON_NEW_SERVERS,
   plan,
   SHARDED,
   UNDER_DENO,
   UNDER_NODES,
+  WITH_INIT_SETTINGS,
   WITH_NEWEST_GIT,
   WITH_PROGRAM,
   WITHOUT_GIT,
@@ -100,6 +102,8 @@ test("the lists of the plan name tests that exist", () => {
       ...ON_NEW_SERVERS,
       ...UNDER_NODES,
       ...WITH_NEWEST_GIT,
+      ...WITH_INIT_SETTINGS,
+      ...LONG_WITH_INIT_SETTINGS,
       ...WITHOUT_GIT,
       ...IN_PROCESS,
       ...Object.keys(WITH_PROGRAM),
