@@ -10,7 +10,7 @@ import {
 } from "../runs/labels.ts";
 import type { Board } from "./board.ts";
 import type { Branch } from "./broken/since-last-pass.ts";
-import { changedMeanwhile } from "./meanwhile.ts";
+import { changedMeanwhile } from "./collisions/meanwhile.ts";
 import { carsOf, type Train } from "./train.ts";
 import { type Suspicion, suspicionOf, unconfirmedFailure } from "./unconfirmed.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { firstFailure } from "../../../src/landing/runs/failure-names.ts";
-import { mentionedIn } from "../../../src/landing/train/mentioned-files.ts";
+import { mentionedIn } from "../../../src/landing/train/collisions/mentioned-files.ts";
 
 for (
   const [log, path, expected] of [

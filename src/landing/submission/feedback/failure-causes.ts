@@ -5,7 +5,7 @@ import type { ResultEntry } from "../../chain/chain.ts";
 import type { DutyOptions } from "../../lander/lander-options.ts";
 import type { OtherChange } from "../../runs/labels.ts";
 import { holds } from "../../tasks/holdings.ts";
-import { changedMeanwhile } from "../../train/meanwhile.ts";
+import { changedMeanwhile } from "../../train/collisions/meanwhile.ts";
 import { hasOvertaken } from "../conclude/results.ts";
 import type { Queued } from "../types.ts";
 

@@ -1,16 +1,16 @@
 /** Finds the tasks that have changed the files of a failing log under a ticket. It decides nothing about blame. */
-import { isAgentqError } from "../../errors.ts";
-import { isZeroOid } from "../../git/objects/object-format.ts";
-import type { Oid } from "../../git/types.ts";
-import { resultsInTime } from "../chain/landings.ts";
-import type { Ticket } from "../chain/messages.ts";
-import { taskNumberOf } from "../chain/task-names.ts";
-import { CONFIG_FILE } from "../checks/branch-config.ts";
-import type { OtherChange } from "../runs/labels.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { isZeroOid } from "../../../git/objects/object-format.ts";
+import type { Oid } from "../../../git/types.ts";
+import { resultsInTime } from "../../chain/landings.ts";
+import type { Ticket } from "../../chain/messages.ts";
+import { taskNumberOf } from "../../chain/task-names.ts";
+import { CONFIG_FILE } from "../../checks/branch-config.ts";
+import type { OtherChange } from "../../runs/labels.ts";
 import { mentionedIn } from "./mentioned-files.ts";
-import type { Branch } from "./broken/since-last-pass.ts";
-import type { Car } from "./cars.ts";
-import { MAX_RESULTS } from "./past-results.ts";
+import type { Branch } from "../broken/since-last-pass.ts";
+import type { Car } from "../cars.ts";
+import { MAX_RESULTS } from "../past-results.ts";
 
 const MAX_CHANGES = 5;
 const MAX_TITLE = 100;
