@@ -53,6 +53,8 @@ export interface ObjectReader {
   readonly format?: ObjectFormat | undefined;
   read(oid: Oid): RawObject;
   has(oid: Oid): boolean;
+  /** The ids for which `has` is false. It is much faster if there are many. */
+  lacking?(oids: readonly Oid[]): Oid[];
   /** The type and size in bytes. It inflates only the header. */
   stat(oid: Oid): { type: ObjectType; size: number };
 }
@@ -114,6 +116,8 @@ export interface FetchOptions {
   refetch?: boolean;
   /** Limits the history. The shallow boundary is not recorded, so use it only for a temporary store or one with a `depth`. */
   depth?: number | undefined;
+  /** The wants are commits, whose history is fetched down to `depth` even if they are present themselves. */
+  deepen?: boolean;
   signal?: AbortSignal;
 }
 

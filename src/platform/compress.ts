@@ -58,3 +58,14 @@ export function deflate(data: Uint8Array, level = 6): Buffer {
 export function crc32(data: Uint8Array, before = 0): number {
   return bun?.hash ? bun.hash.crc32(data, before) : nodeZlib().crc32(data, before);
 }
+
+/** The checksum with which a zlib stream of this content ends. */
+export function adler32(content: Uint8Array): number {
+  if (bun?.hash) return bun.hash.adler32(content);
+  let [a, b] = [1, 0];
+  for (let at = 0; at < content.length; a %= 65521, b %= 65521) {
+    // Reducing every 3800 bytes keeps the sums within 31 bits.
+    for (const end = Math.min(at + 3800, content.length); at < end; at++) b += a += content[at]!;
+  }
+  return b * 65536 + a;
+}

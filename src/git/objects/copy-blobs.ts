@@ -11,8 +11,12 @@ import type { FetchTarget, ObjectReader, Oid } from "../types.ts";
 
 /** The size at which a pack is flushed. Writing a pack is synchronous, so a large one would delay heartbeats. */
 const PACK_BYTES = 16 * 1024 * 1024;
-/** The zlib level. A submit waits for this copy of a whole tree. */
+/** The zlib level. A submit waits for this copy. */
 const FASTEST = 1;
+/** Fewer blobs than this are compressed again, which is cheaper than reading the source's indexes. */
+const MANY = 256;
+
+const hasPacks = (objects: ObjectReader): objects is FetchTarget => "packDirectory" in objects;
 
 /**
  * Copies the blobs among `oids`. Commits and trees are skipped, because the presence of one is taken to mean that its
@@ -37,6 +41,10 @@ export async function copyBlobs(
     into.refresh();
   }
   try {
+    if (oids.length >= MANY && hasPacks(from)) {
+      const { copyPackedBlobs } = await import("../pack/pack-copy.ts");
+      oids = await copyPackedBlobs(from, oids, into, signal);
+    }
     for (const oid of new Set(oids)) {
       await pause();
       const found = from.has(oid) ? from.stat(oid) : null;

@@ -6,9 +6,9 @@
  */
 import { Buffer } from "node:buffer";
 import {
-  accessSync,
   chmodSync,
   closeSync,
+  existsSync,
   fstatSync,
   fsyncSync,
   openSync,
@@ -159,12 +159,7 @@ export function statLoose(objectsDir: string, oid: Oid): { type: ObjectType; siz
 }
 
 export function hasLoose(objectsDir: string, oid: Oid): boolean {
-  try {
-    accessSync(looseObjectPath(objectsDir, oid));
-    return true;
-  } catch {
-    return false;
-  }
+  return existsSync(looseObjectPath(objectsDir, oid));
 }
 
 /** Updates the object's mtime so that a concurrent `git gc` does not prune it. Returns false if it is absent. */

@@ -23,7 +23,7 @@ export function refuseMissing(
 ): void {
   if (promisorOf(repository) === null) return;
   const wanted = new Set(leaves.filter(({ mode }) => !isGitlinkMode(mode)).map(({ oid }) => oid));
-  const oids = [...wanted].filter((oid) => !objects.has(oid));
+  const oids = objects.lacking?.([...wanted]) ?? [...wanted].filter((oid) => !objects.has(oid));
   if (oids.length === 0) return;
   throw new AgentqError(
     "object-missing",

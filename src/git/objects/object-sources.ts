@@ -47,6 +47,24 @@ interface Source {
   listed: bigint;
 }
 
+/** Visits an object in a pack or among a directory's loose files. A damaged copy is noted, and counts as absent. */
+function lookIn<T>(
+  place: Pack | string,
+  oid: Oid,
+  visit: Visitors<T>,
+  damage: unknown[],
+): T | null {
+  try {
+    if (typeof place === "string") return visit.loose(place);
+    const offset = place.index().find(oid);
+    return offset < 0 ? null : visit.packed(place, offset);
+  } catch (error) {
+    if (!isAgentqError(error, "repository-corrupt")) throw error;
+    damage.push(error);
+    return null;
+  }
+}
+
 export function openObjectSources(
   objectsDir: string,
   pool: SlicePool,
@@ -145,42 +163,30 @@ export function openObjectSources(
     }
   }
 
-  function search<T>(oid: Oid, visit: Visitors<T>): T | null {
-    return retrying(() => {
-      let damage: unknown = null;
-      const guarded = (ask: () => T | null): T | null => {
-        try {
-          return ask();
-        } catch (error) {
-          if (!isAgentqError(error, "repository-corrupt")) throw error;
-          damage ??= error;
-          return null;
-        }
-      };
-      const inPack = (pack: Pack) =>
-        guarded(() => {
-          const offset = pack.index().find(oid);
-          return offset < 0 ? null : visit.packed(pack, offset);
-        });
-      let found = recent && inPack(recent);
+  function searchOnce<T>(oid: Oid, visit: Visitors<T>): T | null {
+    const damage: unknown[] = [];
+    let found = recent && lookIn(recent, oid, visit, damage);
+    if (found !== null) return found;
+    for (const source of sources()) {
+      const looseFirst = packsOf(source).length > FEW_PACKS;
+      if (looseFirst) found = lookIn(source.directory, oid, visit, damage);
       if (found !== null) return found;
-      for (const source of sources()) {
-        const looseFirst = packsOf(source).length > FEW_PACKS;
-        if (looseFirst) found = guarded(() => visit.loose(source.directory));
-        for (const pack of found === null ? packsOf(source) : []) {
-          if (pack === recent) continue;
-          found = inPack(pack);
-          if (found === null) continue;
-          recent = pack;
-          return found;
-        }
-        if (!looseFirst) found = guarded(() => visit.loose(source.directory));
-        if (found !== null) return found;
+      for (const pack of packsOf(source)) {
+        if (pack === recent) continue;
+        found = lookIn(pack, oid, visit, damage);
+        if (found === null) continue;
+        recent = pack;
+        return found;
       }
-      if (damage !== null) throw damage;
-      return null;
-    });
+      if (!looseFirst) found = lookIn(source.directory, oid, visit, damage);
+      if (found !== null) return found;
+    }
+    if (damage.length > 0) throw damage[0];
+    return null;
   }
+
+  const search = <T>(oid: Oid, visit: Visitors<T>): T | null =>
+    retrying(() => searchOnce(oid, visit));
 
   return {
     directories: () => [...sources()].map((source) => source.directory),

@@ -5,7 +5,7 @@
  * isomorphic-git is not used for this layer: it reads packs whole, and cannot read index version 4, extended index flags
  * or included configuration. The tests use it as an independent reader of what agentq writes.
  */
-import { utimesSync } from "node:fs";
+import { existsSync, utimesSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
 import {
   freshenLoose,
@@ -67,6 +67,8 @@ export interface ObjectStore extends FetchTarget {
    * @throws `object-missing`
    */
   commitInfo(oid: Oid): CommitInfo;
+  /** Where an object is in its pack, or null if it is in none. */
+  offsetOf?(oid: Oid): number | null;
   /** Fixes the shallow boundary that `commitInfo` uses. From then on it ignores the repository's `shallow` file. */
   pinHistory(boundary: ReadonlySet<Oid>): void;
   /** Ids that begin with `prefix` (at least 4 hex digits), at most `limit` of them. */
@@ -124,6 +126,20 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
       loose: (directory: string) => hasLoose(directory, oid) || null,
     };
     return pending?.has(oid) || sources.find(oid, visit, true) === true;
+  }
+
+  function lacking(oids: readonly Oid[]): Oid[] {
+    const folders = new Map<string, boolean>();
+    const isLoose = (directory: string, oid: Oid): boolean => {
+      const folder = `${directory}/${oid.slice(0, 2)}`;
+      if (!folders.has(folder)) folders.set(folder, existsSync(folder));
+      return folders.get(folder)! && hasLoose(directory, oid);
+    };
+    const isAbsent = (oid: Oid): boolean =>
+      !pending?.has(oid) &&
+      !sources.search(oid, { packed: () => true, loose: (one) => isLoose(one, oid) || null });
+    const absent = oids.filter(isAbsent);
+    return absent.length > 0 && sources.rescan(true) ? absent.filter(isAbsent) : absent;
   }
 
   /** Verifies an object against its id. zlib's checksum shows that a stream is intact, not that it is the right one. */
@@ -269,6 +285,8 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
     read,
     stat,
     has,
+    lacking,
+    offsetOf: (oid) => sources.search(oid, { packed: (_, offset) => offset, loose: () => null }),
     commitInfo,
     pinHistory(boundary) {
       shallow = pinned = boundary;

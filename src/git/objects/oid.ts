@@ -17,13 +17,14 @@ export function hashObject(type: ObjectType, data: Uint8Array, format: ObjectFor
   const header = `${type} ${data.length}\0`;
   if (data.length > SMALL) return createHash(format.name).update(header).update(data).digest("hex");
   // For a small object, copying it and hashing in one call takes half as long as creating a hash object.
-  const whole = Buffer.allocUnsafe(header.length + data.length);
-  whole.write(header, "latin1");
-  whole.set(data, header.length);
-  return hash(format.name, whole);
+  scratch.write(header, "latin1");
+  scratch.set(data, header.length);
+  return hash(format.name, scratch.subarray(0, header.length + data.length));
 }
 
 const SMALL = 16 * 1024;
+/** Room for a small object and its header. */
+const scratch: Buffer = Buffer.allocUnsafeSlow(SMALL + 32);
 
 /** Whether `oid` is the id of this content. */
 export function hasId(type: ObjectType, data: Uint8Array, oid: Oid): boolean {

@@ -1,6 +1,7 @@
 /** Applies pack deltas, which consist of instructions that copy from a base or insert new bytes. */
 import { Buffer } from "node:buffer";
 import { MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
+import { asBuffer } from "../objects/oid.ts";
 
 /** The maximum number of output bytes that one byte of delta instructions can produce. */
 const MAX_GROWTH = 2 ** 23;
@@ -32,6 +33,8 @@ export function applyDelta(base: Uint8Array, delta: Uint8Array): Buffer | null {
   if (!target || target[0] > delta.length * MAX_GROWTH) return null;
   if (target[0] > MAX_OBJECT) throw objectTooLarge(target[0]);
   const result = Buffer.allocUnsafe(target[0]);
+  // Unlike `set`, `copy` needs no new view for each instruction.
+  const [from, inserts] = [asBuffer(base), asBuffer(delta)];
   let at = target[1];
   let out = 0;
   while (at < delta.length) {
@@ -50,14 +53,14 @@ export function applyDelta(base: Uint8Array, delta: Uint8Array): Buffer | null {
       if (at > delta.length || offset + size > base.length || out + size > result.length) {
         return null;
       }
-      // Most copies are short, and for those a loop is faster than `set`.
+      // Most copies are short, and for those a loop is faster than a call.
       if (size < 24) { for (let i = 0; i < size; i++) result[out + i] = base[offset + i]!; }
-      else result.set(base.subarray(offset, offset + size), out);
+      else from.copy(result, out, offset, offset + size);
       out += size;
     } else {
       if (op === 0 || at + op > delta.length || out + op > result.length) return null;
       if (op < 24) { for (let i = 0; i < op; i++) result[out + i] = delta[at + i]!; }
-      else result.set(delta.subarray(at, at + op), out);
+      else inserts.copy(result, out, at, at + op);
       at += op;
       out += op;
     }

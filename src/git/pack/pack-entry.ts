@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { createHash, type Hash } from "node:crypto";
 import zlib, { inflateSync } from "node:zlib";
 import { AgentqError } from "../../errors.ts";
-import { inflateQuickly } from "../../platform/compress.ts";
+import { adler32, inflateQuickly } from "../../platform/compress.ts";
 import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
 import { corrupt, type PackSource, WINDOW } from "./pack-source.ts";
 import type { ObjectFormat, ObjectType, Oid } from "../types.ts";
@@ -109,12 +109,7 @@ export function inflate(
 
 /** Finds the stream's length from its trailing Adler-32. Returns null unless that occurs exactly once in `input`. */
 function streamLength(input: Buffer, content: Uint8Array): number | null {
-  let [a, b] = [1, 0];
-  for (let at = 0; at < content.length; a %= 65521, b %= 65521) {
-    // Reducing every 3800 bytes keeps the sums within 31 bits.
-    for (const end = Math.min(at + 3800, content.length); at < end; at++) b += a += content[at]!;
-  }
-  CHECKSUM.writeUInt32BE(b * 65536 + a);
+  CHECKSUM.writeUInt32BE(adler32(content));
   const first = input.indexOf(CHECKSUM);
   return first < 0 || input.includes(CHECKSUM, first + 1) ? null : first + 4;
 }

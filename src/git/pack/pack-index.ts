@@ -131,9 +131,11 @@ export function openPackIndex(file: SliceFile, format: ObjectFormat = SHA1): Pac
     return { data, at: (position - first) * stride + idStart };
   }
 
+  /** The id that is being looked up. A new buffer for each would cost as much as the lookup. */
+  const id = Buffer.alloc(bytes);
+
   function offsetOf(oid: Oid): number {
-    if (oid.length !== digits) return -1;
-    const id = oidBytes(oid);
+    if (oid.length !== digits || id.write(oid, "hex") !== bytes) return -1;
     if (fan[id[0]!] === fan[id[0]! + 1]) return -1;
     const position = lowerBound(id);
     if (position >= count) return -1;
