@@ -147,7 +147,7 @@ export function createIntegrator(
     if (made.verdict === "ready" && isPrivate && repository.objects.isPartial) {
       // A merge may move blobs without reading them. The push reads them, and can fetch only into the clone.
       const sent = [...enumerate(made.objects, [made.commit], [tip, candidate])];
-      await objects.ensure(sent.map(({ oid }) => oid), signal);
+      await objects.ensure(sent.map(({ oid }) => oid), signal, "objects");
     }
     if (made.verdict === "refused") return made;
     made = { ...made, title: landingSubject(titled, "") };

@@ -54,20 +54,25 @@ export async function deepenToForks(
       return false;
     }
   }
+  /** The wants whose history is complete down to the recorded boundary. */
+  let present: Oid[] = [];
   for (
     let depth = FIRST_DEPTH;
     clone.shallow.size > 0 && !commits.every(reachesFork);
     depth *= GROWTH
   ) {
     const source = origin.objects();
-    if (source === null) await origin.fetch(wants, objects, { depth, refetch: true, signal });
-    else {
+    if (source === null) {
+      // A partial clone lacks files of its own commits.
+      const haves = objects.isPartial ? [] : [...clone.shallow, ...present];
+      await origin.fetch(wants, objects, { depth, haves, deepen: true, refetch: true, signal });
+    } else {
       const ends = await findBoundary(source, wants, depth, signal);
       const all = [...enumerate(source, wants, [], undefined, ends)];
       storePack(objects.packDirectory, source, all.filter(({ oid }) => !objects.has(oid)));
     }
     objects.refresh();
-    const present = wants.filter((oid) => objects.has(oid));
+    present = wants.filter((oid) => objects.has(oid));
     const before = [...clone.shallow].filter((oid) => objects.has(oid));
     const boundary = await findBoundary(objects, [...before, ...present], Infinity, signal);
     changeShallow(clone.commonDir, [...boundary], before);

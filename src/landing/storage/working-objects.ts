@@ -17,11 +17,16 @@ import { storeTree } from "../../git/objects/tree-store.ts";
 import type { ObjectReader, Oid, Origin, RawObject } from "../../git/types.ts";
 import type { NewObject } from "../../merge/overlay.ts";
 
+type Wanted = "commits" | "objects";
+
 export interface WorkingObjects extends CommitReader {
   /** Adds new objects, which stay in memory for as long as possible. */
   keep(objects: readonly NewObject[]): void;
-  /** Makes sure that `oids`, and all they reach, can be read, fetching what is missing down to the store's `depth`. */
-  ensure(oids: readonly Oid[], signal?: AbortSignal): Promise<void>;
+  /**
+   * Makes sure that `oids`, and all they reach, can be read, fetching what is missing down to the store's `depth`.
+   * @param kind the default is "commits". A wrong kind costs another request.
+   */
+  ensure(oids: readonly Oid[], signal?: AbortSignal, kind?: Wanted): Promise<void>;
   /**
    * Puts `oids`, their history and all of `tree` on disk, for a checkout. The history may run through
    * several commits that exist only in memory.
@@ -79,6 +84,7 @@ export function createWorkingObjects(
 
   async function fetch(
     oids: readonly Oid[],
+    kind: Wanted,
     signal?: AbortSignal,
     depth = store.depth,
   ): Promise<void> {
@@ -89,6 +95,10 @@ export function createWorkingObjects(
     if (oids.length === 0) return;
     const options = { ...signal && { signal }, ...depth && { depth } };
     const isPrivate = store.depth !== undefined || store.fetched !== undefined;
+    if (!direct && depth && store.isPartial && kind === "commits") {
+      await (await import("./seed.ts")).seedFromClone(store, signal);
+      return await origin.fetch(oids, store, { ...options, deepen: true });
+    }
     if (direct || !isPrivate || store.isPartial) return await origin.fetch(oids, store, options);
     await (await import("./fetch-once.ts")).fetchOnce(origin, oids, store, options);
   }
@@ -103,7 +113,7 @@ export function createWorkingObjects(
         else store.write(object.type, object.data);
       }
     });
-    await fetch(oids.filter((oid) => !here.includes(oid)), signal, depth);
+    await fetch(oids.filter((oid) => !here.includes(oid)), "objects", signal, depth);
   }
 
   const objects: WorkingObjects = {
@@ -136,13 +146,13 @@ export function createWorkingObjects(
       kept.clear();
       keptBytes = 0;
     },
-    async ensure(oids, signal) {
+    async ensure(oids, signal, kind = "commits") {
       if (direct) return;
-      await fetch(oids.filter((oid) => !objects.has(oid)), signal);
+      await fetch(oids.filter((oid) => !objects.has(oid)), kind, signal);
     },
     async ensureOnDisk(oids, tree, signal) {
       const { made, others } = madeHistory(oids);
-      await fetch(others.filter((oid) => !store.has(oid)), signal);
+      await fetch(others.filter((oid) => !store.has(oid)), "commits", signal);
       // A merge may consist of objects that the origin has already, from a lander that died after sending
       // them. So trees are walked instead of trusting `kept`. Everything becomes one pack, synced once.
       const write = () =>

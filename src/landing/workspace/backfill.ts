@@ -53,7 +53,7 @@ export async function backfill(
     for (const side of sides) {
       const blobs = await lacking(side, isRemote);
       if (blobs === null) continue;
-      await objects.ensure(blobs, signal);
+      await objects.ensure(blobs, signal, "objects");
       whole.push(side);
     }
     // Fetch by commit. Blobs requested by id have no paths, which the server needs to find delta bases.
@@ -61,7 +61,7 @@ export async function backfill(
     const options = { refetch: true, haves: [...whole, ...haves], signal };
     if (wanted.length > 0) await origin.fetch(wanted, repository.objects, options);
   }
-  await objects.ensure(missing, signal);
+  await objects.ensure(missing, signal, "objects");
   await objects.ensureOnDisk([commit], tree, signal);
   try {
     updateRef(repository, { ref: BACKFILLED, new: commit });

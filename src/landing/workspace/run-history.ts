@@ -97,7 +97,7 @@ export function createHistoryFetcher(
       () => missingBetween(objects, treeOf(base), tree),
       signal,
     );
-    await objects.ensure(blobs, signal);
+    await objects.ensure(blobs, signal, "objects");
   }
 
   /** Also stores what `git log --patch` reads of the run's commits that `since` lacks. */
@@ -115,7 +115,7 @@ export function createHistoryFetcher(
           ? missingBetween(objects, treeOf(parents[0]!), treeOf(oid))
           : [oid];
       });
-    await objects.ensure(await objects.withLazyFetch(needed, signal), signal);
+    await objects.ensure(await objects.withLazyFetch(needed, signal), signal, "objects");
   }
 
   return async (request, signal) => {

@@ -9,6 +9,7 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { shallowBoundary, UNLIMITED_DEPTH } from "../../history/boundary.ts";
 import { enumerate } from "../../history/enumerate.ts";
+import { commitInfo } from "../../history/history.ts";
 import { fetchedList } from "../../refs/fetched-list.ts";
 import { indexPack } from "../../pack/index-pack.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
@@ -39,12 +40,13 @@ export async function fetchObjects(
   listed: Listed,
   wants: readonly Oid[],
   into: FetchTarget,
-  { haves: given = [], filter = into.filter, depth, refetch, keepShallow, signal }: FetchOptions,
+  { haves: given = [], filter = into.filter, depth, deepen, refetch, keepShallow, signal }:
+    FetchOptions,
 ): Promise<void> {
   const here = (oids: readonly Oid[]) => [...new Set(oids)].filter((oid) => into.has(oid));
   const whole = here(given);
   const missing = [...new Set(wants)].filter((oid) =>
-    !whole.includes(oid) && (refetch || !isWhole(into, oid, whole))
+    deepen || !whole.includes(oid) && (refetch || !isWhole(into, oid, whole))
   );
   if (missing.length === 0) return;
   const absent = () => missing.filter((oid) => !into.has(oid));
@@ -52,11 +54,18 @@ export async function fetchObjects(
   const record = into.fetched ?? fetchedList(into);
   const recorded = record.list();
   const haves = here([...whole, ...earlier, ...recorded, ...listed.refs.values()]).filter((oid) =>
-    !missing.includes(oid)
+    deepen || !missing.includes(oid)
   );
   const promisor = into.isPartial === true;
   const shallow = [...into.shallow?.() ?? []];
   if (depth && into.depth) shallow.push(...shallowBoundary(into, haves, MAX_OFFERED));
+  /** The boundary commits whose parents are wanted. Their trees are the most like those to come. */
+  const children = depth && into.depth
+    ? here(shallow).filter((oid) =>
+      commitInfo(into, oid).parents.some((one) => missing.includes(one))
+    )
+    : [];
+  haves.unshift(...children.filter((oid) => !haves.includes(oid)));
   let gaps: readonly Gap[] = [];
   let refusal = null as AgentqError | null;
 
@@ -101,7 +110,7 @@ export async function fetchObjects(
     } catch (error) {
       if (thin && isAgentqError(error, "protocol-error") && error.details?.base !== undefined) {
         // A delta's base is missing here. Only objects that refs reach are reliable.
-        return await brings(asked, whole, { thin: false });
+        return await brings(asked, whole, { thin: false, filter });
       }
       refusal = refusalIn(error);
       if (refusal === null) throw error;
@@ -126,7 +135,10 @@ export async function fetchObjects(
   const isOld = server.version !== 2;
   // Omit only objects that can be fetched by id later.
   if (filter && givesAny(server) && canFilter(server.version, server.capabilities)) {
-    if (await brings(() => missing, haves, { filter })) return;
+    // Only in a thin pack does git leave out the trees of haves that are not parents of what it sends. It would
+    // leave out their blobs too, so a request for blobs must not be thin.
+    const thin = !promisor || deepen || children.length > 0;
+    if (await brings(() => missing, haves, { filter, thin })) return;
     if (refusal === null && haves.length > 0 && await brings(absent, [], { filter })) return;
     // The server may have refused only the filter, so try again without it.
     refusal = null as AgentqError | null;

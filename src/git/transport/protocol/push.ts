@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { isAgentqError } from "../../../errors.ts";
 import { abortReason, throwIfAborted } from "../../../platform/clock.ts";
 import { parseCommitLinks } from "../../objects/commit.ts";
+import { withoutCopied } from "../../history/copied-objects.ts";
 import { enumerate } from "../../history/enumerate.ts";
 import { withoutMoved } from "../../history/moved-objects.ts";
 import { peel } from "../../objects/tag.ts";
@@ -117,7 +118,8 @@ export async function pushOver(
   function requestWithout(common: readonly Oid[], shallow: readonly Oid[] = []) {
     // The push can win only if the server has the old values, so we need not be able to read them.
     const boundary = [...haves, ...olds, ...common, ...shallow];
-    const list = withoutMoved(objects, [...enumerate(objects, wants, boundary)]);
+    const added = [...enumerate(objects, wants, boundary)];
+    const list = withoutMoved(objects, withoutCopied(objects, added, options.remoteHas ?? []));
     if (options.partial) refuseUnsendable(list, objects);
     const body = bounded(function* () {
       for (const oid of shallow) yield pktLine(`shallow ${oid}\n`);
