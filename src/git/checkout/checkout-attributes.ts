@@ -46,6 +46,7 @@ export function unfilteredPaths(
 ): string[] {
   return leaves.filter(({ path, mode }) =>
     !isGitlinkMode(mode) && !isSymlinkMode(mode) && !plan.outside.has(path) &&
+    attributes.mayFilter?.(path) !== false &&
     conversionFor(attributes.of(path), settings.eol).filter !== null
   ).map(({ path }) => path);
 }

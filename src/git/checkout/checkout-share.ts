@@ -13,7 +13,7 @@
 import { nodeOs, nodeWorkerThreads } from "../../platform/builtins.ts";
 import { threadEntry } from "../../platform/thread-entry.ts";
 import type { StatData } from "../index/file-stat.ts";
-import { openObjectStore } from "../objects/odb.ts";
+import { type ObjectStore, openObjectStore } from "../objects/odb.ts";
 import { writePlain } from "./checkout-write.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import { openWorkTree } from "../worktree/work-tree.ts";
@@ -41,12 +41,12 @@ export interface ShareDone {
 
 /** With fewer files than this, starting a thread costs more time than it saves. */
 export const ENOUGH_TO_SHARE = 2000;
-/** The number of files that a thread takes at once: a few directories' worth. */
+/** The number of files that a thread takes at once. */
 const STRETCH = 128;
 /** The worker stops after this many failures, because they suggest a general problem. */
 const MAX_FAILURES = 16;
-/** The size of the worker's own cache of pack slices and delta bases. */
-const CACHE_BYTES = 8 * 1024 * 1024;
+/** The size of each thread's cache of pack slices and delta bases. */
+const CACHE_BYTES = 4 * 1024 * 1024;
 
 /** A handle on the worker thread. */
 export interface Helper {
@@ -94,14 +94,21 @@ function takeStretch(next: SharedArrayBuffer, length: number): readonly [number,
   return from < length ? [from, Math.min(from + STRETCH, length)] : null;
 }
 
-/** Runs in the worker thread and writes its share of the files. */
-export function doShare(task: ShareTask): ShareDone {
-  const [directory, ...alternates] = task.objectDirectories;
-  const objects = openObjectStore(directory!, {
-    format: task.format,
+/** Opens the objects with small caches. Those of the repository would fill up with what is never read again. */
+export function openForOnePass(
+  [directory, ...alternates]: readonly string[],
+  format: ObjectFormat | undefined,
+): ObjectStore {
+  return openObjectStore(directory!, {
+    format,
     cacheBytes: CACHE_BYTES,
     alternates: alternates.join(":"),
   });
+}
+
+/** Runs in the worker thread and writes its share of the files. */
+export function doShare(task: ShareTask): ShareDone {
+  const objects = openForOnePass(task.objectDirectories, task.format);
   const tree = openWorkTree(task.root);
   const files = task.files.split("\0");
   const places: number[] = [];

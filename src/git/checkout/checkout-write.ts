@@ -1,5 +1,6 @@
 /** Writes the files of a tree into a work tree that agentq owns. */
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { releaseBuffers } from "../../platform/memory.ts";
 import type { AttributeLookup } from "../paths/attributes.ts";
 import { conversionFor, toWorkTree } from "../paths/eol.ts";
 import type { StatData } from "../index/file-stat.ts";
@@ -70,6 +71,7 @@ export function writePlain(
 ): StatData | null {
   try {
     const object = objects.read(leaf.oid);
+    if (!object.large) releaseBuffers(object.data.length);
     return object.type === "blob"
       ? files.createFile(leaf.path, object.large ?? object.data, leaf.mode === MODE.executable)
       : null;

@@ -7,12 +7,13 @@
  *     ─▶ write what is new, changed or damaged ─▶ rename the new index into place
  *
  * The old index stays in place until the last step. Files that an interrupted run wrote no longer match its
- * stat data, so the next run compares or rewrites them. checkout-journal.ts records the files that were
+ * stat data, so the next run compares them (checkout-resume.ts). checkout-journal.ts records the files that were
  * added. Files are not synced one by one. After a power cut the whole work tree is read again (`distrust`),
  * which is cheaper than twenty thousand fsyncs in every checkout.
  */
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { collectGarbage } from "../../platform/memory.ts";
 import type { AttributeLookup } from "../paths/attributes.ts";
 import { type KeepRule, removeDebris } from "./clean.ts";
 import { convertedAlike, unfilteredPaths } from "./checkout-attributes.ts";
@@ -25,7 +26,8 @@ import {
 } from "./checkout-ground.ts";
 import { noteAdded, readAdded } from "./checkout-journal.ts";
 import { type CheckoutPlan, newEntry, planCheckout, replanMissing } from "./checkout-plan.ts";
-import { ENOUGH_TO_SHARE, startHelper } from "./checkout-share.ts";
+import { beginWriting, endWriting, keepWritten } from "./checkout-resume.ts";
+import { ENOUGH_TO_SHARE, openForOnePass, startHelper } from "./checkout-share.ts";
 import { isPlain, makeRoom, writeLeaf, writePlain } from "./checkout-write.ts";
 import { type IndexFile, lockIndex, readIndex } from "../index/index-file.ts";
 import type { IndexEntry } from "../index/index-format.ts";
@@ -55,7 +57,11 @@ export interface CheckoutOptions {
   forCaches?: boolean;
   /** Which untracked paths stay. Default: the ignored ones. */
   keeps?: KeepRule | undefined;
-  /** Aborting stops between two files; the next checkout repairs what is half done. */
+  /** Runs `work`, and fetches what it finds missing. A first checkout then need not fail and start again for its blobs. */
+  withLazyFetch?: (work: () => void) => Promise<void>;
+  /** Called before a checkout that takes a while, with the number of files that are left to write. */
+  onManyFiles?: ((count: number) => void) | undefined;
+  /** Aborting stops between two files; the next checkout goes on from there. */
   signal?: AbortSignal;
 }
 
@@ -110,6 +116,9 @@ export async function checkoutTree(
       },
     });
     if (folding) refuseCollisions(folding, leaves);
+    const belongs = sparseMatcher(repository);
+    const fetchAll = old.entries.length === 0 && belongs === null && options.withLazyFetch;
+    if (fetchAll) await fetchAll(() => refuseMissing(repository, leaves, objects));
 
     const attributes = repositoryAttributes(repository, leafFiles(objects, leaves));
     const files = openWorkTree(root);
@@ -128,11 +137,12 @@ export async function checkoutTree(
       context,
       old.entries,
       leaves,
-      sparseMatcher(repository),
+      belongs,
       convertedAlike(repository, settings, attributes, old.entries, leaves),
       pause,
     );
-    refuseMissing(repository, plan.writes.map((at) => leaves[at]!), objects);
+    if (!fetchAll) refuseMissing(repository, plan.writes.map((at) => leaves[at]!), objects);
+    await keepWritten(repository.gitDir, context, leaves, plan, pause);
 
     let removed = 0;
     const clean = cleanPlan(repository, files, leaves, plan, folding?.ignoresCase ?? false);
@@ -172,6 +182,8 @@ export async function checkoutTree(
       repository.gitDir,
       keepsIgnored ? [...clean.wanted].filter((path) => !indexed.has(path)) : [],
     );
+    beginWriting(repository.gitDir);
+    if (plan.writes.length >= ENOUGH_TO_SHARE) options.onManyFiles?.(plan.writes.length);
     await writePlainFiles(repository, root, files, plan, leaves, settings, attributes, pause);
     for (const at of plan.writes) {
       if (plan.entries[at] !== null) continue;
@@ -186,6 +198,7 @@ export async function checkoutTree(
       entries.length === old.entries.length &&
       entries.every((entry, i) => entry === old.entries[i]);
     if (!asBefore) lock.commit({ entries, cacheTree });
+    endWriting(repository.gitDir);
     return {
       written: plan.writes.length,
       removed,
@@ -200,7 +213,7 @@ export async function checkoutTree(
   }
 }
 
-/** In a large checkout, writes the files that need no conversion with two threads. The caller writes the rest. */
+/** In a large checkout, writes the files that need no conversion, with two threads if possible. The caller writes the rest. */
 async function writePlainFiles(
   { objects }: Repository,
   root: string,
@@ -213,21 +226,29 @@ async function writePlainFiles(
 ): Promise<void> {
   if (plan.writes.length < ENOUGH_TO_SHARE) return;
   const plain = plan.writes.filter((at) => isPlain(leaves[at]!, settings, attributes));
+  // In the order of the pack, each part of it is read once, and a delta comes soon after its base.
+  const offsets = new Float64Array(leaves.length);
+  for (const at of plain) offsets[at] = objects.offsetOf?.(leaves[at]!.oid) ?? 0;
+  plain.sort((a, b) => offsets[a]! - offsets[b]!);
   const list = plain.map((at) => leaves[at]!);
+  collectGarbage();
   const helper = startHelper(root, objects.directories(), list);
-  if (helper === null) return;
+  const source = openForOnePass(objects.directories(), objects.format);
+  const everything = [[0, list.length] as const];
+  const take = helper?.take ?? (() => everything.pop() ?? null);
   try {
-    for (let stretch = helper.take(); stretch !== null; stretch = helper.take()) {
+    for (let stretch = take(); stretch !== null; stretch = take()) {
       for (let i = stretch[0]; i < stretch[1]; i++) {
-        const stat = writePlain(files, objects, list[i]!);
+        const stat = writePlain(files, source, list[i]!);
         if (stat !== null) plan.entries[plain[i]!] = newEntry(list[i]!, stat);
         const waiting = pause();
         if (waiting) await waiting;
       }
     }
   } finally {
+    source.close();
     // Wait even after an abort, because the worker must not write after the lock is released.
-    for (const [i, stat] of await helper.finish()) {
+    for (const [i, stat] of await helper?.finish() ?? []) {
       plan.entries[plain[i]!] = newEntry(list[i]!, stat);
     }
   }

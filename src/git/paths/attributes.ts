@@ -24,6 +24,8 @@ export type AttributeFiles = (directory: string) => Uint8Array | null;
 /** Looks up the attributes of a file path (a `/`-separated byte string). Each directory is read once. */
 export interface AttributeLookup {
   of(path: string): Attributes;
+  /** False if the path certainly has no `filter`. It is much cheaper than `of`. */
+  mayFilter?(path: string): boolean;
 }
 
 export interface AttributeLookupOptions {
@@ -64,8 +66,11 @@ interface Frame {
 /** Creates a lookup. A subdirectory's file is read and parsed when a path first needs it. */
 export function attributeLookup(options: AttributeLookupOptions): AttributeLookup {
   const ignoreCase = options.ignoreCase ?? false;
-  const parse = (content: Uint8Array | null | undefined): ParsedFile =>
-    parseAttributes(content ?? null, ignoreCase);
+  let mentionsFilter = false;
+  const parse = (content: Uint8Array | null | undefined): ParsedFile => {
+    if (content) mentionsFilter ||= Buffer.from(content).includes("filter");
+    return parseAttributes(content ?? null, ignoreCase);
+  };
   const info = parse(options.info);
   const root = parse(options.files(""));
   const global = parse(options.global);
@@ -94,6 +99,11 @@ export function attributeLookup(options: AttributeLookupOptions): AttributeLooku
   };
 
   return {
+    mayFilter(path) {
+      // This parses the files that apply to the path.
+      framesOf(path.slice(0, Math.max(path.lastIndexOf("/"), 0)));
+      return mentionsFilter;
+    },
     of(path) {
       const slash = path.lastIndexOf("/");
       const frames = framesOf(slash < 0 ? "" : path.slice(0, slash));

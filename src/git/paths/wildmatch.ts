@@ -37,6 +37,11 @@ export function compileWildmatch(pattern: string, options: WildmatchOptions = {}
   if (!/[*?[\\]/.test(pattern)) {
     return fold ? (text) => foldCase(text) === foldCase(pattern) : (text) => text === pattern;
   }
+  // Patterns such as `*` and `*.js` are tried on every file of a checkout.
+  if (!fold && /^\*[^*?[\\/]*$/.test(pattern)) {
+    const suffix = pattern.slice(1);
+    return (text) => text.endsWith(suffix) && !(pathname && text.includes("/"));
+  }
   const steps = parse(pattern, pathname, fold);
   if (steps === null) return () => false;
   return (text) => run(steps, fold ? foldCase(text) : text, pathname);

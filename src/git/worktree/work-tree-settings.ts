@@ -205,10 +205,10 @@ export function workTreeFiles(workTree: string, name = ".gitattributes"): Attrib
   return (directory) => {
     let fd: number;
     try {
-      fd = fs.openSync(
-        join(workTree, Buffer.from(directory, "latin1").toString("utf8"), name),
-        flags,
-      );
+      const path = join(workTree, Buffer.from(directory, "latin1").toString("utf8"), name);
+      // Most directories have none, and an exception costs far more than this call.
+      if (!fs.existsSync(path)) return null;
+      fd = fs.openSync(path, flags);
     } catch {
       return null;
     }

@@ -127,7 +127,12 @@ export async function prepareWorktree(
       if (errno !== "EACCES" && errno !== "ENAMETOOLONG") throw error;
       emptyWorktree(path);
       return checkoutTree(linked, tree, { ...options, distrust: true });
-    }).catch((error) => Promise.reject(diskLimit(path, error) ?? error));
+    }).catch((error) => {
+      // The index still proves what the untouched files contain, so the next attempt need not read them all.
+      const isRepeated = options.signal?.aborted || isAgentqError(error, "object-missing");
+      if (trusted && isRepeated) writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
+      throw diskLimit(path, error) ?? error;
+    });
     pruneBelow(repository, path);
     writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
     detachHead(gitDir, commit);

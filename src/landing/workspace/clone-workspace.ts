@@ -109,6 +109,7 @@ export function createCloneWorkspace(
       return runner.jobs + SPARE_WORKTREES;
     },
     warn: (text) => warn?.(text),
+    onNote: options.onNote,
   };
   const prepareHere = createPreparer(preparation);
   const prepare: typeof prepareHere = (request, signal) => {

@@ -55,6 +55,7 @@ export interface PrepareOptions extends HistorySources {
   readonly worktrees: number;
   readonly isSubmittedHere: (ticket: TicketEntry) => Promise<boolean>;
   readonly warn: (text: string) => void;
+  readonly onNote?: ((text: string) => void) | undefined;
 }
 
 /** Clones that share a pool may have different job limits. */
@@ -123,6 +124,11 @@ export function createPreparer(
             usedCache ||= isKept;
             return isKept;
           },
+          withLazyFetch: (work) => objects.withLazyFetch(work, signal),
+          onManyFiles: (count) =>
+            options.onNote?.(
+              `writing ${count} files for the checks; an interrupted call keeps those that it wrote`,
+            ),
           whole,
           home,
           max: Math.max(options.worktrees, pool.isShared ? MAX_SHARED_WORKTREES : 0),

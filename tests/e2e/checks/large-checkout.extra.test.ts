@@ -10,7 +10,7 @@ import { logLines, makeOrigin, verifyCommand } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
 
 scenario(
-  "a large checkout uses two threads, is repaired after a kill, then writes only changes",
+  "a large checkout uses two threads, goes on after a kill, then writes only changes",
   async () => {
     const names = Array.from({ length: ENOUGH_TO_SHARE + 100 }, (_, n) => `d${n % 20}/${n}.leaf`);
     const origin = makeOrigin({ files: Object.fromEntries(names.map((name) => [name, "x\n"])) });
@@ -25,7 +25,7 @@ scenario(
     agentCommit(agent, { a: "a\n" });
     await runJson(agent, [...submit, "--no-wait"]);
     // Each thread all but stops at its 600th file, so that neither can finish before the kill.
-    const slowed = start(agent, ["land"], {
+    const slowed = start(agent, ["land", "--progress"], {
       wrapper: [...strace, "-e", "inject=openat:delay_enter=200ms:when=600+"],
     });
     try {
@@ -37,9 +37,14 @@ scenario(
       process.kill(parseInt(logLines(log)[0]!), "SIGKILL");
       await slowed.done;
     }
-    assert.ok(writers().length < names.length);
+    const before = writers().length;
+    assert.ok(before < names.length);
+    assert.match((await slowed.done).stderr, /writing \d+ files for the checks/);
     // The check fails unless git finds the worktree clean.
-    assert.equal((await runJson(agent, submit)).outcome, "landed");
+    assert.equal((await runJson(agent, submit, 0, { wrapper: strace })).outcome, "landed");
+    // Each thread may have left one file unfinished, which is tried and then replaced.
+    const again = new Set(creations().map((line) => /\d+\.leaf/.exec(line)?.[0])).size;
+    assert.ok(before + again <= names.length + 2, `${before} files, and then ${again}`);
 
     agentCommit(agent, { [names[0]!]: "changed\n" });
     await runJson(agent, submit, 0, { wrapper: strace });
