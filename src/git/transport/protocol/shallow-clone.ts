@@ -14,6 +14,7 @@ import { isAgentqError } from "../../../errors.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { temporaryDirectory } from "../../../platform/fs/temporary.ts";
 import { enumerate } from "../../history/enumerate.ts";
+import { commitInfo } from "../../history/history.ts";
 import { changeShallow } from "../../history/shallow-file.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
 import { type ObjectStore, openObjectStore } from "../../objects/odb.ts";
@@ -37,7 +38,13 @@ export async function fetchAboveBoundary(
     // Quoted, since a colon would end the path.
     alternates: `"${home.replace(/["\\]/g, "\\$&")}"`,
   });
-  const held = [...new Set([...shallow, ...haves])].filter((oid) => into.has(oid));
+  // Git leaves out the files of all haves, such as a candidate's after its squash, only for a client with a boundary.
+  // A commit whose parents are offered too can stand in for one, because it hides no history.
+  const standIn = haves.filter((oid) =>
+    !shallow.includes(oid) && into.has(oid) && into.stat(oid).type === "commit"
+  ).slice(0, 1);
+  const parents = standIn.flatMap((oid) => commitInfo(into, oid).parents);
+  const held = [...new Set([...shallow, ...parents, ...haves])].filter((oid) => into.has(oid));
 
   /** Replaces the staged pack. */
   async function stage(boundary: readonly Oid[], thin = true): Promise<void> {
@@ -60,7 +67,7 @@ export async function fetchAboveBoundary(
   }
 
   try {
-    await stage([]);
+    await stage(standIn);
     const { forks, bases } = endsOfNewHistory(staged, into, wants);
     if (forks.length > 0) await stage([...shallow, ...forks]);
     // The server may have left out a file that only the missing history has.
