@@ -80,7 +80,7 @@ async function submitTo(
     await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
   const current = approved || await repeatedAlternative(admission, prepared);
   if (current) return await follow(current);
-  const earlier = answerToEmpty(admission, prepared, pipeline.options);
+  const earlier = await answerToEmpty(admission, prepared, pipeline.options);
   const repeat = await reportRepeat(pipeline, admission, prepared);
   if (repeat) return repeat;
   if (earlier) return await follow(earlier);

@@ -10,7 +10,7 @@ import { describeTask, submissionMark } from "../../tasks/naming.ts";
 import { isInQueue, isOnBranch, lastTicket, type Task, taskState } from "../../tasks/task.ts";
 import { readNotes } from "../../working-copy/switch/notes.ts";
 import type { PipelineOptions, Prepared, Queued } from "../types.ts";
-import { upstreamOf } from "./clone-view.ts";
+import { ownRecords, upstreamOf } from "./clone-view.ts";
 import { assertSameKey } from "./key-rule.ts";
 import type { Admission } from "./types.ts";
 
@@ -19,11 +19,11 @@ import type { Admission } from "./types.ts";
  * Null if the submit has a change, or repeats an open task.
  * @throws `nothing-to-commit` if there is no such task, `key-conflict`
  */
-export function answerToEmpty(
+export async function answerToEmpty(
   admission: Admission,
   { request, isRepair, isRepeat, givenSubject, conflictAdvice }: Prepared,
   { noWait, background, idempotent }: PipelineOptions,
-): Queued | null {
+): Promise<Queued | null> {
   const { context, session, outbox, place, replace } = admission;
   const { candidate, merge, restore, createBranch } = request;
   const isPlain = !isRepair && !conflictAdvice && !idempotent && replace === undefined &&
@@ -60,7 +60,11 @@ export function answerToEmpty(
   }
   assertSameKey(admission, request, task);
   warn(task);
-  return session && { session, ticket: last.ticket, outbox, records: [] };
+  if (session === null) return null;
+  // If the first answer was lost, this call has to delete the record and update the clone.
+  const records = (await ownRecords(admission, { candidate: last.candidate }))
+    .filter(({ ticket }) => ticket === last.ticket);
+  return { session, ticket: last.ticket, outbox, records: isOnBranch(last) ? records : [] };
 }
 
 /** A change that somebody else has landed meanwhile is still a change. Its result is "nothing to land". */
