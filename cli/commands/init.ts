@@ -5,6 +5,7 @@ import type { InitDocument } from "../../src/landing/client/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
+import { leftOutLines, requiredLines } from "../output/detected-checks.ts";
 import { escapeLine } from "../output/escape.ts";
 import { trialLines } from "../output/trial.ts";
 
@@ -34,13 +35,12 @@ export const init: CommandModule = command(async ({ context, client, flags, opti
 const fileLine = ({ action, path }: InitDocument["files"][number]): string =>
   `${action.padEnd(8)}  ${escapeLine(path)}`;
 
-function setupLines(
-  { files, hook, trial, checks, hosted, origin, leftOut = [] }: InitDocument,
-): string[] {
+function setupLines(document: InitDocument): string[] {
+  const { files, hook, trial, hosted, origin } = document;
   return [
     ...files.filter(({ action }) => !trial || action !== "kept").map(fileLine),
     ...hook ? [fileLine(hook)] : [],
-    ...checks.map((check) => `Required check: ${escapeLine(check)}`),
+    ...requiredLines(document),
     ...hosted
       ? [
         `Required on ${hosted.host}: ${
@@ -51,7 +51,7 @@ function setupLines(
     ...hosted?.expected
       ? [`Services that must report: ${escapeLine(hosted.expected.join(", "))}`]
       : [],
-    ...trial && files[0]?.action === "kept" ? [] : leftOutLines(leftOut),
+    ...trial && files[0]?.action === "kept" ? [] : leftOutLines(document),
     ...origin
       ? [
         `This repository had no remote, so origin is now ${escapeLine(origin.path)}`,
@@ -107,32 +107,5 @@ function upgradeLines(
     ...remarks,
     "Older versions stop at these settings, so first upgrade agentq on every machine that submits or lands.",
     `Then land the files: ${spell("submit")} -m "Upgrade agentq"`,
-  ];
-}
-
-const MAX_NAMED_SUITES = 15;
-const MAX_STEP_LENGTH = 70;
-/** Words by which a step appears to run tests, and not a linter or a build. */
-const TEST_WORD =
-  /(?<!la)tests?(\b|_)|\b(r?spec|e2e|[tn]ox|jest|mocha|cypress|phpunit|make check)\b/i;
-
-/** Names the test suites, and counts the other steps. */
-function leftOutLines(leftOut: NonNullable<InitDocument["leftOut"]>): string[] {
-  const suites = leftOut.filter(({ step }) => TEST_WORD.test(step)).slice(0, MAX_NAMED_SUITES);
-  const lines = suites.map(({ source, step, reason }) => {
-    const shown = step.length > MAX_STEP_LENGTH ? `${step.slice(0, MAX_STEP_LENGTH)}…` : step;
-    return `  ${escapeLine(`${source}: ${shown} (${reason})`)}`;
-  });
-  if (suites.length > 0) {
-    lines.unshift(
-      'The checks leave out these tests. Add those that every lander can run to "verify":',
-    );
-  }
-  const others = leftOut.length - suites.length;
-  if (others === 0) return lines;
-  return [
-    ...lines,
-    `The checks leave out ${others} other ${others === 1 ? "step" : "steps"}. For the list, run:`,
-    `  ${spell("init", { json: true })}`,
   ];
 }

@@ -18,6 +18,8 @@ import { type HostedSettings, hostedSettings } from "../hosts/suggest.ts";
 import { type InitialSettings, initialSettings } from "../setup/initial-settings.ts";
 import { readCi } from "../setup/ci/steps.ts";
 import { DETACHED_COPY_ADVICE, isDetachedCopy } from "../setup/detached-copy.ts";
+import { layoutOf } from "../setup/layout.ts";
+import { inFolder } from "../setup/ecosystems/ecosystem.ts";
 import { planChecks } from "../setup/plan.ts";
 import type { Project } from "../setup/project.ts";
 import { projectIn, readFile } from "../setup/work-tree-project.ts";
@@ -148,7 +150,8 @@ async function writeFiles(
     ? await settingsForWorkflow(project, plan.settings, rules.branch)
     : plan.settings;
   const settings = initialSettings(detected, check, verifyCmd !== undefined);
-  const config = settingsText(settings);
+  const layout = layoutOf(project, CONFIG_FILE);
+  const config = settingsText(settings, layout);
   const origin = await ensureOrigin(context, warnings);
   const instructions = check && rules.needsApproval
     ? approvalInstructions(check.host)
@@ -165,7 +168,12 @@ async function writeFiles(
       const guess = planChecks(project, ci, undefined).settings;
       const isKept = hasTrackedSettings(context.repository()) ||
         guess.verify.some(({ run }) => isGiven(run));
-      action = fillChecks(top, settings, isKept ? null : initialSettings(guess, check, false));
+      action = fillChecks(
+        top,
+        settings,
+        isKept ? null : initialSettings(guess, check, false),
+        layout,
+      );
     }
     if (action === "skipped") {
       warnings.push(
@@ -176,7 +184,7 @@ async function writeFiles(
     }
     return { path, action };
   });
-  const required = requiredChecks(top, settings, rules, warnings);
+  const required = requiredChecks(context.repository(), top, settings, rules, warnings);
   if (workflow && files.at(-1)!.action === "created") {
     warnings.push(workflow.advice, ...required.checks.length > 0 ? [LOCAL_CHECKS_ADVICE] : []);
   }
@@ -201,10 +209,14 @@ async function writeFiles(
       `${CONFIG_FILE} was not changed. Add ${JSON.stringify(given)} to its "verify".`,
     );
   }
+  const commands = plan.checks.flatMap(({ folder, commands }) =>
+    commands.map(({ text, kinds }) => ({ command: inFolder(folder, text), kinds: [...kinds] }))
+  );
   return {
     schema: "agentq.init/1",
     directory: top,
     ...required,
+    ...(isPlanned && verifyCmd === undefined && { commands }),
     ...(verifyCmd !== undefined && { checkStored }),
     ...(origin && { origin }),
     files,
@@ -261,6 +273,7 @@ async function ensureOrigin(
 
 /** The checks that the file has now. Warns if they are not what the user would expect. */
 function requiredChecks(
+  { config }: Repository,
   top: string,
   wanted: InitialSettings,
   { check, needsApproval, isUnread }: HostedSettings,
@@ -268,10 +281,15 @@ function requiredChecks(
 ): Pick<InitDocument, "checks" | "hosted"> {
   const wantedHosted = wanted.verify.find((check) => "host" in check);
   try {
-    const { verify, hosted, warnings: ofSettings } = parseBranchConfig(
+    const { verify, hosted, method, sign, warnings: ofSettings } = parseBranchConfig(
       readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"),
     );
     warnings.push(...ofSettings);
+    if (method === "squash" && !sign && config.getBoolean("commit.gpgSign")) {
+      warnings.push(
+        `You sign your commits, but a squash drops their signatures. In ${CONFIG_FILE}, set "sign": true to sign what lands, or "method": "merge" to keep your commits.`,
+      );
+    }
     if (hosted) {
       const checks = [...new Set([...hosted.checks, ...check?.checks ?? []])];
       if (wantedHosted && checks.length + verify.length === 0) {

@@ -5,12 +5,14 @@ import { isAgentqError } from "../../errors.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { parseBranchConfig } from "../checks/branch-config.ts";
 import type { InitialSettings } from "./initial-settings.ts";
+import type { Layout } from "./layout.ts";
 import { settingsText } from "./settings-text.ts";
 
 /** Returns the new text, or null if the file has checks already or would not be valid. */
 export function withChecks(
   bytes: Uint8Array,
   { setup, cache, verify }: InitialSettings,
+  layout: Layout,
 ): string | null {
   try {
     const { checks, hosted } = parseBranchConfig(bytes);
@@ -22,13 +24,13 @@ export function withChecks(
       cache: own.cache ? undefined : cache,
       verify,
     };
-    const isUnedited = text === settingsText(own);
+    const isUnedited = text === settingsText(own, layout);
     for (const [key, value] of Object.entries(added)) {
       if (value === undefined) continue;
-      const formattingOptions = { insertSpaces: true, tabSize: 2 };
+      const formattingOptions = { insertSpaces: !layout.usesTabs, tabSize: layout.indentWidth };
       text = applyEdits(text, modify(text, [key], value, { formattingOptions }));
     }
-    if (isUnedited) text = settingsText(parse(text));
+    if (isUnedited) text = settingsText(parse(text), layout);
     // With an object in `verify`, settings that were ignored so far can be errors.
     return parseBranchConfig(Buffer.from(text)).checks.length > 0 ? text : null;
   } catch (error) {

@@ -4,15 +4,15 @@
  */
 import { groupBy } from "../../platform/group-by.ts";
 import type { Regenerate, Setup } from "../checks/branch-config.ts";
-import { adoptCi, type CiUse, type Command } from "./ci/adopt.ts";
+import { adoptCi, type CiUse } from "./ci/adopt.ts";
 import type { Ci } from "./ci/steps.ts";
-import type { LeftOut } from "./ci/types.ts";
+import type { Command, LeftOut } from "./ci/types.ts";
 import { commandLine, inFolder, type Install, NO_TESTS } from "./ecosystems/ecosystem.ts";
 import { findPackages, type FoundPackage } from "./ecosystems/find-packages.ts";
-import { leftOutTargets } from "./ecosystems/others.ts";
-import type { Kind } from "./kinds.ts";
+import { type CheckKind, type Kind, kindsOfTask } from "./kinds.ts";
 import { joinPath, pathWithin, type Project } from "./project.ts";
 import { contentInstalls } from "./repository-content.ts";
+import { unusedRecipes, unusedScripts } from "./unused-tasks.ts";
 
 /** Settings for `agentq.json`, in the order in which to write them. */
 export interface DetectedSettings {
@@ -29,7 +29,9 @@ export interface DetectedCommand {
   readonly text: string;
   /** Runs it alone from the top folder, with its variables and its package's environment. */
   readonly run: string;
+  /** The first of `kinds`, so a command that runs any tests counts as tests. */
   readonly kind: Kind;
+  readonly kinds: readonly CheckKind[];
   /** The steps that its CI job runs first, and that were left out. */
   readonly skippedSteps: readonly string[];
 }
@@ -58,19 +60,23 @@ interface Checked {
 }
 
 const MAX_PACKAGES = 40;
+/** Owns the tasks and scripts of a top folder that has no package. */
+const TOP_FOLDER: FoundPackage = { ecosystem: "shell", folder: "", test: NO_TESTS };
 
 /** @param verifyCmd replaces the detected checks, but not their installs */
 export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
   const packages = findPackages(project, ci.jobs);
-  const { checked, leftOut } = chooseChecks(packages, ci);
+  const { checked, reached, leftOut } = chooseChecks(project, packages, ci);
   const isChecked = (found: FoundPackage) => checked.some((one) => one.found === found);
   // Any command may need the tools of the top folder, even if that has no tests.
   const isNeeded = ({ folder, ecosystem }: FoundPackage) =>
     verifyCmd !== undefined && ecosystem === "JavaScript" &&
     (folder === "" || verifyCmd.includes(folder));
-  const installed = packages.filter((found) => isChecked(found) || isNeeded(found));
-  const isInSetup = ({ install }: FoundPackage) =>
-    verifyCmd !== undefined || install?.inputs !== null;
+  const installed = packages.filter((found) =>
+    isChecked(found) || isNeeded(found) || reached.includes(found)
+  );
+  const isInSetup = (found: FoundPackage) =>
+    verifyCmd !== undefined || reached.includes(found) || found.install?.inputs !== null;
 
   const given = verifyCmd === undefined ? null : inEnvironment(installed, verifyCmd);
   const checks = given === null
@@ -98,7 +104,7 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       ? ["**"]
       : unique(installs.flatMap(({ inputs }) => inputs ?? [])),
   };
-  const targets = leftOutTargets(project, commands)
+  const targets = unusedRecipes(project, commands)
     .filter((target) => !leftOut.some(({ step }) => step === target.step));
   return {
     settings: {
@@ -110,28 +116,37 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
     },
     checks,
     standalone: checked.map((one) => checkCommand(one, true)),
-    leftOut: given === null ? [...targets, ...leftOut] : [],
+    leftOut: given === null ? [...leftOut, ...targets] : [],
     warnings: given?.warnings ?? [],
   };
 }
 
 function chooseChecks(
+  project: Project,
   packages: readonly FoundPackage[],
   ci: Ci,
-): { checked: Checked[]; leftOut: LeftOut[] } {
-  const adoption = adoptCi(packages, ci.jobs);
+): { checked: Checked[]; reached: readonly FoundPackage[]; leftOut: LeftOut[] } {
+  const owners = packages[0]?.folder === "" ? packages : [TOP_FOLDER, ...packages];
+  const adoption = adoptCi(project, owners, ci.jobs);
   const checked: Checked[] = [];
   const skipped: LeftOut[] = [];
-  for (const found of packages) {
-    const use = adoption.uses.get(found)!;
-    const leaveOut = (reason: string) =>
-      skipped.push({ source: `${found.folder || "."}/`, step: `${found.ecosystem} tests`, reason });
+  const unused: LeftOut[] = [];
+  for (const [found, use] of adoption.uses) {
+    const leaveOut = (list: LeftOut[], reason: string) =>
+      list.push({
+        source: `${found.folder || "."}/`,
+        step: `${found.ecosystem} tests`,
+        ...(typeof found.test === "string" && { command: found.test }),
+        reason,
+        kinds: reason === NO_TESTS.reason ? [] : ["tests"],
+      });
     // Beside a main package, a package that the CI leaves alone is often a wrapper or an experiment.
-    const isAside = found.folder !== "" && !isUsed(use) &&
+    const isAside = found.folder !== "" && !isUsed(use) && use.commands.length === 0 &&
       checked.some((main) => main.found.folder === "" && isUsed(adoption.uses.get(main.found)!));
     if (isAside || checked.length === MAX_PACKAGES) {
       if (found.test !== NO_TESTS) {
         leaveOut(
+          unused,
           isAside
             ? "the CI does not run them directly"
             : `init sets up at most ${MAX_PACKAGES} packages`,
@@ -140,28 +155,35 @@ function chooseChecks(
       continue;
     }
     const { commands, obstacle } = commandsOf(found, use);
-    if (obstacle !== null) leaveOut(obstacle);
+    if (obstacle !== null && found !== TOP_FOLDER) leaveOut(skipped, obstacle);
+    unused.push(...unusedScripts(found, commands, adoption.leftOut));
     if (commands.length > 0) checked.push({ found, commands });
   }
-  return { checked, leftOut: [...skipped, ...ci.unread, ...adoption.leftOut] };
+  return {
+    checked,
+    reached: adoption.reached,
+    leftOut: [...skipped, ...ci.unread, ...adoption.leftOut, ...unused],
+  };
 }
 
-const isUsed = ({ tests, others, testsNeed }: CiUse): boolean =>
-  tests.length > 0 || others.length > 0 || testsNeed !== null;
+const isUsed = ({ commands, testsNeed }: CiUse): boolean =>
+  commands.some(({ isOwn }) => isOwn) || testsNeed !== null;
 
-/** The commands of the CI, with the tests last. `obstacle` says why there are no tests among them. */
+/** The commands of the CI, with the tests last. `obstacle` says why the package's tests are not among them. */
 function commandsOf(
-  { test, compile }: FoundPackage,
-  { tests, others, testsNeed }: CiUse,
+  { test, testScript, compile }: FoundPackage,
+  use: CiUse,
 ): { commands: Command[]; obstacle: string | null } {
-  if (tests.length > 0) return { commands: [...others, ...tests], obstacle: null };
-  const obstacle = typeof test === "string" ? testsNeed : test.reason;
-  const last = typeof test === "string" && obstacle === null ? test : compile;
-  const isNew = last !== undefined && !others.some(({ run }) => run === last);
-  return {
-    commands: isNew ? [...others, { run: last, kind: last === test ? "tests" : "build" }] : others,
-    obstacle,
-  };
+  const tests = use.commands.filter(({ kinds }) => kinds.includes("tests"));
+  const commands = [...use.commands.filter((one) => !tests.includes(one)), ...tests];
+  if (tests.some(({ isOwn }) => isOwn || test === NO_TESTS)) return { commands, obstacle: null };
+  const obstacle = typeof test === "string" ? use.testsNeed : test.reason;
+  const run = typeof test === "string" && obstacle === null ? test : compile;
+  if (run !== undefined && !commands.some((known) => known.run === run)) {
+    const kinds: CheckKind[] = run === test ? kindsOfTask("test", testScript ?? run) : ["build"];
+    commands.push({ run, kinds, env: {}, skippedSteps: [], isOwn: true });
+  }
+  return { commands, obstacle };
 }
 
 function detectedCheck(checked: Checked, withInstall: boolean): DetectedCheck {
@@ -169,12 +191,19 @@ function detectedCheck(checked: Checked, withInstall: boolean): DetectedCheck {
   const commands = checked.commands.map((command): DetectedCommand => ({
     text: command.run,
     run: checkCommand({ found, commands: [command] }, false),
-    kind: command.kind,
-    skippedSteps: command.skippedSteps ?? [],
+    kind: command.kinds[0] ?? "other",
+    kinds: command.kinds,
+    skippedSteps: command.skippedSteps,
   }));
   if (withInstall && found.install) {
     const text = found.install.run;
-    commands.unshift({ text, run: inFolder(found.folder, text), kind: "other", skippedSteps: [] });
+    commands.unshift({
+      text,
+      run: inFolder(found.folder, text),
+      kind: "other",
+      kinds: [],
+      skippedSteps: [],
+    });
   }
   return { run: checkCommand(checked, withInstall), folder: found.folder, commands };
 }
@@ -190,7 +219,7 @@ function checkCommand({ found, commands }: Checked, withInstall: boolean): strin
 /** Neighbouring commands with the same variables share a subshell that sets them. */
 function withVariables(commands: readonly Command[]): string[] {
   const groups: { assignments: string; runs: string[] }[] = [];
-  for (const { run, env = {} } of commands) {
+  for (const { run, env } of commands) {
     const assignments = commandLine(Object.entries(env).map(([name, value]) => `${name}=${value}`));
     if (groups.at(-1)?.assignments !== assignments) groups.push({ assignments, runs: [] });
     groups.at(-1)!.runs.push(run);

@@ -27,7 +27,7 @@ export const subfolder = (project: Project, folder: string): Project => ({
 
 /** Folders whose contents are not the project's own code, or are not meant to build by themselves. */
 const FOREIGN =
-  /^(\..*|__pycache__|node_modules|venv|vendor(ed)?|third[-_]?party|extern(al)?|deps|examples?|samples?|demos?|templates?|fixtures?|test[-_]?data)$/i;
+  /^(\..*|__pycache__|node_modules|venv|vendor(ed)?|third[-_]?party|extern(al)?|deps|_?examples?|samples?|demos?|templates?|fixtures?|test[-_]?data)$/i;
 
 /** The paths of the files and folders up to `depth` levels down, the shallowest first. */
 export function listPaths(

@@ -8,6 +8,7 @@ import { CONFIG_FILE } from "../checks/branch-config.ts";
 import { withChecks } from "./fill-checks.ts";
 import type { InitialSettings } from "./initial-settings.ts";
 import { SECTION_MARKER } from "./instructions.ts";
+import type { Layout } from "./layout.ts";
 import type { InitDocument } from "./schemas.ts";
 import { settingsText } from "./settings-text.ts";
 import { readFile } from "./work-tree-project.ts";
@@ -35,11 +36,14 @@ export function fillChecks(
   top: string,
   settings: InitialSettings,
   guess: InitialSettings | null,
+  layout: Layout,
 ): Action {
   const full = join(top, CONFIG_FILE);
   const bytes = readFile(full);
-  const isGuess = guess !== null && bytes?.toString() === settingsText(guess);
-  const filled = isGuess ? settingsText(settings) : bytes && withChecks(bytes, settings);
+  const isGuess = guess !== null && bytes?.toString() === settingsText(guess, layout);
+  const filled = isGuess
+    ? settingsText(settings, layout)
+    : bytes && withChecks(bytes, settings, layout);
   if (filled === null) return "kept";
   writingTo(full, () => fs.writeFileSync(full, filled));
   return "updated";

@@ -1,6 +1,7 @@
 /** The `--json` documents of `init` and `try`. */
 import * as z from "zod/mini";
 import { nullableOid, oid } from "../result-schema.ts";
+import { KINDS } from "./kinds.ts";
 import { trial } from "./trial-schema.ts";
 
 export const initDocument = z.object({
@@ -9,6 +10,8 @@ export const initDocument = z.object({
   directory: z.string(),
   /** The required checks in `agentq.json`. */
   checks: z.array(z.string()),
+  /** While the checks are the detected ones: their separate commands, and what each does. */
+  commands: z.optional(z.array(z.object({ command: z.string(), kinds: z.array(z.enum(KINDS)) }))),
   /** With `--verify-cmd`: whether that command is among them. If not, see `warnings`. */
   checkStored: z.optional(z.boolean()),
   hosted: z.optional(z.object({
@@ -29,7 +32,17 @@ export const initDocument = z.object({
   })),
   /** The test and lint commands that did not become checks. `source` is a folder, a Makefile or a CI file. */
   leftOut: z.optional(
-    z.array(z.object({ source: z.string(), step: z.string(), reason: z.string() })),
+    z.array(
+      z.object({
+        source: z.string(),
+        step: z.string(),
+        reason: z.string(),
+        /** If `step` stands for the tests of a package: what would run them, in its folder. */
+        command: z.optional(z.string()),
+        /** Empty if the step checks nothing. `other` stands for steps that `init` cannot see. */
+        kinds: z.optional(z.array(z.enum([...KINDS, "other"]))),
+      }),
+    ),
   ),
   /** With `--hook`. `protects`: every worktree rejects a push to the branch. If not, see `warnings`. */
   hook: z.optional(

@@ -7,6 +7,7 @@ import { type HostKind, LANDER_WORKFLOW, PERMISSIONS } from "../hosts/host.ts";
 import { adoptCi } from "./ci/adopt.ts";
 import { readCi } from "./ci/steps.ts";
 import { findPackages } from "./ecosystems/find-packages.ts";
+import { layoutOf } from "./layout.ts";
 import type { DetectedSettings } from "./plan.ts";
 import type { Project } from "./project.ts";
 
@@ -123,9 +124,10 @@ jobs:
           agentq land --remote "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git" ${flags.join(" ")}
 `;
   const permissions = PERMISSIONS[host] + (host === "gitea" ? " and the write:issue scope" : "");
+  const path = `${folder}/workflows/agentq-land.yml`;
   return {
-    path: `${folder}/workflows/agentq-land.yml`,
-    content,
+    path,
+    content: indented(content, layoutOf(project, path).indentWidth),
     advice: `The workflow needs three things on the host: the label "${WORKFLOW_LABEL}", ` +
       "the variable AGENTQ_SOURCE with the git or tarball URL of agentq, " +
       `and the secret AGENTQ_TOKEN with a token that has ${permissions}.` +
@@ -133,6 +135,15 @@ jobs:
         ? " In a public repository, it starts only on its schedule unless an Actions policy allows pull_request_target."
         : ""),
   };
+}
+
+/** Changes the indentation of the workflow from two spaces. The keys of a step stay two columns behind its dash. */
+function indented(content: string, width: number): string {
+  const stepKeys = 8;
+  return content.replace(/^ +/gm, ({ length }) => {
+    const dash = length >= stepKeys ? 2 : 0;
+    return " ".repeat((length - dash) / 2 * width + dash);
+  });
 }
 
 /** The workflow runs no checks, so the detected ones are left out if CI runs the project's tests on pull requests. */
@@ -151,9 +162,9 @@ export async function settingsForWorkflow(
     const workflow = parseWorkflow(project.read(source));
     return workflow !== null && eventsThatStart(workflow, proposal).length > 0;
   });
-  const { uses } = adoptCi(findPackages(project), jobs);
-  const isTested = [...uses.values()].some(({ tests, testsNeed }) =>
-    tests.length > 0 || testsNeed !== null
+  const { uses } = adoptCi(project, findPackages(project), jobs);
+  const isTested = [...uses.values()].some(({ commands, testsNeed }) =>
+    commands.some(({ kinds }) => kinds.includes("tests")) || testsNeed !== null
   );
   const { regenerate } = detected;
   return isTested ? { verify: [], ...(regenerate && { regenerate }) } : detected;

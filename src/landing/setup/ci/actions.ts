@@ -23,6 +23,9 @@ const jobSchema = z.object({
   ...conditions,
   defaults,
   "runs-on": text,
+  strategy: z.catch(z.object({ matrix: z.record(z.string(), z.catch(z.array(scalar), [])) }), {
+    matrix: {},
+  }),
   services: anything,
   environment: anything,
   steps: z.catch(z.array(stepSchema), []),
@@ -95,18 +98,20 @@ function readJob(source: string, workflow: Workflow, job: Job): CiJob {
     if (step.run === "") {
       const isNightly = /nightly/.test(`${step.uses} ${step.with.toolchain}`);
       const prepares = isNightly ||
-        /download-artifact|docker|compose|postgres|mysql|redis|mongo|ssh-agent/i.test(step.uses);
+        /download-artifact|docker|compose|postgres|mysql|redis|mongo|ssh-agent|^\.\/.*build/i.test(
+          step.uses,
+        );
       const isRoutine = step.uses === "" || (ROUTINE.test(step.uses) && !prepares);
       return isRoutine ? [] : [{ action: step.uses.replace(/@.*/, ""), prepares }];
     }
     const isOtherShell = !/^(bash|sh|$)/.test(step.shell);
-    return [{
-      script: step.run,
+    return forEachTask(step.run, job).map((script) => ({
+      script,
       folder: step["working-directory"] || folder,
       env: { ...env, ...step.env },
-      needs: usesSecrets(step.env, step.run) ? NEEDS.secrets : null,
+      needs: usesSecrets(step.env, script) ? NEEDS.secrets : null,
       optional: optional ?? (isOtherShell ? OPTIONAL.otherSystem : whyOptional(step)),
-    }];
+    }));
   }
 
   const needsSecrets = job.environment !== undefined || usesSecrets(env);
@@ -117,6 +122,14 @@ function readJob(source: string, workflow: Workflow, job: Job): CiJob {
       ? [{ action: job.uses.replace(/@.*/, ""), prepares: false }]
       : job.steps.flatMap(readStep),
   };
+}
+
+/** A step whose command or task the matrix names stands for one step with each value. */
+function forEachTask(script: string, { strategy: { matrix } }: Job): string[] {
+  const [, start, key = "", end] =
+    /^(\S+ (?:run |task )?|)\$\{\{ *matrix\.([\w-]+) *\}\}(.*)$/.exec(script.trim()) ?? [];
+  const values = Object.hasOwn(matrix, key) ? matrix[key]! : [];
+  return values.length > 0 ? values.map((value) => start + value + end) : [script];
 }
 
 function whyOptional({ if: condition, "continue-on-error": mayFail }: Job | Step): string | null {

@@ -1,39 +1,49 @@
 /**
- * Decides which commands of the CI become checks. A command is adopted only if an ecosystem recognises it, and
- * if nothing suggests that it needs more than a checkout and the install.
+ * Decides which commands of the CI become checks: those that test, lint or build, unless they deploy or need secrets
+ * or services. One that lacks a preparation is still adopted, because it fails where its owner sees that.
  */
 
 import type { FoundPackage } from "../ecosystems/find-packages.ts";
-import type { Kind } from "../kinds.ts";
-import { pathWithin } from "../project.ts";
+import {
+  type CheckKind,
+  inOrder,
+  type Kind,
+  kindOfName,
+  kindsOfStep,
+  kindsOfTask,
+} from "../kinds.ts";
+import type { RecognizedCheck } from "../ecosystems/ecosystem.ts";
+import type { Project } from "../project.ts";
+import { isRunBy, type Match, recognize } from "./recognize.ts";
 import { type ShellCommand, splitScript } from "./shell.ts";
-import { type CiJob, type LeftOut, NEEDS, type ShellStep } from "./types.ts";
-
-export interface Command {
-  readonly run: string;
-  readonly kind: Kind;
-  /** The steps that its CI job runs first, and that were left out. */
-  readonly skippedSteps?: readonly string[];
-  /** The variables with fixed values that the CI sets for it. */
-  readonly env?: Readonly<Record<string, string>>;
-}
+import {
+  type ActionStep,
+  type CiJob,
+  type Command,
+  type LeftOut,
+  NEEDS,
+  OPTIONAL,
+  type ShellStep,
+} from "./types.ts";
+import { type Candidate, withoutVariants } from "./variants.ts";
 
 /** What the CI does with one package. */
 export interface CiUse {
-  readonly tests: Command[];
-  readonly others: Command[];
+  readonly commands: readonly Command[];
   /** Why a step that runs its tests cannot run on a lander. */
-  testsNeed: string | null;
+  readonly testsNeed: string | null;
 }
 
 export interface Adoption {
   readonly uses: ReadonlyMap<FoundPackage, CiUse>;
+  /** The packages that the commands of another one need. */
+  readonly reached: readonly FoundPackage[];
   readonly leftOut: readonly LeftOut[];
 }
 
 /** Commands that neither check anything nor change what a later command does. */
 const HARMLESS =
-  /^(echo|printf|set|ls|pwd|cat|env|which|corepack|rustup|(source|\.) \S*activate|git (config|status|log|fetch|submodule|lfs))( |$)|^\S+ (--version|-v|version)$|^npm (i|install) (-g|--global) (npm|pnpm|yarn|corepack)\b/;
+  /^(echo|printf|set|ls|pwd|cat|env|which|corepack|rustup|(source|\.) \S*activate|git (config|status|log|fetch|submodule|lfs))( |$)|^\S+ (\S+ --version|--version|-[vV]|version)$|^npm (i|install) (-\S+ )+(npm|pnpm|yarn|corepack|@antfu\/ni)\b/;
 /** Commands that later ones can usually do without. */
 const ADJUSTS = /^(chmod|source|\.) [^>|]*$/;
 const STARTS_SERVICES =
@@ -42,149 +52,191 @@ const STARTS_SERVICES =
 const CI_SETTING =
   /COLOR|VERSION|RUNNER|TOOLCHAIN|CACHE|TOKEN|WRAPPER|TELEMETRY|HOME|PATH|^(CI|HUSKY|CARGO_\w+|GIT_\w+|UV_\w+|PIP_\w+|NODE_ENV)$/i;
 
-/** Words by which a step that no ecosystem knows appears to run tests or a linter. */
-const CHECK_WORD =
-  /(tests?|lint(er)?|checks?)(\b|_)|\b(r?spec|verify|ci|e2e|cover(age)?|[tn]ox|jest|mocha|cypress|phpunit|pre-commit|fmt|format|prettier|biome|tsc|ruff|black|flake8|mypy|pyright|clippy|vet|rubocop)\b/i;
-const PREPARES =
-  /\b(install|setup|upload|download)\b|^(sudo|curl|wget|mkdir|cp|mv|rm|echo|cat|tar)\b/;
 /** A command or a task whose name says nothing, because each job fills it in. */
 const NAMED_BY_MATRIX = /^(\S+ (run |task )?)?"?\$\{\{ *matrix\./;
 /** Steps that stand for other files, which may hold any number of tests. */
 const INCLUDES = /^include$|\.ya?ml$/;
 
-const looksLikeCheck = (text: string): boolean =>
-  NAMED_BY_MATRIX.test(text) ||
-  text.split("\n").some((line) =>
-    CHECK_WORD.test(line.replace(/latest/g, "")) && !PREPARES.test(line.trim())
-  );
-
 const REASONS = {
   action: "only the CI can run it",
   unknown: "init cannot tell what it needs",
   notLiteral: "it uses variables or shell syntax",
-  unprepared: "it follows a step that was left out",
+  variant: "it is a variant of a required command",
 } as const;
 
-/** What the steps so far mean for the rest of a job. */
-interface JobState {
-  needs: string | null;
-  skippedSteps: string[];
-  hasCheck: boolean;
+interface Adopted extends Candidate, Match {
+  readonly source: string;
+  readonly step: string;
+  readonly isPartial: boolean;
 }
 
-interface Rejection {
-  readonly reason: string;
-  /** Whether later steps may depend on it. */
-  readonly prepares: boolean;
-  /** Tests and linters are listed first. */
-  readonly isCheck: boolean;
+/** What the steps of one job have led to so far. */
+interface JobState {
+  readonly source: string;
+  needs: string | null;
+  /** Whether a step has stored secrets for the later ones. */
+  hasSecrets: boolean;
+  readonly skippedSteps: string[];
+  readonly adopted: Adopted[];
+  readonly leftOut: LeftOut[];
+  readonly testsNeed: Map<FoundPackage, string>;
 }
 
 /** @param packages in the order of `findPackages` */
-export function adoptCi(packages: readonly FoundPackage[], jobs: readonly CiJob[]): Adoption {
-  const uses = new Map<FoundPackage, CiUse>(
-    packages.map((found) => [found, { tests: [], others: [], testsNeed: null }]),
+export function adoptCi(
+  project: Project,
+  packages: readonly FoundPackage[],
+  jobs: readonly CiJob[],
+): Adoption {
+  // The jobs that check nothing label, publish or deploy.
+  const checking = jobs.map((job) => readJob(project, packages, job))
+    .filter(({ adopted, leftOut }) =>
+      adopted.length > 0 || leftOut.some(({ kinds }) => kinds.length > 0)
+    );
+  const unreadTests = checking.flatMap(({ needs, leftOut }) => needs === null ? leftOut : [])
+    .filter(({ kinds, reason }) =>
+      kinds.includes("tests") && (reason === REASONS.unknown || reason === REASONS.notLiteral)
+    )
+    .map(({ step }) => step).join("\n");
+  // Some of the tests stand for the CI's selection only if init could read all of that.
+  const candidates = checking.flatMap(({ adopted }) => adopted)
+    .map((one) =>
+      one.isPartial && isRunBy(one.owner, unreadTests) ? { ...one, isOwn: false } : one
+    );
+  const uses = new Map(packages.map((found) => [found, {
+    commands: withoutVariants(candidates.filter(({ owner }) => owner === found)),
+    testsNeed: checking.map(({ testsNeed }) => testsNeed.get(found)).find(Boolean) ?? null,
+  }]));
+  const required = candidates.filter(({ owner, run }) =>
+    uses.get(owner)!.commands.some((one) => one.run === run)
   );
+  const variants = candidates.map(({ source, step, kinds }) => ({
+    source,
+    step,
+    reason: REASONS.variant,
+    kinds: [...kinds],
+  }));
   // Several jobs often run one command. It is left out only if none of them had it adopted.
-  const verdicts = new Map<string, LeftOut | null>();
-  const checks = new Set<string>();
-  /** The steps of the jobs that check something. Other jobs label, publish or deploy. */
-  const relevant = new Set<string>();
-  for (const { source, needs, steps } of jobs) {
-    const ownSteps: string[] = [];
-    const job: JobState = { needs, skippedSteps: [], hasCheck: false };
-    const record = (step: string, rejection: Rejection | null) => {
-      if (rejection === null) return verdicts.set(step, null);
-      if (!verdicts.has(step)) verdicts.set(step, { source, step, reason: rejection.reason });
-      ownSteps.push(step);
-      if (rejection.isCheck) checks.add(step);
-      job.hasCheck ||= rejection.isCheck;
-      if (rejection.prepares) job.skippedSteps.push(step);
-      if (rejection.prepares && STARTS_SERVICES.test(step)) job.needs ??= NEEDS.services;
-    };
-    for (const step of steps) {
-      if ("action" in step) {
-        const isCheck = INCLUDES.test(step.action) || looksLikeCheck(step.action);
-        record(step.action, { reason: REASONS.action, prepares: step.prepares, isCheck });
-        continue;
-      }
-      for (const command of splitScript(step.script, step.folder)) {
-        const { folder, text } = command;
-        record(folder === "" ? text : `cd ${folder} && ${text}`, adopt(uses, job, step, command));
-      }
-    }
-    if (job.hasCheck) ownSteps.forEach((step) => relevant.add(step));
-  }
-  const listed = [...new Set([...checks, ...relevant])];
-  return { uses, leftOut: listed.flatMap((step) => verdicts.get(step) ?? []) };
+  const seen = new Set(required.map(({ step }) => step));
+  const leftOut = [...checking.flatMap((job) => job.leftOut), ...variants].sort((a, b) =>
+    rank(a) - rank(b)
+  )
+    .filter(({ step }) => !seen.has(step) && seen.add(step));
+  return { uses, reached: required.flatMap(({ reaches }) => reaches), leftOut };
 }
 
-/** Adds the command to its package's use. Returns null if that was done, or if there is nothing to add. */
-function adopt(
-  uses: Adoption["uses"],
+/** What the owner is most likely to miss comes first. */
+function rank({ kinds, reason }: LeftOut): number {
+  if (kinds.length === 0) return 2;
+  return [REASONS.variant, ...Object.values<string>(OPTIONAL)].includes(reason) ? 1 : 0;
+}
+
+function readJob(
+  project: Project,
+  packages: readonly FoundPackage[],
+  { source, needs, steps }: CiJob,
+): JobState {
+  const job: JobState = {
+    source,
+    needs,
+    hasSecrets: false,
+    skippedSteps: [],
+    adopted: [],
+    leftOut: [],
+    testsNeed: new Map(),
+  };
+  for (const step of steps) {
+    if ("action" in step) {
+      job.leftOut.push({
+        source,
+        step: step.action,
+        reason: REASONS.action,
+        kinds: kindsOfAction(step),
+      });
+      if (step.prepares) skipPreparation(job, step.action);
+      continue;
+    }
+    for (const command of splitScript(step.script, step.folder)) {
+      if (HARMLESS.test(command.words.join(" ")) && !/[>|]/.test(command.text)) continue;
+      const match = recognize(project, packages, command);
+      if (match === null) leaveOutUnknown(job, step, command);
+      else adopt(job, step, command, match);
+    }
+  }
+  return job;
+}
+
+function kindsOfAction({ action }: ActionStep): Kind[] {
+  if (INCLUDES.test(action)) return [kindOfName(action) ?? "other"];
+  return /report|docker|build/.test(action) ? [] : inOrder([kindOfName(action)]);
+}
+
+const fromTop = (folder: string, text: string): string =>
+  folder === "" ? text : `cd ${folder} && ${text}`;
+
+function skipPreparation(job: JobState, step: string): void {
+  job.skippedSteps.push(step);
+  if (STARTS_SERVICES.test(step)) job.needs ??= NEEDS.services;
+}
+
+function leaveOutUnknown(
   job: JobState,
   step: ShellStep,
-  command: ShellCommand,
-): Rejection | null {
-  if (HARMLESS.test(command.words.join(" ")) && !/[>|]/.test(command.text)) return null;
-  if (ADJUSTS.test(command.text)) {
-    return { reason: REASONS.unknown, prepares: false, isCheck: false };
+  { text, words, folder, isLiteral }: ShellCommand,
+): void {
+  const reason = step.optional ?? step.needs ?? (isLiteral ? REASONS.unknown : REASONS.notLiteral);
+  // The text of a compound command is only its first line, so the checks inside it are named instead.
+  const inner = words.length > 0
+    ? []
+    : step.script.replace(/\s*\\\n\s*/g, " ").split("\n").map((line) => line.trim())
+      .filter((line) => /^[a-z.][\w./-]*( |$)/.test(line) && kindsOfStep(line).length > 0);
+  for (const line of inner.length > 0 ? inner : [text]) {
+    const kinds: Kind[] = NAMED_BY_MATRIX.test(line) ? ["other"] : kindsOfStep(line);
+    job.leftOut.push({ source: job.source, step: fromTop(folder, line), reason, kinds });
   }
-  const found = recognize([...uses.keys()], command);
-  if (found === null) {
-    const reason = step.optional ?? step.needs ??
-      (command.isLiteral ? REASONS.unknown : REASONS.notLiteral);
-    // The text of a compound command is only its first line.
-    const isCheck = looksLikeCheck(command.words.length > 0 ? command.text : step.script);
-    return { reason, prepares: !isVerdictOnly(command), isCheck };
+  const isVerdictOnly = /\b(audit|diff)\b/.test(text) ||
+    kindsOfStep(text).some((kind) => kind !== "build");
+  const prepares = STARTS_SERVICES.test(text) || !isVerdictOnly && !ADJUSTS.test(text);
+  if (!prepares || step.optional === OPTIONAL.otherSystem) return;
+  skipPreparation(job, fromTop(folder, text));
+  job.hasSecrets ||= step.needs !== null && /GITHUB_ENV|\.env\b/.test(step.script);
+}
+
+const kindsOf = ({ kinds, purpose, run }: RecognizedCheck, { text }: ShellCommand): CheckKind[] =>
+  kinds ?? kindsOfTask(purpose, typeof run === "string" ? run : text);
+
+function adopt(job: JobState, step: ShellStep, command: ShellCommand, match: Match): void {
+  const { owner, recognized } = match;
+  if (recognized.purpose === "install") return;
+  const { purpose, run, suite, systemTests, isPartial = false } = recognized;
+  const listed = {
+    source: job.source,
+    step: fromTop(command.folder, command.text),
+    kinds: kindsOf(recognized, command),
+  };
+  function reject(reason: string): void {
+    job.leftOut.push({ ...listed, reason });
+    if (purpose === "build" && step.optional === null) skipPreparation(job, listed.step);
   }
-  const { owner, recognized } = found;
-  if (recognized.purpose === "install") return null;
-  job.hasCheck = true;
-  const { purpose, run } = recognized;
-  const reject = (reason: string) => ({
-    reason,
-    prepares: purpose === "build",
-    isCheck: purpose !== "build" || looksLikeCheck(command.text),
-  });
   if (typeof run !== "string") return reject(run.reason);
   if (step.optional !== null) return reject(step.optional);
-
-  const use = uses.get(owner)!;
   const need = step.needs ?? (purpose === "lint" ? null : job.needs);
-  if (purpose === "test") use.testsNeed ??= need;
+  if (need !== null && purpose === "test" && match.isOwn) job.testsNeed.set(owner, need);
   if (need !== null) return reject(need);
-  const commands = purpose === "test" ? use.tests : use.others;
-  if (commands.some((known) => known.run === run)) return null;
   // The usual tests become a check in any case, and the CI's selection of them is the safer one.
-  const isUsual = purpose === "test" && commands.length === 0 && typeof owner.test === "string" &&
-    `${run} `.startsWith(`${owner.test} `) && !/[$`]/.test(run);
-  if (!isUsual && !command.isLiteral) return reject(REASONS.notLiteral);
-  if (!isUsual && job.skippedSteps.length > 0) return reject(REASONS.unprepared);
-  const kind = purpose === "test" ? "tests" : purpose;
-  commands.push({
-    run,
-    kind,
-    skippedSteps: [...job.skippedSteps],
-    env: fixedVariables({ ...step.env, ...command.env }),
-  });
-  return null;
-}
+  const isUsual = typeof owner.test === "string" && `${run} `.startsWith(`${owner.test} `);
+  if (job.hasSecrets && purpose !== "lint" && !isUsual) return reject(NEEDS.secrets);
+  const isRespelled = (isUsual || suite !== undefined) && !/[$`|<>]|'&'/.test(run);
+  if (!command.isLiteral && !isRespelled) return reject(REASONS.notLiteral);
 
-/** Asks the innermost package first. */
-function recognize(packages: readonly FoundPackage[], { words, folder }: ShellCommand) {
-  for (const owner of packages.toReversed()) {
-    const below = pathWithin(owner.folder, folder);
-    const recognized = below === null ? null : owner.recognize?.(words, below);
-    if (recognized) return { owner, recognized };
+  const skippedSteps = [...job.skippedSteps];
+  // A variable may point at what a skipped step makes.
+  const env = skippedSteps.length > 0 ? {} : fixedVariables({ ...step.env, ...command.env });
+  job.adopted.push({ ...match, ...listed, run, suite: suite ?? run, isPartial, env, skippedSteps });
+  if (systemTests) {
+    job.leftOut.push({ ...listed, step: systemTests, reason: NEEDS.services, kinds: ["tests"] });
   }
-  return null;
 }
-
-/** Whether an unknown command looks like a check, on which later steps do not depend. */
-const isVerdictOnly = ({ text }: ShellCommand): boolean =>
-  /(\b|_)(check|lint|test|verify|audit|diff)/.test(text) &&
-  !/\b(install|setup|prepare|docker|cp)\b/.test(text);
 
 const fixedVariables = (env: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(

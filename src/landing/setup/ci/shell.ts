@@ -24,7 +24,9 @@ function isLiteral(token: string): boolean {
     /"([^"]*)"|'[^']*'/g,
     (_, inner = "") => inner.replace(/[^$`\\]/g, ""),
   );
-  return !token.includes("${{") && !/[$`\\|&<>()*?{~"']/.test(expanded);
+  // A pattern that begins with a flag matches no file, so the shell passes it on.
+  const isPattern = /[*?]/.test(expanded) && !token.startsWith("--");
+  return !token.includes("${{") && !isPattern && !/[$`\\|&<>(){~"']/.test(expanded);
 }
 
 const resolve = (folder: string, path: string): string =>

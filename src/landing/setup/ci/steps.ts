@@ -58,5 +58,8 @@ export async function readCi(project: Project): Promise<Ci> {
     (source) =>
       unread.push({ source, step: "all steps", reason: "the file is not a valid workflow" }),
   );
-  return { jobs: [...actions, ...gitlab], unread };
+  return {
+    jobs: [...actions, ...gitlab],
+    unread: unread.map((file) => ({ ...file, kinds: ["other"] })),
+  };
 }

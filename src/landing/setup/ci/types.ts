@@ -1,4 +1,5 @@
 /** A CI configuration in a form that does not depend on the host. Each reason is a clause, such as "it needs secrets". */
+import type { CheckKind, Kind } from "../kinds.ts";
 
 export interface CiJob {
   /** The file that defines it. */
@@ -33,6 +34,22 @@ export interface LeftOut {
   readonly source: string;
   readonly step: string;
   readonly reason: string;
+  /** If `step` stands for the tests of a package: what would run them. */
+  readonly command?: string;
+  /** Empty if it checks nothing. `other` stands for steps that `init` cannot see. */
+  readonly kinds: Kind[];
+}
+
+/** A part of a package's check. */
+export interface Command {
+  readonly run: string;
+  readonly kinds: readonly CheckKind[];
+  /** The variables with fixed values that the CI sets for it. */
+  readonly env: Readonly<Record<string, string>>;
+  /** The steps that its CI job runs first, and that were left out. */
+  readonly skippedSteps: readonly string[];
+  /** False for a task or script that is not known to run the package's own tests. */
+  readonly isOwn: boolean;
 }
 
 export const NEEDS = { secrets: "it needs secrets", services: "it needs services" } as const;

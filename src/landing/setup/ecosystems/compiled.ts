@@ -1,4 +1,5 @@
 /** Ecosystems whose build tool fetches the dependencies by itself. */
+import { type CheckKind, inOrder } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
 import {
   commandLine,
@@ -6,7 +7,9 @@ import {
   inFolder,
   INSTALLS,
   NEEDS_SERVICES,
+  NO_TESTS,
   type Package,
+  type Recognized,
   REWRITES,
   SYSTEM_TESTS,
 } from "./ecosystem.ts";
@@ -31,17 +34,52 @@ export function cargo({ has, read }: Project): Package | null {
         return null;
       }
       if (action === "fetch") return INSTALLS;
-      if (action === "test" || action === "nextest") {
-        const excluded = commandLine(flagsWithValues(words, ["--exclude"]));
-        return { purpose: "test", run: `cargo test${scope} ${excluded}`.trim() };
-      }
+      if (action === "test" || action === "nextest") return cargoTest(words, folder, isWorkspace);
       if (!/^(fmt|clippy|check|build)$/.test(action)) return null;
       const rewrites = action === "fmt" ? !words.includes("--check") : words.includes("--fix");
       return {
         purpose: action === "fmt" ? "lint" : "build",
+        kinds: [action === "fmt" || action === "clippy" ? "lint" : "build"],
         run: rewrites ? REWRITES : inFolder(folder, commandLine(words)),
       };
     },
+  };
+}
+
+/** The flags in `names` with their values, or none if the CI fills in a value. */
+function fixedFlags(words: readonly string[], names: readonly string[]): string[] {
+  const flags = flagsWithValues(words, names);
+  return flags.some((word) => word.includes("$")) ? [] : flags;
+}
+
+/** Keeps the options that choose the tests, which nextest shares with `cargo test`. */
+function cargoTest(words: readonly string[], folder: string, isWorkspace: boolean): Recognized {
+  const packages = fixedFlags(words, ["-p", "--package"]);
+  // A variable may name each package in turn.
+  const isAll = words.some((word) =>
+    /^--(workspace|all|exclude)(=|$)/.test(word) || word.includes("$")
+  );
+  const selection = [
+    "cargo",
+    "test",
+    ...isWorkspace && isAll && packages.length === 0 ? ["--workspace"] : packages,
+    ...words.filter((word) => /^--(lib|bins|tests|doc|examples|all-targets)$/.test(word)),
+    ...fixedFlags(words, ["--exclude", "--test", "--bin"]),
+  ];
+  const skipped = fixedFlags(words, ["--skip"]);
+  const features = flagsWithValues(words, ["--features", "-F"]);
+  const options = [
+    ...features.join().includes("$")
+      ? []
+      : [...words.filter((word) => /^--(all|no-default)-features$/.test(word)), ...features],
+    ...skipped.length > 0 ? ["--", ...skipped] : [],
+  ];
+  return {
+    purpose: "test",
+    run: inFolder(folder, commandLine([...selection, ...options])),
+    suite: inFolder(folder, commandLine(selection)),
+    isPartial: folder !== "" ||
+      selection.some((word) => /^(-p|--(package|lib|bins?|test|doc|examples))\b/.test(word)),
   };
 }
 
@@ -58,16 +96,29 @@ export function go(files: Project): Package | null {
     recognize(words, folder) {
       const [program, action] = words;
       if (program === "gotestsum" || (program === "go" && action === "test")) {
+        if (words.some((word) => /^-(bench|fuzz|c)(=|$)/.test(word))) return null;
         const tags = flagsWithValues(words, ["-tags"]);
         const selection = [
           ...words.filter((word) => word === "-short"),
           ...SYSTEM_TESTS.test(tags.join()) ? [] : tags,
-          ...flagsWithValues(words, ["-skip"]),
+          ...fixedFlags(words, ["-skip", "-run"]),
         ];
         const isSystemTest = !words.includes("./...") && SYSTEM_TESTS.test(words.join(" "));
+        const named = words.filter((word, index) =>
+          /^\.(\/[\w/-]*(\.\.\.)?)?$/.test(word) && words[index - 1] !== "-coverpkg"
+        );
+        const command = commandLine([
+          "go",
+          "test",
+          ...named.length > 0 ? named : ["./..."],
+          ...selection,
+        ]);
+        const run = inFolder(folder, command);
         return {
           purpose: "test",
-          run: isSystemTest ? NEEDS_SERVICES : commandLine(["go", "test", "./...", ...selection]),
+          run: isSystemTest ? NEEDS_SERVICES : run,
+          suite: run,
+          isPartial: !run.startsWith("go test ./...") || run.includes(" -run"),
         };
       }
       if (program !== "go") return null;
@@ -83,13 +134,16 @@ export function go(files: Project): Package | null {
   };
 }
 
-export function maven({ has }: Project): Package | null {
+export function maven({ has, read, list }: Project): Package | null {
   if (!has("pom.xml")) return null;
   const mvn = `${
     has("mvnw") && has(".mvn/wrapper/maven-wrapper.properties") ? "./mvnw" : "mvn"
   } -B`;
+  // The flag applies to each module, and some modules rightly have no tests.
+  const isStrict = list("src/test").length > 0 && !/<modules>|failsafe/.test(read("pom.xml"));
+  const strict = isStrict ? ["-DfailIfNoTests"] : [];
   return {
-    test: `${mvn} test`,
+    test: [mvn, "test", ...strict].join(" "),
     compile: `${mvn} test-compile`,
     recognize([program = "", ...rest]) {
       if (!/^(mvn|\.\/mvnw)$/.test(program)) return null;
@@ -100,10 +154,24 @@ export function maven({ has }: Project): Package | null {
         "install",
         "verify",
       );
-      if (phase) return { purpose: "test", run: [mvn, ...goals, phase].join(" ") };
+      const selection = [
+        ...fixedFlags(rest, ["-pl", "--projects"]),
+        ...rest.filter((word) =>
+          /^(-am|-D(test|groups|excludedGroups|skipITs)(=[^$]*)?)$/.test(word)
+        ),
+      ];
+      if (phase) {
+        const run = `${mvn} ${commandLine([...goals, phase, ...strict, ...selection])}`;
+        return { purpose: "test", run, kinds: goals.length > 0 ? ["tests", "lint"] : ["tests"] };
+      }
       return goals.length > 0 ? { purpose: "lint", run: [mvn, ...goals].join(" ") } : null;
     },
   };
+}
+
+function kindOfGradleTask(task: string): CheckKind | undefined {
+  if (task === "test") return undefined;
+  return /^(build|assemble|check)$/.test(task) ? "build" : "lint";
 }
 
 export function gradle({ has }: Project): Package | null {
@@ -129,6 +197,7 @@ export function gradle({ has }: Project): Package | null {
         !skipped.includes("test");
       return {
         purpose: runsTests ? "test" : "build",
+        kinds: inOrder([runsTests ? "tests" : undefined, ...tasks.map(kindOfGradleTask)]),
         run: `${gradle} ${commandLine([...tasks, ...skipped])}`,
       };
     },
@@ -158,7 +227,14 @@ export function dotnet(files: Project): Package | null {
       const [program, action] = words;
       if (program !== "dotnet") return null;
       if (action === "restore" || action === "build") return INSTALLS;
-      if (action === "test") return { purpose: "test", run: test };
+      if (action === "test") {
+        const selected = commandLine(["test", "--no-build", ...fixedFlags(words, ["--filter"])]);
+        return {
+          purpose: "test",
+          run: needsWindows ? test : `${each("build")} && ${each(selected)}`,
+          suite: selected,
+        };
+      }
       if (action !== "format") return null;
       const command = commandLine(words.filter((word) => word !== "--no-restore"));
       return {
@@ -169,18 +245,40 @@ export function dotnet(files: Project): Package | null {
   };
 }
 
-export function cmake({ read, list }: Project): Package | null {
+export function cmake(files: Project, ciCommands: readonly string[]): Package | null {
+  const { read, list } = files;
   const script = read("CMakeLists.txt");
   if (!/^\s*project\s*\(/im.test(script)) return null;
   if (/(include|find_package)\s*\([^)]*(\$ENV\{|_sdk_import)/i.test(script)) {
     return { test: { reason: "it needs an SDK that the environment names" } };
   }
   const folder = list("build").length > 0 ? "cmake-build" : "build";
-  const compile = `cmake -S . -B ${folder} && cmake --build ${folder}`;
-  const test = `${compile} && ${inFolder(folder, "ctest --output-on-failure")}`;
+  // The job that turns on the fewest kinds of tests is the plain one.
+  const [options = []] = ciCommands.filter((line) => line.startsWith("cmake "))
+    .map((line) => line.match(/-D ?\w*TEST(S|ING)?(:BOOL)?=(ON|TRUE|YES|1)\b/gi) ?? [])
+    .filter(({ length }) => length > 0).sort((a, b) => a.length - b.length);
+  const compile = `${["cmake -S . -B", folder, ...options].join(" ")} && cmake --build ${folder}`;
+  const ctest = (selection: readonly string[]) =>
+    `${compile} && ${
+      inFolder(
+        folder,
+        commandLine(["ctest", "--output-on-failure", "--no-tests=error", ...selection]),
+      )
+    }`;
+  const hasTests = listPaths(files, 3).some((path) =>
+    /CMakeLists\.txt$|\.cmake$/.test(path) &&
+    /^\s*(enable_testing\s*\(|include\s*\(\s*CTest)/im.test(read(path))
+  );
   return {
-    test,
+    test: hasTests ? ctest([]) : NO_TESTS,
     compile,
-    recognize: ([program]) => program === "ctest" ? { purpose: "test", run: test } : null,
+    recognize: (words) =>
+      words[0] === "ctest"
+        ? {
+          purpose: "test",
+          run: ctest(fixedFlags(words, ["-R", "-E", "-L", "-LE"])),
+          suite: "ctest",
+        }
+        : null,
   };
 }

@@ -1,5 +1,6 @@
 /** What `init` must know about a language's tools. Paths and commands are relative to the package's folder. */
 import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { CheckKind } from "../kinds.ts";
 import type { Project } from "../project.ts";
 
 /**
@@ -16,6 +17,10 @@ export interface Package {
   activationFor?(command: string, folder: string): string | null;
   /** The command that runs the tests. */
   readonly test: string | Unusable;
+  /** The text of the scripts that `test` runs, which may also lint. */
+  readonly testScript?: string | undefined;
+  /** Its scripts with the usual names for the other checks. Only a CI makes them required. */
+  readonly scripts?: readonly { readonly run: string; readonly kind: CheckKind }[];
   /** The check to use if the tests need something that a lander does not have. */
   readonly compile?: string | undefined;
   readonly cache?: readonly string[];
@@ -42,9 +47,20 @@ export interface Unusable {
 /** A `lint` command only reads the sources, as a type check does. So it needs no services. */
 export type Purpose = "lint" | "build" | "test";
 
-export type Recognized =
-  | { readonly purpose: "install" }
-  | { readonly purpose: Purpose; readonly run: string | Unusable };
+export interface RecognizedCheck {
+  readonly purpose: Purpose;
+  readonly run: string | Unusable;
+  /** Default: what its purpose and its words say. */
+  readonly kinds?: CheckKind[];
+  /** For a `run` that keeps only some of the CI's options: what it selects. One command of each suite is required. */
+  readonly suite?: string;
+  /** Whether it names some of the tests. */
+  readonly isPartial?: boolean;
+  /** The part of the CI's command that `run` lacks, because it needs services. */
+  readonly systemTests?: string;
+}
+
+export type Recognized = { readonly purpose: "install" } | RecognizedCheck;
 
 export const INSTALLS: Recognized = { purpose: "install" };
 export const NO_TESTS: Unusable = { reason: "no tests were found" };

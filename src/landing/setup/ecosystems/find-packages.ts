@@ -55,9 +55,9 @@ export function findPackages(project: Project, jobs: readonly CiJob[] = []): Fou
     .filter((path) => !AUXILIARY.test(path) && project.list(path).length > 0);
   const found: FoundPackage[] = [];
   for (const folder of ["", ...folders]) {
-    const ciCommands = commands.filter((one) => one.folder === folder).map(({ words }) =>
-      words.join(" ")
-    );
+    // CMake is often run in a build folder, which may be anywhere.
+    const ciCommands = commands.filter((one) => one.folder === folder || one.words[0] === "cmake")
+      .map(({ words }) => words.join(" "));
     for (const { name, detect, isFallback } of ECOSYSTEMS) {
       const isCovered = found.some((outer) => {
         const below = pathWithin(outer.folder, folder);

@@ -1,43 +1,29 @@
 /** Packages of npm, pnpm, Yarn and Bun. */
 import { posix } from "node:path";
 import { pathMatcher } from "../../checks/path-patterns.ts";
+import { kindOfName } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
 import {
   commandLine,
-  flagsWithValues,
   inFolder,
   type Install,
-  INSTALLS,
   NO_TESTS,
   type Package,
-  type Recognized,
   type Unusable,
 } from "./ecosystem.ts";
+import { recognize } from "./javascript-commands.ts";
+import {
+  declaredIn,
+  expand,
+  type Manager,
+  MANAGERS,
+  scriptCommand,
+  type Workspace,
+} from "./javascript-workspace.ts";
 import { type Manifest, parseManifest } from "./manifest.ts";
-import { expandScripts, purposeOf, scriptHazard } from "./scripts.ts";
+import { scriptHazard } from "./scripts.ts";
 
-const MANAGERS = {
-  pnpm: {
-    locks: ["pnpm-lock.yaml"],
-    settings: ["pnpm-workspace.yaml", ".pnpmfile.cjs"],
-    exec: "pnpm exec",
-  },
-  yarn: { locks: ["yarn.lock"], settings: [".yarnrc*", "/.yarn"], exec: "yarn run" },
-  bun: { locks: ["bun.lock", "bun.lockb"], settings: ["bunfig.toml"], exec: "bun run" },
-  npm: { locks: ["package-lock.json", "npm-shrinkwrap.json"], settings: [], exec: "npx" },
-} as const;
-
-type Manager = keyof typeof MANAGERS;
-
-interface Workspace {
-  readonly files: Project;
-  readonly manager: Manager;
-  /** The manifests in the folder and below it, by folder. */
-  readonly manifests: ReadonlyMap<string, Manifest>;
-  /** The subfolders that the install covers. */
-  readonly members: readonly string[];
-}
-
+const USUAL_SCRIPTS = /^(lint|check|(lint|format):check|type-?check|check[:-]types|build)$/;
 const MANIFEST_DEPTH = 4;
 const TEST_FILE_DEPTH = 7;
 
@@ -64,6 +50,7 @@ export function javascript(files: Project, ciCommands: readonly string[]): Packa
   const isMember = memberMatcher(files, manifest);
   const members = [...manifests.keys()].filter((folder) => folder !== "" && isMember(folder, true));
   const workspace = { files, manager, manifests, members };
+  const test = testOf(workspace);
   const relockNpm = "npm install --package-lock-only --ignore-scripts";
   return {
     install: installOf(workspace),
@@ -71,7 +58,10 @@ export function javascript(files: Project, ciCommands: readonly string[]): Packa
       command.split(/[&|;\n]+/).every((part) => /^\s*(cd|npm|npx|pnpm|yarn|bunx?)\s/.test(part))
         ? null
         : `export PATH="$PWD"/${commandLine([posix.join(folder, "node_modules/.bin")])}:"$PATH"`,
-    test: testOf(workspace),
+    test,
+    testScript: typeof test === "string" ? expand(workspace, "", test) : undefined,
+    scripts: Object.keys(manifest.scripts).filter((name) => USUAL_SCRIPTS.test(name))
+      .map((name) => ({ run: scriptCommand(workspace, "", name), kind: kindOfName(name)! })),
     cache: [
       "node_modules",
       ...isModernYarn(files) ? ["/.yarn", "/.pnp.*"] : [],
@@ -141,36 +131,50 @@ function installOf(workspace: Workspace): Install {
   let run = `${manager} install${locks.length > 0 ? ` ${frozen}` : ""}`;
   // A new lock file would be removed before the next run, which would then install again.
   if (manager === "npm") run = locks.length > 0 ? "npm ci" : "npm install --no-package-lock";
+  // With NODE_ENV=production, these would omit the test tools. Only npm has a flag that all its versions accept.
+  if (manager === "npm") run += " --include=dev";
+  if (manager === "pnpm" || manager === "yarn" && !isModernYarn(files)) {
+    run = `env -u NODE_ENV ${run}`;
+  }
   if (manager === "bun") {
     // Bun leaves a dependency in place after it was removed from the manifest.
     const folders = ["", ...members].map((folder) => posix.join(folder, "node_modules"));
     run = `${commandLine(["rm", "-rf", "--", ...folders])} && ${run}`;
   }
   const inputs = ["**/package.json", ...locks, ".npmrc", "/patches", ...MANAGERS[manager].settings];
+  const withPrisma = ["", ...members].filter((folder) =>
+    Object.keys(declaredIn(workspace, folder)).some((name) =>
+      /^(prisma|@prisma\/client)$/.test(name)
+    )
+  );
+  if (withPrisma.length > 0) inputs.push("*.prisma", "prisma.config.*");
+  // Prisma generates its client when it is installed, and these installs leave an installed package alone.
+  if (manager !== "bun" && !(manager === "npm" && locks.length > 0)) {
+    for (const folder of withPrisma.filter((one) => hasDefaultClient(workspace, one))) {
+      run += ` && ${inFolder(folder, `${MANAGERS[manager].exec} prisma generate`)}`;
+    }
+  }
   return { run, inputs: installBuilds(workspace) ? null : inputs };
 }
 
-const scriptCommand = (manager: Manager, name: string): string =>
-  name === "test" && manager !== "bun" ? `${manager} test` : commandLine([manager, "run", name]);
-
-function expand({ manifests }: Workspace, folder: string, command: string): string {
-  const others = [...manifests].filter(([other]) => other !== folder);
-  return expandScripts(
-    command,
-    manifests.get(folder)!.scripts,
-    others.map(([, { scripts }]) => scripts),
-  );
+/** Whether Prisma generates a client into `node_modules` from the usual schema of this folder. */
+function hasDefaultClient(workspace: Workspace, folder: string): boolean {
+  const schema = ["prisma/schema.prisma", "schema.prisma"].map((path) =>
+    workspace.files.read(posix.join(folder, path))
+  ).join("\n");
+  return "prisma" in declaredIn(workspace, folder) && schema.includes('"prisma-client-js"') &&
+    !/\boutput *=/.test(schema);
 }
 
 /** The first test script of the package in `folder` that can be a check. */
 function testScriptOf(workspace: Workspace, folder: string): string | Unusable {
-  const { files, manager, manifests } = workspace;
+  const { files, manifests } = workspace;
   const { scripts } = manifests.get(folder)!;
   const verdicts = ["test", "test:ci", "test:run", "test:unit"]
     // `npm init` writes a test script that always fails.
     .filter((name) => scripts[name]?.trim() && !scripts[name].includes("no test specified"))
     .map((name) => {
-      const command = scriptCommand(manager, name);
+      const command = scriptCommand(workspace, folder, name);
       const text = expand(workspace, folder, command);
       const failsWithoutTests = /\b(jest|vitest|react-scripts test)\b(?!.*passWithNoTests)/.test(
         text,
@@ -190,76 +194,4 @@ function testOf(workspace: Workspace): string | Unusable {
     return typeof test === "string" ? [inFolder(folder, test)] : [];
   });
   return commands.length > 0 ? commands.join(" && ") : own;
-}
-
-const MEMBER_FLAGS = ["--filter", "-F", "--workspace", "workspace"];
-/** Flags that do not change what is installed, and whose value would look like the name of a package. */
-const INSTALL_FLAGS = [
-  "--network-timeout",
-  "--network-concurrency",
-  "--cache-folder",
-  "--loglevel",
-];
-/** Programs that CI may run without a script, and the package that has each. */
-const TOOLS = new Map([
-  ["tsc", "typescript"],
-  ["vue-tsc", "vue-tsc"],
-  ["svelte-check", "svelte-check"],
-  ["eslint", "eslint"],
-  ["oxlint", "oxlint"],
-  ["prettier", "prettier"],
-  ["biome", "@biomejs/biome"],
-]);
-
-function recognize(
-  workspace: Workspace,
-  words: readonly string[],
-  folder: string,
-): Recognized | null {
-  const { manager, manifests, members } = workspace;
-  const [program = "", ...rest] = words;
-  if (!/^(npm|npx|pnpm|yarn|bunx?)$/.test(program)) return null;
-  if (folder !== "" && !members.includes(folder)) return null;
-  const options = flagsWithValues(rest, [...MEMBER_FLAGS, ...program === "npm" ? ["-w"] : []]);
-  const operands = rest.filter((word) =>
-    !word.startsWith("-") && !options.includes(word) && !/^(run|run-script|exec)$/.test(word)
-  );
-  const values = flagsWithValues(rest, INSTALL_FLAGS);
-  const [name = "install", ...targets] = operands.filter((word) => !values.includes(word));
-  if (/^(ci|i|install)$/.test(name)) return targets.length === 0 ? INSTALLS : null;
-  if (name === "config") return INSTALLS;
-
-  const { scripts, dependencies, devDependencies } = manifests.get(folder)!;
-  const root = manifests.get("")!;
-  const declared = {
-    ...root.dependencies,
-    ...root.devDependencies,
-    ...dependencies,
-    ...devDependencies,
-  };
-  const isRecursive = options.length > 0 ||
-    rest.some((word) => /^(-r|--recursive|-ws|--workspaces)$/.test(word));
-  const isScript = !program.endsWith("x") && (Object.hasOwn(scripts, name) || isRecursive);
-  const tool = commandLine(rest.slice(rest.indexOf(name)));
-
-  let purpose = purposeOf(name);
-  let command = `${MANAGERS[manager].exec} ${tool}`;
-  if (isScript) {
-    const isBare = rest.every((word) => word === name || word === "run" || word === "--if-present");
-    command = isBare ? scriptCommand(manager, name) : commandLine(words);
-  } else if (name === "turbo" && "turbo" in declared) {
-    const purposes = targets.map(purposeOf);
-    if (purposes.includes(undefined)) return null;
-    purpose = (["test", "build", "lint"] as const).find((one) => purposes.includes(one));
-  } else if (name === "prisma" && targets[0] === "generate" && "prisma" in declared) {
-    purpose = "build";
-  } else if (Object.hasOwn(declared, TOOLS.get(name) ?? "")) {
-    purpose = "lint";
-  } else {
-    // The script is missing, so the step does nothing.
-    return rest.includes("--if-present") ? INSTALLS : null;
-  }
-  if (purpose === undefined) return null;
-  const hazard = scriptHazard(operands.join(" "), purpose, expand(workspace, folder, command));
-  return { purpose, run: hazard ?? inFolder(folder, command) };
 }

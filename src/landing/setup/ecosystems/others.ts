@@ -1,8 +1,9 @@
 /** Deno, Ruby and make. */
-import type { LeftOut } from "../ci/types.ts";
+import { inOrder, kindOfName } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
 import {
   commandLine,
+  flagsWithValues,
   inFolder,
   INSTALLS,
   NEEDS_SERVICES,
@@ -10,9 +11,11 @@ import {
   type Package,
   type Recognized,
   REWRITES,
+  SYSTEM_TESTS,
   type Unusable,
 } from "./ecosystem.ts";
 import { parseManifest } from "./manifest.ts";
+import { expandRecipes, recipesOf } from "./recipes.ts";
 import { expandScripts, purposeOf, scriptHazard } from "./scripts.ts";
 
 export function deno(files: Project): Package | null {
@@ -73,6 +76,22 @@ export function ruby(files: Project): Package | null {
       if (folder !== "") return null;
       const line = words.join(" ").replace(/^bundle exec |^bin\//, "");
       if (/^bundle( install| config|$)/.test(line)) return INSTALLS;
+      if (/^rake (rubocop|standard|lint)$/.test(line)) {
+        return { purpose: "lint", run: `bundle exec ${line}` };
+      }
+      const defaults = /\btask\W+default\b(.*)/.exec(read("Rakefile"))?.[1]?.split(/\W+/) ?? [];
+      const kinds = inOrder(defaults.map(kindOfName));
+      if (line === "rake" && test !== NEEDS_SERVICES && kinds.join() === "tests,lint") {
+        return { purpose: "test", kinds, run: "bundle exec rake" };
+      }
+      if (line.startsWith("rspec ") && test === "bundle exec rspec") {
+        const filters = flagsWithValues(words, ["--tag", "-t", "--exclude-pattern"]);
+        const paths = words.filter((word) =>
+          word.startsWith("spec/") && has(word) && !filters.includes(word)
+        );
+        const run = `${test} ${commandLine([...paths, ...filters])}`.trim();
+        return { purpose: "test", run: SYSTEM_TESTS.test(paths.join()) ? NEEDS_SERVICES : run };
+      }
       if (/^(rspec\b|rake( test| spec)?$|rails (\S+ )?test\b)/.test(line)) {
         return { purpose: "test", run: test };
       }
@@ -85,40 +104,14 @@ export function ruby(files: Project): Package | null {
   };
 }
 
-export const MAKEFILES: readonly string[] = ["GNUmakefile", "makefile", "Makefile"];
-
-/** The text of the first rule for each target. */
-function makeRules({ has, read }: Project): Map<string, string> {
-  const makefile = MAKEFILES.find(has);
-  const rules = new Map<string, string>();
-  for (const rule of (makefile ? read(makefile) : "").split(/\n(?=[^\t\n#])/)) {
-    for (const target of /^([\w ./-]+)::?(?![:=])/.exec(rule)?.[1]?.split(" ") ?? []) {
-      if (!rules.has(target)) rules.set(target, rule);
-    }
-  }
-  return rules;
-}
-
-/** The Makefile's test and lint targets that none of `checks` runs, by name or as a direct prerequisite. */
-export function leftOutTargets(files: Project, checks: readonly string[]): LeftOut[] {
-  const rules = makeRules(files);
-  const targets = ["test", "tests", "check", "lint", "typecheck"].filter((name) => rules.has(name));
-  const covered = targets.filter((name) => checks.includes(`make ${name}`))
-    .flatMap((name) => rules.get(name)!.split("\n")[0]!.split(/[:\s]+/));
-  return targets.filter((name) => !covered.includes(name)).map((name) => ({
-    source: MAKEFILES.find(files.has)!,
-    step: `make ${name}`,
-    reason: "init cannot tell whether the checks cover it",
-  }));
-}
-
 export function make(files: Project): Package | null {
-  const rules = makeRules(files);
+  const rules = recipesOf(files, "make");
   const target = ["test", "check"].find((name) => rules.has(name));
   if (target === undefined) return null;
   const test = scriptHazard(target, "test", rules.get(target)!) ?? `make ${target}`;
   return {
     test,
+    testScript: expandRecipes(files, `make ${target}`),
     recognize: (words, folder) =>
       folder === "" && words[0] === "make" && words.includes(target)
         ? { purpose: "test", run: test }

@@ -2,7 +2,7 @@
 import type { Project } from "../project.ts";
 import { ECOSYSTEMS } from "./find-packages.ts";
 import { parseManifest } from "./manifest.ts";
-import { MAKEFILES } from "./others.ts";
+import { expandRecipes, MAKEFILES } from "./recipes.ts";
 
 /** The files that these programs take their commands from. */
 const RECIPES = new Map<string, readonly string[]>([
@@ -21,7 +21,8 @@ export function passedOver(
   const scripts = words.some((word) => /^(npm|pnpm|yarn|bun)$/.test(word))
     ? Object.values(parseManifest(project.read("package.json"))?.scripts ?? {})
     : [];
-  const text = [...checks, ...files.map(project.read), ...scripts].join("\n");
+  const text = [expandRecipes(project, checks.join("\n")), ...files.map(project.read), ...scripts]
+    .join("\n");
   // Many projects use CMake only to build.
   const hasCtest = /^\s*(enable_testing\s*\(|include\s*\(\s*CTest)/im.test(
     project.read("CMakeLists.txt"),

@@ -14,6 +14,7 @@ import {
   SYSTEM_TESTS,
   type Unusable,
 } from "./ecosystem.ts";
+import { entryPoint } from "./entry-points.ts";
 
 const table = z.catch(z.record(z.string(), z.unknown()), {});
 const pyprojectSchema = z.object({
@@ -191,11 +192,16 @@ function djangoObstacle({ read }: Project, paths: readonly string[]): Unusable |
 }
 
 const LINTERS = /^(ruff|mypy|(based)?pyright|ty|flake8|pylint|black|isort)$/;
-const RUNNER_FLAGS = ["--group", "--extra", "--python", "-p"];
+const RUNNER_FLAGS = ["--group", "--only-group", "--extra", "--python", "-p"];
 
-/** Removes a leading `uv run`, `poetry run` or `python -m`. */
+/** Removes a leading `uv run`, `poetry run`, `coverage run -m` or `python -m`. */
 function withoutRunner(words: readonly string[]): readonly string[] {
-  if (/^python[\d.]*$/.test(words[0] ?? "")) return words.slice(words[1] === "-m" ? 2 : 1);
+  if (/^python[\d.]*$/.test(words[0] ?? "")) {
+    return withoutRunner(words.slice(words[1] === "-m" ? 2 : 1));
+  }
+  if (words[0] === "coverage" && words[1] === "run" && words.includes("-m")) {
+    return words.slice(words.indexOf("-m") + 1);
+  }
   if (!/^(uv|poetry)$/.test(words[0] ?? "") || words[1] !== "run") return words;
   const start = words.findIndex((word, index) =>
     index > 1 && !word.startsWith("-") && !RUNNER_FLAGS.includes(words[index - 1]!)
@@ -204,12 +210,15 @@ function withoutRunner(words: readonly string[]): readonly string[] {
 }
 
 function recognize(
-  { has }: Project,
+  files: Project,
   { runner = "", declared }: Environment,
   test: string | Unusable,
   words: readonly string[],
 ): Recognized | null {
-  const command = withoutRunner(words);
+  const { has } = files;
+  // uvx installs the tool itself.
+  const isFetched = words[0] === "uvx" && runner !== "";
+  const command = isFetched ? words.slice(1) : withoutRunner(words);
   const [tool = "", ...rest] = command;
   if (
     /^(pip[3x]? install|uv (sync|pip|venv|python)|poetry (install|sync|config)|venv)\b/.test(
@@ -218,7 +227,11 @@ function recognize(
   ) {
     return INSTALLS;
   }
-  if (/(^|\/)manage\.py$/.test(tool) && rest[0] === "test") return { purpose: "test", run: test };
+  if (/(^|\/)manage\.py$/.test(tool) && rest[0] === "test") {
+    const isSame = typeof test === "string" && test.includes("manage.py");
+    const tags = commandLine(flagsWithValues(rest, ["--tag", "--exclude-tag"]));
+    return { purpose: "test", run: isSame ? `${test} ${tags}`.trim() : test };
+  }
   if (tool === "pytest") {
     if (typeof test !== "string" || !test.endsWith("pytest")) return { purpose: "test", run: test };
     const filters = flagsWithValues(rest, ["-m", "-k", "--ignore", "--deselect"]);
@@ -235,13 +248,18 @@ function recognize(
       run: isSystemTest ? NEEDS_SERVICES : `${test} ${commandLine([...paths, ...filters])}`.trim(),
     };
   }
+  const entry = /^(uv|poetry)$/.test(words[0] ?? "") ? entryPoint(files, command) : null;
+  if (entry) return typeof entry.run === "string" ? { ...entry, run: runner + entry.run } : entry;
   if (!LINTERS.test(tool)) return null;
   const isFormatter = tool === "black" || tool === "isort" || rest[0] === "format";
   const rewrites = isFormatter
-    ? !rest.some((word) => word.startsWith("--check"))
+    ? !rest.some((word) => word.startsWith("--check") || tool === "ruff" && word === "--diff")
     : rest.includes("--fix");
   if (rewrites) return { purpose: "lint", run: REWRITES };
-  if (!mentions(declared, tool)) {
+  let prefix: string | null = runner;
+  if (isFetched) prefix = "uvx ";
+  else if (!mentions(declared, tool)) prefix = runner ? runnerWith(files, runner, tool) : null;
+  if (prefix === null) {
     return {
       purpose: "lint",
       run: { reason: `${tool} is not among the dependencies of the tests` },
@@ -251,5 +269,16 @@ function recognize(
   const readsEverything = /^(flake8|pylint)$/.test(tool) &&
     (rest.includes(".") || !rest.some(has));
   if (readsEverything) return { purpose: "lint", run: { reason: "it would also examine .venv" } };
-  return { purpose: "lint", run: runner + commandLine(command) };
+  return { purpose: "lint", run: prefix + commandLine(command) };
+}
+
+/** Adds the group or extra that has the tool to a `uv run`. Null if there is none. */
+function runnerWith(files: Project, runner: string, tool: string): string | null {
+  const { project, "dependency-groups": groups } = readPyproject(files);
+  const tables = { "--group": groups, "--extra": project?.["optional-dependencies"] ?? {} };
+  for (const [flag, lists] of Object.entries(tables)) {
+    const name = Object.keys(lists).find((key) => mentions(JSON.stringify(lists[key]), tool));
+    if (name !== undefined) return `${runner}${commandLine([flag, name])} `;
+  }
+  return null;
 }

@@ -1,4 +1,5 @@
 /** Judges the scripts of a `package.json` and the tasks of a `deno.json` by their names and their text. */
+import type { CheckKind } from "../kinds.ts";
 import {
   NEEDS_SERVICES,
   type Purpose,
@@ -18,8 +19,13 @@ const PURPOSES: readonly (readonly [Purpose, RegExp])[] = [
 export const purposeOf = (name: string): Purpose | undefined =>
   PURPOSES.find(([, pattern]) => pattern.test(name))?.[0];
 
+export function purposeOfKinds(kinds: readonly CheckKind[]): Purpose {
+  if (kinds.includes("tests")) return "test";
+  return kinds.length === 0 || kinds.includes("build") ? "build" : "lint";
+}
+
 const RUNS_SCRIPTS =
-  /\b(npm|pnpm|yarn|bun|deno task|run-[sp]|npm-run-all|concurrently|turbo|nx|lerna)\b[^&;|]*/g;
+  /\b(npm|pnpm|yarn|bun|node --run|deno task|run-[sp]|npm-run-all|concurrently|turbo|nx|lerna)\b[^&;|]*/g;
 const RUNS_ELSEWHERE =
   /\b(cd|turbo|nx|lerna|workspaces?|filter|recursive|prefix|cwd|dir)\b| -(r|F|C|w|ws)\b/;
 
@@ -32,7 +38,7 @@ export function expandScripts(command: string, own: Scripts, others: readonly Sc
   const seen = new Set<string>();
   const pending = [{ text: command, scripts: own }];
   for (const { text, scripts } of pending) {
-    const words = (text.match(RUNS_SCRIPTS) ?? []).join(" ").split(/[\s"']+/)
+    const words = (text.match(RUNS_SCRIPTS) ?? []).join(" ").split(/[\s"',]+|--targets?=/)
       .map((word) => word.replace(/^npm:/, ""));
     const isNamed = (name: string) =>
       words.some((word) =>
@@ -64,21 +70,26 @@ const HAZARDS: readonly (readonly [RegExp, Unusable])[] = [
     /\b(docker|podman|start-server-and-test|wait-on|migrate|prisma db|emulators:exec)\b/,
     NEEDS_SERVICES,
   ],
-  [/(^|\s)(deploy|publish|semantic-release|codecov|coveralls)(\s|$)/, {
-    reason: "it publishes something",
-  }],
+  [
+    /(^|\s)(deploy|publish|semantic-release|codecov|coveralls|goveralls|git push|twine upload|kubectl)(\s|$)/,
+    {
+      reason: "it publishes something",
+    },
+  ],
+  [/(^|[\s@])sudo\s/, { reason: "it needs root" }],
   [/(--env-file[= ]|dotenv -e )\S*\.env(\.local)?(\s|$)|\b(doppler|op|infisical) run\b/, {
     reason: "it needs secrets",
   }],
 ];
 
 const REWRITING =
-  /--(fix|write|apply)(?![\w-])|\bprettier\b[^&;|\n]* -w\b|\b(cargo|deno|dprint) fmt\b(?![^&;|\n]*--check)/;
+  /--(fix|write|apply)(?![\w-])|\b(prettier|gofu?mp?t|goimports)\b[^&;|\n]* -w\b|\b((cargo|deno|dprint|go) fmt\b|ruff format\b|(?<!install .*|profile )(black|isort) )(?![^&;|\n]*--(check|diff))/;
 
 /** Why a script cannot be a check, or null. @param text the result of {@link expandScripts} */
 export function scriptHazard(name: string, purpose: Purpose, text: string): Unusable | null {
   const hazard = HAZARDS.find(([pattern]) => pattern.test(text))?.[1];
   if (hazard) return hazard;
+  if (/(^|[ :_]|\w-)(deploy|publish)\b/.test(name)) return { reason: "it publishes something" };
   if (/\b(db|database|migrations?)\b/.test(name)) return NEEDS_SERVICES;
   if (purpose === "test" && SYSTEM_TESTS.test(name)) return NEEDS_SERVICES;
   // A build may format what it generates, and tests that follow a formatter still give a verdict.

@@ -1,0 +1,69 @@
+/** A JavaScript package with its members, and how its package manager runs their scripts. */
+import type { Project } from "../project.ts";
+import { commandLine } from "./ecosystem.ts";
+import type { Manifest } from "./manifest.ts";
+import { expandScripts } from "./scripts.ts";
+
+export const MANAGERS = {
+  pnpm: {
+    locks: ["pnpm-lock.yaml"],
+    settings: ["pnpm-workspace.yaml", ".pnpmfile.cjs"],
+    exec: "pnpm exec",
+  },
+  yarn: { locks: ["yarn.lock"], settings: [".yarnrc*", "/.yarn"], exec: "yarn run" },
+  bun: { locks: ["bun.lock", "bun.lockb"], settings: ["bunfig.toml"], exec: "bun run" },
+  npm: { locks: ["package-lock.json", "npm-shrinkwrap.json"], settings: [], exec: "npx" },
+} as const;
+
+export type Manager = keyof typeof MANAGERS;
+
+export interface Workspace {
+  readonly files: Project;
+  readonly manager: Manager;
+  /** The manifests in the folder and below it, by folder. */
+  readonly manifests: ReadonlyMap<string, Manifest>;
+  /** The subfolders that the install covers. */
+  readonly members: readonly string[];
+}
+
+/** The version of each dependency that a command in `folder` can use. */
+export function declaredIn({ manifests }: Workspace, folder: string): Record<string, string> {
+  const [root, own] = [manifests.get("")!, manifests.get(folder)!];
+  return {
+    ...root.dependencies,
+    ...root.devDependencies,
+    ...own.dependencies,
+    ...own.devDependencies,
+  };
+}
+
+/** The flag that makes the last command of a script fail without tests. Mocha has one since 9.1, and Jest and Vitest need none. */
+export function strictFlag(declared: Readonly<Record<string, string>>, script: string): string[] {
+  const endsWithMocha = /(^|&& )((nyc|c8|cross-env|--\S+|\w+=\S+) )*mocha( [^&|;<>#]*)?$/.test(
+    script,
+  );
+  const hasFlag = /^\D{0,2}(9\.[1-9]|[1-9]\d)/.test(declared.mocha ?? "");
+  return endsWithMocha && hasFlag && !/fail-zero| -- /.test(script) ? ["--fail-zero"] : [];
+}
+
+export function scriptCommand(workspace: Workspace, folder: string, name: string): string {
+  const { manager, manifests } = workspace;
+  const flags = strictFlag(
+    declaredIn(workspace, folder),
+    manifests.get(folder)!.scripts[name] ?? "",
+  );
+  if (manager === "npm" && flags.length > 0) flags.unshift("--");
+  // `bun test` runs no script, and `pnpm test` takes flags as its own.
+  const isShort = name === "test" && manager !== "bun" &&
+    (manager !== "pnpm" || flags.length === 0);
+  return commandLine([manager, ...isShort ? [] : ["run"], name, ...flags]);
+}
+
+export function expand({ manifests }: Workspace, folder: string, command: string): string {
+  const others = [...manifests].filter(([other]) => other !== folder);
+  return expandScripts(
+    command,
+    manifests.get(folder)!.scripts,
+    others.map(([, { scripts }]) => scripts),
+  );
+}
