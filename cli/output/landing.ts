@@ -24,6 +24,7 @@ import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
 import { conflictReport } from "./conflicts.ts";
+import { withNewChecks } from "./trial.ts";
 import { asPredicate } from "./states.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
@@ -56,9 +57,7 @@ export function describeResult(
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const task = isTerminal && result.number !== undefined ? `Task ${result.number}` : null;
-  const target = result.branch
-    ? [`This task is for ${result.branch}, not for the default branch.`]
-    : [];
+  const target = result.branch ? [`This task is for the branch ${result.branch}.`] : [];
   const notes = [
     ...target,
     ...result.repairedBy ? [`${result.repairedBy} has repaired this task.`] : [],
@@ -109,18 +108,21 @@ export function describeResult(
           short(result.landed!)
         }${flagsNote(result)}`;
         return `${escapeLine(title ? `${headline}: ${title}` : headline)}\n${
-          indent(fold([...contentsOf(rest), ...notes], room - 1))
+          indent(withNewChecks([...contentsOf(rest), ...notes], result, room - 1))
         }`;
       }
       return `ticket ${ticket}: landed ${short(candidate)} as ${short(result.landed!)}` +
         (result.tip === null ? "" : ` on ${short(result.tip)}`) +
-        `${flagsNote(result)}\n${indent(fold([...contentsOf(result), ...notes], room - 1))}`;
+        `${flagsNote(result)}\n${
+          indent(withNewChecks([...contentsOf(result), ...notes], result, room - 1))
+        }`;
     case "refused": {
       const log = result.machine === undefined
         ? []
         : [`For the whole output, run ${spell("show", ticket!, { log: true })}`];
       const { body, steps } = splitReport(result);
-      log.unshift(...remarks, ...steps, ...result.broken?.advice.map(escapeLine) ?? []);
+      const advice = result.broken?.advice ?? result.advice ?? [];
+      log.unshift(...remarks, ...steps, ...advice.map(escapeLine));
       if (result.refusedBefore !== undefined && !result.decision) {
         log.unshift(
           "This commit was refused for the same reason before.",
@@ -173,7 +175,14 @@ function withCommandBelow(line: string, commands: readonly (string | undefined)[
   return command ? [line.slice(0, -command.length).trimEnd(), `  ${command}`] : [line];
 }
 
+const NOT_AS_LANDED = "is no longer on the branch as it landed";
+
+/** Without a recorded revert, moved code looks like undone code. */
+const mayHaveMoved = (undone: ResultDocument["undone"]): boolean =>
+  undone?.how === "reverted" && (undone.ticket ?? undone.commit) === null;
+
 function describeState({ reason, undone, decision }: ResultDocument): string {
+  if (mayHaveMoved(undone)) return NOT_AS_LANDED;
   if (undone) return `was ${undone.how}`;
   const word = decision && reason !== REASONS.approval ? "cancelled" : wordForReason(reason);
   // These words stand for several reasons.
@@ -197,7 +206,8 @@ function expectation({ remainingMs = 0, slowRun }: ResultDocument): string {
 }
 
 /** What a person has decided, or must decide, is no verdict on the change. */
-function describeEnd({ candidate, reason, decision, blockedBy }: ResultDocument): string {
+function describeEnd({ candidate, reason, decision, blockedBy, undone }: ResultDocument): string {
+  if (mayHaveMoved(undone)) return `refused ${short(candidate)}: its change ${NOT_AS_LANDED}`;
   // `reopen` cancels a ticket, but not its task.
   if (reason === REASONS.holdsCancelled && blockedBy !== undefined) {
     return `refused ${short(candidate)}: blocked while task ${blockedBy} is repaired`;

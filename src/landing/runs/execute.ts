@@ -25,15 +25,18 @@ import { redactorFor } from "../secrets/redactor.ts";
 import type { HistoryDownload } from "../storage/full-history.ts";
 import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
-import { noteRunTime } from "./cache-worth.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
 import { failedTests, failureDigest } from "./failure-names.ts";
 import { leaveCheckout } from "./handover.ts";
+import { caveatsFor } from "./labels.ts";
 import { openLog } from "./logs.ts";
-import { createExcerpt, type Excerpt, splitBlocks } from "./output.ts";
+import { saveNewChecks } from "./new-checks.ts";
+import { createExcerpt, type Excerpt, splitBlocks, stripColour } from "./output.ts";
 import { hasSameSetup, ticketIsolation } from "./sequence.ts";
 import { describeFailure, type Failure, type Step } from "./step.ts";
+import { recordStep, type StepRecorder } from "./step-results.ts";
+import type { StepResult } from "./step-schema.ts";
 import type { Check, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
 
 export interface Job {
@@ -65,6 +68,8 @@ export interface Job {
   readonly wasTried?: boolean;
   /** The warning of that pass. */
   readonly triedWarning?: string | undefined;
+  /** The checks after a failed one run too. The verdict and its report are those of the first failure. */
+  readonly keepsGoing?: boolean | undefined;
   /** History to fetch before the checks start. */
   readonly download?: HistoryDownload | undefined;
 }
@@ -79,8 +84,6 @@ export interface ExecuteOptions {
   /** Default: warnings go to the log. */
   readonly onWarning?: ((text: string) => void) | undefined;
   readonly onPass?: ((check: Check) => void) | undefined;
-  /** Called before each command. */
-  readonly onStep?: ((step: Step) => void) | undefined;
 }
 
 /** The exit codes with which a shell says that it could not run a program. */
@@ -112,11 +115,15 @@ export async function execute(
   const log = options.log === undefined ? null : openLog(options.log, hide);
   const warn = options.onWarning ?? ((text: string) => log?.write(`agentq: ${text}\n`));
   let excerpt: Excerpt;
+  let firstFailure: Failure | null = null;
+  let recorder: StepRecorder | null = null;
+  const steps = new Map<Step, StepResult>();
   /** The current step has mentioned a full disk. A test runner may print much more after it. */
   let hasComplained = false;
   const blocks = splitBlocks(hide, job.secrets, (block, isRedacted) => {
     log?.write(block);
-    excerpt.add(block);
+    if (firstFailure === null) excerpt.add(block);
+    recorder?.add(block);
     hasComplained ||= mentionsFullDisk(block);
     options.onOutput?.(new TextEncoder().encode(isRedacted ? block : hide(block)));
   });
@@ -181,12 +188,13 @@ export async function execute(
 
   async function runStep(step: Step): Promise<Failure | null> {
     current = step;
-    options.onStep?.(step);
     hasComplained = false;
+    recorder = job.keepsGoing || step.by === "proposed" ? recordStep(step, hide) : null;
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
     ms += result.ms;
+    if (recorder) steps.set(step, recorder.end(result));
     if (result.exit !== 0) return { step, result };
-    excerpt.passed();
+    if (firstFailure === null) excerpt.passed();
     return null;
   }
 
@@ -212,6 +220,8 @@ export async function execute(
   async function runAll(checks: readonly Check[]): Promise<Failure | null> {
     excerpt = createExcerpt(hide);
     ms = 0;
+    firstFailure = null;
+    steps.clear();
     changed.clear();
     wasSuspended = false;
     const isolate = ticketIsolation(checks, (cache) => listUntracked(job, cache));
@@ -228,10 +238,12 @@ export async function execute(
       if (keeps !== null) await reset(keeps);
       copyLocalFiles(job.path, job.localFiles);
       const failure = await runStep(check);
-      if (failure !== null) return failure;
-      options.onPass?.(check);
+      if (failure === null) options.onPass?.(check);
+      else if (job.keepsGoing) assertNotInterrupted(failure);
+      else return failure;
+      firstFailure ??= failure;
     }
-    return null;
+    return firstFailure;
   }
 
   function assertHadSpace({ result }: Failure): void {
@@ -298,6 +310,7 @@ export async function execute(
         verify,
         usedCache,
         ...(warning && { warning }),
+        ...(job.keepsGoing && { steps: [...steps.values()] }),
       } as const;
       if (failure === null) {
         if (reused) {
@@ -314,7 +327,10 @@ export async function execute(
       const mayRetry = retries < job.retries && !NOT_RUNNABLE.includes(exit ?? 0);
       // A check that fixes files and fails, as formatters do, must not pass on its own changes.
       if (!(reused || mayRetry) || !await resetCheckout(job, signal, caches)) {
-        const notes = [...job.caveats, warning].filter(Boolean);
+        const output = stripColour(new TextDecoder().decode(failure.result.tail));
+        const notes = [...caveatsFor(job.caveats, `${step.command}\n${output}`), warning].filter(
+          Boolean,
+        );
         const report = excerpt.report(
           [summary, ...notes.map((text) => `agentq: ${text}`)].map(hide),
         );
@@ -349,8 +365,10 @@ export async function execute(
     // A stopped check can exit with any code, even 0. The wait is never longer than the checks took.
     if (options.isTied) await systemClock.sleep(Math.min(SHUTDOWN_MS, ms), signal);
     signal.throwIfAborted();
-    if (!verdict.failed?.timedOut) writeCacheState(job.gitDir, "sound");
-    noteRunTime(job.gitDir, verdict);
+    if (options.log && steps.size > 0) saveNewChecks(options.log, steps);
+    const timedOut = verdict.failed?.timedOut ||
+      verdict.steps?.some(({ outcome }) => outcome === "timeout");
+    if (!timedOut) writeCacheState(job.gitDir, "sound");
     return verdict;
   } catch (error) {
     if (signal.aborted) writeCacheState(job.gitDir, cachesAfterStop());
