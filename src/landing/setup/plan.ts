@@ -104,6 +104,12 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       ? ["**"]
       : unique(installs.flatMap(({ inputs }) => inputs ?? [])),
   };
+  // The usual tests are required even if init could not take them from the CI.
+  const isRequired = (step: string) =>
+    checked.some(({ found, commands }) =>
+      found.folder === "" &&
+      commands.some(({ run }) => run === step || run.startsWith(`${step} -- `))
+    );
   const targets = unusedRecipes(project, commands)
     .filter((target) => !leftOut.some(({ step }) => step === target.step));
   return {
@@ -116,7 +122,7 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
     },
     checks,
     standalone: checked.map((one) => checkCommand(one, true)),
-    leftOut: given === null ? [...leftOut, ...targets] : [],
+    leftOut: given === null ? [...leftOut.filter(({ step }) => !isRequired(step)), ...targets] : [],
     warnings: given?.warnings ?? [],
   };
 }

@@ -33,12 +33,11 @@ export function unusedScripts(
   const covered = commands.flatMap(({ kinds }) => kinds);
   const isListed = (run: string) =>
     listed.some(({ step }) => step === run || step === run.replace(" run ", " "));
-  return scripts.filter(({ run, kind }) => !covered.includes(kind) && !isListed(run)).map((
-    { run, kind },
-  ) => ({
+  const unused = scripts.filter(({ run, kind }) => !covered.includes(kind) && !isListed(run));
+  return unused.map(({ run, kind, hazard }) => ({
     source: joinPath(folder, "package.json"),
     step: inFolder(folder, run),
-    reason: "init did not see a CI run it",
+    reason: hazard?.reason ?? "init did not see a CI run it",
     kinds: [kind],
   }));
 }

@@ -134,6 +134,7 @@ test("it lists what it left out, and does not look into ignored folders or neste
     source: ".github/workflows/ci.yml",
     step: "./test.sh",
     reason: "init cannot tell what it needs",
+    kinds: ["tests"],
   }]);
 });
 
@@ -199,7 +200,7 @@ scenario("its files land, and the detected check then refuses a broken commit", 
   const { stdout } = await run(agent, ["init"], { cwd: join(agent.dir, "below") });
   assert.match(
     stdout,
-    /^created +agentq.json\ncreated +AGENTS.md\ncreated +CLAUDE.md\ncreated +GEMINI.md\ncreated +.agents\/.*\nRequired check: npm/,
+    /^created +agentq.json\ncreated +AGENTS.md\ncreated +CLAUDE.md\ncreated +GEMINI.md\ncreated +.agents\/.*\nChecks .*\n +tests +npm/,
   );
   git(agent.dir, "add", "-A");
   git(agent.dir, "commit", "-qm", "Set up agentq");
@@ -209,13 +210,36 @@ scenario("its files land, and the detected check then refuses a broken commit", 
   assert.equal((await runJson(agent, ["try"], 1)).reason, "verify command failed");
 });
 
+scenario("it says that a squash drops signatures, until the settings keep them", async () => {
+  const agent = makeAgent(makeOrigin({ files: node }));
+  const warns = async () => /signatures/.test((await runJson(agent, ["init"])).warnings.join());
+  assert.equal(await warns(), false);
+  git(agent.dir, "config", "commit.gpgSign", "true");
+  assert.equal(await warns(), true);
+  const path = join(agent.dir, "agentq.json");
+  const settings = JSON.parse(fs.readFileSync(path, "utf8"));
+  for (const remedy of [{ sign: true }, { method: "merge" }]) {
+    fs.writeFileSync(path, JSON.stringify({ ...settings, ...remedy }));
+    assert.equal(await warns(), false);
+  }
+});
+
 scenario("it counts what it left out, and fails on a check that it does not store", async () => {
-  const ci = "on: push\njobs:\n  a:\n    steps:\n      - run: ./test.sh\n      - run: ./lint.sh\n";
+  const ci =
+    "on: push\njobs:\n  a:\n    steps:\n      - run: mkdir tests\n      - run: ./lint.sh\n";
   const agent = makeAgent(makeOrigin({ files: { ...node, ".github/workflows/ci.yml": ci } }));
   const { stdout } = await run(agent, ["init"]);
-  assert.match(
-    stdout,
-    /ci.yml: \.\/test.sh \(.*\n.*leave out 1 other step.*\n {2}agentq init --json\n/,
+  assert.equal(
+    stdout.slice(stdout.indexOf("Checks"), stdout.indexOf("Review")),
+    `Checks that every change must pass:
+  tests   npm test
+  lint    left out
+  types   none found
+  build   none found
+Left out (add to "verify" what every lander can run):
+  lint    ./lint.sh (init cannot tell what it needs)
+For 1 other step that was left out, run agentq init --json
+`,
   );
   assert.equal((await runJson(agent, ["init"])).leftOut.length, 2);
 
@@ -235,7 +259,7 @@ scenario("it counts what it left out, and fails on a check that it does not stor
 scenario("it names a test suite that it leaves out", async () => {
   const files = { "Cargo.toml": '[package]\nname = "a"\n', Makefile: "test:\n\t./e2e.sh\n" };
   const { stdout } = await run(makeAgent(makeOrigin({ files })), ["init"]);
-  assert.match(stdout, /^ {2}Makefile: make test \(/m);
+  assert.match(stdout, /^ {2}tests +make test \(/m);
   assert.doesNotMatch(stdout, /other step/);
 });
 

@@ -24,7 +24,11 @@ scenario(
     const { status, stdout } = await run(agent, ["init", "--try"]);
     assert.deepEqual([status, stdout.replace(/ +[\d.]+s /, " TIME ")], [
       0,
-      `Required check: make test
+      `Checks that every change must pass:
+  tests   make test
+  lint    none found
+  types   none found
+  build   none found
 passed TIME  make test
     (no output)
 The checks pass in a clean checkout.

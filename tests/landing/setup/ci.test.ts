@@ -11,7 +11,10 @@ async function plan(files) {
   const { settings, leftOut } = planChecks(project, await readCi(project));
   return {
     checks: asConfig(settings).verify,
-    leftOut: leftOut.map(({ step, reason }) => `${step}: ${reason}`),
+    // own-commands.test.ts covers the scripts that no CI runs.
+    leftOut: leftOut.filter(({ source }) => source !== "package.json").map(({ step, reason }) =>
+      `${step}: ${reason}`
+    ),
   };
 }
 
@@ -73,7 +76,7 @@ test("a step that could refuse good work is left out, with the reason", async ()
         if: "github.ref == 'refs/heads/main'",
       }],
       ["it runs on another operating system", ["pnpm verify"], { "runs-on": "macos-14" }],
-      ["it follows a step that was left out", ["cp .env.example .env", "pnpm verify"]],
+      ["it needs secrets", [{ run: "printenv KEY > .env", ...secret }, "pnpm verify"]],
       ["it uses variables or shell syntax", ["pnpm lint || true"]],
       ["it uses variables or shell syntax", ["pnpm verify --mode ${{ matrix.mode }}"]],
       ["it uses variables or shell syntax", ["if test -e a; then\n pnpm verify\nfi"]],

@@ -33,27 +33,31 @@ test("the caches of Turborepo and Nx are kept, but not Nx's index alone", () => 
 
 test("installing becomes the setup, unless it builds the project", () => {
   assertDetected([
-    [node(), "npm install --no-package-lock", "npm test"],
-    [npm({ prepare: "husky" }), "npm ci", "npm test"],
-    [npm({ prepare: "husky && tsc" }), null, "npm ci && npm test"],
+    [node(), "npm install --no-package-lock --include=dev", "npm test"],
+    [npm({ prepare: "husky" }), "npm ci --include=dev", "npm test"],
+    [npm({ prepare: "husky && tsc" }), null, "npm ci --include=dev && npm test"],
     [
       {
         ...npm({}, { workspaces: ["p/*"] }),
         "p/a/package.json": '{"scripts":{"prepare":"tsc"}}',
       },
       null,
-      "npm ci && npm test",
+      "npm ci --include=dev && npm test",
     ],
-    [{ ...node(), "pnpm-lock.yaml": "" }, "pnpm install --frozen-lockfile", "pnpm test"],
-    [node({}, { packageManager: "pnpm@9.0.0" }), "pnpm install", "pnpm test"],
-    [{ ...node(), "yarn.lock": "" }, "yarn install --frozen-lockfile", "yarn test"],
+    [
+      { ...node(), "pnpm-lock.yaml": "" },
+      "env -u NODE_ENV pnpm install --frozen-lockfile",
+      "pnpm test",
+    ],
+    [node({}, { packageManager: "pnpm@9.0.0" }), "env -u NODE_ENV pnpm install", "pnpm test"],
+    [{ ...node(), "yarn.lock": "" }, "env -u NODE_ENV yarn install --frozen-lockfile", "yarn test"],
     [{ ...node(), "yarn.lock": "__metadata:\n" }, "yarn install --immutable", "yarn test"],
     [
       { ...node(), "bun.lock": "" },
       "rm -rf -- node_modules && bun install --frozen-lockfile",
       "bun run test",
     ],
-    [{ ...npm(), "go.mod": "", "a.go": "" }, "npm ci", "npm test", "go test ./..."],
+    [{ ...npm(), "go.mod": "", "a.go": "" }, "npm ci --include=dev", "npm test", "go test ./..."],
     [{ "Cargo.toml": "", "Cargo.lock": "" }, "cargo fetch --locked", "cargo test"],
     [{ "Cargo.toml": "[workspace]\n", Makefile: "test:\n" }, null, "cargo test --workspace"],
     [
@@ -131,9 +135,9 @@ test("each ecosystem gets its usual command", () => {
     [{ "deno.jsonc": "// x\n{}", "a_test.ts": "" }, null, "deno test -A"],
     [{ "deno.json": '{"tasks":{"test":{"command":"deno test"}}}' }, null, "deno task test"],
     [
-      { "CMakeLists.txt": "project(a)", "lib/CMakeLists.txt": "project(b)" },
+      { "CMakeLists.txt": "project(a)", "lib/CMakeLists.txt": "project(b)\nenable_testing()" },
       null,
-      "cmake -S . -B build && cmake --build build && (cd build && ctest --output-on-failure)",
+      "cmake -S . -B build && cmake --build build && (cd build && ctest --output-on-failure --no-tests=error)",
     ],
     [DJANGO, DJANGO_INSTALL, `${MANAGE} test --noinput`],
     [
@@ -148,8 +152,12 @@ test("a command that would refuse good work is not chosen", () => {
   assertDetected([
     [npm({ test: "jest --watchAll" }), null],
     [npm({ test: "npm run unit", unit: "mocha -w" }), null],
-    [npm({ test: "vitest watch", "test:ci": "x" }), "npm ci", "npm run test:ci"],
-    [{ ...npm({ test: "jest --watchAll=false" }), "a.test.js": "" }, "npm ci", "npm test"],
+    [npm({ test: "vitest watch", "test:ci": "x" }), "npm ci --include=dev", "npm run test:ci"],
+    [
+      { ...npm({ test: "jest --watchAll=false" }), "a.test.js": "" },
+      "npm ci --include=dev",
+      "npm test",
+    ],
     [npm({ test: "jest" }), null],
     [npm({ test: "ng test" }), null],
     [npm({ pretest: "docker compose up -d" }), null],
@@ -178,13 +186,16 @@ test("packages in subfolders are checked, unless another covers them or they are
   const { setup, verify, cache, regenerate } = detect(files);
   assert.equal(
     setup.run,
-    `(cd 'my web' && npm ci) && (cd services/api && ${VENV} pytest -r requirements.txt)`,
+    `(cd 'my web' && npm ci --include=dev) && (cd services/api && ${VENV} pytest -r requirements.txt)`,
   );
   assert.deepEqual(verify, ["cd 'my web' && npm test", `cd services/api && ${PYTEST}`]);
   assert.ok(setup.inputs.includes("/my web/package-lock.json"));
   assert.deepEqual(cache, ["node_modules", "/services/api/.venv", "*.egg-info"]);
   assert.deepEqual(regenerate[0].paths, ["/my web/package-lock.json"]);
-  assert.equal(detectChecks(projectOf(files))[0], "cd 'my web' && npm ci && npm test");
+  assert.equal(
+    detectChecks(projectOf(files))[0],
+    "cd 'my web' && npm ci --include=dev && npm test",
+  );
 
   const pnpm = {
     "package.json": "{}",
@@ -194,7 +205,7 @@ test("packages in subfolders are checked, unless another covers them or they are
   assertDetected([
     [
       { ...pnpm, ...within("apps/a", node()), ...within("apps/b", node({ test: "jest --watch" })) },
-      "pnpm install --frozen-lockfile",
+      "env -u NODE_ENV pnpm install --frozen-lockfile",
       "(cd apps/a && pnpm test)",
     ],
     [{ "Cargo.toml": "[workspace]", "crates/a/Cargo.toml": "" }, null, "cargo test --workspace"],
@@ -218,9 +229,15 @@ test("submodules and LFS files are fetched before the install", () => {
     ".gitmodules": '[submodule "a"]',
     "art/.gitattributes": "*.png filter=lfs -text",
   });
-  assert.match(setup.run, /^git submodule update --init --recursive && git lfs .* pull && npm ci$/);
+  assert.match(
+    setup.run,
+    /^git submodule update --init --recursive && git lfs .* pull && npm ci --include=dev$/,
+  );
   assert.ok(setup.inputs.includes("/art/"));
-  assert.equal(detect({ ...npm(), ".gitattributes": "# *.png filter=lfs" }).setup.run, "npm ci");
+  assert.equal(
+    detect({ ...npm(), ".gitattributes": "# *.png filter=lfs" }).setup.run,
+    "npm ci --include=dev",
+  );
 });
 
 test("a given command replaces the checks, but not the installs, caches and lock files", () => {
@@ -229,7 +246,7 @@ test("a given command replaces the checks, but not the installs, caches and lock
     "Cargo.toml": "",
     "Cargo.lock": "",
   }, "make ci");
-  assert.deepEqual([setup.run, verify, cache], ["npm ci && cargo fetch --locked", [
+  assert.deepEqual([setup.run, verify, cache], ["npm ci --include=dev && cargo fetch --locked", [
     'export PATH="$PWD"/node_modules/.bin:"$PATH" && make ci',
   ], [
     "node_modules",
@@ -237,7 +254,37 @@ test("a given command replaces the checks, but not the installs, caches and lock
   ]]);
   assert.deepEqual(regenerate.flatMap(({ paths }) => paths), ["/package-lock.json", "/Cargo.lock"]);
   assert.deepEqual(detect(npm({ test: "", prepare: "tsc" }), "x").setup, {
-    run: "npm ci",
+    run: "npm ci --include=dev",
     inputs: ["**"],
   });
+});
+
+test("an empty suite fails where the runner has a flag for that", () => {
+  const mocha = (test, version = "^10.2.0") =>
+    npm({ test }, { devDependencies: { mocha: version } });
+  for (
+    const [files, check] of [
+      [mocha("eslint . && c8 mocha test/"), "npm test -- --fail-zero"],
+      [{ ...mocha("mocha"), "pnpm-lock.yaml": "" }, "pnpm run test --fail-zero"],
+      [mocha("mocha", "8.4.0"), "npm test"],
+      [mocha("mocha && eslint ."), "npm test"],
+      [{ "pom.xml": "", "src/test/A.java": "" }, "mvn -B test -DfailIfNoTests"],
+      [{ "pom.xml": "<modules>", "src/test/A.java": "" }, "mvn -B test"],
+      [{ "CMakeLists.txt": "project(a)" }, "cmake -S . -B build && cmake --build build"],
+    ]
+  ) assert.deepEqual(detect(files).verify, [check]);
+});
+
+test("a change to a Prisma schema generates the client again", () => {
+  const files = {
+    ...node({}, { devDependencies: { prisma: "6" } }),
+    "prisma/schema.prisma": 'generator client { provider = "prisma-client-js" }',
+  };
+  const { setup } = detect({ ...files, "package-lock.json": "" });
+  assert.equal(setup.run, "npm ci --include=dev");
+  assert.ok(setup.inputs.includes("*.prisma"));
+  assert.match(
+    detect({ ...files, "pnpm-lock.yaml": "" }).setup.run,
+    / && pnpm exec prisma generate$/,
+  );
 });

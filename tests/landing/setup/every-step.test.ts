@@ -31,6 +31,6 @@ test("the value of an install's flag is no package", async () => {
 test("preparations that are left out are listed, after the checks", async () => {
   assert.deepEqual(
     await plan("source env.sh", "./generate", "yarn build-pages", "yarn test", "./lint"),
-    ["yarn test", ["./lint", "source env.sh", "./generate", "yarn build-pages"]],
+    ["yarn run build-pages && yarn test", ["./lint", "source env.sh", "./generate"]],
   );
 });

@@ -8,6 +8,7 @@ import {
   approvalInstructions,
   SKILL,
 } from "../../../src/landing/setup/instructions.ts";
+import { layoutOf } from "../../../src/landing/setup/layout.ts";
 import { settingsText } from "../../../src/landing/setup/settings-text.ts";
 import { LABEL_INSTRUCTIONS, landerWorkflow } from "../../../src/landing/setup/workflow.ts";
 import { projectOf } from "./project.ts";
@@ -38,6 +39,33 @@ test("Prettier leaves the settings as they are, whatever the length of a list", 
     const varied = { ...settings, cache: ['"], ', "x".repeat(length)] };
     await assertFormatted("agentq.json", settingsText(varied));
     assert.deepEqual(JSON.parse(settingsText(varied)), varied);
+  }
+});
+
+test("the files follow the project's layout", async () => {
+  const settings = initialSettings(detectSettings(project), null, false);
+  for (
+    const [files, options] of [
+      [{ ".prettierrc": "useTabs: true\nprintWidth: 200" }, { useTabs: true, printWidth: 200 }],
+      [{ "prettier.config.js": "export default { tabWidth: 4 }" }, { tabWidth: 4 }],
+      [{ "package.json": '{\n  "prettier": { "tabWidth": 3 }\n}' }, { tabWidth: 3 }],
+      [{ ".prettierrc": "overrides:\n  - files: a\n    options: { tabWidth: 8 }" }, {}],
+      [{
+        ".editorconfig":
+          "[*]\nindent_size = 8\n[*.{json,yml}]\nindent_size = 4\n[Makefile]\nindent_style = tab",
+      }, { tabWidth: 4 }],
+      [{ "biome.json": '{\n\t"linter": {}\n}' }, { useTabs: true }],
+    ]
+  ) {
+    const styled = projectOf(files);
+    const text = settingsText(settings, layoutOf(styled, "agentq.json"));
+    assert.equal(text, await format(text, { filepath: "agentq.json", ...options }));
+    const { path, content } = landerWorkflow(styled, {
+      host: "github",
+      queueArguments: [],
+      needsApproval: false,
+    });
+    assert.equal(content, await format(content, { filepath: path, ...options }));
   }
 });
 

@@ -136,8 +136,10 @@ function whyOptional({ if: condition, "continue-on-error": mayFail }: Job | Step
   if (mayFail === "true") return OPTIONAL.mayFail;
   if (/== *'(windows|macos)/i.test(condition)) return OPTIONAL.otherSystem;
   // Conditions on the matrix and on changed paths hold for some ordinary changes.
+  // "A push, or a pull request from a fork" holds once for every change.
   const isRare =
     /^false$|failure\(\)|inputs\.|\.labels|github\.ref|event_name *(== *'(?!pull_request)|!= *'pull_request)/
-      .test(condition) && !/== *'pull_request'/.test(condition);
+      .test(condition) &&
+    !/== *'pull_request'|\|\| *\(?github\.event\.pull_request\.head\.repo/.test(condition);
   return isRare ? OPTIONAL.conditional : null;
 }

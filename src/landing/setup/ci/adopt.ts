@@ -45,15 +45,15 @@ export interface Adoption {
 const HARMLESS =
   /^(echo|printf|set|ls|pwd|cat|env|which|corepack|rustup|(source|\.) \S*activate|git (config|status|log|fetch|submodule|lfs))( |$)|^\S+ (\S+ --version|--version|-[vV]|version)$|^npm (i|install) (-\S+ )+(npm|pnpm|yarn|corepack|@antfu\/ni)\b/;
 /** Commands that later ones can usually do without. */
-const ADJUSTS = /^(chmod|source|\.) [^>|]*$/;
+const ADJUSTS = /^(chmod|source|\.|\[) [^>|]*$/;
 const STARTS_SERVICES =
   /\b(docker|podman|compose|systemctl|service|postgres\w*|mysql|redis|mongo\w*)\b/i;
 /** Variables that only suit the CI's machines. */
 const CI_SETTING =
-  /COLOR|VERSION|RUNNER|TOOLCHAIN|CACHE|TOKEN|WRAPPER|TELEMETRY|HOME|PATH|^(CI|HUSKY|CARGO_\w+|GIT_\w+|UV_\w+|PIP_\w+|NODE_ENV)$/i;
+  /COLOR|VERSION|RUNNER|TOOLCHAIN|CACHE|TOKEN|WRAPPER|TELEMETRY|PROXY|HOME|PATH|^(CI|HUSKY|CARGO_\w+|GIT_\w+|UV_\w+|PIP_\w+|NODE_ENV)$/i;
 
 /** A command or a task whose name says nothing, because each job fills it in. */
-const NAMED_BY_MATRIX = /^(\S+ (run |task )?)?"?\$\{\{ *matrix\./;
+const NAMED_BY_MATRIX = /^(\w+ (run |task )?)?"?\$\{\{ *matrix\./;
 /** Steps that stand for other files, which may hold any number of tests. */
 const INCLUDES = /^include$|\.ya?ml$/;
 
@@ -127,7 +127,7 @@ export function adoptCi(
 
 /** What the owner is most likely to miss comes first. */
 function rank({ kinds, reason }: LeftOut): number {
-  if (kinds.length === 0) return 2;
+  if (kinds.every((kind) => kind === "build")) return 2;
   return [REASONS.variant, ...Object.values<string>(OPTIONAL)].includes(reason) ? 1 : 0;
 }
 

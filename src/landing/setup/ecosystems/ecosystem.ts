@@ -20,7 +20,11 @@ export interface Package {
   /** The text of the scripts that `test` runs, which may also lint. */
   readonly testScript?: string | undefined;
   /** Its scripts with the usual names for the other checks. Only a CI makes them required. */
-  readonly scripts?: readonly { readonly run: string; readonly kind: CheckKind }[];
+  readonly scripts?: readonly {
+    readonly run: string;
+    readonly kind: CheckKind;
+    readonly hazard: Unusable | null;
+  }[];
   /** The check to use if the tests need something that a lander does not have. */
   readonly compile?: string | undefined;
   readonly cache?: readonly string[];

@@ -21,7 +21,7 @@ import {
   type Workspace,
 } from "./javascript-workspace.ts";
 import { type Manifest, parseManifest } from "./manifest.ts";
-import { scriptHazard } from "./scripts.ts";
+import { purposeOfKinds, scriptHazard } from "./scripts.ts";
 
 const USUAL_SCRIPTS = /^(lint|check|(lint|format):check|type-?check|check[:-]types|build)$/;
 const MANIFEST_DEPTH = 4;
@@ -61,7 +61,14 @@ export function javascript(files: Project, ciCommands: readonly string[]): Packa
     test,
     testScript: typeof test === "string" ? expand(workspace, "", test) : undefined,
     scripts: Object.keys(manifest.scripts).filter((name) => USUAL_SCRIPTS.test(name))
-      .map((name) => ({ run: scriptCommand(workspace, "", name), kind: kindOfName(name)! })),
+      .map((name) => {
+        const [run, kind] = [scriptCommand(workspace, "", name), kindOfName(name)!];
+        return {
+          run,
+          kind,
+          hazard: scriptHazard(name, purposeOfKinds([kind]), expand(workspace, "", run)),
+        };
+      }),
     cache: [
       "node_modules",
       ...isModernYarn(files) ? ["/.yarn", "/.pnp.*"] : [],

@@ -1,0 +1,182 @@
+/** The checks are the project's own commands, as its CI runs them. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readCi } from "../../../src/landing/setup/ci/steps.ts";
+import { kindsOfStep } from "../../../src/landing/setup/kinds.ts";
+import { planChecks } from "../../../src/landing/setup/plan.ts";
+import { projectOf } from "./project.ts";
+
+const job = (steps, more = {}) => ({
+  ...more,
+  steps: steps.map((step) => typeof step === "string" ? { run: step } : step),
+});
+
+async function plan(files, ...jobs) {
+  const workflow = JSON.stringify({ on: "pull_request", jobs: { ...jobs } });
+  const project = projectOf({ ...files, ".github/workflows/ci.yml": workflow });
+  const planned = planChecks(project, await readCi(project));
+  return { ...planned, verify: planned.settings.verify.map(({ run }) => run).join("\n") };
+}
+
+const node = (scripts, ...tools) => ({
+  "package.json": JSON.stringify({
+    scripts,
+    devDependencies: Object.fromEntries(tools.map((name) => [name, "1"])),
+  }),
+  "package-lock.json": "",
+});
+const NODE = node({ test: "node t", lint: "node l", coverage: "c8 node t" });
+const GO = { "go.mod": "", "a.go": "" };
+const UV = {
+  "test_a.py": "",
+  "uv.lock": "",
+  "pyproject.toml": '[dependency-groups]\ndev = ["pytest"]\nstyle = ["ruff"]',
+};
+
+test("tasks, scripts and runners are taken as the CI spells them", async () => {
+  for (
+    const [files, ...steps] of [
+      [
+        { ...GO, Makefile: "GO ?= go\nlint:\n\t$(GO) vet\ntest: unit\nunit:\n\t$(GO) test ." },
+        "make lint",
+        "make test",
+      ],
+      [{ ...GO, justfile: "lint *flags:\n  go vet\nci: lint\n  go test ." }, "just ci"],
+      [{ ...GO, "Taskfile.yml": "tasks:\n  test:\n    cmds:\n      - go test ." }, "task test"],
+      [
+        { "scripts/test": "# needs no docker\n./suite", "lint.sh": "x" },
+        "sh lint.sh",
+        "scripts/test",
+      ],
+      [{ ...node({}), "bun.lock": "" }, "bun test"],
+      [node({}, "nx"), "npx nx run-many --targets=lint,test --parallel 3"],
+      [node({}, "turbo"), "npx turbo run lint test --continue"],
+      [node({ ci: "eslint . && jest" }), "npm run ci"],
+      [node({}, "vitest"), "npx vitest run"],
+      [
+        { Gemfile: "", Rakefile: "task default: %i[spec rubocop]" },
+        "bundle install",
+        "bundle exec rake",
+      ],
+    ]
+  ) assert.equal((await plan(files, job(steps))).verify, steps.join(" && "));
+});
+
+test("a command is respelled only to suit a lander, and keeps its selection", async () => {
+  for (
+    const [files, steps, check] of [
+      [NODE, ["node --run lint"], "npm run lint && npm test"],
+      [node({}, "@biomejs/biome"), ["biome ci ."], "npx biome ci ."],
+      [
+        node({}, "nx"),
+        ["npx nx affected -t lint test e2e --base=main"],
+        "npx nx run-many -t lint test",
+      ],
+      [
+        UV,
+        ["uv run --group style ruff check", "coverage run -m pytest -k quick"],
+        "uv run --locked --group style ruff check && uv run --locked python -m pytest -k quick",
+      ],
+      [
+        { "Cargo.toml": "[workspace]" },
+        ["cargo nextest run -p core --lib"],
+        "cargo test -p core --lib",
+      ],
+      [GO, ["go test -v ./pkg/..."], "go test ./pkg/..."],
+      [
+        GO,
+        ["go test ./db", "for p in a b; do\n go test ./$p\ndone"],
+        "go test ./db && go test ./...",
+      ],
+      [
+        { "CMakeLists.txt": "project(a)" },
+        ["cd out && cmake .. -DA_TESTS=ON -DA_GUI=ON", "ctest -LE slow"],
+        "cmake -S . -B build -DA_TESTS=ON && cmake --build build && (cd build && ctest --output-on-failure --no-tests=error -LE slow)",
+      ],
+    ]
+  ) assert.equal((await plan(files, job(steps))).verify, check);
+});
+
+test("a task is left out for what it reaches", async () => {
+  for (
+    const [body, reason] of [
+      ["docker run linter", "it needs services"],
+      ["git push origin pages", "it publishes something"],
+      ["sudo apt-get update", "it needs root"],
+      ["gofmt -w .", "it rewrites files"],
+    ]
+  ) {
+    const files = { ...GO, Makefile: "lint: a\na:\n\t$(MAKE) b\nb: lint\n\t./b.sh", "b.sh": body };
+    const { verify, leftOut } = await plan(files, job(["make lint"]));
+    assert.deepEqual([verify, leftOut[0].reason], ["go test ./...", reason]);
+  }
+});
+
+test("a task that may test something else does not replace the usual tests", async () => {
+  const files = { ...GO, Makefile: "test-docs:\n\t./links" };
+  assert.equal(
+    (await plan(files, job(["make test-docs"]))).verify,
+    "make test-docs && go test ./...",
+  );
+});
+
+test("the packages that a task uses are installed", async () => {
+  const files = { ...GO, Makefile: "lint:\n\tcd web && npx eslint", "web/package.json": "{}" };
+  assert.match(
+    (await plan(files, job(["make lint"]))).settings.setup.run,
+    /^\(cd web && npm install/,
+  );
+});
+
+test("a command without its preparation is required, but gets no variables", async () => {
+  const { verify, checks } = await plan(
+    NODE,
+    job(["cp a b", "npm run lint", "npm test"], { env: { FROM: "b" } }),
+  );
+  assert.equal(verify, "npm run lint && npm test");
+  assert.deepEqual(checks[0].commands[0].skippedSteps, ["cp a b"]);
+});
+
+test("the plain job wins over its variants, wherever it is", async () => {
+  const jobs = [
+    job(["npm test"], { env: { TZ: "UTC", LEGACY: 1 } }),
+    job(["tar xf built.tar", "npm test -- --built"]),
+    job(["npm run coverage"]),
+    job(["npm test"], { env: { TZ: "UTC" } }),
+  ];
+  for (const order of [jobs, jobs.toReversed()]) {
+    assert.equal((await plan(NODE, ...order)).verify, "(export TZ=UTC && npm test)");
+  }
+});
+
+test("a matrix of tasks counts, as does a job for pushes and forks", async () => {
+  for (
+    const ci of [
+      job(["npm run ${{ matrix.task }}"], { strategy: { matrix: { task: ["test", "lint"] } } }),
+      job(["npm run lint"], {
+        if: "github.event_name == 'push' || github.event.pull_request.head.repo.fork",
+      }),
+    ]
+  ) assert.equal((await plan(NODE, ci)).verify, "npm run lint && npm test");
+});
+
+test("a script's kinds come from what it runs, and one that no CI runs is listed", async () => {
+  const files = node({ test: "tsc && node t", "test:code": "eslint .", build: "x" });
+  const { checks, leftOut } = await plan(files, job(["npm run test:code"]));
+  assert.deepEqual(checks[0].commands.map(({ kinds }) => kinds), [["lint"], ["tests", "types"]]);
+  assert.deepEqual(leftOut.map(({ step }) => step), ["npm run build"]);
+});
+
+test("handling files is no test", () => {
+  for (
+    const step of [
+      "sed -i 's/a;test/b/' tests/a",
+      "mkdir tests",
+      "pnpm add -D vitest",
+      "coverage xml",
+    ]
+  ) {
+    assert.deepEqual(kindsOfStep(step), [], step);
+  }
+  assert.deepEqual(kindsOfStep("uv run tox -e typing"), ["types"]);
+});
