@@ -11,6 +11,8 @@ export interface Layout {
 
 export const DEFAULT_LAYOUT: Layout = { usesTabs: false, indentWidth: 2, lineWidth: 80 };
 
+/** Prettier, Biome and Deno use the default. */
+const OXFMT_LINE_WIDTH = 100;
 const FORMATTER_FILE =
   /^(\.prettierrc|prettier\.config\.|\.oxfmtrc\.|\.?(biome|dprint|deno)\.json)/;
 /** npm keeps the last of these as it finds it, so it says the least. */
@@ -28,11 +30,14 @@ export function layoutOf(project: Project, path: string): Layout {
   const sample = /^(\t| {1,8})(?=")/m.exec(samples.join("\n"))?.[0] ?? "  ";
   const style = setting("useTabs|indentStyle|indent_style", "\\w+");
   const width = setting("tabWidth|indentWidth|indent_size|tab_width", "[1-8]");
+  const usualWidth = project.read("package.json").includes('"oxfmt":')
+    ? OXFMT_LINE_WIDTH
+    : DEFAULT_LAYOUT.lineWidth;
   return {
     usesTabs: style === undefined ? sample === "\t" : style === "true" || style === "tab",
     indentWidth: Number(width ?? (sample === "\t" ? DEFAULT_LAYOUT.indentWidth : sample.length)),
     lineWidth: Number(
-      setting("printWidth|lineWidth|max_line_length", "\\d+") ?? DEFAULT_LAYOUT.lineWidth,
+      setting("printWidth|lineWidth|max_line_length", "\\d+") ?? usualWidth,
     ),
   };
 }

@@ -54,6 +54,7 @@ test("the files follow the project's layout", async () => {
         ".editorconfig":
           "[*]\nindent_size = 8\n[*.{json,yml}]\nindent_size = 4\n[Makefile]\nindent_style = tab",
       }, { tabWidth: 4 }],
+      [{ "package.json": '{"devDependencies":{"oxfmt":"1"}}' }, { printWidth: 100 }],
       [{ "biome.json": '{\n\t"linter": {}\n}' }, { useTabs: true }],
     ]
   ) {

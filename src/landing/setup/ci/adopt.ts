@@ -194,7 +194,7 @@ function leaveOutUnknown(
     const kinds: Kind[] = NAMED_BY_MATRIX.test(line) ? ["other"] : kindsOfStep(line);
     job.leftOut.push({ source: job.source, step: fromTop(folder, line), reason, kinds });
   }
-  const isVerdictOnly = /\b(audit|diff)\b/.test(text) ||
+  const isVerdictOnly = /\b(audit|diff|ls)\b/.test(text) ||
     kindsOfStep(text).some((kind) => kind !== "build");
   const prepares = STARTS_SERVICES.test(text) || !isVerdictOnly && !ADJUSTS.test(text);
   if (!prepares || step.optional === OPTIONAL.otherSystem) return;

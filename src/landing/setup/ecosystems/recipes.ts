@@ -62,7 +62,9 @@ export function expandRecipes(files: Project, command: string): string {
   const recipes = new Map([...RECIPE_FILES.keys()].map((name) => [name, recipesOf(files, name)]));
   const texts = new Set([command]);
   const add = (text: string = "") =>
-    texts.add(text.replace(/(^|\s)#.*|\b(echo|printf|cp|mv|chmod) ("[^"\n]*"|[^&;|\n])*/gm, ""));
+    texts.add(
+      text.replace(/(^|\s)#.*|\[ -\w \S+|\b(echo|printf|cp|mv|chmod) ("[^"\n]*"|[^&;|\n])*/gm, ""),
+    );
   for (const text of texts) {
     for (const [, program, operands] of text.matchAll(/\b(make|just|task) ([^&;|\n]*)/g)) {
       for (const name of operands!.split(/[\s,()[\]]+/)) add(recipes.get(program!)!.get(name));
