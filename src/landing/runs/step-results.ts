@@ -7,6 +7,7 @@ import type { StepResult } from "./step-schema.ts";
 
 /** The summary of `node --test` has this many lines, and begins with the number of tests. */
 const LAST_LINES = 8;
+const MIN_COLUMNS = 5;
 const MAX_LINE_BYTES = 240;
 
 export interface StepRecorder {
@@ -35,6 +36,9 @@ export function recordStep({ command, isSetup = false }: Step, redact: Redact): 
 function lastLines(output: string): string {
   // A progress bar redraws its line after a carriage return.
   const lines = output.split("\n").map((line) => line.trimEnd().split("\r").at(-1)!);
-  return lines.filter((line) => line !== "").slice(-LAST_LINES)
+  const written = lines.filter((line) => line !== "");
+  // A table of coverage follows the number of tests, and would hide it.
+  const outsideTables = written.filter((line) => line.split("|").length < MIN_COLUMNS);
+  return (outsideTables.length > 0 ? outsideTables : written).slice(-LAST_LINES)
     .map((line) => clip(line, MAX_LINE_BYTES)).join("\n");
 }

@@ -38,7 +38,7 @@ export const kindOfName = (name: string): CheckKind | undefined =>
 
 /** Commands that handle files, text or packages, whatever their operands are called. */
 const HOUSEKEEPING =
-  /^(#|(sudo|curl|wget|mkdir|cd|cp|mv|rm|ln|ls|chmod|touch|echo|printf|cat|tar|sed|awk|grep|jq|git|gh|test|export|set|which|command|case|for|\[+) )|[ /](install|add|i|get|setup|sync|upload|download|pull|report|erase|combine|merge|xml|html|export|==?|--version) /;
+  /^(#|(sudo|curl|wget|mkdir|cd|cp|mv|rm|ln|ls|find|chmod|touch|echo|printf|cat|tar|sed|awk|grep|jq|git|gh|test|export|set|which|command|case|for|\[+) )|[ /](install|add|i|get|setup|sync|upload|download|pull|report|erase|combine|merge|xml|html|export|==?|--version) /;
 const RUNS_TASKS = /^(npm|pnpm|yarn|bun|deno task|run-[sp]|npm-run-all|turbo|nx|make|just|task) /;
 
 /** The simple commands of a script, without assignments and keywords. Each ends with a space. */
