@@ -123,10 +123,6 @@ story("every clone finds a git revert that the files hide", async ({ ada, ben, s
     if (enter !== none) await ben(`${enter}; ${job}`, 1);
   }
   assert.equal(await ben(`${shallow}; git rev-list --count origin/main`), "1\n");
-
-  const next = container("next", url);
-  const [, steps] = /land it again, run\s+(.*)/.exec(await ben(`${next}; agentq wait 0`, 1));
-  assert.match(await ben(`${next}; ${steps}`, 1), /Merge conflict in list/);
 });
 
 story("code that has moved is not called reverted", async ({ ada }) => {
@@ -135,3 +131,21 @@ story("code that has moved is not called reverted", async ({ ada }) => {
   assert.match(text, /undone or moved/);
   assert.doesNotMatch(text, /reverted/);
 });
+
+for (const [variable, flag] of [["", "--key job"], ["job", ""]]) {
+  story(`the steps after a hidden revert land it, with ${flag || "AGENTQ_KEY"}`, async (world) => {
+    const { ada, ben, server } = world;
+    const job = `sed -i s/^5$/five/ list; agentq submit -m Five ${flag}`;
+    const keyed = `export AGENTQ_KEY=${variable}`;
+    await ada(`${keyed}; seq 9 > list; save List; git push -q; ${job}; ${GIT_REVERT}
+      sed -i s/^6$/six/ list; save Six; git push -q`);
+    const enter = `${container("job", `${server.url}/origin.git`)}; ${keyed}`;
+    const [, steps, submit] = /land it again, run\s+(.* && (.*))/.exec(
+      await ben(`${enter}; ${job}`, 1),
+    );
+    assert.match(await ben(`${enter}; ${steps}`, 1), /Merge conflict in list/);
+    await ben(`${enter}; git checkout -q --ours list; sed -i s/^5$/five/ list
+      git commit -qa --no-edit; ${submit}; agentq wait --key job`);
+    assert.match(await ada("git pull -q; cat list"), /five\nsix/);
+  });
+}

@@ -1,4 +1,5 @@
 /** A result says what happened at the time. This finds out whether a landing still stands. */
+import process from "node:process";
 import { isAgentqError } from "../../../errors.ts";
 import { parseIdentity } from "../../../git/objects/identity.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
@@ -172,14 +173,16 @@ async function undoneInHistory(
   const ticket = await ticketOf(context, session, commit, landed);
   const isExact = await reading((objects) => undoesOnly(objects, revert, before, landed));
   const [from, to, undo] = [before, landed, commit].map((oid) => oid.slice(0, 12));
-  let steps = [spell("sync"), `git revert --no-edit ${undo}`, spell("submit")];
+  // With the job's key, that submit would only report the undone task again.
+  const submit = (process.env.AGENTQ_KEY ? "AGENTQ_KEY= " : "") + spell("submit", { key: null });
+  let steps = [spell("sync"), `git revert --no-edit ${undo}`, submit];
   if (!isExact) {
     // Reverting that commit would also undo its other changes.
     steps = [
       spell("sync"),
       `git diff-tree -p --binary ${from} ${to} | git -C "$(git rev-parse --show-toplevel)" apply --3way`,
       `git commit -m "Land ${to} again"`,
-      spell("submit"),
+      submit,
     ];
   } else if (ticket !== null && revert.isByAgentq) steps = [spell("revert", ticket)];
   if (steps.length > 1 && clone?.shallow.size && !clone.objects.has(before)) {
