@@ -40,6 +40,7 @@ export const kindOfName = (name: string): CheckKind | undefined =>
 const HOUSEKEEPING =
   /^(#|(sudo|curl|wget|mkdir|cd|cp|mv|rm|ln|ls|chmod|touch|echo|printf|cat|tar|sed|awk|grep|jq|git|gh|test|export|set|which|command|case|for|\[+) )|[ /](install|add|i|get|setup|sync|upload|download|pull|report|erase|combine|merge|xml|html|export|==?|--version) /;
 const RUNS_TASKS = /^(npm|pnpm|yarn|bun|deno task|run-[sp]|npm-run-all|turbo|nx|make|just|task) /;
+const CALLS_USUAL_TASK = /\b(?:run|pnpm|yarn|make|just|task) +(lint|typecheck|build)(?!\S)/g;
 
 /** The simple commands of a script, without assignments and keywords. Each ends with a space. */
 const commandsIn = (script: string): string[] =>
@@ -67,11 +68,12 @@ export const runsOnlyTools = (script: string): boolean =>
 /** What a task does. One called `test:code` may only lint. @param script the text of all that it runs */
 export function kindsOfTask(name: string, script: string): CheckKind[] {
   const tools = kindsOfTools(script);
+  const calls = [...script.matchAll(CALLS_USUAL_TASK)].map(([, task]) => kindOfName(task!));
   const named = kindOfName(name);
   // A build may format what it generates, which checks nothing.
   if (named === "build") return inOrder([named, ...tools.filter((kind) => kind !== "lint")]);
   const isExplained = runsOnlyTools(script) && !/^tests?$/.test(name) && tools[0] !== "build";
-  return isExplained ? tools : inOrder([named, ...tools]);
+  return isExplained ? tools : inOrder([named, ...tools, ...calls]);
 }
 
 /** What a step appears to do, if `init` cannot look into it. */

@@ -165,6 +165,8 @@ test("a script's kinds come from what it runs, and one that no CI runs is listed
   const { checks, leftOut } = await plan(files, job(["npm run test:code"]));
   assert.deepEqual(checks[0].commands.map(({ kinds }) => kinds), [["lint"], ["tests", "types"]]);
   assert.deepEqual(leftOut.map(({ step }) => step), ["npm run build"]);
+  const building = node({ pretest: "npm run build", test: "node t", build: "x" });
+  assert.deepEqual((await plan(building, job(["npm test"]))).leftOut, []);
 });
 
 test("handling files is no test", () => {

@@ -93,5 +93,6 @@ export function scriptHazard(name: string, purpose: Purpose, text: string): Unus
   if (/\b(db|database|migrations?)\b/.test(name)) return NEEDS_SERVICES;
   if (purpose === "test" && SYSTEM_TESTS.test(name)) return NEEDS_SERVICES;
   // A build may format what it generates, and tests that follow a formatter still give a verdict.
-  return purpose === "lint" && REWRITING.test(text) ? REWRITES : null;
+  const isLint = purpose === "lint" || purpose === "build" && purposeOf(name) === "lint";
+  return isLint && REWRITING.test(text) ? REWRITES : null;
 }
