@@ -67,6 +67,61 @@ export const IN_PROCESS: readonly string[] = [
   "e2e/stacks/",
   "e2e/submit/",
   "e2e/working-copy/",
+  // The other files of these folders test what belongs to a process: its death, signals, streams, limits, connections,
+  // caches and remembered secrets. Or they have too few commands to pay for loading the source.
+  "e2e/agents/instructions.",
+  "e2e/agents/worktrees.",
+  "e2e/checks/check-submodules.",
+  "e2e/checks/checkouts.",
+  "e2e/checks/lost-checks.",
+  "e2e/checks/sparse-index.",
+  "e2e/cli/clones.",
+  "e2e/doctor/doctor-landing.",
+  "e2e/doctor/doctor-refs.",
+  "e2e/lander/control.",
+  "e2e/lander/deleted-chains.",
+  "e2e/lander/halfstates.",
+  "e2e/lander/hostile-chains.",
+  "e2e/lander/interop.",
+  "e2e/lander/lost-branch.",
+  "e2e/lander/outside.",
+  "e2e/lander/partial-filter.",
+  "e2e/origins/gitfile-origin.",
+  "e2e/origins/hooks.",
+  "e2e/origins/hosted.",
+  "e2e/origins/origin-settings.",
+  "e2e/origins/sha256.",
+  "e2e/outbox/carried-along.",
+  "e2e/outbox/flush-restricted.",
+  "e2e/outbox/kept.",
+  "e2e/outbox/kept-records.",
+  "e2e/outbox/kept-survives-gc.",
+  "e2e/outbox/kept-twice.",
+  "e2e/outbox/submissions.",
+  "e2e/setup/direct-pushes.",
+  "e2e/setup/upgrade.",
+];
+
+/** These test kills, lost answers and traffic. They run again on origins that have the `agentq.json` of `init`. */
+export const WITH_INIT_SETTINGS: readonly string[] = [
+  "e2e/lander/killed.",
+  "e2e/lander/lostanswer.",
+  "e2e/lander/shallow-costs.",
+  "e2e/origins/old-protocol-costs.",
+  "e2e/origins/wire-costs.",
+  "e2e/outbox/drop-unanswered.",
+  "e2e/outbox/kept-for-head.",
+  "e2e/outbox/kept-held-by-another.",
+  "e2e/outbox/told.",
+];
+
+/** These do so only at full size. */
+export const LONG_WITH_INIT_SETTINGS: readonly string[] = [
+  "e2e/lander/fetched-once.",
+  "e2e/lander/killed-leftovers.",
+  "e2e/outbox/kept-again.",
+  "e2e/outbox/kept-in-order.",
+  "e2e/outbox/shared-push.",
 ];
 
 /** These run on a real disk, where a sync takes time and inode numbers are used again. */
@@ -175,6 +230,8 @@ export interface PlannedTest {
   readonly inProcess: boolean;
   /** Such as `2/8`. See `shard` in tests/helpers/size.ts. */
   readonly shard?: string;
+  /** See tests/e2e/harness/settings.ts. */
+  readonly settings?: "init";
   readonly program?: CondaProgram;
   /** conda-forge's git takes the place of the one on PATH. */
   readonly newestGit?: boolean;
@@ -230,6 +287,9 @@ function runsOf(file: string, scope: Selection["scope"]): PlannedTest[] {
   const runs = [plain];
   // The simulated systems run the binary, so the runtime of their tests does not matter.
   if (isIn(UNDER_DENO) && !isIn(["platform/simulated/"])) runs.push({ ...plain, runtime: "deno" });
+  if (isIn(WITH_INIT_SETTINGS) || scope === "long" && isIn(LONG_WITH_INIT_SETTINGS)) {
+    runs.push({ ...plain, settings: "init" });
+  }
   if (scope === "quick") return runs;
 
   const long = scope === "long";

@@ -53,6 +53,8 @@ export interface ObjectReader {
   readonly format?: ObjectFormat | undefined;
   read(oid: Oid): RawObject;
   has(oid: Oid): boolean;
+  /** The ids for which `has` is false. It is much faster if there are many. */
+  lacking?(oids: readonly Oid[]): Oid[];
   /** The type and size in bytes. It inflates only the header. */
   stat(oid: Oid): { type: ObjectType; size: number };
 }
@@ -114,6 +116,8 @@ export interface FetchOptions {
   refetch?: boolean;
   /** Limits the history. The shallow boundary is not recorded, so use it only for a temporary store or one with a `depth`. */
   depth?: number | undefined;
+  /** The wants are commits, whose history is fetched down to `depth` even if they are present themselves. */
+  deepen?: boolean;
   signal?: AbortSignal;
 }
 
@@ -199,8 +203,11 @@ export interface Origin {
    * asked again after a push.
    */
   shallow?(signal?: AbortSignal): Promise<readonly Oid[]>;
-  /** The user name and password that the HTTP server accepts for a push, or null if none is used. */
-  login?(signal?: AbortSignal): Promise<Login | null>;
+  /**
+   * The user name and password that the HTTP server accepts for a push, or null if none is used. With `fresh`, the
+   * server is asked again, which replaces an expired token.
+   */
+  login?(signal?: AbortSignal, options?: { readonly fresh?: boolean }): Promise<Login | null>;
   /** Direct access to the objects of an origin on disk, else null. */
   objects(): ObjectReader | null;
   /** Fetches `wants` and everything they reach that `into` lacks. */
