@@ -7,6 +7,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
 import { parse } from "yaml";
+import { projectIn } from "../../../src/landing/setup/work-tree-project.ts";
 import { landerWorkflow } from "../../../src/landing/setup/workflow.ts";
 import manifest from "../../../package.json" with { type: "json" };
 import { commit, git, makeRepo, tempDir, write } from "../../helpers/git.ts";
@@ -200,7 +201,8 @@ scenario("the lander's workflow installs from a git URL without npm's global fol
     "run.sh": "#!/bin/sh\necho installed\n",
   });
   const options = { host: "github", queueArguments: [], needsApproval: false };
-  const { steps } = parse(landerWorkflow({}, options).content).jobs.land;
+  const project = projectIn(tempDir(), () => false);
+  const { steps } = parse(landerWorkflow(project, options).content).jobs.land;
   const { run, env } = steps.find(({ name }) => name === "Install agentq");
   const [prefix, TMPDIR] = [tempDir(), tempDir()];
   const GITHUB_PATH = join(TMPDIR, "path");
