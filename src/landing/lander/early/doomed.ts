@@ -30,6 +30,8 @@ export interface QueueState {
 }
 
 const isUrgent = ({ message }: TicketEntry): boolean => message.agentq?.urgent === true;
+const isResolution = ({ message }: TicketEntry): boolean =>
+  message.agentq?.after?.some(({ original }) => original !== undefined) === true;
 /** Until a repair has landed, the tickets above it also hold the cancelled ticket that it replaces. */
 const isBlocked = ({ reason }: Refusal): boolean =>
   reason === REASONS.blocked || reason === REASONS.holdsCancelled;
@@ -70,8 +72,14 @@ export async function findDoomed(session: Session, state: QueueState): Promise<D
     // The host's rules come first for a pull request, and only the lock holder talks to the host.
     if (ticket.message.agentq?.pr !== undefined) continue;
     if (isBlocked(refusal) && waiting.some((other) => mayUnblock(other, ticket))) continue;
-    const refused = await refusalsIn(spare, state, await stackOf(ticket), signal);
+    const stack = await stackOf(ticket);
+    const refused = await refusalsIn(spare, state, stack, signal);
     const alone = refused.find((one) => one.ticket === ticket);
+    // A repair merges the branch. Until the resolution below is on it, the agent would resolve that conflict again.
+    const awaitsResolution = stack.some((other) =>
+      isResolution(other) && !refused.some((one) => one.ticket === other)
+    );
+    if (alone?.refusal.reason === REASONS.merge && awaitsResolution) continue;
     // The work below it may still land, after a revert or by another ticket of its task.
     if (alone && (!isBlocked(alone.refusal) || isBlocked(refusal))) doomed.push(alone);
   }
