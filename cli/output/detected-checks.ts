@@ -1,7 +1,7 @@
 /** What `init` says about tests, lint, types and build: required, left out and why, or not found. */
 import { spell } from "../../src/advice/spell.ts";
 import type { InitDocument } from "../../src/landing/client/schemas.ts";
-import { KINDS } from "../../src/landing/setup/kinds.ts";
+import { KINDS } from "../../src/landing/client/presentation.ts";
 import { escapeLine } from "./escape.ts";
 
 /** How many left-out steps of one kind are named. */

@@ -58,7 +58,7 @@ export function describeResult(
 ): string {
   const { ticket, candidate, warnings = [], flaky = [], skipped = [], blame } = result;
   const task = isTerminal && result.number !== undefined ? `Task ${result.number}` : null;
-  const target = result.branch ? [`This task is for the branch ${result.branch}.`] : [];
+  const target = result.branch ? [`This task is for ${result.branch}.`] : [];
   const notes = [
     ...target,
     ...result.repairedBy ? [`${result.repairedBy} has repaired this task.`] : [],

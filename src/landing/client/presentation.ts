@@ -23,3 +23,4 @@ export { reusedPassIn, splitConflicts, splitReport } from "../chain/report-parse
 export type { ConflictCause, ExplainedConflict } from "../result-schema.ts";
 export { quoteTitle } from "../tasks/naming.ts";
 export { taskOrTicketName } from "../chain/task-names.ts";
+export { KINDS } from "../setup/kinds.ts";
