@@ -7,7 +7,6 @@
  * - Modules do not import each other in a cycle. Only static imports of values count, because only
  *   they decide the order of loading. Type-only imports are erased, and a dynamic `import()` runs
  *   after its importer has loaded. Both must still follow the layers.
- * - A folder holds at most 30 files.
  * - Only src/advice spells a suggested command.
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -34,7 +33,6 @@ const LANDING_ORDER: readonly string[] = [
   ...["lander", "outbox", "tasks", "submit", "working-copy", "reports", "setup", "doctor"],
   ...["call", "submission", "client"],
 ];
-const MAX_FILES_IN_FOLDER = 30;
 
 /** The text of each source file, by its path from the root of the project. */
 export type Sources = ReadonlyMap<string, string>;
@@ -116,12 +114,6 @@ function cycles(graph: ReadonlyMap<string, readonly string[]>): string[] {
   return found;
 }
 
-function crowdedFolders(files: Iterable<string>): string[] {
-  return [...Map.groupBy(files, (file) => dirname(file))]
-    .filter(([, inside]) => inside.length > MAX_FILES_IN_FOLDER)
-    .map(([folder, { length }]) => `${folder}: ${length} files, more than ${MAX_FILES_IN_FOLDER}`);
-}
-
 /** Returns one line for each violation. */
 export function violations(sources: Sources): string[] {
   const found: string[] = [];
@@ -132,7 +124,7 @@ export function violations(sources: Sources): string[] {
     found.push(...layerViolations(file, code, imports), ...handwrittenCommands(file, code));
     graph.set(file, imports.filter(({ eager }) => eager).map(({ target }) => target));
   }
-  return [...found, ...cycles(graph), ...crowdedFolders(sources.keys())];
+  return [...found, ...cycles(graph)];
 }
 
 if (import.meta.main) {

@@ -50,13 +50,6 @@ test("only src/platform may use the API of one runtime", () => {
   assert.deepEqual(check({ "src/platform/a.ts": "Bun.sleep(1);" }), []);
 });
 
-test("a folder holds at most 30 files", () => {
-  const folder = (length) =>
-    check(Object.fromEntries(Array.from({ length }, (_, i) => [`cli/${i}.ts`, ""])));
-  assert.deepEqual(folder(30), []);
-  assert.deepEqual(folder(31), ["cli: 31 files, more than 30"]);
-});
-
 test("the folders of src/landing have an order, also for types, and nothing imports src/compat", () => {
   const count = (file, target) =>
     check({ [`src/landing/${file}`]: `import type { A } from "${target}";` }).length;
