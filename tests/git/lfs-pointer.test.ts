@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { lfsPointer } from "../../src/git/objects/lfs-pointer.ts";
+import { isLfsPointer, lfsPointer } from "../../src/git/objects/lfs-pointer.ts";
 import { overlay } from "../../src/merge/overlay.ts";
 
 const sha256 = "ab".repeat(32);
@@ -29,6 +29,13 @@ test("pointers are read as git-lfs reads them", () => {
     const { status } = spawnSync("git-lfs", ["pointer", "--check", "--stdin"], { input: text });
     const found = lfsPointer(db, db.write("blob", new TextEncoder().encode(text)));
     const original = text.includes("ext-0") && { original: sha256 };
+    assert.equal(isLfsPointer(new TextEncoder().encode(text)), status === 0, text);
     assert.deepEqual(found, status === 0 ? { sha256, size: 12, ...original } : null, text);
   }
+});
+
+test("a pointer with conflict markers is text, so that the gate finds them", () => {
+  const [version, ...rest] = USUAL.split(/(?<=\n)/);
+  const marked = [version, "<<<<<<< ours\n", ...rest, "=======\n", ...rest, ">>>>>>> theirs\n"];
+  assert.equal(isLfsPointer(new TextEncoder().encode(marked.join(""))), false);
 });

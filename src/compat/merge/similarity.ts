@@ -4,7 +4,7 @@ import { SIMILAR } from "../../merge/tree/similar-pairs.ts";
 import { similarityOf } from "../../merge/tree/similarity.ts";
 import type { FileSpec } from "./rename-state.ts";
 
-export { looksBinary as hasNul } from "../../merge/tree/content.ts";
+export { hasNul } from "../../merge/tree/content.ts";
 
 /** Scores are percentages. */
 export const FULL_SCORE = 100;

@@ -3,6 +3,7 @@
  * line next to it, so the entry of a reverted ticket would stay in a changelog. A revert merges such files line by line.
  */
 import { Buffer } from "node:buffer";
+import { isLfsPointer } from "../../git/objects/lfs-pointer.ts";
 import { advice } from "../../advice/text.ts";
 import { command } from "../../advice/command.ts";
 import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
@@ -61,6 +62,7 @@ export function mergeLineByLine(
 ): Uint8Array | null {
   const versions = [base, branch, revert];
   if (versions.some((data) => data.length > MAX_TEXT_BYTES || data.includes(0))) return null;
+  if (versions.some(isLfsPointer)) return null;
   // A last line must not count as changed because another was added after it.
   const texts = versions.map((data) =>
     splitLines(lacksFinalNewline(data) ? Buffer.concat([data, Buffer.from("\n")]) : data)

@@ -35,15 +35,7 @@ export function describeConflicts(
     });
   const more = Math.max(conflicts.length, items.length) - MAX_CONFLICTS;
   const generated = regenerationAdvice(paths, generatorOf);
-  const resolve = conflicts.length === 0
-    ? "Move the new files to where they belong"
-    : paths.every((path) => generatorOf?.(path))
-    ? "Leave the files as they are"
-    : paths.every((path) => isLockFile(path) || generatorOf?.(path))
-    ? "Regenerate the files that still have conflicts"
-    : conflicts.some(({ type }) => type.includes("delete"))
-    ? "Keep or delete each file that one side deleted, combine both sides' changes in any others"
-    : "Edit the files to keep both sides' changes";
+  const resolve = howToResolve(conflicts, generatorOf);
   return text([
     `The candidate ${short(theirs)} conflicts with the branch at ${short(ours)}:`,
     ...items.slice(0, MAX_CONFLICTS).map((item) => `  ${item}`),
@@ -55,6 +47,25 @@ export function describeConflicts(
       }`,
     ],
   ]);
+}
+
+function howToResolve(conflicts: MergeResult["conflicts"], generatorOf?: GeneratorLookup): string {
+  if (conflicts.length === 0) return "Move the new files to where they belong";
+  if (conflicts.every(({ path }) => generatorOf?.(path))) return "Leave the files as they are";
+  if (conflicts.every(({ path }) => isLockFile(path) || generatorOf?.(path))) {
+    return "Regenerate the files that still have conflicts";
+  }
+  const binary = conflicts.filter(({ type }) => type === "binary");
+  const replace = "each binary file with the right version";
+  if (binary.length === conflicts.length) return `Replace ${replace}`;
+  const others = "combine both sides' changes in any others";
+  if (conflicts.some(({ type }) => type.includes("delete"))) {
+    const rest = binary.length > 0 ? `replace ${replace}, ${others}` : others;
+    return `Keep or delete each file that one side deleted, ${rest}`;
+  }
+  return binary.length > 0
+    ? `Replace ${replace}, ${others}`
+    : "Edit the files to keep both sides' changes";
 }
 
 /** How to resolve the generated files among the conflicted `paths`. Null if there are none. */

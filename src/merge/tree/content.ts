@@ -1,5 +1,6 @@
 /** The one place where the content of a file that both sides changed is merged. */
 import { AgentqError } from "../../errors.ts";
+import { isLfsPointer } from "../../git/objects/lfs-pointer.ts";
 import type { Attributes } from "../../git/paths/attributes.ts";
 import { pathText } from "../state.ts";
 import { awaited, type Steps } from "../steps.ts";
@@ -98,6 +99,11 @@ export function markerSizeOf(attributes: Attributes | undefined): number {
 }
 
 /** Whether there is a NUL byte near the start. */
-export function looksBinary(data: Uint8Array): boolean {
+export function hasNul(data: Uint8Array): boolean {
   return data.subarray(0, SNIFFED_BYTES).includes(0);
+}
+
+/** Whether a blob means something only as a whole. The lines of a Git LFS pointer cannot be combined or compared. */
+export function looksBinary(data: Uint8Array): boolean {
+  return hasNul(data) || isLfsPointer(data);
 }
