@@ -5,6 +5,7 @@
  *
  *   table    five fleets in virtual time, where 80% of the bad tickets also fail alone
  *   half     the same, where half of them do
+ *   early    those with bad tickets, and 20 agents on one machine, where a bad ticket fails after 2% or 30% of a check
  *   broken   the time from a push that breaks the branch to its landed repair
  *   conflict how long conflicting tasks take, and how many tries they need
  *   retries  the waits of 20 agents on one machine, or of --agents N, and the good tickets refused, over all seeds
@@ -157,6 +158,7 @@ async function measureRetries(): Promise<void> {
     "Median wait (V)": mean("median").toFixed(2),
     "Mean wait (V)": mean("mean").toFixed(2),
     "Of each seed": samples.map((one) => one.mean.toFixed(1)).join(" "),
+    [COLUMNS.pushes]: mean("pushes").toFixed(1),
     [COLUMNS.runs]: mean("runs").toFixed(2),
     [COLUMNS.refused]: mean("refused").toFixed(3),
   });
@@ -204,6 +206,14 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
   async half() {
     for (const workload of TABLE.filter(({ agents, bad }) => agents >= 30 && bad > 0)) {
       await measure({ ...workload, failAlone: 0.5 }, ", half fail alone");
+    }
+  },
+  async early() {
+    const fleets = TABLE.filter(({ bad }) => bad > 0);
+    for (const failsAfter of [0.02, 0.3]) {
+      const note = `, failing after ${failsAfter} V`;
+      for (const workload of fleets) await measure({ ...workload, failsAfter }, note);
+      await measure({ ...fleets[0]!, failsAfter, layout: "one machine" }, `${note}, one machine`);
     }
   },
   async broken() {

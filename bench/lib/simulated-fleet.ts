@@ -112,6 +112,8 @@ export async function createSimulation(
     }, ({ oid }, tip) => oid + tip),
     mergedCommit: memoize(plain.mergedCommit, ({ oid }, tip) => oid + tip),
   };
+  const isBad = (files: readonly string[], alone?: boolean): boolean =>
+    failsRequired(files) || !alone && hasHiddenFault(files);
   const machines = Array.from(
     { length: layout === "one machine" ? 1 : workload.agents },
     (_, agent) =>
@@ -119,7 +121,9 @@ export async function createSimulation(
         runMs: workload.checkMs,
         flaky: workload.flaky,
         hasCaches: true,
-        fails: (files, { alone }) => !alone && hasHiddenFault(files),
+        fails: (files, { alone }) => isBad(files, alone),
+        lasts: (files, { alone }) =>
+          workload.checkMs * (isBad(files, alone) ? workload.failsAfter ?? 1 : 1),
         names: failingTests,
         onStart({ subject }) {
           const same = machines.flatMap(({ runs }) => runs)

@@ -16,6 +16,8 @@ export interface Workload {
   /** The share of tickets that fail the check, and the share of those that also fail alone. */
   readonly bad: number;
   readonly failAlone: number;
+  /** The share of a check that a bad ticket's run takes. Default: all of it. */
+  readonly failsAfter?: number;
   /** The share of runs that fail at random. */
   readonly flaky: number;
   /** How many tickets are measured. They follow a warm-up of as many tickets as there are agents. */

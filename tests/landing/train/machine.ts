@@ -50,6 +50,7 @@ export const ownCheck = (ticket) => ticket.message.verify_cmd;
  *   until the caches are dropped), "killed" (runs are interrupted) or null. A test may change it later.
  * @param options.fails receives the files and the subject of a run, and makes the required check fail by returning true
  * @param options.names receives the same, and returns the tests that a failed run names
+ * @param options.lasts receives the same, and may return how long this run takes
  * @param options.onRun receives every finished run
  */
 export function createMachine(name, world, objects, settings, options = {}) {
@@ -154,7 +155,8 @@ export function createMachine(name, world, objects, settings, options = {}) {
         };
         runs.push(run);
         options.onStart?.(run);
-        void clock.sleep(options.runMs ?? RUN_MS).then(() => {
+        const ms = options.lasts?.(objects.files(subject.commit), subject);
+        void clock.sleep(ms ?? options.runMs ?? RUN_MS).then(() => {
           if (!runs.includes(run) || run.outcome) return;
           run.outcome = execute(request);
           wake();
