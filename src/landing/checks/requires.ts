@@ -118,6 +118,8 @@ const FEATURES = {
   checkedBranches: "0.9",
   /** The number of another clone's task belongs to the branch that the worktree was started on. */
   numbersOfLine: "0.9",
+  /** `status --key` and `wait --key` do not fall back from the worktree's branch to the default one. */
+  keysOfLine: "0.9",
   /** Several `-m` are the paragraphs of one message. */
   messageParagraphs: "0.9",
   /** `reopen --next` leaves a revert that conflicts to a person. */

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
+import { git } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
 import { container, requiring } from "./steps.ts";
@@ -21,7 +22,23 @@ story("reopen --next takes a conflicting revert only below 0.9", async ({ ada, t
   assert.match(titles().at(-1), /^Revert/);
 });
 
-story("a key that the worktree's branch lacks is found on the default one", async ({ ada }) => {
+for (const release of ["0.9", "0.8"]) {
+  story(`a key answers for its own branch, which requires ${release}`, async ({ ada, origin }) => {
+    await ada(`save One one; agentq submit --key job; git checkout -qb old HEAD~
+      sed -i 's/"requires": "[0-9.]*"/"requires": "${release}"/' agentq.json
+      git commit -qam Release --allow-empty; git push -q origin old:release; git checkout -q main
+      agentq start --branch release`);
+    for (const command of ["status", "wait"]) {
+      assert.equal((await ada.json(`${command} --key job`)).error?.code, "task-unknown");
+    }
+    assert.equal((await ada.json("status --key job --branch main")).state, "landed");
+    await ada("save One one; agentq submit --key job --no-wait; agentq wait --key job");
+    assert.equal(git(origin, "show", "release:one"), "One");
+  });
+}
+
+story("below 0.9, a key is also found on the default branch", async ({ ada }) => {
+  await ada(requiring("0.8"));
   await ada(`git push -q origin main:release; save One one; agentq submit --key job
     agentq start --branch release`);
   for (const command of ["status", "wait"]) {

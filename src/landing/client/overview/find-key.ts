@@ -3,6 +3,8 @@ import { isAgentqError } from "../../../errors.ts";
 import { followLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { type LandingSession, openSession } from "../../call/session.ts";
+import { isEnabled } from "../../checks/requires.ts";
+import { requirementOf } from "../../submission/admit/requirement.ts";
 import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
 import { taskOfKey } from "./task-documents.ts";
 
@@ -14,13 +16,18 @@ export interface FoundTask {
 }
 
 /**
- * Looks on the worktree's branch, and then on the default one. The call goes on with the branch that has the key.
+ * Looks on the worktree's branch. If that and the default one both require less than 0.9, it then looks on the default
+ * one. The call goes on with the branch that has the key.
  * @throws `task-unknown`
  */
 export async function findKey(context: Call<unknown>, key: string): Promise<FoundTask> {
   async function lookUp(): Promise<FoundTask> {
     const session = await openSession(context, { cached: true });
     return { session, task: await taskOfKey(context, session, key) };
+  }
+  async function forbidsFallback(): Promise<boolean> {
+    const session = await openSession(context, { cached: true });
+    return isEnabled(await requirementOf(context, session), "keysOfLine");
   }
   const usual = context.branch;
   await followLine(context);
@@ -29,7 +36,9 @@ export async function findKey(context: Call<unknown>, key: string): Promise<Foun
     return await lookUp();
   } catch (error) {
     if (started === usual || !isAgentqError(error, "task-unknown", "branch-unknown")) throw error;
+    if (error.code === "task-unknown" && await forbidsFallback()) throw error;
     Object.assign(context, { branch: usual });
+    if (await forbidsFallback()) throw error;
     const found = await lookUp().catch((second) => {
       throw isAgentqError(second, "task-unknown") ? error : second;
     });
