@@ -58,7 +58,7 @@ export const RESULT: Descriptions = {
   "undone.why": "For somebody else's revert under `requires` 0.7: its author and message.",
   command: "After some refusals: the command to run next.",
   branch:
-    "`submit`, `wait` and `revert` add the branch, unless it is the default one. `wait --key` also adds that one in a worktree of another branch.",
+    "`submit`, `wait` and `revert` add the branch, unless it is the default one. Below `requires` 0.9, `wait --key` also adds that one in a worktree of another branch.",
   task:
     "The name of the task in the clone that submitted it, such as `t3`. Other clones use the same names.",
   number: "With `requires` 0.7: the number of the task, which is the same in every clone.",
@@ -99,6 +99,7 @@ export const RESULT: Descriptions = {
   "broken.commits.author": "Its author.",
   "broken.commits.subject": "The first line of its message.",
   "broken.commits.isMerge": "True if it has several parents.",
+  "broken.failedReverts": "Those of the commits whose revert has failed the check too.",
   "broken.asked": "Who was asked to repair the branch.",
   ...within("broken.asked", ASKED),
   "broken.dueAt":

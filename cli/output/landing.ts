@@ -138,7 +138,9 @@ export function describeResult(
           }`,
         );
       }
-      if (result.giveUp) log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
+      if (result.giveUp && result.giveUp !== result.command) {
+        log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
+      }
       const details = refusalDetails(
         withEachFileOnce({ ...result, report: body }),
         notes,

@@ -94,6 +94,8 @@ export const ticketSchema = z.looseObject({
     description: z.optional(text),
     /** The landed ticket that this one undoes. Only `revert` sets it. */
     reverts: z.optional(count),
+    /** The commit that `revert` undoes, if that may be meant to repair the branch. Later tickets need not repeat it. */
+    suspect: z.optional(oid),
     follows: z.optional(followsSchema),
     /** It was submitted under `requires` 0.7, so other clones may finish its task unasked. */
     shared: z.optional(z.boolean()),
@@ -136,6 +138,7 @@ export const breakageSchema = z.object({
   passedOn: z.optional(text),
   count,
   commits: z.array(z.object({ commit: oid, author: text, subject: text, isMerge: z.boolean() })),
+  failedReverts: z.optional(z.array(oid)),
   asked: z.object({ ticket: count, task: z.optional(text), who: text, at: number }),
   dueAt: number,
 });

@@ -80,8 +80,11 @@ export async function run(
   const conflictAdvice =
     `later changes conflict with the revert of ${nameOf(ticket)}, and no merge was started here. ` +
     spellAdvice(REVERT_ADVICE, callerFlags());
+  // A ticket has passed the checks, so only an urgent revert of one may be meant to repair the branch.
+  const suspect = typeof ticket === "string" || options.urgent ? reverted.landed : undefined;
   if (settings !== null) {
-    const first = await queueSettings(context, options, session, settings, conflictAdvice);
+    const step = { candidate: settings, suspect };
+    const first = await queueSettings(context, options, session, step, conflictAdvice);
     warnInto(context, warnings)(
       `${
         nameOf(ticket)
@@ -91,7 +94,7 @@ export async function run(
     session = await openSession(context);
   }
   const reverts = typeof ticket === "number" ? ticket : undefined;
-  const prepared = { request: { ...request, reverts }, isRepeat, session, conflictAdvice };
+  const prepared = { request: { ...request, reverts, suspect }, isRepeat, session, conflictAdvice };
   return await runSubmit(createPipeline(context, options, warnings), prepared);
 }
 
@@ -186,7 +189,7 @@ async function queueSettings(
   context: Call<ResultDocument>,
   { urgent, allowProtected }: z.output<typeof SUBMIT_OPTIONS>,
   session: LandingSession,
-  candidate: Oid,
+  { candidate, suspect }: { candidate: Oid; suspect: Oid | undefined },
   conflictAdvice: string,
 ): Promise<number | null> {
   const options = SUBMIT_OPTIONS.parse({ candidate, urgent, allowProtected, noWait: true });
@@ -194,7 +197,7 @@ async function queueSettings(
     report: { value: () => Promise.resolve(true) },
   });
   const { request } = await prepareRequest(context, options, context.progress.warn);
-  const prepared = { request, session, conflictAdvice };
+  const prepared = { request: { ...request, suspect }, session, conflictAdvice };
   return (await runSubmit(createPipeline(unreported, options), prepared)).ticket;
 }
 

@@ -127,6 +127,10 @@ async function showTicket(
     const decision = await decisionOn(queue, snapshot, result.message, context.signal);
     if (decision) document.decision = decision;
     const { stepFinder, withStep } = await import("../submission/conclude/step.ts");
+    if (document.result!.broken) {
+      const { withCurrentOffer } = await import("../submission/sharing/failed-reverts.ts");
+      document.result = await withCurrentOffer(context, session, document.result!);
+    }
     const step = await stepFinder(context, session)(document.result!, result.message);
     document.result = withStep(document.result!, step);
   }

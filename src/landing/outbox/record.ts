@@ -89,6 +89,7 @@ const recordSchema = z.object({
   unattended: flag,
   description: z.optional(z.string()),
   reverts: z.optional(count),
+  suspect: z.optional(oid),
   key: z.optional(z.string()),
   keyFreeBelow: z.optional(z.int()),
   after: z.optional(z.array(afterSchema)),

@@ -56,6 +56,7 @@ export interface SubmitRequest extends TicketFlags {
   readonly unattended?: boolean | undefined;
   readonly description?: string | undefined;
   readonly reverts?: number | undefined;
+  readonly suspect?: Oid | undefined;
   /** The unlanded tickets below the candidate, whose commits it must not land. */
   readonly after?: readonly After[] | undefined;
   /** No ticket below this number has the key. It is not part of the ticket. */
@@ -103,14 +104,18 @@ export function flagsOf(
   };
 }
 
-type Sharing = Pick<SubmitRequest, "follows" | "shared" | "unattended" | "description" | "reverts">;
+type Sharing = Pick<
+  SubmitRequest,
+  "follows" | "shared" | "unattended" | "description" | "reverts" | "suspect"
+>;
 
 /** What other clones need in order to report and finish the task. Fields that are not set are left out. */
 export const sharingOf = (
-  { follows, shared, unattended, description, reverts }: Sharing,
+  { follows, shared, unattended, description, reverts, suspect }: Sharing,
 ): Sharing => ({
   ...(description && { description }),
   ...(reverts !== undefined && { reverts }),
+  ...(suspect && { suspect }),
   ...(follows && { follows }),
   ...(shared && { shared }),
   ...(unattended && { unattended }),

@@ -26,6 +26,8 @@ export interface QueueFacts {
   readonly refusals: ReadonlyMap<string, Result>;
   /** The tasks that another worktree or clone is repairing, by name. */
   readonly taken?: ReadonlyMap<string, { readonly by: string; readonly until: number }>;
+  /** The names of the reverts that have not repaired the branch. */
+  readonly failedReverts?: ReadonlySet<string>;
   readonly tip: Oid | null;
   readonly now: number;
   /** An urgent ticket that waits, which may be the repair of a broken branch. */
@@ -43,6 +45,7 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
     return { do: "tell" };
   }
   if (awaitsApproval(task) && lastTicket(task).seen) return { do: "park", waitsFor: "an approval" };
+  if (facts.failedReverts?.has(task.name)) return { do: "tell" };
   const refusal = facts.refusals.get(task.name);
   const broken = refusal?.agentq?.broken;
   if (state !== "blocked" && !broken) return { do: "tell" };

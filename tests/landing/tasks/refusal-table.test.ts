@@ -33,6 +33,12 @@ const ROWS = [
   ["overOrClaimed: a claim, in the task's clone", { ...own(REASONS.verify), ...CLAIMED }, null],
   ["needsApproval: by its need", shared("approval"), "approve 5"],
   ["needsApproval: by its reason", own(REASONS.approval), "approve 5"],
+  [
+    "failedRevert: its own",
+    { ...own(REASONS.verify, { isFailedRevert: true }), hasCommand: true },
+    "abandon 5 --keep-above",
+  ],
+  ["failedRevert: anybody's", shared("person", { isFailedRevert: true }), "cancel 5"],
   ["hasOwnCommand", { ...own(REASONS.verify), hasCommand: true }, "show 5"],
   ["queuedAgain", own(REASONS.verify, { task: REPAIRED }), "wait 5"],
   [

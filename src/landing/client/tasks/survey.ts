@@ -10,6 +10,7 @@ import { isOwn } from "../../outbox/matching.ts";
 import type { SubmissionRecord } from "../../outbox/record.ts";
 import { requeue } from "../../submission/requeue.ts";
 import { rivalClaim } from "../../submission/sharing/claims.ts";
+import { failedRevertsAmong } from "../../submission/sharing/failed-reverts.ts";
 import { taskQueueOf } from "../../tasks/events.ts";
 import {
   fateOf,
@@ -168,6 +169,7 @@ async function readFacts(
   return {
     tasks: tasksOf(call).list(),
     taken,
+    failedReverts: await failedRevertsAmong(call, { queue, snapshot }, own.filter(isOpen)),
     refusals,
     tip: snapshot.tip,
     now: Date.now(),

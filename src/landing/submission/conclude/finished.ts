@@ -12,6 +12,7 @@ import { forgetReported } from "./cleanup.ts";
 import { suggestMerge, withCauses } from "./conflicts.ts";
 import { withContents } from "./contents.ts";
 import { withDecision } from "./decision.ts";
+import { adviceOnOutdated, followRepair } from "./follow-repair.ts";
 import { withNewChecks } from "./new-checks.ts";
 import { adoptRefused, noteResult, noteSeen, withTask } from "./task.ts";
 import { concludeResult } from "./results.ts";
@@ -39,7 +40,13 @@ export async function repairOrReport(
     if (submitted?.conflictAdvice) warn(submitted.conflictAdvice);
     if (!submitted && !pipeline.options.offersReopen) suggestMerge(context, session, document);
   }
-  return { document: await report(context, queued, withWarnings(document, warnings)) };
+  const reported = await report(context, queued, withWarnings(document, warnings));
+  const repaired = await followRepair(context, session, reported);
+  // A bare `wait` gives this advice at its end.
+  const advice = repaired && !pipeline.options.offersReopen &&
+    adviceOnOutdated(context, [repaired]);
+  if (advice) context.progress.warn(advice.hint);
+  return { document: reported };
 }
 
 /** Brings this machine up to date with a result, and returns its document. */

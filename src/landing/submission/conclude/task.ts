@@ -58,11 +58,21 @@ export async function noteResult(
   const store = tasksOf(context);
   try {
     await noteOutcome(store, taskQueueOf(queue), result.message, outcomeOf(result));
-    if (!isBlockedBy(result.message.reason)) return;
+    if (!isBlockedBy(result.message.reason) && !landsOwnTask(context, session, result)) return;
     await refreshTasks(store, { queue, snapshot: await readSnapshot(queue, signal) }, signal);
   } catch (error) {
     ignoreFailure(error);
   }
+}
+
+/** Whether another clone's ticket, which the record lacks, has landed one of this clone's tasks. */
+function landsOwnTask(
+  context: Context,
+  { queue }: LandingSession,
+  { message }: ResultEntry,
+): boolean {
+  return Boolean(message.landed) && recordOf(context, queue, message) === undefined &&
+    tasksOf(context).list().some(({ id }) => id === message.agentq?.task);
 }
 
 /** Notes that a result has reached the agent whose task it is. */
@@ -95,6 +105,8 @@ export async function withTask(
 ): Promise<ResultDocument> {
   const { isDefault, names } = session.queue;
   if (isDefault === false) given = { ...given, branch: names.branchName };
+  const reverts = given.broken && await import("../sharing/failed-reverts.ts");
+  if (reverts) given = await reverts.withCurrentOffer(context, session, given);
   const task = recordOf(context, session.queue, given);
   if (task === undefined || task.worktree === ELSEWHERE) {
     if (!result || result.message.landed || given.number === undefined) return given;
@@ -124,9 +136,13 @@ export async function withTask(
   const giveUp = !isSeparate && await holdsOnlyRefused(context, task, given)
     ? spell("sync", { discard: true })
     : spell("abandon", { keepAbove: true }, ...wordsFor(task));
+  const failedReverts = await reverts?.failedRevertsAmong(context, session, [task]);
   const step = stepAfterRefusal({
     ...refusalFactsOf(context, given, result?.message),
-    own: ownFactsOf(context, task, given, { hasSeparateTasks: isSeparate, offersReopen }),
+    own: {
+      ...ownFactsOf(context, task, given, { hasSeparateTasks: isSeparate, offersReopen }),
+      isFailedRevert: failedReverts?.has(task.name) ?? false,
+    },
   });
   const combine = step.do === "run" && isEnabled(requirement, "unseenRefusals") &&
     offerToCombine(tasksOf(context).list(), task);

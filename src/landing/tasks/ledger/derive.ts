@@ -230,6 +230,10 @@ export function needByReason(reason: string): Need | undefined {
 export const isConflictedRevert = ({ row, last }: SharedTask): boolean =>
   row.reverts !== undefined && last.reason === REASONS.merge;
 
+/** The branch failed with the revert as without it. Nothing speaks against the commit, even once the branch passes. */
+export const isFailedRevert = ({ rows, last }: SharedTask): boolean =>
+  last.branchWasBroken === true && rows.some(({ suspect }) => suspect !== undefined);
+
 function needOf(
   task: SharedTask,
   parent: SharedTask["state"] | undefined,
@@ -242,6 +246,7 @@ function needOf(
   const isPurged = row.candidate !== last.candidate;
   if (parent === "closed" || isPurged || FOR_A_PERSON.includes(last.reason!)) return "person";
   if (isConflictedRevert(task) && !repairsReverts) return "person";
+  if (isFailedRevert(task)) return "person";
   if (result?.brokenTip === tip) return "branch";
   const needsNoEdit = state === "blocked" || last.branchWasBroken;
   if (parent && parent !== "landed" && (parent !== "waiting" || needsNoEdit)) return "parent";

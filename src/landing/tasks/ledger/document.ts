@@ -6,6 +6,7 @@ import { commandOf, stepAfterRefusal } from "../refusal/table.ts";
 import type { Attempt } from "../task.ts";
 import {
   isConflictedRevert,
+  isFailedRevert,
   isUnfinished,
   keyOfTask,
   type Ledger,
@@ -130,6 +131,7 @@ export function sharedFactsOf(
     number,
     flags,
     needs,
+    isFailedRevert: isFailedRevert(task),
     isClaimed: liveClaim(task, now) !== undefined,
     parent: parent && { number: parent.number, isClosed: parent.state === "closed" },
   };

@@ -31,6 +31,7 @@ export interface TicketRow extends
     | "unattended"
     | "description"
     | "reverts"
+    | "suspect"
   > {
   readonly title: string;
   readonly submittedAt: number;
@@ -57,6 +58,7 @@ export function ticketRow(
     title: (agentq?.title || agentq?.subject || "").slice(0, MAX_TEXT),
     description: agentq?.description,
     reverts: agentq?.reverts,
+    suspect: agentq?.suspect,
     submittedAt: agentq?.submittedAt ?? seconds * 1000,
     overrides: (agentq?.accepts?.length ?? 0) + (agentq?.drops?.length ?? 0),
     author: agentq?.author?.slice(0, MAX_TEXT),

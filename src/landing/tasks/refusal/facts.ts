@@ -25,6 +25,8 @@ export interface OwnFacts {
   readonly hasSeparateTasks: boolean;
   /** Whether `reopen` is the step even where the report's own steps would do. */
   readonly prefersReopen: boolean;
+  /** It is a revert that has not repaired the branch. */
+  readonly isFailedRevert?: boolean;
   /** HEAD is the refused commit. */
   readonly isCheckedOut: boolean;
   /** HEAD contains the refused commit, and the task's newest one. */
@@ -40,6 +42,7 @@ export interface SharedFacts {
   /** Null if the task has gone on, or has ended. */
   readonly needs: Need | null;
   readonly isClaimed?: boolean;
+  readonly isFailedRevert?: boolean;
   readonly parent?: { readonly number: number; readonly isClosed: boolean } | undefined;
 }
 

@@ -46,6 +46,16 @@ const FIRST_ROWS: Rows<unknown> = {
   overOrClaimed: ({ shared }) => (shared?.needs === null || shared?.isClaimed) && { do: "nothing" },
   needsApproval: ({ reason, shared }) =>
     (shared ? shared.needs === "approval" : reason === REASONS.approval) && { do: "approve" },
+  failedRevert: ({ own, shared }) => {
+    if (!shared?.isFailedRevert && !own?.isFailedRevert) return undefined;
+    if (own && !isOpen(own.task)) return { do: "nothing" };
+    return run(
+      "This revert did not repair the branch, so it lands only if somebody repeats its command. To give it up",
+      own
+        ? spell("abandon", { keepAbove: true }, ...wordsFor(own.task))
+        : spell("cancel", shared!.number, shared!.flags),
+    );
+  },
   hasOwnCommand: ({ reason, hasCommand, shared }) =>
     hasCommand && !commandForReason(reason) && shared?.needs !== "requeue" && READ,
 };

@@ -39,7 +39,8 @@ function askToRepair(broken: Breakage, request: string): BrokenAdvice {
   const command = spell("start");
   // The refused task's own check says nothing about a repair.
   const flags = { urgent: true, verifyCmd: null, verifyTimeout: null };
-  const [only] = broken.count === 1 ? broken.commits.filter(({ isMerge }) => !isMerge) : [];
+  const untried = broken.commits.filter(({ commit }) => !broken.failedReverts?.includes(commit));
+  const [only] = broken.count === 1 ? untried.filter(({ isMerge }) => !isMerge) : [];
   const doubt = doubtAbout(broken);
   const advice = [
     ...doubt.length > 0
@@ -50,7 +51,7 @@ function askToRepair(broken: Breakage, request: string): BrokenAdvice {
   ];
   if (only) {
     advice.push(`To undo that commit instead, run ${spell("revert", short(only.commit), flags)}`);
-  } else if (broken.count > 0) {
+  } else if (broken.count > (broken.failedReverts?.length ?? 0)) {
     advice.push(`To undo one of those commits instead, run ${spell("revert", "COMMIT", flags)}`);
   }
   advice.push(`Afterwards, or if the cause was an outage that has ended, run ${spell("wait")}`);
@@ -69,7 +70,7 @@ function doubtAbout({ failedOn, passedOn, lastPass, count }: Breakage): string[]
   ];
 }
 
-function causesOf({ lastPass, count, commits }: Breakage): string[] {
+function causesOf({ lastPass, count, commits, failedReverts }: Breakage): string[] {
   if (lastPass === null) return ["No recent landing has passed this check."];
   const passed = `The check last passed at ${short(lastPass)}.`;
   if (count === 0) {
@@ -81,7 +82,10 @@ function causesOf({ lastPass, count, commits }: Breakage): string[] {
     `${passed} Since then, ${
       count === 1 ? "this commit has" : "these commits have"
     } bypassed the queue:`,
-    ...commits.map(({ commit, subject, author }) => `  ${short(commit)} "${subject}" by ${author}`),
+    ...commits.map(({ commit, subject, author }) => {
+      const note = failedReverts?.includes(commit) ? " (reverting it did not help)" : "";
+      return `  ${short(commit)} "${subject}" by ${author}${note}`;
+    }),
     ...count > commits.length ? [`  and ${count - commits.length} more`] : [],
   ];
 }

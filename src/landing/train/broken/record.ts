@@ -8,6 +8,7 @@ import { controlsOn } from "../controls.ts";
 import { type Fact, hasFailed, siteOf } from "../facts.ts";
 import { historyOf } from "../past-results.ts";
 import type { Place } from "../train.ts";
+import { recordedFailedReverts, withFailedReverts } from "./failed-reverts.ts";
 import { type Branch, sinceLastPass } from "./since-last-pass.ts";
 
 /** An agent has this long to queue a repair, or as long as this many runs take. */
@@ -41,12 +42,17 @@ export async function breakagesIn(
     // A stack belongs to one agent, who gets one turn.
     const isStacked = ticket.message.agentq?.after?.some((below) => records.has(below.ticket));
     const patience = Math.max(MIN_PATIENCE_MS, PATIENCE_RUNS * runMs);
-    records.set(numberOf(ticket), {
+    const record = {
       ...before ?? await sinceLastPass(source, check, signal),
       ...turnOf(ticket, before, isStacked ? 0 : patience, source.now),
       check: check.id,
       failedOn: [...new Set([...before?.failedOn ?? [], ...sites])].slice(0, MAX_SITES),
-    });
+    };
+    const earlier = before || record.count === 0
+      ? []
+      : await recordedFailedReverts(chains, snapshot, check.id, signal);
+    const suspect = ticket.message.agentq?.suspect;
+    records.set(numberOf(ticket), withFailedReverts(record, earlier.concat(suspect ?? [])));
   }
   return records;
 }
@@ -58,6 +64,8 @@ function turnOf(
   patience: number,
   now: number,
 ): Pick<Breakage, "asked" | "dueAt"> {
+  // A failed revert is not tried again, so the turn stays with a task that can find out when an outage has ended.
+  if (before && agentq?.suspect) return { asked: before.asked, dueAt: before.dueAt };
   const task = agentq?.task;
   const isRepairing = agentq?.urgent || task !== undefined && task === before?.asked.task;
   if (before && !isRepairing && before.dueAt + patience >= now) {
