@@ -47,6 +47,27 @@ for (const landed of [0, 2]) {
   );
 }
 
+story("a conflict above a resolution is refused only once that has landed", async (world) => {
+  const { ada, ben, titles } = world;
+  await ada("save Files one two; git push -q");
+  await ben("git pull -q");
+  await ada(`save First one; ${SUBMIT}; agentq start`);
+  const offer = await ben(`save Second one; ${SUBMIT}`);
+  await ada(`save Rival two; ${SUBMIT}`);
+  await ben(`${hintAfter("To resolve", offer)}; echo both > one; ${SUBMIT}`);
+  await ada("agentq land --max 3");
+  assert.deepEqual(titles().slice(-2), ["First", "Rival"]);
+  await ben(`save Above two; ${SUBMIT}`);
+  assert.equal((await ada.json("status 4")).state, "queued");
+
+  const refusal = await ben("agentq wait", 1);
+  assert.equal(titles().at(-1), "Second");
+  await ben(hintAfter("Before you repair", refusal));
+  assert.equal(await ben("git diff --name-only --diff-filter=U"), "two\n");
+  await ben("echo both > two; agentq submit");
+  assert.equal(await ada("git fetch -q; git show origin/main:one origin/main:two"), "both\nboth\n");
+});
+
 story("a change that undoes a landing by hand is asked to confirm that", async ({ ada, files }) => {
   await ada("echo 'int bug;' > bug.c; agentq submit -m Bug");
   const text = await ada("rm bug.c; echo note > note; agentq submit -m Tidy", 1);
