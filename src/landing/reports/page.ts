@@ -31,6 +31,8 @@ dl.cards { display: flex; flex-wrap: wrap; white-space: nowrap; }
 dl.cards > * { flex: auto; }
 .cards.wide { grid-template-columns: repeat(auto-fit, minmax(280px, 1fr)); }
 #summary { margin-top: 12px; }
+#summary summary { margin: 4px 0; }
+.finding { margin-left: 1.06em; }
 #summary .legend { margin: 0 0 8px -14px; }
 .shares { display: flex; gap: 2px; height: 18px; margin: 6px 0; border-radius: 4px; overflow: hidden; }
 .cards > *, .section, #summary { padding: 10px 14px; background: var(--card); border: 1px solid var(--line); border-radius: 8px; }

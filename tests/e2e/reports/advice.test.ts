@@ -79,11 +79,13 @@ test("a reused try does not count as the length of a check", () =>
     assert.deepEqual(await lengths(), measured);
   }));
 
-test("the report gives one median, which counts a repaired task from its first submit", async () => {
+test("the report gives one time to land, which counts a repaired task from its first submit", async () => {
   const reader = readerOf([
     ticket(0, 0, 1, { ...FAILED, number: 0 }),
     ticket(5, 5, 7, { number: 0 }),
   ]);
   const { path } = await runJson(reader, ["report", "--out", "report.html"]);
-  assert.deepEqual(readFileSync(path, "utf8").match(/median.{7}/gi), ["median 7m 00s"]);
+  assert.deepEqual(readFileSync(path, "utf8").match(/median|1 task landed, in [^.]*/gi), [
+    "1 task landed, in 7m 00s",
+  ]);
 });

@@ -63,12 +63,15 @@ test("stats names the bad task, the flaky test and the contested file of a day",
     assert.deepEqual(JSON.parse(await ben(elsewhere)), stats);
 
     const text = await ada("agentq stats");
-    assert.match(text, /^5 tasks landed\. Time to land: median /);
+    assert.match(text, /^5 tasks landed, in a median time of .*\.\nThe slowest was task \d/);
     assert.equal(sum(text.match(/\d+(?=% )/g).map(Number)), 100);
     assert.match(text, /earlier attempts and repairs \(3 tasks\)/);
-    assert.match(text, /^2 runs failed, 1 with task 1 "Search"\.\n {2}.*failed in: make test$/ms);
+    assert.match(
+      text,
+      /^2 runs failed\.\n {2}1 of them included task 1 "Search"\.\n {2}.* to fail in "make test"\.$/m,
+    );
     assert.match(text, /Tests to repair: logs in with … \(1\)/);
-    assert.match(text, /^1 conflict in 1 task: README\.md 1\.\n.*"keepBoth"/m);
+    assert.match(text, /^README\.md caused the only conflict\.\n.*"keepBoth"/m);
     assert.doesNotMatch(text, /not recorded/i);
     assert.match(await ben("agentq show 5"), /flaky tests: logs in with …/);
     const page = await ada("agentq report --out ~/report.html; cat ~/report.html");
@@ -77,6 +80,7 @@ test("stats names the bad task, the flaky test and the contested file of a day",
       /id="summary"><p><b>5 tasks landed[^]*class="shares"[^]*Tickets 1–2, failed/,
     );
 
+    assert.match(page, /<summary>README\.md caused the only conflict\.<\/summary><p[^>]*>If such/);
     assert.doesNotMatch(page, /--include|--set-aside/);
 
     assert.ok(!git(origin, "log", "--all").includes(SECRET));
@@ -111,6 +115,21 @@ test("a period counts a task from its first submit, and says what was not record
     /no ticket has a result in this period/,
   );
   assert.equal((await runJson(agent, ["stats", "--since", "noon"], 64)).error.code, "usage");
+});
+
+test("stats says how many of the conflicts a file caused", async () => {
+  async function statsWith(...conflicts: string[][]): Promise<string> {
+    const [origin, at] = [makeOrigin(), Date.now()];
+    const refusal = { reason: "merge refused", submittedAt: at, startedAt: at, endedAt: at };
+    writeHistory(origin, conflicts.map((files) => ({ ...refusal, files })));
+    return (await run(makeAgent(origin), ["stats"])).stdout;
+  }
+  assert.match(await statsWith(["a"], ["a"]), /^a caused all 2 conflicts\.$/m);
+  assert.match(
+    await statsWith(["a"], ["b"], ["b"]),
+    /^b caused 2 of the 3 conflicts\.\n {2}1 of them involved a\.$/m,
+  );
+  assert.match(await statsWith([]), /^1 ticket had a conflict\.$/m);
 });
 
 test("a run that takes much longer than usual can be read", () =>

@@ -1,4 +1,4 @@
-/** The summary with which the report opens. */
+/** The summary with which the report opens. Each finding is one sentence, which unfolds to its details and advice. */
 import { type Markup, markup } from "../html.ts";
 import type { StatsDocument } from "../schemas.ts";
 import { summarize } from "./summary.ts";
@@ -22,10 +22,14 @@ export function summarySection(stats: StatsDocument): Markup | null {
     markup`<span><i class="${CLASSES[name]}"></i>${percent}% ${label}</span> `
   );
   const lines = findings.map(({ fact, notes }) =>
-    markup`<p>${fact} <span class="dim">${notes.map((note) => ` · ${note}`)}</span></p>`
+    notes.length === 0
+      ? markup`<p class="finding">${fact}</p>`
+      : markup`<details><summary>${fact}</summary>${
+        notes.map((note) => markup`<p class="finding dim">${note}</p>`)
+      }</details>`
   );
   return markup`<section id="summary">${
-    first !== undefined && markup`<p><b>${first}</b> ${others}</p>`
+    first !== undefined && markup`<p><b>${first}</b> ${others.join(" ")}</p>`
   }
 ${shares.length > 0 && markup`<div class="shares">${bar}</div><p class="legend">${legend}</p>`}
 ${lines}</section>`;

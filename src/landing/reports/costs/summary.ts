@@ -38,6 +38,12 @@ const listed = (items: readonly string[]): string =>
   items.slice(0, MAX_NAMED).join(", ") +
   (items.length > MAX_NAMED ? ` and ${items.length - MAX_NAMED} more` : "");
 
+/** The subject of a note about some of the things that its fact has counted. */
+function partOf(part: number, all: number): string {
+  if (part < all) return `${part} of them`;
+  return all === 1 ? "It" : "All of them";
+}
+
 export function summarize(stats: StatsDocument): Summary {
   const { timeToLand: time } = stats;
   return {
@@ -50,17 +56,14 @@ export function summarize(stats: StatsDocument): Summary {
 }
 
 function headlinesOf({ tasks, medianMs, longest, checkMs }: TimeToLand): string[] {
-  const slowest = `longest ${formatDuration(longest.ms)} (${
-    taskOrTicketName(longest.number ?? undefined, longest.ticket)
-  })`;
-  const lines = [
-    `${counted(tasks, "task")} landed. Time to land: median ${
-      formatDuration(medianMs)
-    }, ${slowest}.`,
+  const median = formatDuration(medianMs);
+  const slowest = taskOrTicketName(longest.number ?? undefined, longest.ticket);
+  const lines = tasks === 1 ? [`1 task landed, in ${median}.`] : [
+    `${tasks} tasks landed, in a median time of ${median}.`,
+    `The slowest was ${slowest}, which took ${formatDuration(longest.ms)}.`,
   ];
   if (checkMs === null || checkMs < 100) return lines;
-  const checks = (medianMs / checkMs).toFixed(1);
-  return [...lines, `A check takes ${formatDuration(checkMs)}, so landing took ${checks} checks:`];
+  return [...lines, `A check takes ${formatDuration(checkMs)}.`];
 }
 
 function sharesOf({ sharesMs, totalMs, repeatedTasks }: TimeToLand): Summary["shares"] {
@@ -85,28 +88,27 @@ function sharesOf({ sharesMs, totalMs, repeatedTasks }: TimeToLand): Summary["sh
 function aboutFailures({ failedRuns, timeToLand }: StatsDocument): Finding[] {
   const { count, tasks, checks, medianMs } = failedRuns;
   if (count === 0) return [];
-  const parts = tasks.map((task) => {
+  const taskNotes = tasks.slice(0, MAX_NAMED).map((task) => {
     const name = taskOrTicketName(task.number ?? undefined, task.ticket);
-    const share = task.count < count ? `${task.count} ` : count > 1 ? "all " : "";
-    return `${share}with ${name}${task.title ? ` ${quoteTitle(task.title)}` : ""}`;
+    const title = task.title ? ` ${quoteTitle(task.title)}` : "";
+    return `${partOf(task.count, count)} included ${name}${title}.`;
   });
-  const notes = checks.slice(0, MAX_NAMED)
-    .map(({ command, count, ms }) =>
-      `${count} of them, taking ${formatDuration(ms)}, failed in: ${command}`
-    );
+  const checkNotes = checks.slice(0, MAX_NAMED).map((check) =>
+    `${partOf(check.count, count)} took ${formatDuration(check.ms)} to fail in "${check.command}".`
+  );
+  const notes = [...taskNotes, ...checkNotes];
   const checkMs = timeToLand?.checkMs ?? 0;
   if (checkMs >= SLOW_CHECK_MS && medianMs! >= 0.8 * checkMs) {
-    notes.unshift("Failing took as long as passing. Let the check stop at its first failure.");
+    notes.push("Failing took as long as passing. Let the check stop at its first failure.");
   }
-  return [{
-    fact: `${counted(count, "run")} failed${parts.length > 0 ? `, ${listed(parts)}` : ""}.`,
-    notes,
-  }];
+  return [{ fact: `${counted(count, "run")} failed.`, notes }];
 }
 
 function aboutFlakes({ flaky }: StatsDocument): Finding[] {
   return flaky.slice(0, MAX_NAMED).map(({ command, count, tests }) => ({
-    fact: `A flaky check failed and then passed for ${counted(count, "task")}: ${command}`,
+    fact: `The check "${command}" is flaky: it failed and then passed for ${
+      counted(count, "task")
+    }.`,
     notes: [
       tests
         ? `Tests to repair: ${listed(tests.map(({ name, count }) => `${name} (${count})`))}.`
@@ -115,13 +117,22 @@ function aboutFlakes({ flaky }: StatsDocument): Finding[] {
   }));
 }
 
-function aboutConflicts({ conflicts: { count, tasks, files } }: StatsDocument): Finding[] {
+function aboutConflicts({ conflicts: { count, files } }: StatsDocument): Finding[] {
   if (count === 0) return [];
-  const where = listed(files.map(({ path, count }) => `${path} ${count}`));
-  const settings = new Set(files.slice(0, MAX_NAMED).flatMap(({ setting }) => setting ?? []));
+  const named = files.slice(0, MAX_NAMED);
+  const [worst, ...others] = named;
+  if (worst === undefined) {
+    return [{ fact: `${counted(count, "ticket")} had a conflict.`, notes: [] }];
+  }
+  const all = count === 1 ? "the only conflict" : `all ${count} conflicts`;
+  const share = worst.count < count ? `${worst.count} of the ${count} conflicts` : all;
+  const settings = new Set(named.flatMap(({ setting }) => setting ?? []));
   return [{
-    fact: `${counted(count, "conflict")} in ${counted(tasks, "task")}${where && `: ${where}`}.`,
-    notes: [...settings].map((setting) => REMEDIES[setting]),
+    fact: `${worst.path} caused ${share}.`,
+    notes: [
+      ...others.map((file) => `${partOf(file.count, count)} involved ${file.path}.`),
+      ...[...settings].map((setting) => REMEDIES[setting]),
+    ],
   }];
 }
 
