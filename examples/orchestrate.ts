@@ -2,6 +2,9 @@
  * Runs each job in a clone of its own, gives a refused job one repair, and prints each job's fate.
  * See docs/guides/scripting.md.
  *
+ * A job whose agent fails or makes no edits is `unsubmitted`, and one whose agent fails in a repair is `reopened`.
+ * Its clone stays in clones/, where the next start runs a failed agent again. Delete the clone to start that job afresh.
+ *
  *   bun orchestrate.ts URL AGENT jobs.json
  */
 import { spawnSync } from "node:child_process";

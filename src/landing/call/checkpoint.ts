@@ -1,4 +1,7 @@
-/** Writes the checkpoint of the tasks in the background of a call. */
+/**
+ * Writes the checkpoint of the tasks in the background of a call, in a push of its own. Whoever publishes a 16th
+ * result does that. So does `purge`, and `submit --key` once the checkpoint is 48 results old.
+ */
 import { createChainReader } from "../chain/chain.ts";
 import { type Queue, readSnapshot } from "../chain/snapshot.ts";
 import { startBackgroundWork } from "./background-work.ts";
