@@ -145,6 +145,7 @@ const RELEASES: Baseline[] = [
   { previous: "0.6.0", release: "0.7.0" },
   { previous: "0.7.0", release: "0.8.0" },
   { previous: "0.8.0", release: "0.9.0" },
+  { previous: "0.9.0", release: "0.10.0" },
 ];
 const OLDER = RELEASES.slice(0, -2);
 const BASELINES = [

@@ -8,6 +8,7 @@ import { openOrigin } from "../../mod.ts";
 import { LABELS, openIndex, readCheckpoint } from "../../src/landing/tasks/ledger/checkpoint.ts";
 import { binary, runJson } from "../e2e/harness/agent.ts";
 import { commit, git } from "../helpers/git.ts";
+import { RELEASED_COMMITS } from "../helpers/groups.ts";
 import { sample } from "../helpers/size.ts";
 import { github } from "../hosts/fake-github.ts";
 import { startFake } from "../hosts/fake-host.ts";
@@ -25,13 +26,13 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"];
+const VERSIONS = Object.keys(RELEASED_COMMITS);
 const isBefore = (a: string, b: string): boolean => VERSIONS.indexOf(a) < VERSIONS.indexOf(b);
 
 /** Returns a function that defines a test for `first`, for the newest version, and for a sample of those between. */
 const since = (first: string) => (name: string, body: (version: string) => unknown) => {
   const between = VERSIONS.slice(VERSIONS.indexOf(first) + 1, -1);
-  for (const version of new Set([first, ...sample(between, 3), VERSIONS.at(-1)])) {
+  for (const version of new Set([first, ...sample(between, 4), VERSIONS.at(-1)])) {
     test(`${version} ${name}`, LIMIT, () => body(version));
   }
 };

@@ -1,10 +1,10 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
  * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
- * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0) and 405dcfdd (0.9.0).
+ * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0), 405dcfdd (0.9.0) and ae181677 (0.10.0).
  * Never write them again to make a test pass.
  *
- *   git worktree add ../released 405dcfdd && ../released/compile.sh
+ *   git worktree add ../released ae181677 && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
