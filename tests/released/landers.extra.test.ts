@@ -16,9 +16,9 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-for (
-  const version of [...sample(["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"], 3), "0.9.0"]
-) {
+const OLDER = ["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"];
+
+for (const version of [...sample(OLDER, 4), "0.10.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -46,14 +46,13 @@ scenario(
   },
 );
 
-scenario(
-  "with the settings of init, 0.9.0 and this version finish each other's tasks",
-  async () => {
+for (const version of ["0.9.0", "0.10.0"]) {
+  scenario(`at level 0.9, ${version} and this version finish each other's tasks`, async () => {
     const origin = makeOrigin();
     const [a, b] = [makeAgent(origin), makeAgent(origin)];
-    const old = { binary: releasedBinary("0.9.0") };
-    await runJson(a, ["init", "--verify-cmd", "! grep -qs bad change-*"]);
-    await runJson(a, ["submit", "-m", "Set up agentq"], 0, old);
+    const old = { binary: releasedBinary(version) };
+    await runJson(a, ["init", "--verify-cmd", "! grep -qs bad change-*"], 0, old);
+    await runJson(a, ["submit", "-m", "Set up agentq"]);
     assert.equal(JSON.parse(git(origin.dir, "show", "main:agentq.json")).requires, "0.9");
 
     for (const [task, author, other] of [["old", old, {}], ["new", {}, old]]) {
@@ -67,8 +66,8 @@ scenario(
       await runJson(a, ["wait", "--key", task], 0, author);
       assert.equal(git(origin.dir, "show", `main:change-${task}`), "good");
     }
-  },
-);
+  });
+}
 
 const TOO_OLD = [
   ["0.5", "0.4.0"],
@@ -77,9 +76,10 @@ const TOO_OLD = [
   ["0.8", "0.7.0"],
   ["0.9", "0.8.0"],
   ["0.10", "0.9.0"],
+  ["0.11", "0.10.0"],
 ];
 
-for (const [requires, version] of [...sample(TOO_OLD.slice(0, -1), 5), TOO_OLD.at(-1)]) {
+for (const [requires, version] of [...sample(TOO_OLD.slice(0, -1), 6), TOO_OLD.at(-1)]) {
   scenario(
     `where ${requires} is required, ${version} queues and reads results but lands nothing`,
     async () => {

@@ -3,14 +3,14 @@
  * with that version, so that a project's scripts see no change until its owner raises the number.
  */
 
-type Version = "0.4" | "0.5" | "0.6" | "0.7" | "0.8" | "0.9";
+type Version = "0.4" | "0.5" | "0.6" | "0.7" | "0.8" | "0.9" | "0.11";
 
 export interface Requirement {
   readonly requires?: string | null | undefined;
 }
 
 /** The highest level, which may be older than this release. CONTRIBUTING.md says when to add one. */
-export const NEWEST: Version = "0.9";
+export const NEWEST: Version = "0.11";
 
 /** What each value of `requires` turns on. */
 const FEATURES = {
@@ -138,6 +138,9 @@ const FEATURES = {
   briefSquashes: "0.9",
   /** A result records the commands of failed runs, and the names of flaky tests. An older `purge` would leave them. */
   recordedFailures: "0.9",
+
+  /** `mergeByName` also merges named units of Markdown, and a Go function beside a new variable. */
+  namedUnits: "0.11",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

@@ -28,9 +28,9 @@ for (
     "0.3.0",
     "0.4.0",
     "0.5.0",
-    ...sample(["0.6.0", "0.7.0"], 2),
-    "0.8.0",
+    ...sample(["0.6.0", "0.7.0", "0.8.0"], 3),
     "0.9.0",
+    "0.10.0",
   ]
 ) {
   scenario(`the files of ${version} become today's, and land`, async () => {
@@ -39,8 +39,7 @@ for (
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    assert.equal(/^\+ {2}"requires": "0.9",$/m.test(stdout), version !== "0.9.0");
-    assert.match(stdout, /^\+.*`agentq diff`[^]*run agentq init --upgrade --apply\n$/m);
+    assert.match(stdout, /^\+ {2}"requires": "0.11",$[^]*run agentq init --upgrade --apply\n$/m);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
     const expected = initialSettings({ verify: [{ run: "make test" }] }, null, false);
@@ -110,7 +109,7 @@ for (const version of ["0.2.0", "0.3.0", "0.4.0"]) {
   });
 }
 
-for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"]) {
+for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"]) {
   scenario(
     `the instructions of ${version} for approvals and labels stay of their kind`,
     async () => {
@@ -141,10 +140,10 @@ scenario("comments, chosen values and removed settings stay", () => {
   const own =
     '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0, "secrets": { "guard": "refuse" },\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
   const withVersion = (version) => `{ // Ours.\r\n\t"requires": "${version}", // Why.\r\n${own}`;
-  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.9"));
+  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.11"));
   const { text } = upgradeSettings(`{ // Ours.\r\n${own}`);
-  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.9",\r\n') && text.endsWith(own), text);
-  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.9");
+  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.11",\r\n') && text.endsWith(own), text);
+  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.11");
   assert.deepEqual(JSON.parse(upgradeSettings('{"verify":"a"}').text).verify, { run: "a" });
 });
 
@@ -152,7 +151,7 @@ scenario("a guard that is not set comes to refuse", () => {
   for (const secrets of [undefined, {}, { allow: ["a"] }]) {
     const { text } = upgradeSettings(JSON.stringify({ requires: "0.4", secrets }, null, 2));
     assert.deepEqual(JSON.parse(text), {
-      requires: "0.9",
+      requires: "0.11",
       secrets: { ...secrets, guard: "refuse" },
     });
   }
@@ -171,11 +170,11 @@ scenario("an upgrade that takes tags from checks says so", () => {
   assert.equal(notesOf({ requires: "0.5" }, null), "");
 });
 
-scenario("in the settings of 0.5 and 0.6, only the version changes", () => {
-  for (const version of ["0.5", "0.6"]) {
+scenario("in the settings of 0.5 to 0.9, only the version changes", () => {
+  for (const version of ["0.5", "0.6", "0.9"]) {
     const text =
       `{"requires": "${version}", "parallel": 4, "batch": 8, "secrets": {"guard": "warn"}}`;
-    assert.equal(upgradeSettings(text).text, text.replace(version, "0.9"));
+    assert.equal(upgradeSettings(text).text, text.replace(version, "0.11"));
   }
 });
 
@@ -224,7 +223,7 @@ scenario("an edited passage of the same loop stays, and its new text is shown", 
     /keeps your version of a passage/,
   );
   assert.match(read(agent, SKILL_FILE), /Ask Ben/);
-  assert.match(read(agent, "agentq.json"), /"0\.9"/);
+  assert.match(read(agent, "agentq.json"), /"0\.11"/);
 });
 
 scenario("the advice for edited steps leads to the instructions of a new project", async () => {

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { applyEdits, type Edit, findNodeAtLocation, type Node, parseTree } from "jsonc-parser";
 import { CONFIG_FILE, parseBranchConfig } from "../../checks/branch-config.ts";
-import { isEnabled, requiresAtLeast } from "../../checks/requires.ts";
+import { isEnabled, NEWEST, requiresAtLeast } from "../../checks/requires.ts";
 import type { HostKind } from "../../hosts/host.ts";
 import { initialSettings } from "../initial-settings.ts";
 
@@ -56,7 +56,7 @@ export function hostOfUnnamedServices(text: string): HostKind | null {
  */
 export function upgradeSettings(text: string, services: readonly string[] | null = []): Upgraded {
   const config = parseBranchConfig(Buffer.from(text));
-  if (requiresAtLeast(config, "0.9")) return { text, notes: [] };
+  if (requiresAtLeast(config, NEWEST)) return { text, notes: [] };
   const root = treeOf(text);
   const own = new Map<string, Node>(
     root.children!.map(({ children }) => [children![0]!.value, children![1]!]),
