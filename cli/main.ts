@@ -10,13 +10,20 @@ import {
   WAITER_ARGUMENT,
 } from "../src/platform/process/self.ts";
 import { statusCache } from "./status-cache.ts";
-import { codeAfterOutput, endRun, settleStderr, writeOut } from "./output/write.ts";
+import {
+  codeAfterOutput,
+  endRun,
+  recordOutputFiles,
+  settleStderr,
+  writeOut,
+} from "./output/write.ts";
 import { VERSION } from "./version.ts";
 
 const argv = process.argv.slice(2);
 if (
   argv.length === 1 && (argv[0] === "--version" || argv[0] === "-V") && !process.env.AGENTQ_JSON
 ) {
+  await recordOutputFiles();
   writeOut(`agentq ${VERSION}\n`);
   process.exitCode = codeAfterOutput(0);
   settleStderr();
@@ -29,6 +36,7 @@ if (
   await (await import("./commands/self-test/store.ts")).enqueueUpTo(argv[1]!, argv[2]!);
 } else {
   declareCommand();
+  await recordOutputFiles();
   const last = argv[0] === "status" ? statusCache(argv) : null;
   if (last?.output) {
     writeOut(last.output);

@@ -64,6 +64,31 @@ function writeAll(fd: 1 | 2, text: string | Uint8Array): void {
       return;
     }
   }
+  const notify = onFirstWrite.get(fd);
+  onFirstWrite.delete(fd);
+  notify?.();
+}
+
+const onFirstWrite = new Map<1 | 2, () => void>();
+
+/** If stdout or stderr is a file in a clone, keeps it out of that clone's commits. */
+export async function recordOutputFiles(): Promise<void> {
+  for (const fd of [1, 2] as const) {
+    if (!isFile(fd)) continue;
+    const records = await import("../../src/landing/working-copy/output-records.ts");
+    records.trackDescriptor(fd);
+    // The file must be recognized while this command runs, and after it was killed.
+    onFirstWrite.set(fd, records.updateOutputRecords);
+  }
+}
+
+function isFile(fd: 1 | 2): boolean {
+  try {
+    return fstatSync(fd).isFile();
+  } catch {
+    // The descriptor is closed.
+    return false;
+  }
 }
 
 let answered = false;

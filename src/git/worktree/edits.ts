@@ -1,4 +1,4 @@
-/** Finds all that `git status` reports: uncommitted changes, untracked files and changed submodules. It writes nothing. */
+/** Finds uncommitted changes, untracked files, changed submodules and files in an empty submodule's folder. It writes nothing. */
 import { join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { readIndex } from "../index/index-file.ts";
@@ -9,6 +9,7 @@ import { quotePath } from "../paths/path-quote.ts";
 import { pathFromBytes } from "../paths/quote.ts";
 import { openRepository, type Repository } from "../repository/repository.ts";
 import { headTree, uncommittedChanges, unstagedChanges } from "./status.ts";
+import { filesInFolder } from "./submodules.ts";
 import { nestedHead, type Tracked, untrackedPaths } from "./untracked.ts";
 import { openWorkTree } from "./work-tree.ts";
 
@@ -45,10 +46,16 @@ export function findEdits(repository: Repository, workTree: string): Edits {
       throw new AgentqError("io-error", `${quotePath(directory)} cannot be listed`);
     },
   );
-  const submodules = entries.filter(({ path, mode }) =>
-    isGitlinkMode(mode) && nestedHead(files, path)
-  );
-  const changed = [...changes, ...submodules.filter((submodule) => isEdited(workTree, submodule))];
+  const gitlinks = entries.filter(({ mode }) => isGitlinkMode(mode));
+  const submodules = gitlinks.filter(({ path }) => nestedHead(files, path));
+  const changed = [
+    ...changes,
+    ...gitlinks.filter((gitlink) =>
+      submodules.includes(gitlink)
+        ? isEdited(workTree, gitlink)
+        : filesInFolder(files, gitlink.path).length > 0
+    ),
+  ];
   const paths = new Set([...changed.map(({ path }) => path), ...untracked]);
   return { paths: [...paths], hasSubmodules: submodules.length > 0 };
 }

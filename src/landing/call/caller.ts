@@ -5,9 +5,12 @@ import type { Context } from "./context.ts";
 
 /** The flags that select the context's queue. */
 export function queueFlagsOf(
-  { remote, branch, namespace }: Pick<Context, "remote" | "branch" | "namespace">,
+  { remote, defaultRemote, branch, namespace }: Pick<
+    Context,
+    "remote" | "defaultRemote" | "branch" | "namespace"
+  >,
 ): Flags {
-  return { remote: redactUrl(remote), branch, namespace };
+  return { remote: remote === defaultRemote ? null : redactUrl(remote), branch, namespace };
 }
 
 /** @param options what was passed to the client's method */

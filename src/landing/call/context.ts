@@ -4,6 +4,7 @@ import type { Flags } from "../../advice/command.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { GitConfig } from "../../git/config/config.ts";
 import { refuseForeign } from "../../git/repository/ownership.ts";
+import { defaultRemote } from "../../git/repository/push-remote.ts";
 import {
   openConfigOnly,
   openRepository,
@@ -42,7 +43,7 @@ export interface Progress {
 export interface Settings {
   /** The clone. Default: the repository around the current directory. */
   readonly repo?: string | undefined;
-  /** A remote's name or a URL. Default: `origin`. */
+  /** A remote's name or a URL. Default: `origin`, or without one the remote of `git push`. */
   readonly remote?: string | undefined;
   /** Default: the remote's HEAD, else `main`. */
   readonly branch?: string | undefined;
@@ -64,6 +65,8 @@ export interface Context {
   readonly repo: string | undefined;
   /** The remote's name or URL. */
   readonly remote: string;
+  /** The remote that agentq chose, if no setting names one. */
+  readonly defaultRemote?: string | undefined;
   /** Null means the remote's HEAD, else `main`. */
   readonly branch: string | null;
   readonly namespace: string;
@@ -92,7 +95,8 @@ export function createContext(
       () => cloneOrConfig(repositoryOf, settings.repo).repository?.commonDir,
     ),
 ): Context {
-  const { remote = "origin", branch = null, namespace = "refs/weave" } = settings;
+  const { branch = null, namespace = "refs/weave" } = settings;
+  const remote = settings.remote ?? chooseRemote(repositoryOf);
   const cleanups: (() => void)[] = [];
   let origin: Promise<Origin> | undefined;
   let state: string | undefined;
@@ -133,6 +137,7 @@ export function createContext(
     },
     repo: settings.repo,
     remote,
+    defaultRemote: settings.remote === undefined ? remote : undefined,
     branch,
     namespace: namespace.replace(/\/+$/, ""),
     isDefaultState: !settings.state && !process.env.AGENTQ_STATE,
@@ -151,6 +156,17 @@ export function createContext(
     close: () => cleanups.splice(0).forEach((cleanup) => cleanup()),
   };
   return context;
+}
+
+function chooseRemote(repositoryOf: RepositoryOpener): string {
+  try {
+    const repository = repositoryOf();
+    return repository ? defaultRemote(repository) : "origin";
+  } catch (error) {
+    // A call that needs the clone reports this when it opens it.
+    if (isAgentqError(error)) return "origin";
+    throw error;
+  }
 }
 
 /** The same call, acting for another clone. */

@@ -274,6 +274,8 @@ function inputsOf(
   if (!repository || !clone || !refs) return null;
   const all: Input[] = [
     ...clone,
+    // The current branch may decide the remote.
+    ["text", join(repository.gitDir, "HEAD")],
     ["text", join(repository.commonDir, "refs/remotes", context.remote, "HEAD")],
     ...refs,
     ...outboxInputs(context.stateDirectory),

@@ -5,7 +5,7 @@
  *   a path that cannot be read               keeps its committed version
  *   a submodule that a merge left behind     keeps its committed version, unless it is named
  *   a file that only another task ignored    stays out, unless it is named or staged
- *   a file with the output of `submit -m`    stays out, unless it is named or staged
+ *   a new file with agentq's output          stays out, unless it is named or staged
  *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
 import { spell } from "../../advice/spell.ts";
@@ -23,10 +23,11 @@ import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { type Staged, type StageOptions, stageWorkTree } from "../../git/worktree/stage.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
-import { type OutputFile, withoutOwnOutput } from "../secrets/own-output.ts";
 import { type AccidentOptions, findAccidents } from "./accidents.ts";
 import { readOutputs, readUnignored } from "./left-out.ts";
 import { selector } from "./named-paths.ts";
+import { readOutputRecords } from "./output-records.ts";
+import { type OutputFile, withoutOwnOutput } from "./own-output.ts";
 import type { WorkingCopy } from "./state.ts";
 
 export interface ChangeOptions extends AccidentOptions, Pick<StageOptions, "selects" | "onBlob"> {
@@ -107,11 +108,13 @@ export function collectChanges(
     workTree,
     index.entries,
     staged.entries,
-    { ...options, earlier: readOutputs(gitDir) },
+    { ...options, records: readOutputRecords(gitDir), earlier: readOutputs(gitDir) },
   );
   if (outputs.length > 0) {
     const paths = listPaths(outputs.map(({ path }) => path));
-    warnings.push(`left out ${paths} (agentq's own output). Keep such files outside the clone.`);
+    warnings.push(
+      `left out ${paths} (agentq's own output). Keep such files outside the clone, or include one with git add.`,
+    );
   }
 
   const changes = changedLeaves(committed, work);

@@ -27,6 +27,7 @@ import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
 import { noteLeftOut, noteOutputs } from "./left-out.ts";
 import { refuseConflictMarkers, refuseUntouchedConflicts } from "./markers.ts";
 import { combine, pathInClone, refuseUnknownPaths, selector } from "./named-paths.ts";
+import { forgetDeletedOutputs, trackOutput } from "./output-records.ts";
 import { finishRebuild } from "./rebuild/conflict.ts";
 import type { CommitDocument } from "./schemas.ts";
 import { describeChange, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
@@ -112,8 +113,12 @@ export async function commit(
         selects: selects ?? options.resolved,
       });
       staged = result.entries;
-      noteLeftOut(gitDir, [...result.leftOut, ...result.outputs.map(({ path }) => path)]);
+      noteLeftOut(gitDir, result.leftOut);
       noteOutputs(gitDir, result.outputs.flatMap(({ identity }) => identity ?? []));
+      for (const { path, isCurrent } of result.outputs) {
+        if (isCurrent) trackOutput(gitDir, workTree, path);
+      }
+      forgetDeletedOutputs(gitDir, files);
       warnings.push(...result.warnings);
       refuseUnknownPaths(named, [staged, base.leaves, index.entries]);
       const entries = selects ? combine(base.leaves, staged, selects) : staged;

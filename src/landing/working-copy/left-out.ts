@@ -3,7 +3,7 @@
  *
  *   left out     `submit -m` left it out, `scrub` took it out, or the origin rejected it for its size
  *   unignored    it was ignored until agentq took the task with that rule out of the worktree
- *   outputs      it received the output of `submit -m`. See secrets/own-output.ts.
+ *   outputs      it received the output of `submit -m`. See own-output.ts.
  */
 import fs from "node:fs";
 import { join } from "node:path";

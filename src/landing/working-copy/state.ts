@@ -7,6 +7,7 @@ import { recoverMerge } from "../../git/merge-state/in-progress-journal.ts";
 import { clearMergeState, readMergeHeads } from "../../git/merge-state/merge-state.ts";
 import { operationInProgress } from "../../git/merge-state/operation.ts";
 import { listPaths } from "../../git/paths/path-quote.ts";
+import { refuseMarkedBare } from "../../git/repository/marked-bare.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { pathText } from "../../merge/state.ts";
@@ -27,6 +28,7 @@ export interface WorkingCopy {
 export function openWorkingCopy(repository: Repository): WorkingCopy {
   const { workTree, gitDir, objects } = repository;
   if (workTree === null) {
+    refuseMarkedBare(repository);
     throw new AgentqError("not-a-repository", `${gitDir} is a bare repository: it has no files.`, {
       hint: "Make a working copy with agentq clone.",
     });

@@ -14,6 +14,7 @@ import { parseCommit } from "../../../git/objects/commit.ts";
 import { promisorOf } from "../../../git/objects/missing-blobs.ts";
 import { quotePath } from "../../../git/paths/path-quote.ts";
 import { sparseMatcher } from "../../../git/paths/sparse.ts";
+import { refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { filterDoubt } from "../../../git/worktree/status.ts";
@@ -26,6 +27,11 @@ import { checkedOutChanges } from "../../submission/prepare/candidate.ts";
 import type { Context, FoundClone } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
 import { lfsStore } from "../../submit/before-push.ts";
+import {
+  adviceOnSubmodule,
+  describeSubmoduleWork,
+  uncommittedWork,
+} from "../../working-copy/uncommitted.ts";
 import { type Check, check, failed } from "../../doctor/check.ts";
 import { cloneDiskChecks } from "../../doctor/disk.ts";
 
@@ -88,9 +94,10 @@ function readCommit(repository: Repository, oid: Oid): void {
 
 /** Checks whether `submit` would accept HEAD without `--candidate`. */
 function workTreeCheck(repository: Repository): Check[] {
-  if (repository.workTree === null) return [];
   const name = "work-tree";
   try {
+    refuseMarkedBare(repository);
+    if (repository.workTree === null) return [];
     refuseCommittedHalf(repository);
     if (hasHalfWrittenMerge(repository)) {
       return [
@@ -130,16 +137,31 @@ function workTreeCheck(repository: Repository): Check[] {
     const [first] = checkedOutChanges(repository, 1);
     const doubt = first && filterDoubt([first]);
     if (doubt) return [check(name, "warn", doubt.message, doubt.hint)];
+    const work = first ? null : uncommittedWork(repository);
+    const inner = work?.submodules[0];
+    if (inner) {
+      const message = `there are ${describeSubmoduleWork(inner)}`;
+      return [check(name, "warn", message, adviceOnSubmodule(inner))];
+    }
+    const path = first?.path ?? work?.paths[0];
     return [
-      first === undefined ? check(name, "ok", "no uncommitted changes") : check(
+      path === undefined ? check(name, "ok", "no uncommitted changes") : check(
         name,
         "warn",
-        `there are uncommitted changes, such as ${quotePath(first.path)}`,
+        `there are uncommitted changes, such as ${quotePath(path)}`,
         ERROR_KINDS["work-tree-dirty"].hint,
       ),
     ];
   } catch (error) {
-    if (isAgentqError(error, "work-tree-dirty")) {
+    if (
+      isAgentqError(
+        error,
+        "work-tree-dirty",
+        "filter-unavailable",
+        "encoding-invalid",
+        "object-too-large",
+      )
+    ) {
       return [check(name, "warn", error.message, error.hint)];
     }
     if (isAgentqError(error, "object-missing") && promisorOf(repository)) {

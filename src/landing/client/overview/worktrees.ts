@@ -15,6 +15,7 @@ import { openSession, warnInto } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { summaryOf } from "../../integrate/provenance/commits.ts";
 import {
+  hasUnwatchedFiles,
   isLocked,
   lastChange,
   listWorktrees,
@@ -31,6 +32,7 @@ import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { isCalledOff, isOpen, type Task, taskState } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
+import { workAmong } from "../../working-copy/uncommitted.ts";
 import { recoverTasks } from "../tasks/recover.ts";
 import { findUnlanded, type Unlanded } from "./commits.ts";
 import { type CloneView, outsideTasks, unlandedInHead } from "./unsubmitted.ts";
@@ -138,11 +140,12 @@ async function examine(
     submitted.push(await findUnlanded(objects, await queues.of(task.branch), task.head, signal));
   }
   const inTasks = new Set(submitted.flatMap(({ commits }) => commits));
+  const work = workAmong(repository, edits.paths);
   const summary: WorktreeSummary = {
     ...unexamined(worktree, tasks),
     head,
     changedAt: lastChange(worktree, edits),
-    uncommitted: edits.paths.length,
+    uncommitted: work.length,
     drafts: clone.drafts.filter((draft) => draft.worktree === worktree.name).map(({ name }) =>
       name
     ),
@@ -156,14 +159,15 @@ async function examine(
     summary.tasks = tasks.filter(isLanded).slice(-1).map(
       summarizeTask,
     );
-    // Git refuses to remove the others.
-    if (worktree.name !== null && !edits.hasSubmodules && !isLocked(worktree)) {
+    const isRemovable = worktree.name !== null && !edits.hasSubmodules && !isLocked(worktree);
+    // A file that is no work, such as a `.env`, may still be the only copy.
+    if (isRemovable && edits.paths.length === 0 && !hasUnwatchedFiles(worktree, repository)) {
       summary.remove = `git worktree remove ${shellWord(worktree.path)}`;
     }
   }
   return {
     summary,
-    changes: [{ branch: checkedOut.branch, paths: edits.paths }, checkedOut, ...submitted],
+    changes: [{ branch: checkedOut.branch, paths: work }, checkedOut, ...submitted],
   };
 }
 

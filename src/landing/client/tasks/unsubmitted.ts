@@ -2,9 +2,10 @@
 import { spell } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
+import { markedBareError } from "../../../git/repository/marked-bare.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { byteString } from "../../../platform/fs/path-bytes.ts";
+import { pathText } from "../../../merge/state.ts";
 import type { Context } from "../../call/context.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -25,7 +26,12 @@ import { describeDraft } from "./carry.ts";
 import { nextSubmit } from "./document.ts";
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
-import { diff } from "../../working-copy/diff.ts";
+import { openWorkingCopy } from "../../working-copy/state.ts";
+import {
+  adviceOnSubmodule,
+  describeSubmoduleWork,
+  uncommittedWork,
+} from "../../working-copy/uncommitted.ts";
 import { lazily } from "./worktree.ts";
 
 type Verdict = Pick<WaitDocument, "outcome" | "hint" | "command" | "unsubmitted">;
@@ -38,7 +44,8 @@ const MAX_NAMED = 5;
 export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   const clone = context.repository();
   const { oid: head, branch: local } = clone.head();
-  if (clone.workTree === null || head === null) return DONE;
+  const markedBare = markedBareError(clone);
+  if (clone.workTree === null && !markedBare || head === null) return DONE;
   const { remote } = context;
   const branch = currentLine(clone, remote)?.branch ?? ownTasks(context).at(-1)?.branch ??
     context.branch ?? "HEAD";
@@ -47,21 +54,25 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   const tasks = tasksOf(context).list();
   const ahead = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
   if (!await demandsFinishedWork(context, tip ?? head)) {
+    if (markedBare) context.progress.warn(`${markedBare.message} ${markedBare.hint}`);
     warnOfUnsubmitted(context, tip ? ahead : []);
     return DONE;
   }
 
+  if (markedBare) {
+    return { outcome: "refused", hint: `${markedBare.message}\n${markedBare.hint}`, command: null };
+  }
+
   const commits = ahead.length === 0 ? [] : await askOrigin(context);
-  const { files } = await lazily(
-    context,
-    () => diff(clone, { signal: context.signal, cautious: true }),
-  );
+  // What a killed command left half done is not the agent's work.
+  openWorkingCopy(clone);
+  const { paths: files, submodules } = await lazily(context, () => uncommittedWork(clone));
   const drafts = listDrafts(clone).filter((draft) =>
     draft.worktree === worktreeName(context) && hasOwnWork(context, draft)
   );
   if (commits.length + files.length + drafts.length === 0) return DONE;
 
-  const paths = files.map(({ path }) => path);
+  const edited = files.filter((path) => !submodules.some((work) => work.path === path));
   const leave = spell("wait", { leaveUnsubmitted: true }, ANY_BRANCH);
   const isHere = commits.length + files.length > 0;
   const submit = isHere
@@ -71,14 +82,16 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     "No task is left to land, but this work has not been submitted:",
     ...commits.slice(0, MAX_NAMED).map((oid) => `  ${describeCommit(clone, oid)}`),
     ...commits.length > MAX_NAMED ? [`  and ${commits.length - MAX_NAMED} more commits`] : [],
-    ...paths.length > 0 ? [`  edits to ${listPaths(paths.map((path) => byteString(path)))}`] : [],
+    ...edited.length > 0 ? [`  edits to ${listPaths(edited)}`] : [],
+    ...submodules.map((work) => `  ${describeSubmoduleWork(work)}`),
     ...drafts.map((draft) => `  ${describeDraft(context, draft)}`),
+    ...submodules.map(adviceOnSubmodule),
     `If it should land, ${files.length > 0 ? "delete any scratch files and " : ""}run ${submit}`,
     `If none of it should land, run ${leave}`,
   ].join("\n");
   const unsubmitted = {
     commits: commits.slice(0, MAX_LISTED),
-    files: paths.slice(0, MAX_LISTED),
+    files: files.slice(0, MAX_LISTED).map(pathText),
     submit,
     leave,
   };

@@ -2,6 +2,8 @@
 import fs from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { AgentqError } from "../../../errors.ts";
+import { readSparseIndex } from "../../../git/index/index-file.ts";
+import { isMarkedBare, refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
 import { userWorktrees } from "../../../git/repository/user-worktrees.ts";
 import type { Edits } from "../../../git/worktree/edits.ts";
@@ -16,7 +18,8 @@ export interface Worktree {
 
 /** The main worktree, then the linked ones by name. */
 export function listWorktrees(clone: Repository): Worktree[] {
-  return userWorktrees(clone).sort().map((gitDir) => {
+  const hidden = isMarkedBare(clone) ? [clone.commonDir] : [];
+  return [...hidden, ...userWorktrees(clone)].sort().map((gitDir) => {
     if (gitDir === clone.commonDir) {
       return {
         name: null,
@@ -32,6 +35,7 @@ export function listWorktrees(clone: Repository): Worktree[] {
 /** @throws `not-a-repository` if the directory no longer belongs to that worktree */
 export function openWorktree({ path, gitDir }: Worktree): Repository {
   const repository = openRepository(path);
+  refuseMarkedBare(repository);
   if (fs.realpathSync(repository.gitDir) === fs.realpathSync(gitDir)) return repository;
   throw new AgentqError("not-a-repository", `${path} does not belong to ${gitDir}`);
 }
@@ -47,6 +51,14 @@ export function lastChange({ path, gitDir }: Worktree, { paths }: Edits): number
   ];
   return Math.floor(
     stats.reduce((newest, stat) => Math.max(newest, Number(stat?.mtimeMs ?? 0)), 0),
+  );
+}
+
+/** Whether it has a file whose edits git is told to overlook, and would delete with the worktree. */
+export function hasUnwatchedFiles({ path, gitDir }: Worktree, { objects }: Repository): boolean {
+  const files = openWorkTree(path);
+  return readSparseIndex(join(gitDir, "index"), objects.format).entries.some((entry) =>
+    (entry.assumeValid || entry.skipWorktree) && files.glance(entry.path)?.isFile()
   );
 }
 

@@ -13,7 +13,7 @@ import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { hash } from "../../../platform/hash.ts";
 import { compiledEagerly } from "../../../platform/jit.ts";
 import type { BranchConfig } from "../../checks/branch-config.ts";
-import { readLeftOut } from "../../working-copy/left-out.ts";
+import { workAmong } from "../../working-copy/uncommitted.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { spell } from "../../../advice/spell.ts";
@@ -27,21 +27,22 @@ const listed = (names: readonly string[]): string =>
 /** The index of about 5,000 files. Beyond that, the search would make `submit --no-wait` a third slower. */
 const QUICK_INDEX_BYTES = 512 * 1024;
 
+export const hasLargeIndex = (gitDir: string): boolean =>
+  (fs.statSync(join(gitDir, "index"), { throwIfNoEntry: false })?.size ?? 0) > QUICK_INDEX_BYTES;
+
 /** The work tree must have no uncommitted changes, which lets the search skip most directories' files. */
 export function untrackedWarnings(repository: Repository, isQuick: boolean): string[] {
   const { workTree, gitDir } = repository;
   if (workTree === null) return [];
   const index = join(gitDir, "index");
-  const size = fs.statSync(index, { throwIfNoEntry: false })?.size ?? 0;
-  if (isQuick && size > QUICK_INDEX_BYTES) return [];
+  if (isQuick && hasLargeIndex(gitDir)) return [];
   try {
-    const leftOut = [...readLeftOut(gitDir)];
-    const isWork = (path: string) => !leftOut.some((one) => `${path}/`.startsWith(`${one}/`));
-    const paths = compiledEagerly(() => {
+    const untracked = compiledEagerly(() => {
       const { entries } = readSparseIndex(index, repository.objects.format);
       const allExist = !entries.some((one) => one.skipWorktree || one.assumeValid);
       return untrackedPaths(repository, openWorkTree(workTree), entries, allExist);
-    }).filter(isWork).sort().map(quotePath);
+    });
+    const paths = [...workAmong(repository, untracked)].sort().map(quotePath);
     return paths.length === 0 ? [] : [
       `untracked files are not part of this submission: ${listed(paths)}. ` +
       `To include them, run ${spell("submit", { message: "MSG" })}.`,

@@ -10,6 +10,7 @@ import { operationInProgress } from "../../../git/merge-state/operation.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
 import { parseIdentity } from "../../../git/objects/identity.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
+import { refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { type Change, filterDoubt, uncommittedChanges } from "../../../git/worktree/status.ts";
@@ -29,6 +30,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { withFlags } from "../../tasks/inherit.ts";
 import { isRepairOf, reopenedTask } from "./task.ts";
 import { resolvingTask } from "../resolution/admit.ts";
+import { checkSubmodules } from "./submodule-work.ts";
 import { checkPlaceWarning } from "./check-place.ts";
 
 /** The default of `--verify-timeout`, in seconds. */
@@ -95,6 +97,9 @@ export async function prepareRequest(
     if (command === "try" && candidate !== undefined) await fetchSubmitted(context, candidate);
     const reopened = command === "submit" && candidate === undefined &&
       (reopenedTask(context) ?? resolvingTask(context));
+    if (candidate === undefined) {
+      checkSubmodules(repository, { command, commits: Boolean(reopened) }, warn);
+    }
     if (reopened) {
       const { drops, accepts } = withFlags({ ...terms, candidate: reopened.head }, reopened.flags);
       // The resolution of a rebuild takes the place of the task's commits, so it keeps their messages.
@@ -121,6 +126,7 @@ export async function prepareRequest(
       hint: "-m commits the working copy and submits that commit. Leave out one of the two.",
     });
   }
+  checkSubmodules(repository, { command, commits: true }, warn);
   const made = await commitChanges(context, {
     message,
     noVerify,
@@ -279,6 +285,7 @@ export function checkedOutChanges(repository: Repository, limit: number): Change
 
 /** Throws if an operation is in progress or there are uncommitted changes, which HEAD would leave out. */
 function assertFinished(repository: Repository, command: Command): void {
+  refuseMarkedBare(repository);
   if (repository.workTree === null) return;
   refuseCommittedHalf(repository);
   recoverMerge(repository);

@@ -1,15 +1,16 @@
 /**
- * Keeps the file of `submit -m MSG > FILE` out of that commit, and out of later ones. The file is known by its inode, so
- * another one of the same name is ordinary work.
+ * Keeps the file of `agentq COMMAND > FILE` out of commits, until something else rewrites it. See output-records.ts.
  */
 import fs, { type BigIntStats } from "node:fs";
 import { newEntry } from "../../git/checkout/checkout-plan.ts";
 import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
 import type { IndexEntry } from "../../git/index/index-format.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import { holdsOutput, type OutputRecord } from "./output-records.ts";
 
 interface OutputOptions {
-  /** The identities of the files that earlier commands wrote to. */
+  readonly records: ReadonlyMap<string, OutputRecord>;
+  /** The identities of the files that `submit -m` wrote to. Up to 0.10, it recorded nothing else. */
   readonly earlier: ReadonlySet<string>;
   readonly named?: readonly string[];
   /** Leave out this command's files too. */
@@ -22,6 +23,8 @@ export interface OutputFile {
   readonly path: string;
   /** Recognizes the file later. Inodes are reused, so it is null on a file system without creation times. */
   readonly identity: string | null;
+  /** Whether this process writes to it. */
+  readonly isCurrent: boolean;
 }
 
 const inodeOf = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
@@ -48,11 +51,11 @@ export function withoutOwnOutput(
   workTree: string,
   indexed: readonly IndexEntry[],
   staged: readonly IndexEntry[],
-  { earlier, named = [], cautious, discards }: OutputOptions,
+  { records, earlier, named = [], cautious, discards }: OutputOptions,
 ): { entries: readonly IndexEntry[]; outputs: OutputFile[] } {
   const current = cautious ? outputInodes() : [];
   const outputs: OutputFile[] = [];
-  if (current.length === 0 && earlier.size === 0) return { entries: staged, outputs };
+  if (current.length + records.size + earlier.size === 0) return { entries: staged, outputs };
   const files = openWorkTree(workTree);
   const tracked = new Map(indexed.map((entry) => [entry.path, entry]));
   const entries = staged.flatMap((entry) => {
@@ -62,12 +65,15 @@ export function withoutOwnOutput(
     if (stat === null) return entry;
     const identity = stat.birthtimeNs ? `${stat.ino}:${stat.birthtimeNs}:${path}` : null;
     const isCurrent = current.includes(inodeOf(stat));
+    const record = records.get(path);
+    const isEarlier = (): boolean =>
+      record ? holdsOutput(files, path, record) : identity !== null && earlier.has(identity);
     // A tracked file may hold edits too, unless the shell has just emptied it.
     const staysOut = old
       ? isCurrent && stat.size === 0n && old.stage === 0 && !discards
-      : isCurrent || identity !== null && earlier.has(identity);
+      : isCurrent || isEarlier();
     if (!staysOut) return entry;
-    outputs.push({ path, identity });
+    outputs.push({ path, identity, isCurrent });
     return old ? newEntry(old, UNKNOWN_STAT) : [];
   });
   return { entries, outputs };

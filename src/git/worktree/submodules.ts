@@ -1,0 +1,59 @@
+/** Looks at the folders of a work tree's submodules. */
+import { isAgentqError } from "../../errors.ts";
+import { parseConfig } from "../config/config-file.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
+import type { Repository } from "../repository/repository.ts";
+import { isDenied } from "./unreadable.ts";
+import type { WorkTree } from "./work-tree.ts";
+import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
+
+/** The files in the folder of a submodule that is not checked out. Git neither shows nor adds them. */
+export function filesInFolder(files: WorkTree, folder: string): string[] {
+  if (!files.isDirectory(folder)) return [];
+  try {
+    return files.list(folder).filter(({ name }) => name !== ".git").flatMap((
+      { name, isDirectory },
+    ) => isDirectory ? filesInFolder(files, `${folder}/${name}`) : `${folder}/${name}`);
+  } catch (error) {
+    if (isDenied(error)) return [];
+    throw error;
+  }
+}
+
+/** Like {@link filesInFolder}, without those that the repository ignores. */
+export function unignoredInFolder(
+  repository: Repository,
+  files: WorkTree,
+  folder: string,
+): string[] {
+  const found = filesInFolder(files, folder);
+  if (found.length === 0) return found;
+  const rules = repositoryIgnores(repository, workTreeFiles(files.root, ".gitignore"));
+  function isIgnored(path: string, isDirectory: boolean): boolean {
+    if (path === folder) return false;
+    return isIgnored(path.slice(0, path.lastIndexOf("/")), true) ||
+      rules.ignores(path, isDirectory);
+  }
+  return found.filter((path) => !isIgnored(path, false));
+}
+
+/** What `git status` is told to overlook in a submodule: `none`, `untracked`, `dirty` or `all`. */
+export function ignoreSetting({ config }: Repository, files: WorkTree, path: string): string {
+  const declared = readGitmodules(files);
+  const key = declared.find(({ key, value }) =>
+    /^submodule\..+\.path$/.test(key) && byteString(value ?? "") === path
+  )?.key.replace(/path$/, "ignore");
+  const own = key && (config.get(key) ?? declared.findLast((entry) => entry.key === key)?.value);
+  return own ?? config.get("diff.ignoreSubmodules") ?? "none";
+}
+
+function readGitmodules(files: WorkTree): ReturnType<typeof parseConfig> {
+  if (!files.glance(".gitmodules")?.isFile()) return [];
+  try {
+    return parseConfig(files.readFile(".gitmodules").toString(), ".gitmodules");
+  } catch (error) {
+    // It may have conflict markers.
+    if (isAgentqError(error)) return [];
+    throw error;
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Records which files of a work tree have received agentq's output, and what they held then.
+ *
+ * A file counts as output while it begins with the recorded bytes. So a script may append to a log, but a file that is
+ * rewritten is ordinary work again. Each path has a file of its own in the git directory, so commands need no lock.
+ */
+import fs from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import { isAgentqError } from "../../errors.ts";
+import { discoverRepository } from "../../git/repository/discovery.ts";
+import { openWorkTree, type WorkTree } from "../../git/worktree/work-tree.ts";
+import { errnoOf } from "../../platform/fs/durable.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
+import { hash } from "../../platform/hash.ts";
+
+const DIRECTORY = "agentq-outputs";
+/** How much of a file is compared. */
+const MAX_BYTES = 1 << 20;
+/** The length and digest of the content, and the path as a byte string. */
+const RECORD = /^(\d{1,7}) ([0-9a-f]{64}) (.+)$/s;
+
+export interface OutputRecord {
+  readonly length: number;
+  readonly digest: string;
+}
+
+/** Updates the record of each file that this process writes to, by its absolute path. */
+const tracked = new Map<string, () => void>();
+
+/** Records a file now, and again when the process exits. `path` is a byte string. */
+export function trackOutput(gitDir: string, workTree: string, path: string): void {
+  const key = `${workTree}/${path}`;
+  if (tracked.has(key)) return;
+  const inodeNow = () => openWorkTree(workTree).glance(path)?.ino;
+  const inode = inodeNow();
+  const update = (): void =>
+    ifPossible(() => {
+      if (inodeNow() === inode) writeRecord(gitDir, openWorkTree(workTree), path);
+    });
+  if (tracked.size === 0) process.on("exit", updateOutputRecords);
+  tracked.set(key, update);
+  update();
+}
+
+export function updateOutputRecords(): void {
+  for (const update of tracked.values()) update();
+}
+
+/** Tracks the regular file behind a descriptor, if it is in a work tree of this user. */
+export function trackDescriptor(descriptor: number): void {
+  ifPossible(() => {
+    const file = pathOf(descriptor);
+    if (file === undefined) return;
+    const { gitDir, dotGitParent: workTree } = discoverRepository(dirname(file));
+    if (!workTree || fs.statSync(gitDir).uid !== process.geteuid?.()) return;
+    trackOutput(gitDir, workTree, byteString(relative(workTree, file)));
+  });
+}
+
+/** Without /proc, only a file in the current directory is found. */
+function pathOf(descriptor: number): string | undefined {
+  const { dev, ino } = fs.fstatSync(descriptor, { bigint: true });
+  const link = `/proc/self/fd/${descriptor}`;
+  const candidates = fs.existsSync(link)
+    ? [fs.readlinkSync(link)]
+    : fs.readdirSync(".").map((name) => join(process.cwd(), name));
+  return candidates.find((path) => {
+    const stat = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
+    return stat?.dev === dev && stat.ino === ino;
+  });
+}
+
+/** The records by path. One that is damaged or unreadable is skipped. */
+export function readOutputRecords(gitDir: string): Map<string, OutputRecord> {
+  const records = new Map<string, OutputRecord>();
+  ifPossible(() => {
+    for (const name of fs.readdirSync(join(gitDir, DIRECTORY))) {
+      ifPossible(() => {
+        const text = fs.readFileSync(join(gitDir, DIRECTORY, name), "latin1");
+        const [, length, digest, path] = RECORD.exec(text) ?? [];
+        if (path === undefined || basename(recordFile(gitDir, path)) !== name) return;
+        records.set(path, { length: Number(length), digest: digest! });
+      });
+    }
+  });
+  return records;
+}
+
+/** @throws `io-error` */
+export function holdsOutput(files: WorkTree, path: string, record: OutputRecord): boolean {
+  if (!files.glance(path)?.isFile()) return false;
+  // Every file begins with no bytes, so an empty output must still be empty.
+  return hash("sha256", readStart(files, path, record.length || 1)) === record.digest;
+}
+
+export function forgetDeletedOutputs(gitDir: string, files: WorkTree): void {
+  for (const path of readOutputRecords(gitDir).keys()) {
+    if (files.glance(path) === null) ifPossible(() => fs.unlinkSync(recordFile(gitDir, path)));
+  }
+}
+
+const recordFile = (gitDir: string, path: string): string =>
+  join(gitDir, DIRECTORY, hash("sha256", path));
+
+function readStart(files: WorkTree, path: string, length: number): Uint8Array {
+  const buffer = new Uint8Array(length);
+  return buffer.subarray(0, files.readAt(path, buffer, 0));
+}
+
+function writeRecord(gitDir: string, files: WorkTree, path: string): void {
+  const content = readStart(files, path, MAX_BYTES);
+  const file = recordFile(gitDir, path);
+  const part = `${file}.${process.pid}`;
+  // This must not bring back the git directory of a removed worktree.
+  ifPossible(() => fs.mkdirSync(dirname(file)));
+  fs.writeFileSync(part, `${content.length} ${hash("sha256", content)} ${path}`, "latin1");
+  fs.renameSync(part, file);
+}
+
+/** No command fails for the sake of a record, as outside a clone or with a read-only git directory. */
+function ifPossible(work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (!isAgentqError(error) && !errnoOf(error)) throw error;
+  }
+}

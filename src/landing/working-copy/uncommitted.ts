@@ -1,0 +1,129 @@
+/**
+ * Says whether a worktree has work that is in no commit. `wait`, `submit`, `doctor` and `status --worktrees` all ask here.
+ * Work is what is staged or `submit -m` would commit (see changes.ts), and the same inside submodules. It writes nothing.
+ */
+import { join } from "node:path";
+import { isAgentqError } from "../../errors.ts";
+import { readIndex } from "../../git/index/index-file.ts";
+import { expandTree, type TreeLeaf } from "../../git/index/tree-leaves.ts";
+import { changedLeaves } from "../../git/index/write-tree.ts";
+import { readMergeHeads } from "../../git/merge-state/merge-state.ts";
+import { isGitlinkMode } from "../../git/objects/tree.ts";
+import { quotePath, shellPath } from "../../git/paths/path-quote.ts";
+import { pathFromBytes } from "../../git/paths/quote.ts";
+import { refuseMarkedBare } from "../../git/repository/marked-bare.ts";
+import { openRepository, type Repository } from "../../git/repository/repository.ts";
+import { headTree } from "../../git/worktree/status.ts";
+import { ignoreSetting, unignoredInFolder } from "../../git/worktree/submodules.ts";
+import { nestedHead } from "../../git/worktree/untracked.ts";
+import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import { collectChanges } from "./changes.ts";
+import { selector } from "./named-paths.ts";
+
+/** Work that no commit of the outer repository can record. */
+export interface SubmoduleWork {
+  readonly path: string;
+  /** `edits`: to its tracked files. `stray`: files in the folder of a submodule that is not checked out. */
+  readonly kind: "edits" | "untracked" | "stray";
+}
+
+export interface UncommittedWork {
+  /** All paths with work, as byte strings. A submodule is one path. */
+  readonly paths: readonly string[];
+  /** Whether any of it is staged, or changes a file that HEAD has. */
+  readonly changesTracked: boolean;
+  readonly submodules: readonly SubmoduleWork[];
+}
+
+const NO_WORK: UncommittedWork = { paths: [], changesTracked: false, submodules: [] };
+
+/**
+ * @param among the only paths to look at, for a caller that knows which ones differ from HEAD
+ * @throws `not-a-repository` for a clone that is marked bare by accident, and as `collectChanges`
+ */
+export function uncommittedWork(
+  repository: Repository,
+  among?: readonly string[],
+): UncommittedWork {
+  const { workTree, gitDir, objects } = repository;
+  refuseMarkedBare(repository);
+  if (workTree === null || among?.length === 0) return NO_WORK;
+  const selects = among && selector(among);
+  const isSelected = ({ path }: { path: string }): boolean => selects?.(path) ?? true;
+  const index = readIndex(join(gitDir, "index"), objects);
+  const committed = expandTree(objects, headTree(repository), { known: index }).leaves;
+  const copy = { workTree, merging: readMergeHeads(gitDir), warnings: [] };
+  const options = { index, committed, selects, cautious: true, onBlob() {} };
+  const { entries } = collectChanges(repository, copy, options);
+  const changes = changedLeaves(committed, entries).filter(isSelected);
+  // The index may have the only copy of an edit.
+  const staged = changedLeaves(committed, index.entries).filter(isSelected);
+  const submodules = workInSubmodules(repository, entries.filter(isSelected));
+  return {
+    paths: [...new Set([...changes, ...staged, ...submodules].map(({ path }) => path))],
+    changesTracked: staged.length > 0 || changes.some(({ before }) => before !== null) ||
+      submodules.some(({ kind }) => kind === "edits"),
+    submodules,
+  };
+}
+
+/** Those of the changed paths that are work. If they cannot be examined, they all count. */
+export function workAmong(repository: Repository, changed: readonly string[]): readonly string[] {
+  try {
+    return uncommittedWork(repository, changed).paths;
+  } catch (error) {
+    if (!isAgentqError(error) || repository.workTree === null) throw error;
+    return changed;
+  }
+}
+
+/** The part of {@link uncommittedWork} that is inside the submodules among `entries`. */
+export function workInSubmodules(
+  repository: Repository,
+  entries: readonly TreeLeaf[],
+): SubmoduleWork[] {
+  const files = openWorkTree(repository.workTree!);
+  function kindAt(path: string): SubmoduleWork["kind"] | null {
+    const ignored = ignoreSetting(repository, files, path);
+    if (ignored === "all" || ignored === "dirty") return null;
+    if (nestedHead(files, path) === null) {
+      return unignoredInFolder(repository, files, path).length > 0 ? "stray" : null;
+    }
+    const kind = kindOfWork(join(files.root, pathFromBytes(path)));
+    return kind === ignored ? null : kind;
+  }
+  const gitlinks = entries.filter(({ mode }) => isGitlinkMode(mode)).map(({ path }) => path);
+  return [...new Set(gitlinks)].flatMap((path) => {
+    const kind = kindAt(path);
+    return kind === null ? [] : { path, kind };
+  });
+}
+
+function kindOfWork(directory: string): "edits" | "untracked" | null {
+  const submodule = openRepository(directory);
+  try {
+    const { paths, changesTracked } = uncommittedWork(submodule);
+    if (paths.length === 0) return null;
+    return changesTracked ? "edits" : "untracked";
+  } catch (error) {
+    // Only a file that has changed needs its filter or its encoding.
+    if (isAgentqError(error, "filter-unavailable", "encoding-invalid")) return "edits";
+    throw error;
+  } finally {
+    submodule.close();
+  }
+}
+
+export function describeSubmoduleWork({ path, kind }: SubmoduleWork): string {
+  const name = quotePath(path);
+  if (kind === "stray") return `files in ${name}, a submodule that is not checked out`;
+  return `${kind === "edits" ? "edits" : "untracked files"} in the submodule ${name}`;
+}
+
+/** What to do before that work can be submitted. */
+export function adviceOnSubmodule({ path, kind }: SubmoduleWork): string {
+  return kind === "stray"
+    ? `Move the files out of ${quotePath(path)}. If they belong in it, check it out with ` +
+      `git submodule update --init -- ${shellPath(path)} and commit and push them there.`
+    : `Commit and push the changes inside ${quotePath(path)} with git, or remove them.`;
+}
