@@ -62,6 +62,8 @@ export type TipConfig = {
   readonly parallel?: number;
   readonly retries?: number;
   readonly jobs?: number | undefined;
+  /** See `TrainSource`. */
+  readonly usesLengths?: boolean;
   readonly error: string | null;
 };
 
@@ -141,7 +143,12 @@ export async function statusOf(
   const { train, unfit, finishedRuns } = posted.length + local.length + runs.length === 0
     ? { train: { places: [], facts: [] }, unfit: [], finishedRuns: [] }
     : await (await import("./reports/train-report.ts"))
-      .reportTrain(queue, snapshot, { control, known, retries: config?.retries ?? 0 }, signal);
+      .reportTrain(queue, snapshot, {
+        control,
+        known,
+        retries: config?.retries ?? 0,
+        usesLengths: config?.usesLengths ?? false,
+      }, signal);
   const submitted = options.submissions.flatMap(({ ticket }) => ticket ?? []);
   const unconfirmedFailures = hasFailure
     ? await (await import("./reports/unconfirmed.ts")).unconfirmedFailures(

@@ -132,8 +132,9 @@ async function step(
       if (view.work) {
         rememberFront(session, view.work);
         const { board, workspace } = session.tools!;
+        const hasOneMachine = view.work.mode !== "shared" || view.work.machine.isAlone;
         const branch = { chains: session.queue.chains, snapshot, workspace };
-        await session.options.onTrain?.(view.work.train, board, branch);
+        await session.options.onTrain?.(view.work.train, board, branch, hasOneMachine);
       }
       let next: Next = snapshot;
       for (const action of decide(view)) {

@@ -29,9 +29,18 @@ export async function configAtTip(
     if (mentioned === false) return { batch: 1, error: null };
     if (mentioned === null && !options.mayFetch) return null;
     const { branchConfigAt } = await import("../checks/branch-config.ts");
+    const { usesLengthsOfRuns } = await import("../train/outlived.ts");
     const read = (objects: ObjectReader) => {
-      const { batch, parallel, retries, jobs } = branchConfigAt(objects, tip);
-      return { batch, parallel, retries, jobs, error: null };
+      const config = branchConfigAt(objects, tip);
+      const { batch, parallel, retries, jobs } = config;
+      return {
+        batch,
+        parallel,
+        retries,
+        jobs,
+        usesLengths: usesLengthsOfRuns(config),
+        error: null,
+      };
     };
     if (origin.objects() || !options.mayFetch) return read(here);
     const { readingTip } = await import("../workspace/read-tip.ts");
@@ -135,7 +144,7 @@ export async function recordedRuns(
   const runs = store.list();
   const facts = runs.flatMap(({ outcome, ...run }): Fact[] => {
     if (outcome === null) {
-      return [{ ...run, at: run.startedAt, verdict: null, local: { report: "" } }];
+      return [{ ...run, at: Date.now(), verdict: null, local: { report: "" } }];
     }
     if (outcome.kind !== "verdict") return [];
     const { kind: _, endedAt: at, report, ...verdict } = outcome;

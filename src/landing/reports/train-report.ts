@@ -31,7 +31,12 @@ export interface KnownRuns {
 export async function reportTrain(
   queue: Queue,
   snapshot: Snapshot,
-  { control, known, retries }: { control: Control; known: KnownRuns; retries: number },
+  { control, known, retries, usesLengths = false }: {
+    control: Control;
+    known: KnownRuns;
+    retries: number;
+    usesLengths?: boolean;
+  },
   signal?: AbortSignal,
 ): Promise<TrainReport> {
   const facts = factsOf(known);
@@ -49,6 +54,7 @@ export async function reportTrain(
     ),
     facts,
     retries,
+    usesLengths,
     tip: snapshot.tip,
     tipHistory: (check) => historyOf(queue.chains, snapshot, check, signal),
   });

@@ -15,7 +15,8 @@
  * retries.ts then holds a blame back until the ticket has had its retries.
  */
 import type { Check } from "../runs/types.ts";
-import type { Car } from "./cars.ts";
+import { type Car, type Span, spanOf } from "./cars.ts";
+import { type Choice, type Chooser, retryOf } from "./choice.ts";
 import { controlsOn, isBroken } from "./controls.ts";
 import {
   type Fact,
@@ -31,6 +32,7 @@ import {
 import { batchesFailedAlike } from "./failed-batches.ts";
 import type { CheckHistory } from "./past-results.ts";
 import { isControl, isWarmRetry } from "./run-kind.ts";
+import type { Open } from "./train.ts";
 
 export interface Failure {
   readonly failure: Fact;
@@ -151,6 +153,36 @@ function isHealthy(car: Car, { failure, check }: Failure, { own, all }: Evidence
   const first = failuresOf(car, own).find((one) => isHere(one.failure))!;
   return hasPassedBehind(failure.machine, car, check.id, all) ||
     hasPassedSince(first.failure);
+}
+
+/**
+ * The machine on which a suspect failed shows that it is healthy. If it does not, another one runs the ticket.
+ * @param following the runs that the train wants anyway. Their pass serves as well as a control's.
+ */
+export function missingProofOfHealth(
+  place: Open,
+  following: readonly Span[],
+  chooser: Chooser,
+): Choice | null {
+  const { car, findings } = place;
+  const { machine, facts, isGraceOver, retries } = chooser;
+  const here = findings.find(({ failure }) => failure.machine === machine);
+  if (here?.on === "suspect") {
+    const since = runsSince(here, facts);
+    if (since.some(isRunning)) return null;
+    const next = following.find(({ subject }) => subject.checks.includes(here.check.id));
+    if (next && here.basePasses && since.length === 0) return { span: next, fresh: false };
+    const fresh = since.some((fact) => isControl(fact) && hasFailed(fact));
+    return { span: spanOf([car], here.check), fresh, isUncontested: true };
+  }
+  const suspicions = findings.filter(({ on }) => on === "suspect");
+  const isExamined = suspicions.some((one) => runsSince(one, facts).some(isRunning)) ||
+    facts.some((fact) => isRunning(fact) && fact.subject.target === car.target);
+  if (here?.on === "machine" || isExamined) return null;
+  const again = retries > 0 ? retryOf(place, chooser) : { span: spanOf([car]), fresh: !!here };
+  if (isGraceOver) return again;
+  // Another clone in this state directory has its own environment, so only its pass would count.
+  return suspicions.some(({ failure }) => failure.local) ? { ...again, isDeferred: true } : null;
 }
 
 const isRealPass = (fact: Fact): boolean => hasPassed(fact) && !fact.verdict!.reused;

@@ -8,8 +8,19 @@
 import type { Oid } from "../../git/types.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import type { Check } from "../runs/types.ts";
-import { type Fact, hasFailed, hasPassed, isRunning, lacksProgram, siteOf } from "./facts.ts";
+import { type Span, spanOf } from "./cars.ts";
+import type { Choice, Chooser } from "./choice.ts";
+import {
+  covers,
+  type Fact,
+  hasFailed,
+  hasPassed,
+  isRunning,
+  lacksProgram,
+  siteOf,
+} from "./facts.ts";
 import { isControl } from "./run-kind.ts";
+import type { TipDoubt } from "./tip.ts";
 
 export function controlsOn(commit: Oid | null, { id }: Check, facts: readonly Fact[]): Fact[] {
   return facts.filter((fact) =>
@@ -45,4 +56,38 @@ export function isBroken(
   if (brokenOn !== null && failures.some(({ machine }) => machine !== brokenOn)) return true;
   return failures.some(({ verdict }) => verdict!.bySubmitter) &&
     !controls.some((fact) => isRunning(fact) && !bySite.has(siteOf(fact)));
+}
+
+/** Whether a run of the train has failed the check, on a machine that could run it. */
+export const failsCheck = (fact: Fact, { id }: Check): boolean =>
+  fact.verdict?.failed?.check === id && !isControl(fact) && !lacksProgram(fact);
+
+/** @param waiter the ticket of a failed run that this process waits for */
+export function tipControl({ front, check }: TipDoubt, waiter?: number): Span {
+  const span = spanOf([front], check);
+  return { ...span, subject: { ...span.subject, ofTip: true, waiter } };
+}
+
+/**
+ * Two machines check the tip at once, or one machine twice. Only the first run keeps the caches. The submitters of
+ * the failed runs go first, because their word is enough.
+ */
+export function missingTipControl(
+  doubt: TipDoubt,
+  facts: readonly Fact[],
+  chooser: Chooser,
+): Choice | null {
+  const { controls, check } = doubt;
+  const { machine, own, retries } = chooser;
+  const isAffected = own !== undefined &&
+    facts.some((fact) => failsCheck(fact, check) && covers(fact, own));
+  if (own !== undefined && !isAffected && !chooser.isGraceOver) return null;
+  const running = controls.filter(isRunning);
+  const hasTwoSites = new Set(controls.map(siteOf)).size > 1;
+  if (running.some(({ local }) => local || hasTwoSites)) return null;
+  const failures = controls.filter((fact) => fact.machine === machine && hasFailed(fact));
+  const mayRepeat = running.length === 0 && !areConfirmed(failures, retries) &&
+    failures.every(chooser.mayRetryOwn);
+  if (failures.length > 0 && !mayRepeat) return null;
+  return { span: tipControl(doubt, isAffected ? own : undefined), fresh: controls.length > 0 };
 }

@@ -3,10 +3,20 @@
  * A retry counts once its machine has shown that it is healthy. Otherwise one sick machine would confirm
  * every flaky failure of the others. A run of a bisection can count as a retry too (failed-batches.ts).
  */
-import { type Failure, failuresOf, type Finding, runsSince } from "./blame.ts";
+import {
+  type Failure,
+  failuresOf,
+  type Finding,
+  hasPassedBehind,
+  runsSince,
+  witnessesNeeded,
+} from "./blame.ts";
 import type { Car } from "./cars.ts";
-import { type Fact, hasPassed, HOST, isRetry } from "./facts.ts";
+import { type Choice, type Chooser, failedCheck, retryOf } from "./choice.ts";
+import { type Fact, hasPassed, HOST, isRetry, isRunning, siteOf } from "./facts.ts";
 import { batchesFailedAlike } from "./failed-batches.ts";
+import { isControl } from "./run-kind.ts";
+import type { Open, Train } from "./train.ts";
 
 export interface Retried {
   /** The findings, with `retry` in place of a blame that lacks its retries. */
@@ -55,4 +65,43 @@ export function withRetries(
     findings: findings.map((one) => blames(one) ? { ...one, on: "retry" } : one),
     isRetryDue: !hasEnough(possible, possible),
   };
+}
+
+const runningOn = ({ target }: Car, facts: readonly Fact[]): Fact[] =>
+  facts.filter((fact) => isRunning(fact) && !isControl(fact) && fact.subject.target === target);
+
+export const needsRetry = ({ car, isRetryDue }: Open, facts: readonly Fact[]): boolean =>
+  isRetryDue && runningOn(car, facts).length === 0;
+
+/** A free machine takes the retry at once. One on which the ticket has failed first leaves it a moment to do so. */
+export function missingRetry(place: Open, isFree: boolean, chooser: Chooser): Choice | null {
+  const choice = retryOf(place, chooser);
+  const here = place.findings.find(({ failure }) => failure.machine === chooser.machine);
+  if (here?.on === "machine") return null;
+  if (here) return { ...choice, isDeferred: !chooser.mayRetryOwn(here.failure) };
+  return isFree || chooser.isGraceOver ? choice : null;
+}
+
+/** The retry that this machine can make beside another's, so that no further round is needed if both fail. */
+export function witnessRetry(place: Open, train: Train, chooser: Chooser): Choice | null {
+  const isBeingRetried = place.isRetryDue && runningOn(place.car, train.facts).length > 0;
+  return isBeingRetried && chooser.keepsCaches ? earlyRetry(place, train, chooser) : null;
+}
+
+/** A run that the verdict on the ticket is going to need, if this machine has not made one yet. */
+export function earlyRetry(place: Open, train: Train, chooser: Chooser): Choice | null {
+  const { car } = place;
+  const { machine, retries, facts } = chooser;
+  const failures = failuresOf(car, train.facts).map(({ failure }) => failure);
+  const runs = [...failures, ...runningOn(car, train.facts)];
+  const retrying = train.facts.filter((fact) =>
+    isRunning(fact) && isRetry(fact) && fact.subject.last <= car.number
+  );
+  if (car.number > chooser.upTo || retrying.length >= chooser.parallel) return null;
+  if (runs.some((run) => run.local || run.machine === machine)) return null;
+  const check = failedCheck(place);
+  const lacksWitness = check?.by === "branch" &&
+    new Set(runs.map(siteOf)).size < witnessesNeeded(retries) &&
+    !runs.some((run) => isRetry(run) && hasPassedBehind(run.machine, car, check.id, facts));
+  return runs.length <= retries || lacksWitness ? retryOf(place, chooser) : null;
 }

@@ -13,7 +13,7 @@ import { assembleTrain, type Train, type TrainSource } from "./train.ts";
 import { isControl, isScreening, kindOf } from "./run-kind.ts";
 
 export interface SketchSource
-  extends Pick<TrainSource, "tickets" | "facts" | "retries" | "tipHistory"> {
+  extends Pick<TrainSource, "tickets" | "facts" | "retries" | "tipHistory" | "usesLengths"> {
   readonly tip: Oid | null;
 }
 

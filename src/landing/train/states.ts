@@ -82,7 +82,8 @@ export function stageOf(
   );
   if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn, "turn");
   if (place?.state === "suspect") return is("suspect", suspectWaitsFor(place, own));
-  if (train.doubt) {
+  const isNarrowing = train.doubt?.controls.length === 0 && running.length > 0;
+  if (train.doubt && !isNarrowing && own.every(({ subject }) => subject.control)) {
     const run = train.doubt.controls.find(({ verdict }) => verdict === null);
     return is("waiting", `a check of the branch itself${run ? ` on ${run.machine}` : ""}`);
   }
@@ -100,8 +101,9 @@ export function stageOf(
     : is("waiting", describeSlotWait(slotHolders), "slot");
 }
 
-function suspectWaitsFor({ isRetryDue }: Open, running: readonly Fact[]): string {
+function suspectWaitsFor({ isRetryDue, guess }: Open, running: readonly Fact[]): string {
   const run = running.find(({ subject }) => !subject.control) ?? running[0];
   if (run) return `${run.subject.control ? "a run without it" : "a retry"} on ${run.machine}`;
-  return isRetryDue ? "a retry" : "a run that explains the failure";
+  if (guess?.basis === "narrowed") return "a pass without it";
+  return isRetryDue || guess ? "a retry" : "a run that explains the failure";
 }

@@ -1,20 +1,20 @@
 /**
- * Finds a broken branch once, for all tickets. If a run fails and the tip is not known to pass that check, the
- * tip is checked before anything is bisected or retried.
+ * Finds a broken branch once, for all tickets. If a run fails and the tip is not known to pass that check, no ticket
+ * is judged until the tip or a commit above it has passed.
  *
- *     a control passes ────────────────────▶ the failure is narrowed down and judged as usual (blame.ts)
+ *     a control passes ────────────────────▶ the failure is judged as usual (blame.ts)
  *     the tip is broken (controls.ts) ─────▶ the tickets of the failed runs are refused together
  *     it fails, but not at a submitter ────▶ the same, once other machines have had their time (unfit.ts)
  *
- * Meanwhile no ticket is a suspect, so a run in progress that includes a repair still lands them all.
+ * Meanwhile the failure is narrowed down, until a control fails (plan.ts). No run in progress is stopped for the
+ * doubt, so one that includes a repair still lands all its tickets.
  */
 import type { TicketEntry } from "../chain/chain.ts";
 import type { Check } from "../runs/types.ts";
-import { type Car, type Span, spanOf } from "./cars.ts";
-import { controlsOn, isBroken } from "./controls.ts";
+import type { Car } from "./cars.ts";
+import { controlsOn, failsCheck, isBroken } from "./controls.ts";
 import { type Fact, hasPassed, HOST, lacksProgram, siteOf } from "./facts.ts";
 import type { CheckHistory } from "./past-results.ts";
-import { isControl } from "./run-kind.ts";
 
 /** A check that the tip fails, or may fail. */
 export interface TipDoubt {
@@ -32,10 +32,6 @@ export interface TipEvidence {
   /** What is known about the check at the tip. It is asked only after a failure. */
   tipHistory(check: Check): Promise<CheckHistory>;
 }
-
-/** Whether a run of the train has failed the check, on a machine that could run it. */
-export const failsCheck = (fact: Fact, { id }: Check): boolean =>
-  fact.verdict?.failed?.check === id && !isControl(fact) && !lacksProgram(fact);
 
 /** The doubt that one of `runs` casts on the tip, if any. */
 export async function examineTip(
@@ -88,10 +84,4 @@ function isEstablished(
     !tickets.some(({ message }) =>
       message.agentq?.urgent || refusedForBranch.includes(message.candidate)
     );
-}
-
-/** @param waiter the ticket of a failed run that this process waits for */
-export function tipControl({ front, check }: TipDoubt, waiter?: number): Span {
-  const span = spanOf([front], check);
-  return { ...span, subject: { ...span.subject, ofTip: true, waiter } };
 }

@@ -3,7 +3,7 @@ import { numberOf } from "../chain/chain.ts";
 import type { UnconfirmedFailure } from "../runs/labels.ts";
 import { shortenLog } from "../runs/excerpt.ts";
 import { covers, type Fact, hasFailed } from "./facts.ts";
-import { findingsAt, type Train, waitingCars } from "./train.ts";
+import { findingsAt, isOpen, type Train, waitingCars } from "./train.ts";
 import { tasksOfTickets } from "../chain/task-names.ts";
 
 const REPORT_LIMIT = { lines: 40, bytes: 8192 };
@@ -12,6 +12,10 @@ export interface Suspicion {
   readonly run: Fact;
   /** The first ticket that may have caused the failure. The last is that of the run. */
   readonly first: number;
+  /** Neither one flaky run nor one sick machine explains the failure. */
+  readonly isRepeated?: boolean | undefined;
+  /** It is repeated, and the cars ahead seem to lack it. */
+  readonly isNarrowed?: boolean;
   /** The tasks of those tickets. */
   readonly tasks?: number[];
 }
@@ -29,7 +33,9 @@ export function suspicionOf(train: Train, ticket: number): Suspicion | null {
 
 function failureOf(train: Train, ticket: number): Suspicion | null {
   const place = train.places.find((one) => numberOf(one.ticket) === ticket);
-  if (place?.state === "failed") return { run: place.finding.failure, first: ticket };
+  if (place?.state === "failed") {
+    return { run: place.finding.failure, first: ticket, isRepeated: true };
+  }
   const excused = train.places.flatMap(findingsAt)
     .filter(({ on }) => on === "machine" || on === "cache").map(({ failure }) => failure.machine);
   const failureEndingAt = (last: number) =>
@@ -38,13 +44,17 @@ function failureOf(train: Train, ticket: number): Suspicion | null {
       !excused.includes(fact.machine)
     );
   if (place?.state === "suspect") {
-    const run = place.failedAlone ?? failureEndingAt(ticket);
-    return run ? { run, first: ticket } : null;
+    const { guess, isRepeated } = place;
+    const run = guess?.failure ?? failureEndingAt(ticket);
+    const isNarrowed = isRepeated === true && guess?.basis !== "screened";
+    return run ? { run, first: ticket, isRepeated, isNarrowed } : null;
   }
   if (place?.state !== "waiting") return null;
   const unverified = waitingCars(train).map(({ number }) => number);
   const run = unverified.map(failureEndingAt).find(Boolean);
-  return run && covers(run, ticket) ? { run, first: unverified[0]! } : null;
+  if (!run || !covers(run, ticket)) return null;
+  const last = train.places.filter(isOpen).find(({ car }) => car.number === run.subject.last);
+  return { run, first: unverified[0]!, isRepeated: last?.isRepeated };
 }
 
 export function unconfirmedFailure(

@@ -18,7 +18,7 @@ const ROWS = [
   ["no ticket that has passed since", { state: "passed" }, [failed(0, 2)], [null, "1-2", "1-2"]],
   ["a ticket behind unverified ones, naming them too", {}, [failed(2, 2)], [null, null, "0-2"]],
   ["a suspect, but not those behind it", { state: "suspect" }, [failed(0, 0)], ["0-0", null, null]],
-  ["a ticket that failed alone", { state: "suspect", failedAlone: failed(0, 0) }, [], ["0-0", null, null]],
+  ["a ticket that failed alone", { state: "suspect", guess: { failure: failed(0, 0), basis: "screened" } }, [], ["0-0", null, null]],
   ["nobody if it ran without the ticket", {}, [failed(0, 0, true)], [null, null, null]],
   ["nobody if the machine is unfit", UNFIT, [failed(0, 0)], [null, null, null]],
 ];

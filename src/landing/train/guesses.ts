@@ -1,0 +1,63 @@
+/**
+ * A ticket is judged only once those ahead of it have passed. Before that, a guess can set it aside, so that the cars
+ * behind are built and checked without it.
+ *
+ *     it failed alone on the tip (screening.ts) ──────────────────────▶ set aside
+ *     a run on its base has outlived its failure (outlived.ts) ───────▶ set aside, once the failure is repeated
+ *
+ * A guess makes no finding. The ticket is still run in its place and judged by blame.ts, so a wrong guess costs only time.
+ */
+import { failuresOf } from "./blame.ts";
+import type { Car } from "./cars.ts";
+import { batchesBeyond } from "./failed-batches.ts";
+import { type Fact, hasFailed, hasPassed, siteOf } from "./facts.ts";
+import { areOutlived, hasOutlived } from "./outlived.ts";
+import { isControl } from "./run-kind.ts";
+import { failureAlone } from "./screening.ts";
+
+export interface Guess {
+  /** The run that points to the ticket. */
+  readonly failure: Fact;
+  /** `screened` and `narrowed` set the ticket aside. An `unrepeated` one stays in the train, and wants a second run. */
+  readonly basis: "screened" | "narrowed" | "unrepeated";
+}
+
+export interface Clues {
+  /** The runs that end with the car, and its control runs. */
+  readonly own: readonly Fact[];
+  /** The runs on the commit that the car was merged onto. */
+  readonly onBase: readonly Fact[];
+  /** Every known run. */
+  readonly all: readonly Fact[];
+}
+
+export function guessFromScreening(car: Car, all: readonly Fact[]): Guess | undefined {
+  const failure = failureAlone(car, all);
+  return failure && { failure, basis: "screened" };
+}
+
+export function guessFromLengths(car: Car, { own, onBase, all }: Clues): Guess | undefined {
+  const failures = failuresOf(car, own).map(({ failure }) => failure);
+  if (!areOutlived(failures, onBase)) return undefined;
+  const basis = isRepeated(car, own, all) ? "narrowed" : "unrepeated";
+  return { failure: failures.at(-1)!, basis };
+}
+
+/** Whether a run of the car itself has outlived all its failures. It then returns to the train. */
+export function hasRecovered(own: readonly Fact[]): boolean {
+  const runs = own.filter((fact) => !isControl(fact));
+  return areOutlived(runs.filter(hasFailed), runs);
+}
+
+/** Whether neither one flaky run nor one sick machine explains the failures of the runs that held the car. */
+export function isRepeated(car: Car, own: readonly Fact[], all: readonly Fact[]): boolean {
+  const ending = failuresOf(car, own).map(({ failure }) => failure);
+  const failures = [...ending, ...batchesBeyond(car, all).filter(hasFailed)];
+  const isHealthySince = (failure: Fact): boolean =>
+    all.some((run) =>
+      run.machine === failure.machine && run.at >= failure.at &&
+      (hasOutlived(run, failure) || hasPassed(run) && isControl(run))
+    );
+  return new Set(failures.map(siteOf)).size > 1 ||
+    failures.length > 1 && failures.some(isHealthySince);
+}
