@@ -22,9 +22,12 @@ export const init: CommandModule = command(async ({ context, client, flags, opti
   print(
     document,
     () =>
-      (upgrade
-        ? upgradeLines(document, upgrade)
-        : [...setupLines(document), ...trialLines(document), ...nextSteps(document)]).join("\n"),
+      (upgrade ? upgradeLines(document, upgrade) : [
+        ...setupLines(document),
+        ...trialLines(document),
+        ...nextSteps(document),
+        ...handOver(document),
+      ]).join("\n"),
   );
   const lacksCheck = document.checkStored === false &&
     isEnabled(requirementOfClone(context.repository()), "storedCheck");
@@ -86,6 +89,11 @@ function nextSteps(
   }
   return [origin || hook ? "The files were set up already." : "Nothing was changed."];
 }
+
+const handOver = ({ prompt }: InitDocument): string[] =>
+  prompt
+    ? [`The checks are a first guess. Before you land them, tell your coding agent: ${prompt}`]
+    : [];
 
 function upgradeLines(
   { files }: InitDocument,

@@ -22,13 +22,19 @@ import { layoutOf } from "../setup/layout.ts";
 import { inFolder } from "../setup/ecosystems/ecosystem.ts";
 import { planChecks } from "../setup/plan.ts";
 import type { Project } from "../setup/project.ts";
-import { projectIn, readFile } from "../setup/work-tree-project.ts";
-import { AGENTS_SECTION, approvalInstructions, SKILL } from "../setup/instructions.ts";
+import { projectIn, readFile, readText } from "../setup/work-tree-project.ts";
+import {
+  AGENTS_SECTION,
+  approvalInstructions,
+  SETUP_HEADING,
+  SKILL,
+  SKILL_FILE,
+} from "../setup/instructions.ts";
 import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
 import { installPushHook } from "../setup/hook/install.ts";
 import { addToFile, fillChecks } from "../setup/saved-file.ts";
 import type { InitDocument } from "../setup/schemas.ts";
-import { instructionFiles } from "../setup/instruction-files.ts";
+import { hiddenInstructions, instructionFiles } from "../setup/instruction-files.ts";
 import { weakChecksIn } from "../setup/weak-checks.ts";
 import { settingsText } from "../setup/settings-text.ts";
 import {
@@ -159,7 +165,7 @@ async function writeFiles(
   const section = instructions.section + (workflow ? LABEL_INSTRUCTIONS : "");
   const contents = [
     [CONFIG_FILE, config] as const,
-    ...instructionFiles(top, { ...instructions, section }),
+    ...instructionFiles(top, project, { ...instructions, section }),
     ...workflow ? [[workflow.path, workflow.content] as const] : [],
   ];
   const files = contents.map(([path, content]) => {
@@ -200,7 +206,8 @@ async function writeFiles(
   const isPlanned = !required.hosted &&
     required.checks.join("\n") === plan.settings.verify.map(({ run }) => run).join("\n");
   if (isPlanned) warnings.push(...plan.warnings);
-  for (const { problem, remedy } of weakChecksIn(projectIn(top, isIgnored))) {
+  const written = projectIn(top, isIgnored);
+  for (const { problem, remedy } of [...weakChecksIn(written), ...hiddenInstructions(written)]) {
     warnings.push(`${problem}. ${remedy}`);
   }
   const checkStored = required.checks.some(isGiven);
@@ -212,6 +219,11 @@ async function writeFiles(
   const commands = plan.checks.flatMap(({ folder, commands }) =>
     commands.map(({ text, kinds }) => ({ command: inFolder(folder, text), kinds: [...kinds] }))
   );
+  const leftOut = required.hosted ? [] : plan.leftOut(required.checks);
+  // A skill of an earlier version, or of the user's, lacks the section.
+  const isGuess = /created|updated/.test(files[0]!.action) &&
+    (required.checks.length > 0 || !required.hosted) &&
+    readText(join(top, SKILL_FILE)).includes(SETUP_HEADING);
   return {
     schema: "agentq.init/1",
     directory: top,
@@ -220,7 +232,8 @@ async function writeFiles(
     ...(verifyCmd !== undefined && { checkStored }),
     ...(origin && { origin }),
     files,
-    ...(isPlanned && plan.leftOut.length > 0 && { leftOut: [...plan.leftOut] }),
+    ...(leftOut.length > 0 && { leftOut }),
+    ...(isGuess && { prompt: `Follow "${SETUP_HEADING}" in ${SKILL_FILE}` }),
     warnings,
   };
 }

@@ -1,8 +1,9 @@
-/** Examines what `init` sets up in a work tree: the checks and the hook. */
+/** Examines what `init` sets up in a work tree: the checks, the instructions and the hook. */
 import { isAgentqError } from "../../errors.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { ignoredPaths } from "../checks/ignored-paths.ts";
 import { examineHook, installedTarget } from "../setup/hook/examine.ts";
+import { hiddenInstructions } from "../setup/instruction-files.ts";
 import { weakChecksIn } from "../setup/weak-checks.ts";
 import { projectIn } from "../setup/work-tree-project.ts";
 import { type Check, check } from "./check.ts";
@@ -16,8 +17,15 @@ export async function setupChecks(
   const top = repository.workTree;
   if (top === null) return [];
   try {
-    const checks = weakChecksIn(projectIn(top, ignoredPaths(repository, top)))
-      .map(({ problem, remedy }) => check("weak-check", "warn", problem, remedy));
+    const project = projectIn(top, ignoredPaths(repository, top));
+    const checks = [
+      ...weakChecksIn(project).map(({ problem, remedy }) =>
+        check("weak-check", "warn", problem, remedy)
+      ),
+      ...hiddenInstructions(project).map(({ problem, remedy }) =>
+        check("instructions", "warn", problem, remedy)
+      ),
+    ];
     const target = installedTarget(repository, top);
     if (target === null) return checks;
     if (readOnly) return [...checks, check("push-hook", "skip", "--read-only runs no hook")];

@@ -29,17 +29,23 @@ A task keeps its number, and each attempt to land it is a ticket with a number o
   \`agentq submit --background\`. In a conflict, keep the changes of both sides. Your later tasks and edits are kept.
 - Otherwise follow the printed hint.
 
+The queue runs the whole test suite that \`agentq.json\` requires, so run only the tests near your change.
+Run a suite in full only if no required check covers it.
+
 To work for another branch, first run \`agentq start --branch NAME\`. \`agentq start\` returns to the default one.
 To give a task up, run \`agentq abandon TASK --keep-above\`. Do that too if somebody else has cancelled it, and tell the user.
 
 \`.agents/skills/agentq/SKILL.md\` covers other refusals, urgent fixes and undoing a landing.
 `;
 
+export const SKILL_FILE = ".agents/skills/agentq/SKILL.md";
+export const SETUP_HEADING = "Finish the set-up";
+
 /** An Agent Skill (agentskills.io). Its `name` must equal the name of its directory. */
 const skillWith = (steps: string, repair: string): string =>
   `---
 name: agentq
-description: Lands changes on the shared branch through the agentq landing queue. Use when work in this repository is ready to be merged, pushed or landed, when a ticket is still queued or was refused, or when a landed change must be undone.
+description: Lands changes on the shared branch through the agentq landing queue. Use when work in this repository is ready to be merged, pushed or landed, when a ticket is still queued or was refused, when a landed change must be undone, or to finish the set-up of agentq.
 compatibility: Requires the agentq command.
 ---
 
@@ -85,6 +91,21 @@ Do this only if you are asked to. The origin knows every queued task, so any clo
 2. \`agentq reopen --next\` reserves one for you, checks it out, and says why it was refused.
 3. Fix it, and run \`agentq submit --background\`. It keeps its title and its author.
 4. Repeat until \`agentq wait --all\` exits 0. Report the tasks that need a person.
+
+## ${SETUP_HEADING}
+
+Do this only if you are asked to. The checks that \`init\` wrote to \`agentq.json\` are a guess, and so are its reasons for leaving things out.
+Change no source file and never weaken a test. If the project's code already fails a check, stop and tell the user.
+
+1. Run \`agentq init --json\`, and read \`leftOut\` and \`warnings\`. Read the project's CI, or its scripts if there is none.
+2. Make \`verify\` run types, build and lint, and then the tests of every language here, each suite once. Add coverage only if the project enforces it.
+   Each entry is \`{"run": "COMMAND"}\`. Join commands that depend on each other with \`&&\`.
+3. Try a suite before you believe that it needs a service, but run nothing that deploys or uses real credentials.
+4. Put installs in \`"setup": {"run": "COMMAND", "inputs": ["LOCK FILE"]}\`, and list the ignored folders that they fill in \`cache\`.
+5. Run \`agentq init --try\` until it passes. Explain or resolve each warning.
+6. Break one test in each suite, confirm that the trial fails on that test, and undo it.
+7. If the suites share no port, database or folder, set \`jobs\` to the number of runs that one machine can do at once.
+8. Tell the user each suite's count and time, what you left out, and which programs every machine needs. Do not submit.
 
 ## Good to know
 

@@ -1,4 +1,5 @@
 /** Sorts commands into tests, lint, types and build, by the tools that they run or else by their names. */
+import { readCommands } from "./shell.ts";
 
 export const KINDS = ["tests", "lint", "types", "build"] as const;
 export type CheckKind = typeof KINDS[number];
@@ -24,6 +25,27 @@ const TOOLS: Table = [
   ["build", /^(tsup|tsdown|rollup|webpack|cmake|(go|cargo|dotnet|vite|next) build|cargo check) /],
 ];
 
+/** Programs that only run the rest of their command line, with their flags and assignments. */
+const WRAPPER =
+  /^(-.*|\w+=.*|!|\.|source|(ba)?sh|env|cross-env|time|exec|npx|bunx|pnpm|yarn|uvx?|poetry|bundle|run|python[\d.]*|coverage|c8|nyc)$/;
+/** Commands that only print, or handle local files. */
+const HARMLESS =
+  /^(|echo|printf|set|cd|pwd|ls|cat|cp|mv|rm|rimraf|ln|mkdir|touch|chmod|test|\[+|true|false|:|exit|grep|diff|cmp|sort|head|tail|tee|wc|dirname|which|sleep|git (diff|status|log|ls-files|rev-parse)) /;
+/** Installs and compilers. */
+const PREPARES =
+  /^((npm|pnpm|yarn|bun|bundle|poetry|pip3?) (ci|install)|uv sync|go mod|cargo fetch|g?cc|[cg]\+\+|clang|ar) /;
+
+export const isWrapper = (word: string): boolean => WRAPPER.test(word);
+export const isHarmless = (words: readonly string[]): boolean =>
+  HARMLESS.test(`${words.join(" ")} `);
+
+/** The list of what a general task, such as `ci`, may run. */
+export function isKnownTool(words: readonly string[]): boolean {
+  const tool = toolIn(words);
+  return isHarmless(words) || PREPARES.test(`${words.join(" ")} `) ||
+    tool !== undefined && words.slice(0, tool.index).every(isWrapper);
+}
+
 const NAMES: Table = [
   ["types", /\b(type-?check(ing)?|types?|typing|tsc|mypy|pyright)\b/],
   ["lint", /\b(\w*lint(er|ing)?|format|fmt|style|prettier|biome|ruff|black|flake8|rubocop)\b/],
@@ -38,21 +60,30 @@ export const kindOfName = (name: string): CheckKind | undefined =>
 
 /** Commands that handle files, text or packages, whatever their operands are called. */
 const HOUSEKEEPING =
-  /^(#|(sudo|curl|wget|mkdir|cd|cp|mv|rm|ln|ls|find|chmod|touch|echo|printf|cat|tar|sed|awk|grep|jq|git|gh|test|export|set|which|command|case|for|\[+) )|[ /](install|add|i|get|setup|sync|upload|download|pull|report|erase|combine|merge|xml|html|export|==?|--version) /;
+  /^(sudo|curl|wget|find|tar|sed|awk|jq|git|gh|command) |[ /](install|add|i|get|setup|sync|upload|download|pull|report|erase|combine|merge|xml|html|export|==?|--version) /;
 const RUNS_TASKS = /^(npm|pnpm|yarn|bun|deno task|run-[sp]|npm-run-all|turbo|nx|make|just|task) /;
 const CALLS_USUAL_TASK = /\b(?:run|pnpm|yarn|make|just|task) +(lint|typecheck|build)(?!\S)/g;
 
-/** The simple commands of a script, without assignments and keywords. Each ends with a space. */
-const commandsIn = (script: string): string[] =>
-  script.replace(/\\\n/g, " ").replace(/\$\{\{.*?\}\}/g, "$").split(/&&|\|\|?|[;\n]/)
-    .map((part) => `${part.replace(/^([\s@(!-]|(if|then|else|do)\s|\w+=\S*)*|[\s)]+$/g, "")} `)
-    .filter((command) => command !== " " && !HOUSEKEEPING.test(command));
+/** The words of each command of a script that may check something. */
+const commandsIn = (script: string): (readonly string[])[] =>
+  readCommands(script).map(({ words }) => words)
+    .filter((words) => !isHarmless(words) && !HOUSEKEEPING.test(`${words.join(" ")} `));
 
 /** The first tool counts, because later words are its operands. */
-function kindOfTool(command: string): CheckKind | undefined {
-  const words = command.split(/\s+/, 20).map((word) => word.replace(/^(.*bin\/|\$\{\w+\})/, ""));
-  return words.map((_, index) => firstMatch(TOOLS, words.slice(index).join(" "))).find(Boolean);
+function toolIn(words: readonly string[]): { kind: CheckKind; index: number } | undefined {
+  const names = words.slice(0, 20).map((word) => word.replace(/^(.*bin\/|\$\{\w+\})/, ""));
+  for (const index of names.keys()) {
+    const kind = firstMatch(TOOLS, `${names.slice(index).join(" ")} `);
+    if (kind) return { kind, index };
+  }
 }
+
+const kindOfTool = (words: readonly string[]): CheckKind | undefined => toolIn(words)?.kind;
+
+/** The programs with which a script runs tests. */
+export const testToolsIn = (script: string): string[] =>
+  commandsIn(script).filter((words) => kindOfTool(words) === "tests")
+    .map((words) => words[toolIn(words)!.index]!.replace(/.*\//, ""));
 
 export const inOrder = (kinds: readonly (CheckKind | undefined)[]): CheckKind[] =>
   KINDS.filter((kind) => kinds.includes(kind));
@@ -61,9 +92,9 @@ export const kindsOfTools = (script: string): CheckKind[] =>
   inOrder(commandsIn(script).map(kindOfTool));
 
 /** Whether a script does nothing but run known tools, directly or through other tasks. */
-export const runsOnlyTools = (script: string): boolean =>
+const runsOnlyTools = (script: string): boolean =>
   kindsOfTools(script).length > 0 &&
-  commandsIn(script).every((command) => kindOfTool(command) || RUNS_TASKS.test(command));
+  commandsIn(script).every((words) => kindOfTool(words) || RUNS_TASKS.test(`${words.join(" ")} `));
 
 /** What a task does. One called `test:code` may only lint. @param script the text of all that it runs */
 export function kindsOfTask(name: string, script: string): CheckKind[] {
@@ -79,9 +110,9 @@ export function kindsOfTask(name: string, script: string): CheckKind[] {
 /** What a step appears to do, if `init` cannot look into it. */
 export const kindsOfStep = (step: string): CheckKind[] =>
   inOrder(
-    commandsIn(step.replace(/"[^"]*"|'[^']*'/g, "")).map((command) => {
-      const operands = command.split(" ").filter((word) => !word.startsWith("-")).slice(0, 6);
-      return kindOfTool(command) ??
+    commandsIn(step).map((words) => {
+      const operands = words.filter((word) => !/^-|\s/.test(word)).slice(0, 6);
+      return kindOfTool(words) ??
         kindOfName(operands.map((word) => word.replace(/.*\//, "")).join(" "));
     }),
   );

@@ -10,9 +10,11 @@ import type { Command, LeftOut } from "./ci/types.ts";
 import { commandLine, inFolder, type Install, NO_TESTS } from "./ecosystems/ecosystem.ts";
 import { findPackages, type FoundPackage } from "./ecosystems/find-packages.ts";
 import { type CheckKind, type Kind, kindsOfTask } from "./kinds.ts";
+import { notReached, unusedScripts } from "./left-out.ts";
 import { joinPath, pathWithin, type Project } from "./project.ts";
+import { identityOf, reach } from "./reach.ts";
+import { readCommands } from "./shell.ts";
 import { contentInstalls } from "./repository-content.ts";
-import { unusedRecipes, unusedScripts } from "./unused-tasks.ts";
 
 /** Settings for `agentq.json`, in the order in which to write them. */
 export interface DetectedSettings {
@@ -50,7 +52,8 @@ export interface Plan {
   readonly checks: readonly DetectedCheck[];
   /** The detected checks, each with its own install. */
   readonly standalone: readonly string[];
-  readonly leftOut: readonly LeftOut[];
+  /** What the project checks and these commands do not. They may be the user's own. */
+  leftOut(verify: readonly string[]): LeftOut[];
   readonly warnings: readonly string[];
 }
 
@@ -104,14 +107,14 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       ? ["**"]
       : unique(installs.flatMap(({ inputs }) => inputs ?? [])),
   };
-  // The usual tests are required even if init could not take them from the CI.
-  const isRequired = (step: string) =>
-    checked.some(({ found, commands }) =>
-      found.folder === "" &&
-      commands.some(({ run }) => run === step || run.startsWith(`${step} -- `))
-    );
-  const targets = unusedRecipes(project, commands)
-    .filter((target) => !leftOut.some(({ step }) => step === target.step));
+  const detected = checked.flatMap(({ found: { folder }, commands }) =>
+    commands.map(({ run, kinds }) => ({
+      source: `${folder || "."}/`,
+      step: inFolder(folder, run),
+      reason: '"verify" does not have this command',
+      kinds: [...kinds],
+    }))
+  );
   return {
     settings: {
       ...(commands.length > 0 && { requires: "0.3" }),
@@ -122,7 +125,7 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
     },
     checks,
     standalone: checked.map((one) => checkCommand(one, true)),
-    leftOut: given === null ? [...leftOut.filter(({ step }) => !isRequired(step)), ...targets] : [],
+    leftOut: (verify) => notReached(project, [...detected, ...leftOut], verify),
     warnings: given?.warnings ?? [],
   };
 }
@@ -137,7 +140,14 @@ function chooseChecks(
   const checked: Checked[] = [];
   const skipped: LeftOut[] = [];
   const unused: LeftOut[] = [];
+  // What another command is sure to run would otherwise run twice.
+  const nested = [...adoption.uses].flatMap(([{ folder }, { commands }]) =>
+    commands.flatMap(({ run }) => reach(project, run, folder).slice(readCommands(run).length))
+  ).filter(({ isCertain }) => isCertain).map(identityOf);
   for (const [found, use] of adoption.uses) {
+    const isRepeated = ({ run, kinds, env }: Command) =>
+      kinds.includes("tests") && Object.keys(env).length === 0 &&
+      readCommands(run, found.folder).every((one) => nested.includes(identityOf(one)));
     const leaveOut = (list: LeftOut[], reason: string) =>
       list.push({
         source: `${found.folder || "."}/`,
@@ -163,7 +173,8 @@ function chooseChecks(
     const { commands, obstacle } = commandsOf(found, use);
     if (obstacle !== null && found !== TOP_FOLDER) leaveOut(skipped, obstacle);
     unused.push(...unusedScripts(found, commands, adoption.leftOut));
-    if (commands.length > 0) checked.push({ found, commands });
+    const once = commands.filter((command) => !isRepeated(command));
+    if (once.length > 0) checked.push({ found, commands: once });
   }
   return {
     checked,
@@ -251,7 +262,8 @@ function inEnvironment(
 ): { command: string; warnings: string[] } {
   const steps: string[] = [];
   const warnings: string[] = [];
-  const words = verifyCmd.split(/[\s"'=;&|()]+/).map((word) => word.replace(/^\.\//, ""));
+  const words = readCommands(verifyCmd).flatMap(({ text }) => text.split(/[\s"'=]+/))
+    .map((word) => word.replace(/^\.\//, ""));
   for (const [ecosystem, packages] of groupBy(installed, (found) => found.ecosystem)) {
     const named = packages.filter(({ folder }) =>
       folder !== "" && words.some((word) => pathWithin(folder, word) !== null)
@@ -271,7 +283,7 @@ function inEnvironment(
     }
   }
   // After `&&`, a command that starts in the background would take the activation with it.
-  const separator = /(?<![&>])&(?!&)/.test(verifyCmd) ? "; " : " && ";
+  const separator = readCommands(verifyCmd).some(({ next }) => next === "&") ? "; " : " && ";
   return { command: [...steps, verifyCmd].join(separator), warnings };
 }
 

@@ -1,14 +1,12 @@
 /** Finds the programs that the commands in `agentq.json` name and this machine lacks. It runs nothing. */
 import type { BranchConfig } from "../checks/branch-config.ts";
 import { isInstalled } from "../checks/sandbox.ts";
-import { splitScript } from "./ci/shell.ts";
+import { readCommands } from "./shell.ts";
 
 const BUILT_IN =
   /^(alias|cd|command|echo|exec|exit|false|hash|kill|printf|pwd|read|set|shift|test|time|trap|true|type|ulimit|umask|unset|wait)$/;
 /** A name or an absolute path. A relative path may be the result of a build. */
 const PROGRAM = /^(\w[\w.+-]*|\/[\w./+-]+)$/;
-/** The programs after this may be ones that the setup installs. */
-const CHANGES_PATH = /(^|[;&(\n])\s*(\.|source|eval)\s|\bPATH=/;
 
 export function missingPrograms({ setup, verify, sandbox }: BranchConfig): string[] {
   // A sandbox may have programs of its own.
@@ -18,10 +16,12 @@ export function missingPrograms({ setup, verify, sandbox }: BranchConfig): strin
 }
 
 function programsOf(script: string): string[] {
-  if (/\$\(|`|\b(then|do|esac)\s/.test(script)) return [];
-  const known = script.split(CHANGES_PATH)[0]!.replace(/(^|&& )\(+|\)+(?= &&|$)/g, "$1");
-  return splitScript(known, "").flatMap(({ words }) => {
-    if (words.includes("||")) return [];
+  const commands = readCommands(script);
+  if (commands.some(({ within }) => within !== null)) return [];
+  // The programs after a change of the path may be ones that the setup installs.
+  const end = commands.findIndex(({ text }) => /^(\.|source|eval) |\bPATH=/.test(text));
+  return commands.slice(0, end < 0 ? undefined : end).flatMap(({ words, next }, index) => {
+    if (next === "||" || commands[index - 1]?.next === "||") return [];
     const program = words.find((word, i) =>
       !/^(env$|-|\w+=)/.test(word) && words[i - 1] !== "-u"
     ) ?? "";

@@ -19,11 +19,12 @@ export function pathWithin(folder: string, path: string): string | null {
 }
 
 /** The same files, with paths that start in `folder`. */
-export const subfolder = (project: Project, folder: string): Project => ({
-  has: (path) => project.has(joinPath(folder, path)),
-  read: (path) => project.read(joinPath(folder, path)),
-  list: (directory) => project.list(joinPath(folder, directory)),
-});
+export const subfolder = (project: Project, folder: string): Project =>
+  folder === "" ? project : ({
+    has: (path) => project.has(joinPath(folder, path)),
+    read: (path) => project.read(joinPath(folder, path)),
+    list: (directory) => project.list(joinPath(folder, directory)),
+  });
 
 /** Folders whose contents are not the project's own code, or are not meant to build by themselves. */
 const FOREIGN =

@@ -30,7 +30,7 @@ export const initDocument = z.object({
     /** `updated`: `--verify-cmd` filled an empty `verify`, or an upgrade was applied. `kept`: the file has the content already, or is the user's own. `skipped`: see `warnings`. */
     action: z.enum(["created", "appended", "updated", "kept", "skipped"]),
   })),
-  /** The test and lint commands that did not become checks. `source` is a folder, a Makefile or a CI file. */
+  /** What the project checks and `agentq.json` does not. `source` is a folder, a Makefile or a CI file. */
   leftOut: z.optional(
     z.array(
       z.object({
@@ -44,6 +44,8 @@ export const initDocument = z.object({
       }),
     ),
   ),
+  /** If this call wrote the checks: what to tell a coding agent, which then finishes them. */
+  prompt: z.optional(z.string()),
   /** With `--hook`. `protects`: every worktree rejects a push to the branch. If not, see `warnings`. */
   hook: z.optional(
     z.object({

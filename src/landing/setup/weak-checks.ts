@@ -2,8 +2,9 @@
 import { Buffer } from "node:buffer";
 import { isAgentqError } from "../../errors.ts";
 import { type BranchConfig, CONFIG_FILE, parseBranchConfig } from "../checks/branch-config.ts";
-import { passedOver } from "./ecosystems/passed-over.ts";
 import type { Project } from "./project.ts";
+import { readCommands, type ShellCommand } from "./shell.ts";
+import { untested } from "./untested.ts";
 
 export interface Weakness {
   /** A clause. */
@@ -13,32 +14,26 @@ export interface Weakness {
 
 /** Commands that prepare a test or feed one, and test nothing themselves. */
 const PREPARES =
-  /^(?:\.|source|cd|export|unset|set|trap|umask|ulimit|echo|printf|cat|find|ls|git ls-files|git diff --name-only|grep|sort|yes|mkdir|rm|cp|touch|sleep|exit|if|elif|for|while|until|fi|done)(?:\s|$)/;
-/** Escapes, quotations, substitutions and comments, in which an operator means nothing to the outer shell. */
-const OPAQUE = /\\[^]|'[^']*'|"(?:\\[^]|[^"\\])*"|\$\([^()]*\)|`[^`]*`|(?<!\S)#.*/g;
+  /^(?:|\.|source|cd|unset|set|trap|umask|ulimit|echo|printf|cat|find|ls|git ls-files|git diff --name-only|grep|sort|yes|mkdir|rm|cp|touch|sleep|exit)(?:\s|$)/;
 const LAST_COMMIT = /\bHEAD(?:~1?|\^1?)(?![\d{^~])/;
 
-function mayTest(command: string): boolean {
-  const words = command.replace(/^(?:[\s(){}!]|(?:then|else|do)\b|\w+=\S*)*/, "");
-  return words !== "" && !PREPARES.test(words);
-}
+const mayTest = ({ words }: ShellCommand): boolean => !PREPARES.test(words.join(" "));
 
 /** How a failure within the command can get lost. A shell gives the exit code of the last command that it ran. */
 function hiddenFailure(command: string): "pipe" | "sequence" | null {
   // The command looks at exit codes itself, or its lines may be data.
   if (/\$\?|PIPESTATUS|<<|\besac\b/.test(command)) return null;
-  const bare = command.replace(OPAQUE, (text) => /^(#|\\\n)/.test(text) ? " " : "x")
-    .replace(/(&&|\|)\s+/g, "$1 ");
-  const feeders = bare.split(/&&|\|\||[;\n]/).flatMap((pipe) => pipe.split("|").slice(0, -1));
-  if (!bare.includes("pipefail") && feeders.some(mayTest)) return "pipe";
+  const commands = readCommands(command).filter(({ within }) => within !== "substitution");
+  const feeders = commands.filter(({ next }) => next === "|");
+  if (!command.includes("pipefail") && feeders.some(mayTest)) return "pipe";
   // Even with set -e, only the last command of an && list stops the shell.
-  const stopsAtErrors = /\bset\s+(?:-\w*e|-o errexit)/.test(bare);
-  const statements = bare.split(/[;\n]/).map((one) => one.trim()).filter(Boolean);
-  const isLost = (statement: string, i: number): boolean =>
-    i + 1 < statements.length && !/^(?:[)}]|(?:then|do|else|elif|fi)\b)/.test(statements[i + 1]!) &&
-    !/\|\||&$/.test(statement) &&
-    statement.split("&&").slice(0, stopsAtErrors ? -1 : undefined).some(mayTest);
-  return statements.some(isLost) ? "sequence" : null;
+  const stopsAtErrors = commands.some(({ text }) => /^set (-\w*e|-o errexit)/.test(text));
+  const isLost = (one: ShellCommand, index: number): boolean => {
+    const last = commands.slice(index).find(({ next }) => next !== "&&");
+    return mayTest(one) && last?.next === ";" && commands[index - 1]?.next !== "||" &&
+      !(stopsAtErrors && last === one);
+  };
+  return commands.some(isLost) ? "sequence" : null;
 }
 
 /** Invalid settings have none, because they are reported elsewhere. */
@@ -79,12 +74,5 @@ function weakChecks(
     }
   }
   // The host may run any tests, and a project without checks gets a warning of its own.
-  const systems = hosted || verify.length === 0 ? [] : passedOver(project, verify);
-  return [
-    ...found,
-    ...systems.map(({ name, test }) => ({
-      problem: `no check seems to run the project's ${name} tests`,
-      remedy: `To require them, add ${JSON.stringify({ run: test })} to "verify" in agentq.json.`,
-    })),
-  ];
+  return hosted || verify.length === 0 ? found : [...found, ...untested(project, verify)];
 }

@@ -49,6 +49,8 @@ scenario("every command in the instructions does what they say", async () => {
   const { origin } = await runJson(main, ["init", "--verify-cmd", "sh test.sh"]);
   const config = { ...JSON.parse(read(main, "agentq.json")), protect: ["test.sh"] };
   write(main.dir, "agentq.json", JSON.stringify(config));
+  await follow(main, "agentq init --json");
+  await follow(main, "agentq init --try");
   await land(main);
   await follow(main, "agentq start");
   assert.equal(read(main, /`(\S+SKILL\.md)`/.exec(AGENTS_SECTION)[1]), SKILL);

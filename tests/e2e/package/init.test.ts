@@ -5,6 +5,7 @@ import process from "node:process";
 import { test } from "node:test";
 import { openClient } from "../../../mod.ts";
 import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { AGENTS_SECTION } from "../../../src/landing/setup/instructions.ts";
 import { initDocument } from "../../../src/landing/setup/schemas.ts";
 import { git, makeRepo, tempDir, write } from "../../helpers/git.ts";
 import { github } from "../../hosts/fake-github.ts";
@@ -78,9 +79,28 @@ test("an agent that reads only its own file gets the instructions once", async (
     ]]
   ) {
     const { read } = await init({ [path]: "Use tabs.\n" });
-    assert.equal(String(read(path)), `Use tabs.\n\n${read("AGENTS.md")}`);
+    assert.equal(String(read(path)), `Use tabs.\n\n${AGENTS_SECTION}`);
     assert.equal((await init({ [path]: `\ufeff@${imported}\r\n` })).actions[path], "kept");
   }
+});
+
+test("its files hide none of the project's instructions", async () => {
+  const nested = await init({
+    ...node,
+    "AGENTS.md": "Use tabs.\n",
+    "pkg/AGENTS.md": "Be brief.\n",
+  });
+  assert.deepEqual([String(nested.read("pkg/CLAUDE.md")), nested.warnings], ["@AGENTS.md\n", []]);
+  const own = await init({ ...node, "CLAUDE.md": "Use tabs.\n", "pkg/AGENTS.md": "Be brief.\n" });
+  assert.match(String(own.read("AGENTS.md")), /^Read `CLAUDE.md` first/);
+  assert.deepEqual([own.actions["pkg/CLAUDE.md"], own.warnings], [undefined, []]);
+});
+
+test("the prompt for the owner's agent names a section that the skill has", async () => {
+  const { prompt, read } = await init(node);
+  const [, heading, path] = /^Follow "(.*)" in (\S+)$/.exec(prompt);
+  assert.ok(String(read(path)).includes(`\n## ${heading}\n`));
+  assert.equal((await init({ ...node, [SKILL]: "mine" })).prompt, undefined);
 });
 
 test("it keeps the user's files, and says what they lack", async () => {

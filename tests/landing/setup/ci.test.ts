@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { splitScript } from "../../../src/landing/setup/ci/shell.ts";
+import { readCommands } from "../../../src/landing/setup/shell.ts";
 import { stringify } from "yaml";
 import { readCi } from "../../../src/landing/setup/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/plan.ts";
@@ -8,7 +8,9 @@ import { asConfig, projectOf } from "./project.ts";
 
 async function plan(files) {
   const project = projectOf(files);
-  const { settings, leftOut } = planChecks(project, await readCi(project));
+  const planned = planChecks(project, await readCi(project));
+  const { settings } = planned;
+  const leftOut = planned.leftOut(settings.verify.map(({ run }) => run));
   return {
     checks: asConfig(settings).verify,
     // own-commands.test.ts covers the scripts that no CI runs.
@@ -66,17 +68,17 @@ test("a step that could refuse good work is left out, with the reason", async ()
       ["it rewrites files", ["pnpm lint:all"]],
       ["it rewrites files", ["pnpm lint --fix"]],
       ["it watches files and never ends", ["pnpm typecheck --watch"]],
-      ["it needs services", ["pnpm test:e2e"]],
-      ["it needs services", ["pnpm verify"], { services: { db: {} } }],
-      ["it needs services", ["docker compose up -d", "pnpm verify"]],
-      ["it needs secrets", [{ run: "pnpm lint", ...secret }]],
-      ["it needs secrets", ["pnpm verify"], secret],
+      ['it is named "e2e", so it may need a running system', ["pnpm test:e2e"]],
+      ["its CI job starts db", ["pnpm verify"], { services: { db: {} } }],
+      ["its CI job first runs docker compose up -d", ["docker compose up -d", "pnpm verify"]],
+      ["it uses secrets.KEY", [{ run: "pnpm lint", ...secret }]],
+      ["its CI job uses secrets.KEY", ["pnpm verify"], secret],
       ["CI allows it to fail", [{ run: "pnpm lint", "continue-on-error": true }]],
       ["CI runs it only under a condition", ["pnpm verify"], {
         if: "github.ref == 'refs/heads/main'",
       }],
       ["it runs on another operating system", ["pnpm verify"], { "runs-on": "macos-14" }],
-      ["it needs secrets", [{ run: "printenv KEY > .env", ...secret }, "pnpm verify"]],
+      ["its CI job uses secrets.KEY", [{ run: "printenv KEY > .env", ...secret }, "pnpm verify"]],
       ["it uses variables or shell syntax", ["pnpm lint || true"]],
       ["it uses variables or shell syntax", ["pnpm verify --mode ${{ matrix.mode }}"]],
       ["it uses variables or shell syntax", ["if test -e a; then\n pnpm verify\nfi"]],
@@ -98,7 +100,7 @@ test("tests that the CI runs with services give way to a compilation", async () 
   const ci = workflow({ a: job(["go vet ./...", "go test ./..."], { services: { db: {} } }) });
   assert.deepEqual(await plan({ "go.mod": "", "a.go": "", ...ci }), {
     checks: ["go vet ./... && go build ./..."],
-    leftOut: ["Go tests: it needs services", "go test ./...: it needs services"],
+    leftOut: ["Go tests: its CI job starts db", "go test ./...: its CI job starts db"],
   });
 });
 
@@ -119,14 +121,14 @@ test("the CI's commands are adapted to each ecosystem", async () => {
       [{ "Cargo.toml": "[workspace]" }, [
         "cargo fmt --check",
         "cargo +nightly clippy",
-        "cargo nextest run --exclude gui",
-      ], "cargo fmt --check && cargo test --workspace --exclude gui"],
+        "cargo nextest run --workspace --exclude gui",
+      ], "cargo fmt --check && cargo nextest run --workspace --exclude gui"],
       [
         { "go.mod": "", "a.go": "" },
         ["go test -race -short -tags=integration ./... | tee log"],
-        "go test ./... -short",
+        "go test -race -short -tags=integration ./...",
       ],
-      [{ "pom.xml": "" }, ["mvn -B clean install"], "mvn -B verify"],
+      [{ "pom.xml": "" }, ["mvn -B clean install"], "mvn -B clean verify"],
       [
         { "build.gradle": "" },
         ["./gradlew build --scan", "./gradlew publish"],
@@ -195,7 +197,7 @@ types: { script: pnpm typecheck, when: manual }`;
   assert.deepEqual(await plan({ ...PNPM, ".gitlab-ci.yml": file }), {
     checks: ["pnpm run lint && pnpm test"],
     leftOut: [
-      "pnpm verify: it needs services",
+      "pnpm verify: its CI job starts postgres",
       "pnpm typecheck: CI runs it only under a condition",
     ],
   });
@@ -217,7 +219,7 @@ test("a file that cannot be read is named, and the tests are still found", async
 });
 
 test("every operand of concurrently is a step, also a script without arguments", () => {
-  const steps = splitScript('concurrently -n a,b "npm run lint" ./check.sh', "");
+  const steps = readCommands('concurrently -n a,b "npm run lint" ./check.sh', "");
   assert.deepEqual(steps.map(({ text }) => text), ["npm run lint", "./check.sh"]);
 });
 

@@ -15,7 +15,8 @@ async function plan(files, ...jobs) {
   const workflow = JSON.stringify({ on: "pull_request", jobs: { ...jobs } });
   const project = projectOf({ ...files, ".github/workflows/ci.yml": workflow });
   const planned = planChecks(project, await readCi(project));
-  return { ...planned, verify: planned.settings.verify.map(({ run }) => run).join("\n") };
+  const verify = planned.settings.verify.map(({ run }) => run);
+  return { ...planned, leftOut: planned.leftOut(verify), verify: verify.join("\n") };
 }
 
 const node = (scripts, ...tools) => ({
@@ -80,11 +81,11 @@ test("a command is respelled only to suit a lander, and keeps its selection", as
       [
         { "Cargo.toml": "[workspace]" },
         ["cargo nextest run -p core --lib"],
-        "cargo test -p core --lib",
+        "cargo nextest run -p core --lib",
       ],
-      [GO, ["go test -v ./pkg/..."], "go test ./pkg/..."],
+      [GO, ["go test -v ./pkg/..."], "go test -v ./pkg/..."],
       [
-        GO,
+        { ...GO, "a_test.go": "" },
         ["go test ./db", "for p in a b; do\n go test ./$p\ndone"],
         "go test ./db && go test ./...",
       ],
@@ -100,9 +101,9 @@ test("a command is respelled only to suit a lander, and keeps its selection", as
 test("a task is left out for what it reaches", async () => {
   for (
     const [body, reason] of [
-      ["docker run linter", "it needs services"],
-      ["git push origin pages", "it publishes something"],
-      ["sudo apt-get update", "it needs root"],
+      ["docker run linter", "it uses docker"],
+      ["git push origin pages", "it uses git push"],
+      ["sudo apt-get update", "it uses sudo"],
       ["gofmt -w .", "it rewrites files"],
     ]
   ) {
@@ -181,4 +182,136 @@ test("handling files is no test", () => {
     assert.deepEqual(kindsOfStep(step), [], step);
   }
   assert.deepEqual(kindsOfStep("uv run tox -e typing"), ["types"]);
+});
+
+const stepsLeftOut = ({ leftOut }) => leftOut.map(({ step }) => step);
+
+test("a general task is taken only if it runs nothing but known tools", async () => {
+  const make = (upload) => ({
+    ...GO,
+    Makefile: `ci: test out\ntest:\n\t@go test ./...\nout:\n\t${upload}`,
+  });
+  assert.equal(
+    (await plan(make("go build ./... && echo done"), job(["make ci"]))).verify,
+    "make ci",
+  );
+  for (
+    const upload of [
+      "aws s3 sync . s3://a",
+      "-@echo $$(ship)",
+      "cat a | ship",
+      "if true; then ship; fi",
+      "ship jest now",
+      "sh -c 'echo; ship'",
+      "$(SHIP)",
+      "$(MAKE) -f other.mk test",
+      "go run ./ship",
+      "npm publish",
+    ]
+  ) {
+    const planned = await plan(make(upload), job(["make ci"]));
+    assert.deepEqual([planned.verify, stepsLeftOut(planned)], ["make test", [
+      "make ci",
+      "make out",
+    ]], upload);
+  }
+  const taskfile =
+    "tasks:\n  ci: { deps: [test], cmds: [{ task: out }] }\n  test: go test ./...\n  out: [ship]";
+  for (
+    const [files, step, verify] of [
+      [{ ...GO, "Taskfile.yml": taskfile }, "task ci", "task test"],
+      [{ ...GO, justfile: "all: test\n  ship\ntest:\n  go test ./..." }, "just all", "just test"],
+      [
+        { ...GO, Makefile: "check: test out\ntest:\n\tgo test ./...\nout:\n\tship" },
+        "make check",
+        "make test",
+      ],
+      [{ ...GO, Makefile: "ci: all\nall: ci\n\tship" }, "make ci", "go test ./..."],
+      [{ ...GO, "ci.sh": "go vet ./...\nship" }, "sh ci.sh", "go vet ./... && go test ./..."],
+      [
+        node({ ci: "npm run lint && npm test", postci: "ship", lint: "x", test: "y" }),
+        "npm run ci",
+        "npm run lint && npm test",
+      ],
+    ]
+  ) {
+    const planned = await plan(files, job([step]));
+    assert.equal(planned.verify, verify);
+    assert.match(planned.leftOut.find((one) => one.step === step).reason, /^it runs ship,/);
+  }
+});
+
+test("a test runner keeps its options, and what is dropped is named", async () => {
+  for (
+    const [files, step, verify, dropped] of [
+      [
+        GO,
+        "go test -race $(go list ./...) -coverprofile c.out",
+        "go test -race ./...",
+        "$(go list ./...) -coverprofile c.out",
+      ],
+      [
+        GO,
+        "go test -run 'A$' -p ${{ matrix.p }} ./...",
+        "go test -run 'A$' ./...",
+        "-p ${{ matrix.p }}",
+      ],
+      [{ "Cargo.toml": "" }, "cargo test -- --test-threads=1", "cargo test -- --test-threads=1"],
+      [
+        { "pom.xml": "" },
+        "mvn verify -P strict coveralls:report deploy",
+        "mvn -B verify -P strict",
+        "coveralls:report deploy",
+      ],
+      [{ "build.gradle": "" }, "gradle test -Pci --scan", "gradle --no-daemon test -Pci", "--scan"],
+      [
+        UV,
+        "pytest --doctest-modules --junitxml=a.xml",
+        "uv run --locked python -m pytest --doctest-modules",
+        "--junitxml=a.xml",
+      ],
+      [
+        UV,
+        "pytest --cov=a --cov-fail-under=90",
+        "uv run --locked python -m pytest --cov=a --cov-fail-under=90",
+      ],
+    ]
+  ) {
+    const planned = await plan(files, job([step]));
+    assert.deepEqual([planned.verify, ...stepsLeftOut(planned)], [
+      verify,
+      ...dropped ? [dropped] : [],
+    ]);
+  }
+});
+
+test("no suite runs twice", async () => {
+  for (
+    const [files, steps, verify] of [
+      [{ Makefile: "ci: test\ntest:\n\tgrep -q a b" }, ["make ci"], "make ci"],
+      [{ ...GO, Makefile: "test:\n\tgo test ./..." }, ["go test ./...", "make test"], "make test"],
+      [GO, ["go test ./...", "go test -race ./..."], "go test -race ./..."],
+      [
+        node({ ci: "eslint . && npm test", test: "mocha" }),
+        ["npm test", "npm run ci"],
+        "npm run ci",
+      ],
+    ]
+  ) assert.equal((await plan(files, ...steps.map((step) => job([step])))).verify, verify);
+});
+
+test("every job is required or listed, also after an edit of the checks", async () => {
+  const ci = {
+    lint: job([{ uses: "actions-rs/cargo@v1" }]),
+    suite: job(["go test ./..."]),
+    idle: job([]),
+  };
+  const project = projectOf({
+    ...GO,
+    ".github/workflows/ci.yml": JSON.stringify({ on: "pull_request", jobs: ci }),
+  });
+  const { leftOut } = planChecks(project, await readCi(project));
+  const jobs = ["job lint: actions-rs/cargo", "job idle"];
+  assert.deepEqual(leftOut(["go vet ./... && go test ./..."]).map(({ step }) => step), jobs);
+  assert.deepEqual(leftOut(["go vet ./..."]).map(({ step }) => step), ["go test ./...", ...jobs]);
 });

@@ -63,3 +63,43 @@ test("a test system is passed over unless a check or its script mentions it", ()
     "no check seems to run the project's JavaScript tests",
   ]);
 });
+
+test("a package whose tests no check runs is named", () => {
+  const scripts = { test: "vitest", "test:docs": "node docs.js", lint: "eslint ." };
+  const web = { "web/package.json": JSON.stringify({ scripts }), "web/a.test.js": "" };
+  const files = {
+    ...web,
+    "go.mod": "",
+    "a_test.go": "",
+    "db/a_test.go": "",
+    Makefile: "all:\n\tgo test ./...\n\tcd web && npm test",
+  };
+  const [go, js] = ["the project's Go tests", "the JavaScript tests in web/"];
+  for (
+    const [check, ...missing] of [
+      ["make"],
+      ["go test -race ./... && (cd web && npx vitest run)"],
+      ["go vet ./... && npm --prefix web test", go],
+      ["go test ./... && cd web && npm run lint && npm run test:docs", js],
+      ["go test ./db", `all of ${go}`, js],
+    ]
+  ) {
+    assert.deepEqual(
+      problems(check, files),
+      missing.map((tests) => `no check seems to run ${tests}`),
+      check,
+    );
+  }
+});
+
+test("tests in a language that init does not know are named too", () => {
+  const files = { "package.json": '{"scripts":{"test":"node t.js"}}', "tests/ATest.php": "" };
+  assert.deepEqual(problems("npm test", files), [
+    "no check seems to run tests such as tests/ATest.php",
+  ]);
+  assert.deepEqual(problems("npm test && vendor/bin/phpunit", files), []);
+  const ports = { "rust/Cargo.toml": "", "c/tests.c": "", "js/tests.js": "" };
+  assert.deepEqual(problems("(cd rust && cargo test) && cd js && node tests.js", ports), [
+    "no check seems to run tests such as c/tests.c",
+  ]);
+});

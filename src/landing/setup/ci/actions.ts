@@ -1,6 +1,6 @@
 /** Reads workflows in the format of GitHub Actions. A field of the wrong type counts as missing. */
 import * as z from "zod/mini";
-import { type CiJob, type CiStep, NEEDS, OPTIONAL } from "./types.ts";
+import { type CiJob, type CiStep, OPTIONAL, startsServices } from "./types.ts";
 
 const scalar = z.pipe(z.union([z.string(), z.number(), z.boolean()]), z.transform(String));
 const text = z.catch(scalar, "");
@@ -26,7 +26,7 @@ const jobSchema = z.object({
   strategy: z.catch(z.object({ matrix: z.record(z.string(), z.catch(z.array(scalar), [])) }), {
     matrix: {},
   }),
-  services: anything,
+  services: z.catch(z.record(z.string(), z.unknown()), {}),
   environment: anything,
   steps: z.catch(z.array(stepSchema), []),
 });
@@ -71,24 +71,28 @@ export function actionsJobs(
   const jobs: CiJob[] = [];
   for (const source of sources) {
     const workflow = workflows.get(source)!;
-    for (const job of Object.values(workflow.jobs)) {
+    for (const [name, job] of Object.entries(workflow.jobs)) {
       const called = job.uses.replace(/^\.\//, "");
       if (workflows.has(called) && whyOptional(job) === null) sources.add(called);
-      else jobs.push(readJob(source, workflow, job));
+      else jobs.push(readJob(source, name, workflow, job));
     }
   }
   return jobs;
 }
 
 /** Tokens for reports, remote caches and rate limits. Checks pass without them. */
-const SECRET = /\b(secrets|vars)\.(?!GITHUB_TOKEN|CODECOV|COVERALLS|SONAR|TURBO_|NX_|SCCACHE)/;
-const usesSecrets = (...values: unknown[]): boolean => SECRET.test(JSON.stringify(values));
+const SECRET = /\b(secrets|vars)\.(?!GITHUB_TOKEN|CODECOV|COVERALLS|SONAR|TURBO_|NX_|SCCACHE)\w*/;
+
+function usesSecrets(user: string, ...values: unknown[]): string | null {
+  const secret = SECRET.exec(JSON.stringify(values))?.[0];
+  return secret ? `${user} uses ${secret}` : null;
+}
 
 /** Actions that provide tools or store results, which are not checks. */
 const ROUTINE =
   /checkout|cache|setup|toolchain|install-action|upload-|codecov|coveralls|paths-filter|harden-runner|alls-green/i;
 
-function readJob(source: string, workflow: Workflow, job: Job): CiJob {
+function readJob(source: string, name: string, workflow: Workflow, job: Job): CiJob {
   const env = { ...workflow.env, ...job.env };
   const folder = (job.defaults ?? workflow.defaults)?.run["working-directory"] ?? "";
   const isOtherSystem = /windows|macos/i.test(job["runs-on"]);
@@ -109,15 +113,16 @@ function readJob(source: string, workflow: Workflow, job: Job): CiJob {
       script,
       folder: step["working-directory"] || folder,
       env: { ...env, ...step.env },
-      needs: usesSecrets(step.env, script) ? NEEDS.secrets : null,
+      needs: usesSecrets("it", step.env, script),
       optional: optional ?? (isOtherShell ? OPTIONAL.otherSystem : whyOptional(step)),
     }));
   }
 
-  const needsSecrets = job.environment !== undefined || usesSecrets(env);
   return {
     source,
-    needs: job.services ? NEEDS.services : needsSecrets ? NEEDS.secrets : null,
+    name,
+    needs: startsServices(Object.keys(job.services)) ?? usesSecrets("its CI job", env) ??
+      (job.environment === undefined ? null : "its CI job has a deployment environment"),
     steps: job.uses
       ? [{ action: job.uses.replace(/@.*/, ""), prepares: false }]
       : job.steps.flatMap(readStep),

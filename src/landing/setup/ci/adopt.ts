@@ -3,7 +3,7 @@
  * or services. One that lacks a preparation is still adopted, because it fails where its owner sees that.
  */
 
-import type { FoundPackage } from "../ecosystems/find-packages.ts";
+import { type FoundPackage, isRunBy } from "../ecosystems/find-packages.ts";
 import {
   type CheckKind,
   inOrder,
@@ -12,16 +12,17 @@ import {
   kindsOfStep,
   kindsOfTask,
 } from "../kinds.ts";
-import type { RecognizedCheck } from "../ecosystems/ecosystem.ts";
+import { commandLine, type RecognizedCheck, systemTestsIn } from "../ecosystems/ecosystem.ts";
 import type { Project } from "../project.ts";
-import { isRunBy, type Match, recognize } from "./recognize.ts";
-import { type ShellCommand, splitScript } from "./shell.ts";
+import { firstUnknown } from "../reach.ts";
+import { readCommands } from "../shell.ts";
+import { type CiCommand, ciCommands, partsOfGeneralTask } from "./commands.ts";
+import { type Match, recognize } from "./recognize.ts";
 import {
   type ActionStep,
   type CiJob,
   type Command,
   type LeftOut,
-  NEEDS,
   OPTIONAL,
   type ShellStep,
 } from "./types.ts";
@@ -68,14 +69,16 @@ interface Adopted extends Candidate, Match {
   readonly source: string;
   readonly step: string;
   readonly isPartial: boolean;
+  /** The words and variables of the step that `run` lacks. */
+  readonly dropped: readonly string[];
 }
 
 /** What the steps of one job have led to so far. */
 interface JobState {
   readonly source: string;
   needs: string | null;
-  /** Whether a step has stored secrets for the later ones. */
-  hasSecrets: boolean;
+  /** Set once a step has stored secrets for the later ones. */
+  secrets: string | null;
   readonly skippedSteps: string[];
   readonly adopted: Adopted[];
   readonly leftOut: LeftOut[];
@@ -88,11 +91,7 @@ export function adoptCi(
   packages: readonly FoundPackage[],
   jobs: readonly CiJob[],
 ): Adoption {
-  // The jobs that check nothing label, publish or deploy.
-  const checking = jobs.map((job) => readJob(project, packages, job))
-    .filter(({ adopted, leftOut }) =>
-      adopted.length > 0 || leftOut.some(({ kinds }) => kinds.length > 0)
-    );
+  const checking = jobs.map((job) => readJob(project, packages, job));
   const unreadTests = checking.flatMap(({ needs, leftOut }) => needs === null ? leftOut : [])
     .filter(({ kinds, reason }) =>
       kinds.includes("tests") && (reason === REASONS.unknown || reason === REASONS.notLiteral)
@@ -122,6 +121,11 @@ export function adoptCi(
     rank(a) - rank(b)
   )
     .filter(({ step }) => !seen.has(step) && seen.add(step));
+  for (const { source, run, dropped } of required) {
+    const step = dropped.join(" ");
+    if (step === "" || seen.has(step) || !seen.add(step)) continue;
+    leftOut.unshift({ source, step, reason: `it was dropped from ${run}`, kinds: ["other"] });
+  }
   return { uses, reached: required.flatMap(({ reaches }) => reaches), leftOut };
 }
 
@@ -134,17 +138,38 @@ function rank({ kinds, reason }: LeftOut): number {
 function readJob(
   project: Project,
   packages: readonly FoundPackage[],
-  { source, needs, steps }: CiJob,
+  { source, name, needs, steps }: CiJob,
 ): JobState {
   const job: JobState = {
     source,
     needs,
-    hasSecrets: false,
+    secrets: null,
     skippedSteps: [],
     adopted: [],
     leftOut: [],
     testsNeed: new Map(),
   };
+  const opened = new Set<string>();
+
+  function read(step: ShellStep, command: CiCommand): void {
+    const { text, words, folder } = command;
+    if (HARMLESS.test(words.join(" ")) && !/[>|]/.test(text)) return;
+    const match = recognize(project, packages, command);
+    const parts = partsOfGeneralTask(project, command);
+    const unknown = parts && firstUnknown(project, commandLine(words), folder);
+    const run = match && "run" in match.recognized ? match.recognized.run : "";
+    const reason = unknown
+      ? `it runs ${unknown.words[0]}, which init does not know`
+      : typeof run === "object" && run.reason;
+    if (parts === null || !reason) {
+      return match ? adopt(job, step, command, match) : leaveOutUnknown(job, step, command);
+    }
+    const whole = fromTop(folder, text);
+    job.leftOut.push({ source, step: whole, reason, kinds: ["other"] });
+    // Tasks may call each other in a circle.
+    if (!opened.has(whole) && opened.add(whole)) parts.forEach((part) => read(step, part));
+  }
+
   for (const step of steps) {
     if ("action" in step) {
       job.leftOut.push({
@@ -156,12 +181,12 @@ function readJob(
       if (step.prepares) skipPreparation(job, step.action);
       continue;
     }
-    for (const command of splitScript(step.script, step.folder)) {
-      if (HARMLESS.test(command.words.join(" ")) && !/[>|]/.test(command.text)) continue;
-      const match = recognize(project, packages, command);
-      if (match === null) leaveOutUnknown(job, step, command);
-      else adopt(job, step, command, match);
-    }
+    for (const command of ciCommands(step.script, step.folder)) read(step, command);
+  }
+  if (job.adopted.length === 0 && job.leftOut.every(({ kinds }) => kinds.length === 0)) {
+    const seen = job.leftOut.splice(0).map(({ step }) => step).join(", ");
+    const step = `job ${name}${seen && `: ${seen}`}`;
+    job.leftOut.push({ source, step, reason: "init sees no check in it", kinds: ["other"] });
   }
   return job;
 }
@@ -176,36 +201,31 @@ const fromTop = (folder: string, text: string): string =>
 
 function skipPreparation(job: JobState, step: string): void {
   job.skippedSteps.push(step);
-  if (STARTS_SERVICES.test(step)) job.needs ??= NEEDS.services;
+  if (STARTS_SERVICES.test(step)) job.needs ??= `its CI job first runs ${step}`;
 }
 
 function leaveOutUnknown(
   job: JobState,
   step: ShellStep,
-  { text, words, folder, isLiteral }: ShellCommand,
+  { text, folder, isLiteral }: CiCommand,
 ): void {
   const reason = step.optional ?? step.needs ?? (isLiteral ? REASONS.unknown : REASONS.notLiteral);
-  // The text of a compound command is only its first line, so the checks inside it are named instead.
-  const inner = words.length > 0
-    ? []
-    : step.script.replace(/\s*\\\n\s*/g, " ").split("\n").map((line) => line.trim())
-      .filter((line) => /^[a-z.][\w./-]*( |$)/.test(line) && kindsOfStep(line).length > 0);
-  for (const line of inner.length > 0 ? inner : [text]) {
-    const kinds: Kind[] = NAMED_BY_MATRIX.test(line) ? ["other"] : kindsOfStep(line);
-    job.leftOut.push({ source: job.source, step: fromTop(folder, line), reason, kinds });
-  }
+  const kinds: Kind[] = NAMED_BY_MATRIX.test(text) ? ["other"] : kindsOfStep(text);
+  job.leftOut.push({ source: job.source, step: fromTop(folder, text), reason, kinds });
   const isVerdictOnly = /\b(audit|diff|ls)\b/.test(text) ||
     kindsOfStep(text).some((kind) => kind !== "build");
   const prepares = STARTS_SERVICES.test(text) || !isVerdictOnly && !ADJUSTS.test(text);
   if (!prepares || step.optional === OPTIONAL.otherSystem) return;
   skipPreparation(job, fromTop(folder, text));
-  job.hasSecrets ||= step.needs !== null && /GITHUB_ENV|\.env\b/.test(step.script);
+  if (/GITHUB_ENV|\.env\b/.test(step.script)) {
+    job.secrets ??= step.needs?.replace(/^it/, "its CI job") ?? null;
+  }
 }
 
-const kindsOf = ({ kinds, purpose, run }: RecognizedCheck, { text }: ShellCommand): CheckKind[] =>
+const kindsOf = ({ kinds, purpose, run }: RecognizedCheck, { text }: CiCommand): CheckKind[] =>
   kinds ?? kindsOfTask(purpose, typeof run === "string" ? run : text);
 
-function adopt(job: JobState, step: ShellStep, command: ShellCommand, match: Match): void {
+function adopt(job: JobState, step: ShellStep, command: CiCommand, match: Match): void {
   const { owner, recognized } = match;
   if (recognized.purpose === "install") return;
   const { purpose, run, suite, systemTests, isPartial = false } = recognized;
@@ -225,22 +245,39 @@ function adopt(job: JobState, step: ShellStep, command: ShellCommand, match: Mat
   if (need !== null) return reject(need);
   // The usual tests become a check in any case, and the CI's selection of them is the safer one.
   const isUsual = typeof owner.test === "string" && `${run} `.startsWith(`${owner.test} `);
-  if (job.hasSecrets && purpose !== "lint" && !isUsual) return reject(NEEDS.secrets);
-  const isRespelled = (isUsual || suite !== undefined) && !/[$`|<>]|'&'/.test(run);
+  if (job.secrets && purpose !== "lint" && !isUsual) return reject(job.secrets);
+  const kept = readCommands(run).flatMap(({ words }) => words);
+  const isRespelled = (isUsual || suite !== undefined) && command.isAlone &&
+    !command.expanded.some((word) => kept.includes(word));
   if (!command.isLiteral && !isRespelled) return reject(REASONS.notLiteral);
 
   const skippedSteps = [...job.skippedSteps];
+  const variables = Object.entries({ ...step.env, ...command.env })
+    .filter(([name]) => /^[A-Za-z_]\w*$/.test(name) && !CI_SETTING.test(name));
   // A variable may point at what a skipped step makes.
-  const env = skippedSteps.length > 0 ? {} : fixedVariables({ ...step.env, ...command.env });
-  job.adopted.push({ ...match, ...listed, run, suite: suite ?? run, isPartial, env, skippedSteps });
+  const env = Object.fromEntries(
+    variables.filter(([, value]) => skippedSteps.length === 0 && !/[$`\0]/.test(value)),
+  );
+  const dropped = purpose !== "test" ? [] : [
+    ...variables.filter(([name]) => !(name in env)).map(([name]) => `$${name}`),
+    ...suite === undefined ? [] : command.words.slice(1).filter((word) => !kept.includes(word)),
+  ];
+  job.adopted.push({
+    ...match,
+    ...listed,
+    run,
+    suite: suite ?? run,
+    isPartial,
+    env,
+    skippedSteps,
+    dropped,
+  });
   if (systemTests) {
-    job.leftOut.push({ ...listed, step: systemTests, reason: NEEDS.services, kinds: ["tests"] });
+    job.leftOut.push({
+      ...listed,
+      step: systemTests,
+      ...systemTestsIn(systemTests)!,
+      kinds: ["tests"],
+    });
   }
 }
-
-const fixedVariables = (env: Readonly<Record<string, string>>): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(env).filter(([name, value]) =>
-      /^[A-Za-z_]\w*$/.test(name) && !CI_SETTING.test(name) && !/[$`\0]/.test(value)
-    ),
-  );

@@ -1,6 +1,6 @@
 /** Reads a `.gitlab-ci.yml`. It does not follow `include`. A field of the wrong type counts as missing. */
 import * as z from "zod/mini";
-import { type CiJob, NEEDS, OPTIONAL } from "./types.ts";
+import { type CiJob, OPTIONAL, startsServices } from "./types.ts";
 
 const mapping = z.record(z.string(), z.unknown());
 const anything = z.optional(z.unknown());
@@ -18,7 +18,7 @@ const jobSchema = z.object({
   only: lines,
   when: anything,
   allow_failure: anything,
-  services: anything,
+  services: z.catch(z.array(z.union([z.string(), z.object({ name: z.string() })])), []),
   secrets: anything,
   id_tokens: anything,
   environment: anything,
@@ -48,14 +48,15 @@ export function gitlabJobs(source: string, document: unknown): CiJob[] {
   };
   const globals = jobSchema.parse({ variables: top.variables }).variables;
   const jobs = Object.keys(top).filter((name) => !name.startsWith("."))
-    .map((name) => jobSchema.parse({ ...shared, ...inherited(name, new Set()) }))
+    .map((name) => ({ name, ...jobSchema.parse({ ...shared, ...inherited(name, new Set()) }) }))
     .filter(({ script }) => script.length > 0)
     .map((job): CiJob => {
-      const needsSecrets = job.secrets ?? job.id_tokens ?? job.environment;
-      const hasServices = [job.services ?? []].flat().length > 0;
+      const key = (["secrets", "id_tokens", "environment"] as const).find((key) => job[key]);
+      const services = job.services.map((one) => typeof one === "string" ? one : one.name);
       return {
         source,
-        needs: hasServices ? NEEDS.services : needsSecrets ? NEEDS.secrets : null,
+        name: job.name,
+        needs: startsServices(services) ?? (key ? `its CI job has "${key}"` : null),
         // All lines of a job run in one shell.
         steps: [{
           script: [...job.before_script, ...job.script].join("\n"),
@@ -66,7 +67,12 @@ export function gitlabJobs(source: string, document: unknown): CiJob[] {
         }],
       };
     });
-  const includes = { source, needs: null, steps: [{ action: "include", prepares: false }] };
+  const includes = {
+    source,
+    name: "include",
+    needs: null,
+    steps: [{ action: "include", prepares: false }],
+  };
   return top.include === undefined ? jobs : [...jobs, includes];
 }
 

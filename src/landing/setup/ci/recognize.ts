@@ -1,10 +1,11 @@
 /** Finds the package that a command of the CI belongs to, and asks it what the command does. */
-import { inFolder, type Recognized } from "../ecosystems/ecosystem.ts";
+import { commandLine, inFolder, type Recognized } from "../ecosystems/ecosystem.ts";
 import { entryPoint } from "../ecosystems/entry-points.ts";
-import { ECOSYSTEMS, type FoundPackage } from "../ecosystems/find-packages.ts";
+import { type FoundPackage, isRunBy } from "../ecosystems/find-packages.ts";
+import { reach } from "../reach.ts";
 import { kindsOfTools } from "../kinds.ts";
 import { pathWithin, type Project, subfolder } from "../project.ts";
-import type { ShellCommand } from "./shell.ts";
+import type { CiCommand } from "./commands.ts";
 
 export interface Match {
   readonly owner: FoundPackage;
@@ -19,7 +20,7 @@ export interface Match {
 export function recognize(
   project: Project,
   packages: readonly FoundPackage[],
-  command: ShellCommand,
+  command: CiCommand,
 ): Match | null {
   const entry = command.isLiteral ? recognizeEntryPoint(project, packages, command) : null;
   if (entry) return entry;
@@ -34,7 +35,7 @@ export function recognize(
 function recognizeEntryPoint(
   project: Project,
   packages: readonly FoundPackage[],
-  { words, folder }: ShellCommand,
+  { words, folder }: CiCommand,
 ): Match | null {
   const entry = entryPoint(subfolder(project, folder), words);
   const innermost = packages.findLast((found) => pathWithin(found.folder, folder) !== null);
@@ -49,16 +50,14 @@ function recognizeEntryPoint(
   const owner = tested ?? near.find((found) => found.activate) ??
     near.find((found) => isRunBy(found, script)) ?? near[0]!;
   const below = pathWithin(owner.folder, folder)!;
+  const folders = reach(project, commandLine(words), folder).map((command) => command.folder);
   return {
     owner,
     recognized: { ...entry, run: typeof run === "string" ? inFolder(below, run) : run },
     reaches: packages.filter((found) =>
       found !== owner && isRunBy(found, script) &&
-      (near.includes(found) || script.includes(found.folder))
+      (near.includes(found) || script.includes(found.folder) || folders.includes(found.folder))
     ),
     isOwn: below === "" && (owner === tested || Boolean(owner.recognize?.(words, below))),
   };
 }
-
-export const isRunBy = ({ ecosystem }: FoundPackage, script: string): boolean =>
-  ECOSYSTEMS.find(({ name }) => name === ecosystem)?.runners?.test(script) ?? false;

@@ -1,9 +1,10 @@
-/** A CI configuration in a form that does not depend on the host. Each reason is a clause, such as "it needs secrets". */
+/** A CI configuration in a form that does not depend on the host. Each reason is a clause, that says what was seen, such as "its CI job starts postgres". */
 import type { CheckKind, Kind } from "../kinds.ts";
 
 export interface CiJob {
   /** The file that defines it. */
   readonly source: string;
+  readonly name: string;
   /** Why its builds and tests cannot run on a lander. */
   readonly needs: string | null;
   readonly steps: readonly CiStep[];
@@ -52,7 +53,8 @@ export interface Command {
   readonly isOwn: boolean;
 }
 
-export const NEEDS = { secrets: "it needs secrets", services: "it needs services" } as const;
+export const startsServices = (names: readonly string[]): string | null =>
+  names.length > 0 ? `its CI job starts ${names.join(" and ")}` : null;
 
 export const OPTIONAL = {
   mayFail: "CI allows it to fail",

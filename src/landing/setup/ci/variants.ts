@@ -17,7 +17,9 @@ const COSMETIC = / (run|--|--coverage|--verbose|--reporters?=\S+)(?= |$)/g;
 const operandsOf = ({ run }: Candidate): string =>
   run.replace(COSMETIC, "").replace(/ -[\w-]+(?= |$)/g, "");
 
+/** A run with the race detector finds all that the plain one does. */
 const byPlainness = (a: Candidate, b: Candidate): number =>
+  Number(/ -race\b/.test(b.run)) - Number(/ -race\b/.test(a.run)) ||
   a.skippedSteps.length - b.skippedSteps.length ||
   Object.keys(a.env).length - Object.keys(b.env).length || a.run.length - b.run.length;
 

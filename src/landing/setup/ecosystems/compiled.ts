@@ -1,17 +1,18 @@
 /** Ecosystems whose build tool fetches the dependencies by itself. */
 import { type CheckKind, inOrder } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
+import { resolve } from "../shell.ts";
 import {
   commandLine,
   flagsWithValues,
   inFolder,
   INSTALLS,
-  NEEDS_SERVICES,
   NO_TESTS,
   type Package,
+  portable,
   type Recognized,
   REWRITES,
-  SYSTEM_TESTS,
+  systemTestsIn,
 } from "./ecosystem.ts";
 
 export function cargo({ has, read }: Project): Package | null {
@@ -46,40 +47,42 @@ export function cargo({ has, read }: Project): Package | null {
   };
 }
 
-/** The flags in `names` with their values, or none if the CI fills in a value. */
-function fixedFlags(words: readonly string[], names: readonly string[]): string[] {
-  const flags = flagsWithValues(words, names);
-  return flags.some((word) => word.includes("$")) ? [] : flags;
-}
-
-/** Keeps the options that choose the tests, which nextest shares with `cargo test`. */
 function cargoTest(words: readonly string[], folder: string, isWorkspace: boolean): Recognized {
-  const packages = fixedFlags(words, ["-p", "--package"]);
+  const own = portable(words);
+  const packages = (list: readonly string[]) => flagsWithValues(list, ["-p", "--package"]);
   // A variable may name each package in turn.
-  const isAll = words.some((word) =>
-    /^--(workspace|all|exclude)(=|$)/.test(word) || word.includes("$")
-  );
-  const selection = [
-    "cargo",
-    "test",
-    ...isWorkspace && isAll && packages.length === 0 ? ["--workspace"] : packages,
-    ...words.filter((word) => /^--(lib|bins|tests|doc|examples|all-targets)$/.test(word)),
-    ...fixedFlags(words, ["--exclude", "--test", "--bin"]),
-  ];
-  const skipped = fixedFlags(words, ["--skip"]);
-  const features = flagsWithValues(words, ["--features", "-F"]);
-  const options = [
-    ...features.join().includes("$")
-      ? []
-      : [...words.filter((word) => /^--(all|no-default)-features$/.test(word)), ...features],
-    ...skipped.length > 0 ? ["--", ...skipped] : [],
+  if (isWorkspace && packages(own).length < packages(words).length) {
+    own.splice(words[1] === "test" ? 2 : 3, 0, "--workspace");
+  }
+  const part = [
+    ...flagsWithValues(own, ["-p", "--package", "--test", "--bin"]),
+    ...own.filter((word) => /^--(lib|bins|doc|examples)$/.test(word)),
   ];
   return {
     purpose: "test",
-    run: inFolder(folder, commandLine([...selection, ...options])),
-    suite: inFolder(folder, commandLine(selection)),
-    isPartial: folder !== "" ||
-      selection.some((word) => /^(-p|--(package|lib|bins?|test|doc|examples))\b/.test(word)),
+    run: inFolder(folder, commandLine(own)),
+    suite: [folder, ...part, own.some((word) => /^--(workspace|all)$/.test(word))].join(" "),
+    isPartial: folder !== "" || part.length > 0,
+  };
+}
+
+function goTest(files: Project, options: readonly string[], folder: string): Recognized {
+  const own = portable(options);
+  const named = own.filter((word) => /^\.(\/[\w/-]*(\.\.\.)?)?$/.test(word));
+  const packages = named.length > 0 ? named : ["./..."];
+  const filters = flagsWithValues(own, ["-tags", "-run"]);
+  const isNamed = (path: string) =>
+    packages.map((name) => resolve(folder, name)).some((name) =>
+      name.endsWith("...") ? path.startsWith(name.slice(0, -3)) : name === resolve(path, "..")
+    );
+  const command = commandLine(["go", "test", ...own, ...named.length > 0 ? [] : packages]);
+  return {
+    purpose: "test",
+    run: (named.includes("./...") ? null : systemTestsIn(own.join(" "))) ??
+      inFolder(folder, command),
+    suite: [folder, ...packages, ...filters].join(" "),
+    isPartial: /-run/.test(filters.join()) ||
+      !listPaths(files, 8).filter((path) => path.endsWith("_test.go")).every(isNamed),
   };
 }
 
@@ -97,29 +100,9 @@ export function go(files: Project): Package | null {
       const [program, action] = words;
       if (program === "gotestsum" || (program === "go" && action === "test")) {
         if (words.some((word) => /^-(bench|fuzz|c)(=|$)/.test(word))) return null;
-        const tags = flagsWithValues(words, ["-tags"]);
-        const selection = [
-          ...words.filter((word) => word === "-short"),
-          ...SYSTEM_TESTS.test(tags.join()) ? [] : tags,
-          ...fixedFlags(words, ["-skip", "-run"]),
-        ];
-        const isSystemTest = !words.includes("./...") && SYSTEM_TESTS.test(words.join(" "));
-        const named = words.filter((word, index) =>
-          /^\.(\/[\w/-]*(\.\.\.)?)?$/.test(word) && words[index - 1] !== "-coverpkg"
-        );
-        const command = commandLine([
-          "go",
-          "test",
-          ...named.length > 0 ? named : ["./..."],
-          ...selection,
-        ]);
-        const run = inFolder(folder, command);
-        return {
-          purpose: "test",
-          run: isSystemTest ? NEEDS_SERVICES : run,
-          suite: run,
-          isPartial: !run.startsWith("go test ./...") || run.includes(" -run"),
-        };
+        // gotestsum writes reports, and passes the words after `--` to `go test`.
+        const start = program === "go" ? 2 : words.indexOf("--") + 1 || words.length;
+        return goTest(files, words.slice(start), folder);
       }
       if (program !== "go") return null;
       if (action === "mod" || action === "install") return INSTALLS;
@@ -147,24 +130,22 @@ export function maven({ has, read, list }: Project): Package | null {
     compile: `${mvn} test-compile`,
     recognize([program = "", ...rest]) {
       if (!/^(mvn|\.\/mvnw)$/.test(program)) return null;
-      const goals = rest.filter((word) => /^(spotless|checkstyle|pmd):check$/.test(word));
-      if (rest.some((word) => /^-D(skipTests|maven\.test\.skip)/.test(word))) return null;
-      // `install` would put unlanded work into the machine's repository.
-      const phase = rest.find((word) => /^(test|package|verify|install)$/.test(word))?.replace(
-        "install",
-        "verify",
-      );
-      const selection = [
-        ...fixedFlags(rest, ["-pl", "--projects"]),
-        ...rest.filter((word) =>
-          /^(-am|-D(test|groups|excludedGroups|skipITs)(=[^$]*)?)$/.test(word)
-        ),
-      ];
-      if (phase) {
-        const run = `${mvn} ${commandLine([...goals, phase, ...strict, ...selection])}`;
-        return { purpose: "test", run, kinds: goals.length > 0 ? ["tests", "lint"] : ["tests"] };
+      if (rest.some((word) => /^-D(skipTests|maven\.test\.skip)(=true)?$/.test(word))) return null;
+      // `install` would put unlanded work into the machine's repository, and other goals may publish it.
+      const own = portable(rest).filter((word, index, all) =>
+        /^-(?!B$)|^(clean|compile|test|package|verify|install|\w+:check)$/.test(word) ||
+        /^(-(pl|[PfTsD])|--(projects|file|settings|activate-profiles))$/.test(all[index - 1] ?? "")
+      ).map((word) => word === "install" ? "verify" : word);
+      const lints = own.some((word) => word.endsWith(":check"));
+      if (!own.some((word) => /^(test|package|verify)$/.test(word))) {
+        return lints ? { purpose: "lint", run: `${mvn} ${commandLine(own)}` } : null;
       }
-      return goals.length > 0 ? { purpose: "lint", run: [mvn, ...goals].join(" ") } : null;
+      return {
+        purpose: "test",
+        run: `${mvn} ${commandLine([...own, ...strict])}`,
+        kinds: lints ? ["tests", "lint"] : ["tests"],
+        suite: [lints, ...flagsWithValues(own, ["-pl", "--projects", "-f", "-Dtest"])].join(" "),
+      };
     },
   };
 }
@@ -186,8 +167,9 @@ export function gradle({ has }: Project): Package | null {
     cache: ["/.gradle"],
     recognize([program = "", ...rest]) {
       if (!/^(gradle|\.\/gradlew)$/.test(program)) return null;
-      const skipped = flagsWithValues(rest, ["-x", "--exclude-task"]);
-      const tasks = rest.filter((word) =>
+      const own = portable(rest).filter((word) => !/^--(no-)?daemon$/.test(word));
+      const skipped = flagsWithValues(own, ["-x", "--exclude-task"]);
+      const tasks = own.filter((word) =>
         !word.startsWith("-") && !skipped.includes(word) && word !== "clean"
       );
       const isKnown = (task: string) =>
@@ -198,7 +180,8 @@ export function gradle({ has }: Project): Package | null {
       return {
         purpose: runsTests ? "test" : "build",
         kinds: inOrder([runsTests ? "tests" : undefined, ...tasks.map(kindOfGradleTask)]),
-        run: `${gradle} ${commandLine([...tasks, ...skipped])}`,
+        run: `${gradle} ${commandLine(own)}`,
+        suite: [...tasks, ...skipped].join(" "),
       };
     },
   };
@@ -228,11 +211,14 @@ export function dotnet(files: Project): Package | null {
       if (program !== "dotnet") return null;
       if (action === "restore" || action === "build") return INSTALLS;
       if (action === "test") {
-        const selected = commandLine(["test", "--no-build", ...fixedFlags(words, ["--filter"])]);
+        // The CI may have built another configuration.
+        const own = portable(words).filter((word) => word !== "--no-build");
         return {
           purpose: "test",
-          run: needsWindows ? test : `${each("build")} && ${each(selected)}`,
-          suite: selected,
+          run: needsWindows ? test : `${each("build")} && ${inFolder(folder, commandLine(own))}`,
+          suite: [folder, ...own.filter(files.has), ...flagsWithValues(own, ["--filter"])].join(
+            " ",
+          ),
         };
       }
       if (action !== "format") return null;
@@ -272,13 +258,14 @@ export function cmake(files: Project, ciCommands: readonly string[]): Package | 
   return {
     test: hasTests ? ctest([]) : NO_TESTS,
     compile,
-    recognize: (words) =>
-      words[0] === "ctest"
-        ? {
-          purpose: "test",
-          run: ctest(fixedFlags(words, ["-R", "-E", "-L", "-LE"])),
-          suite: "ctest",
-        }
-        : null,
+    recognize([program, ...rest]) {
+      if (program !== "ctest") return null;
+      // These choose the CI's build folder, or report to a dashboard.
+      const ofCi = flagsWithValues(rest, ["--test-dir", "--preset", "-D", "-M", "-S", "-T"]);
+      const own = portable(rest).filter((word) =>
+        !ofCi.includes(word) && word !== "--output-on-failure"
+      );
+      return { purpose: "test", run: ctest(own), suite: "ctest" };
+    },
   };
 }

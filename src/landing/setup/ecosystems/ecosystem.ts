@@ -56,11 +56,11 @@ export interface RecognizedCheck {
   readonly run: string | Unusable;
   /** Default: what its purpose and its words say. */
   readonly kinds?: CheckKind[];
-  /** For a `run` that keeps only some of the CI's options: what it selects. One command of each suite is required. */
+  /** For a test runner, whose `run` has the `portable` words: what it selects. One command of each suite is required. */
   readonly suite?: string;
   /** Whether it names some of the tests. */
   readonly isPartial?: boolean;
-  /** The part of the CI's command that `run` lacks, because it needs services. */
+  /** The part of the CI's command that `run` lacks, because of its name. */
   readonly systemTests?: string;
 }
 
@@ -69,10 +69,12 @@ export type Recognized = { readonly purpose: "install" } | RecognizedCheck;
 export const INSTALLS: Recognized = { purpose: "install" };
 export const NO_TESTS: Unusable = { reason: "no tests were found" };
 export const REWRITES: Unusable = { reason: "it rewrites files" };
-export const NEEDS_SERVICES: Unusable = { reason: "it needs services" };
 
-/** Words in the names of tests that usually need a running system. */
-export const SYSTEM_TESTS = /e2e|end.to.end|integration|smoke|storybook|browser|acceptance/i;
+/** Tests with such a name usually need a running system. */
+export function systemTestsIn(name: string): Unusable | null {
+  const word = /e2e|end.to.end|integration|smoke|storybook|browser|acceptance/i.exec(name)?.[0];
+  return word ? { reason: `it is named "${word}", so it may need a running system` } : null;
+}
 
 export const commandLine = (words: readonly string[]): string =>
   words.map((word) => /^[\w./:=,@+-]+$/.test(word) ? word : shellWord(word)).join(" ");
@@ -86,5 +88,27 @@ export function flagsWithValues(words: readonly string[], names: readonly string
   return words.flatMap((word, index) => {
     if (names.includes(word)) return words.slice(index, index + 2);
     return names.some((name) => word.startsWith(`${name}=`)) ? [word] : [];
+  });
+}
+
+const VARIABLE = /\$[\w{(]|`/;
+const REPORT_SWITCH = /^--?(json|scan|cov-(branch|append))$/;
+const REPORT_OPTION =
+  /^--?(cover(profile|mode|pkg)|cov(-report|-config)?|junit-?xml|html|output-junit|logger|collect|results-directory|out)(?![\w-])/;
+/** A variable after one of these is an operand. After any other flag, it counts as the flag's value. */
+const SWITCH = /^(--|-(race|short|v+|x|q|B)|--(verbose|locked|workspace|release|(all|no)-.*))$|=/;
+
+/** The CI's words for a test runner, without its variables and report outputs. */
+export function portable(words: readonly string[]): string[] {
+  const needsCoverage = words.some((word) => word.startsWith("--cov-fail-under"));
+  const isReport = (word: string) =>
+    REPORT_OPTION.test(word) && !(needsCoverage && /^--cov/.test(word));
+  const takesValue = (flag = "", value = "-") =>
+    flag.startsWith("-") && !SWITCH.test(flag) && !value.startsWith("-");
+  return words.filter((word, index) => {
+    const [before = "", after = ""] = [words[index - 1], words[index + 1]];
+    return !VARIABLE.test(word) && !(takesValue(word, after) && VARIABLE.test(after)) &&
+      !REPORT_SWITCH.test(word) && !isReport(word) &&
+      !(takesValue(before, word) && isReport(before));
   });
 }

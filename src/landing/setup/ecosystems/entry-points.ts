@@ -2,8 +2,9 @@
 import { posix } from "node:path";
 import { inOrder, kindOfName, kindsOfTask } from "../kinds.ts";
 import type { Project } from "../project.ts";
+import { callOf, reachedText } from "../reach.ts";
 import { commandLine, type RecognizedCheck } from "./ecosystem.ts";
-import { expandRecipes, RECIPE_FILES, recipesOf } from "./recipes.ts";
+import { RECIPE_FILES } from "./recipes.ts";
 import { purposeOfKinds, scriptHazard } from "./scripts.ts";
 
 export interface EntryPoint extends RecognizedCheck {
@@ -22,10 +23,10 @@ const isCheckTask = (name: string): boolean =>
 
 export function entryPoint(files: Project, words: readonly string[]): EntryPoint | null {
   const names = RECIPE_FILES.has(words[0] ?? "")
-    ? taskNames(files, words)
+    ? callOf(files, { words, folder: "" })?.names ?? []
     : scriptName(files, words);
-  if (names.length === 0) return null;
-  const script = expandRecipes(files, [...words, ...names].join(" "));
+  if (names.length === 0 || !names.every(isCheckTask)) return null;
+  const script = reachedText(files, commandLine(words));
   const kinds = inOrder(names.flatMap((name) => kindsOfTask(nameFor(name, script), script)));
   const purpose = purposeOfKinds(kinds);
   const run = scriptHazard(words.join(" "), purpose, script) ?? commandLine(words);
@@ -39,18 +40,10 @@ function nameFor(name: string, script: string): string {
   return kindOfName(name) ? name : "build";
 }
 
-function taskNames(files: Project, [program = "", ...rest]: readonly string[]): string[] {
-  const recipes = recipesOf(files, program);
-  const named = rest.filter((word) => !/^-|=|^\d+$/.test(word));
-  const first = program === "task" ? ["default"] : [...recipes.keys()].slice(0, 1);
-  const names = named.length > 0 ? named : first;
-  return names.every((name) => recipes.has(name) && isCheckTask(name)) ? names : [];
-}
-
 function scriptName({ has }: Project, [program = "", operand = ""]: readonly string[]): string[] {
   const isShell = /^(ba)?sh$/.test(program);
   if (!isShell && !program.includes("/")) return [];
   const path = posix.normalize(isShell ? operand : program);
   const name = posix.basename(path).replace(/\.(ba)?sh$/, "");
-  return has(path) && SCRIPT_NAME.test(name) && isCheckTask(name) ? [name] : [];
+  return has(path) && SCRIPT_NAME.test(name) ? [name] : [];
 }

@@ -1,7 +1,7 @@
 /** The table of ecosystems, and the search for their packages in a project's folders. */
-import { splitScript } from "../ci/shell.ts";
 import type { CiJob } from "../ci/types.ts";
 import { listPaths, pathWithin, type Project, subfolder } from "../project.ts";
+import { readCommands } from "../shell.ts";
 import { cargo, cmake, dotnet, go, gradle, maven } from "./compiled.ts";
 import { type Ecosystem, NO_TESTS, type Package } from "./ecosystem.ts";
 import { javascript } from "./javascript.ts";
@@ -17,7 +17,7 @@ interface Row {
   readonly isFallback?: boolean;
 }
 
-export const ECOSYSTEMS: readonly Row[] = [
+const ECOSYSTEMS: readonly Row[] = [
   {
     name: "JavaScript",
     detect: javascript,
@@ -41,6 +41,9 @@ export interface FoundPackage extends Package {
   readonly folder: string;
 }
 
+export const isRunBy = ({ ecosystem }: FoundPackage, script: string): boolean =>
+  ECOSYSTEMS.find(({ name }) => name === ecosystem)?.runners?.test(script) ?? false;
+
 const FOLDER_DEPTH = 2;
 /** A manifest in one of these supports another package. */
 const AUXILIARY =
@@ -49,7 +52,7 @@ const AUXILIARY =
 /** The packages of a project. Each comes before those below it. */
 export function findPackages(project: Project, jobs: readonly CiJob[] = []): FoundPackage[] {
   const commands = jobs.flatMap(({ steps }) => steps).flatMap((step) =>
-    "script" in step && step.optional === null ? splitScript(step.script, step.folder) : []
+    "script" in step && step.optional === null ? readCommands(step.script, step.folder) : []
   );
   const folders = listPaths(project, FOLDER_DEPTH)
     .filter((path) => !AUXILIARY.test(path) && project.list(path).length > 0);

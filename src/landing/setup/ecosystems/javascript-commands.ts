@@ -1,5 +1,6 @@
 /** Says what a command does that the CI runs in a JavaScript package. */
-import { inOrder, kindsOfTask, kindsOfTools, runsOnlyTools } from "../kinds.ts";
+import { inOrder, kindsOfTask, kindsOfTools } from "../kinds.ts";
+import { firstUnknown, reachedText } from "../reach.ts";
 import {
   commandLine,
   flagsWithValues,
@@ -7,11 +8,10 @@ import {
   INSTALLS,
   type Recognized,
   type RecognizedCheck,
-  SYSTEM_TESTS,
+  systemTestsIn,
 } from "./ecosystem.ts";
 import {
   declaredIn,
-  expand,
   MANAGERS,
   scriptCommand,
   strictFlag,
@@ -121,10 +121,11 @@ function judge(
   tasks: readonly string[],
   operands: readonly string[],
 ): RecognizedCheck | null {
-  const script = expand(workspace, folder, command);
+  const script = reachedText(workspace.files, command, folder);
   const kinds = inOrder(tasks.flatMap((task) => kindsOfTask(task, script)));
   const purpose = purposeOfKinds(kinds);
-  const isCheck = tasks.every(purposeOf) || purpose !== "build" && runsOnlyTools(script);
+  const isCheck = tasks.every(purposeOf) ||
+    purpose !== "build" && !firstUnknown(workspace.files, command, folder);
   if (!isCheck) return null;
   const hazard = COMPARES_BRANCHES.test(script)
     ? { reason: "it checks only what differs from another branch" }
@@ -155,7 +156,7 @@ function taskRunner(
       tasks.join(list.includes(",") ? "," : " ")
     }${end}`;
   const tasks = list.split(/[ ,]/);
-  const system = tasks.filter((task) => SYSTEM_TESTS.test(task));
+  const system = tasks.filter(systemTestsIn);
   const kept = tasks.filter((task) => !system.includes(task));
   if (kept.length === 0) return judge(workspace, folder, spell(tasks), tasks, tasks);
   const check = judge(workspace, folder, spell(kept), kept, kept);

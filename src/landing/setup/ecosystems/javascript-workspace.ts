@@ -2,7 +2,6 @@
 import type { Project } from "../project.ts";
 import { commandLine } from "./ecosystem.ts";
 import type { Manifest } from "./manifest.ts";
-import { expandScripts } from "./scripts.ts";
 
 export const MANAGERS = {
   pnpm: {
@@ -57,13 +56,4 @@ export function scriptCommand(workspace: Workspace, folder: string, name: string
   const isShort = name === "test" && manager !== "bun" &&
     (manager !== "pnpm" || flags.length === 0);
   return commandLine([manager, ...isShort ? [] : ["run"], name, ...flags]);
-}
-
-export function expand({ manifests }: Workspace, folder: string, command: string): string {
-  const others = [...manifests].filter(([other]) => other !== folder);
-  return expandScripts(
-    command,
-    manifests.get(folder)!.scripts,
-    others.map(([, { scripts }]) => scripts),
-  );
 }

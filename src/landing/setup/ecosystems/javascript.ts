@@ -3,6 +3,8 @@ import { posix } from "node:path";
 import { pathMatcher } from "../../checks/path-patterns.ts";
 import { kindOfName } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
+import { reachedText } from "../reach.ts";
+import { readCommands } from "../shell.ts";
 import {
   commandLine,
   inFolder,
@@ -14,17 +16,15 @@ import {
 import { recognize } from "./javascript-commands.ts";
 import {
   declaredIn,
-  expand,
   type Manager,
   MANAGERS,
   scriptCommand,
   type Workspace,
 } from "./javascript-workspace.ts";
-import { type Manifest, parseManifest } from "./manifest.ts";
+import { type Manifest, manifestsIn, parseManifest } from "./manifest.ts";
 import { purposeOfKinds, scriptHazard } from "./scripts.ts";
 
 const USUAL_SCRIPTS = /^(lint|check|(lint|format):check|type-?check|check[:-]types|build)$/;
-const MANIFEST_DEPTH = 4;
 const TEST_FILE_DEPTH = 7;
 
 /** The caches of Turborepo and Nx are keyed by content, so they can outlive a run. */
@@ -42,11 +42,7 @@ export function javascript(files: Project, ciCommands: readonly string[]): Packa
   const manifest = parseManifest(files.read("package.json"));
   if (manifest === undefined) return null;
   const manager = managerOf(files, manifest, ciCommands);
-  const manifests = new Map([["", manifest]]);
-  for (const path of listPaths(files, MANIFEST_DEPTH)) {
-    const below = path.endsWith("/package.json") && parseManifest(files.read(path));
-    if (below) manifests.set(posix.dirname(path), below);
-  }
+  const manifests = manifestsIn(files, true);
   const isMember = memberMatcher(files, manifest);
   const members = [...manifests.keys()].filter((folder) => folder !== "" && isMember(folder, true));
   const workspace = { files, manager, manifests, members };
@@ -55,18 +51,20 @@ export function javascript(files: Project, ciCommands: readonly string[]): Packa
   return {
     install: installOf(workspace),
     activationFor: (command, folder) =>
-      command.split(/[&|;\n]+/).every((part) => /^\s*(cd|npm|npx|pnpm|yarn|bunx?)\s/.test(part))
+      readCommands(command).every(({ words }) =>
+          /^(cd|npm|npx|pnpm|yarn|bunx?)$/.test(words[0] ?? "")
+        )
         ? null
         : `export PATH="$PWD"/${commandLine([posix.join(folder, "node_modules/.bin")])}:"$PATH"`,
     test,
-    testScript: typeof test === "string" ? expand(workspace, "", test) : undefined,
+    testScript: typeof test === "string" ? reachedText(files, test) : undefined,
     scripts: Object.keys(manifest.scripts).filter((name) => USUAL_SCRIPTS.test(name))
       .map((name) => {
         const [run, kind] = [scriptCommand(workspace, "", name), kindOfName(name)!];
         return {
           run,
           kind,
-          hazard: scriptHazard(name, purposeOfKinds([kind]), expand(workspace, "", run)),
+          hazard: scriptHazard(name, purposeOfKinds([kind]), reachedText(files, run)),
         };
       }),
     cache: [
@@ -182,7 +180,7 @@ function testScriptOf(workspace: Workspace, folder: string): string | Unusable {
     .filter((name) => scripts[name]?.trim() && !scripts[name].includes("no test specified"))
     .map((name) => {
       const command = scriptCommand(workspace, folder, name);
-      const text = expand(workspace, folder, command);
+      const text = reachedText(files, command, folder);
       const failsWithoutTests = /\b(jest|vitest|react-scripts test)\b(?!.*passWithNoTests)/.test(
         text,
       );

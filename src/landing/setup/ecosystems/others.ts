@@ -6,20 +6,21 @@ import {
   flagsWithValues,
   inFolder,
   INSTALLS,
-  NEEDS_SERVICES,
   NO_TESTS,
   type Package,
+  portable,
   type Recognized,
   REWRITES,
-  SYSTEM_TESTS,
+  systemTestsIn,
   type Unusable,
 } from "./ecosystem.ts";
-import { parseManifest } from "./manifest.ts";
-import { expandRecipes, recipesOf } from "./recipes.ts";
-import { expandScripts, purposeOf, scriptHazard } from "./scripts.ts";
+import { denoManifest, parseManifest } from "./manifest.ts";
+import { reachedText } from "../reach.ts";
+import { recipesOf } from "./recipes.ts";
+import { purposeOf, scriptHazard } from "./scripts.ts";
 
 export function deno(files: Project): Package | null {
-  const manifest = parseManifest(files.read("deno.json") || files.read("deno.jsonc"));
+  const manifest = denoManifest(files);
   if (manifest === undefined) return null;
   const { tasks } = manifest;
   // A Node package may have a deno.json only to format its code or to publish it.
@@ -29,7 +30,7 @@ export function deno(files: Project): Package | null {
     const purpose = purposeOf(name);
     if (purpose === undefined || !Object.hasOwn(tasks, name)) return null;
     const run = commandLine(["deno", "task", name]);
-    return { purpose, run: scriptHazard(name, purpose, expandScripts(run, tasks, [])) ?? run };
+    return { purpose, run: scriptHazard(name, purpose, reachedText(files, run)) ?? run };
   }
   const hasTests = listPaths(files, 6).some((path) => /(^|[/_.])test\.m?[jt]sx?$/.test(path));
   const testTask = task("test");
@@ -60,7 +61,8 @@ export function ruby(files: Project): Package | null {
     .map(read).join("\n");
   const paths = listPaths(files, 4);
   let test: string | Unusable = NO_TESTS;
-  if (/adapter: *(postg|mysql|trilogy)/.test(read("config/database.yml"))) test = NEEDS_SERVICES;
+  const server = /adapter: *((postg|mysql|trilogy)\w*)/.exec(read("config/database.yml"))?.[1];
+  if (server) test = { reason: `config/database.yml names ${server}` };
   else if (gems.includes("rspec") && paths.some((path) => /^spec\/.*_spec\.rb$/.test(path))) {
     test = "bundle exec rspec";
   } else if (has("bin/rails")) test = "bundle exec rails test";
@@ -81,19 +83,23 @@ export function ruby(files: Project): Package | null {
       }
       const defaults = /\btask\W+default\b(.*)/.exec(read("Rakefile"))?.[1]?.split(/\W+/) ?? [];
       const kinds = inOrder(defaults.map(kindOfName));
-      if (line === "rake" && test !== NEEDS_SERVICES && kinds.join() === "tests,lint") {
+      if (line === "rake" && !server && kinds.join() === "tests,lint") {
         return { purpose: "test", kinds, run: "bundle exec rake" };
       }
-      if (line.startsWith("rspec ") && test === "bundle exec rspec") {
-        const filters = flagsWithValues(words, ["--tag", "-t", "--exclude-pattern"]);
-        const paths = words.filter((word) =>
-          word.startsWith("spec/") && has(word) && !filters.includes(word)
-        );
-        const run = `${test} ${commandLine([...paths, ...filters])}`.trim();
-        return { purpose: "test", run: SYSTEM_TESTS.test(paths.join()) ? NEEDS_SERVICES : run };
+      if (
+        typeof test === "string" && `${line} `.startsWith(`${test.replace("bundle exec ", "")} `)
+      ) {
+        const own = portable(words.slice(words[0] === "bundle" ? 3 : 1));
+        const paths = own.filter((word, index) => has(word) && !own[index - 1]?.startsWith("-"));
+        return {
+          purpose: "test",
+          run: systemTestsIn(paths.join()) ??
+            commandLine(["bundle", "exec", line.split(" ")[0]!, ...own]),
+          suite: [test, ...paths, ...flagsWithValues(own, ["--tag", "-t"])].join(" "),
+        };
       }
       if (/^(rspec\b|rake( test| spec)?$|rails (\S+ )?test\b)/.test(line)) {
-        return { purpose: "test", run: test };
+        return { purpose: "test", run: test, suite: "tests" };
       }
       const linter = /^(rubocop|standard)(rb)?\b/.exec(line)?.[1];
       if (linter === undefined || !gems.includes(linter)) return null;
@@ -108,10 +114,11 @@ export function make(files: Project): Package | null {
   const rules = recipesOf(files, "make");
   const target = ["test", "check"].find((name) => rules.has(name));
   if (target === undefined) return null;
-  const test = scriptHazard(target, "test", rules.get(target)!) ?? `make ${target}`;
+  const testScript = reachedText(files, `make ${target}`);
+  const test = scriptHazard(target, "test", testScript) ?? `make ${target}`;
   return {
     test,
-    testScript: expandRecipes(files, `make ${target}`),
+    testScript,
     recognize: (words, folder) =>
       folder === "" && words[0] === "make" && words.includes(target)
         ? { purpose: "test", run: test }

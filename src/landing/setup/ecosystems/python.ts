@@ -6,12 +6,12 @@ import {
   commandLine,
   flagsWithValues,
   INSTALLS,
-  NEEDS_SERVICES,
   NO_TESTS,
   type Package,
+  portable,
   type Recognized,
   REWRITES,
-  SYSTEM_TESTS,
+  systemTestsIn,
   type Unusable,
 } from "./ecosystem.ts";
 import { entryPoint } from "./entry-points.ts";
@@ -187,8 +187,8 @@ function djangoObstacle({ read }: Project, paths: readonly string[]): Unusable |
   const withoutDefault =
     /environ\[[^\]]+\](?!\s*=[^=])|\b(env(\.\w+)?|config)\(\s*["']\w+["']\s*\)|SECRET_KEY\s*=\s*os\.[\w.]+\([^,)]+\)\s*$/m;
   if (withoutDefault.test(settings)) return NEEDS_VARIABLES;
-  const hasServer = /backends\.(postg|mysql|oracle)|dj_database_url|env\.db\(/.test(settings);
-  return hasServer && !settings.includes("sqlite") ? NEEDS_SERVICES : null;
+  const server = /backends\.(postg|mysql|oracle)\w*|dj_database_url|env\.db\b/.exec(settings)?.[0];
+  return server && !settings.includes("sqlite") ? { reason: `its settings use ${server}` } : null;
 }
 
 const LINTERS = /^(ruff|mypy|(based)?pyright|ty|flake8|pylint|black|isort)$/;
@@ -227,25 +227,21 @@ function recognize(
   ) {
     return INSTALLS;
   }
-  if (/(^|\/)manage\.py$/.test(tool) && rest[0] === "test") {
-    const isSame = typeof test === "string" && test.includes("manage.py");
-    const tags = commandLine(flagsWithValues(rest, ["--tag", "--exclude-tag"]));
-    return { purpose: "test", run: isSame ? `${test} ${tags}`.trim() : test };
-  }
-  if (tool === "pytest") {
-    if (typeof test !== "string" || !test.endsWith("pytest")) return { purpose: "test", run: test };
-    const filters = flagsWithValues(rest, ["-m", "-k", "--ignore", "--deselect"]);
-    const paths = rest.filter((word, index) =>
-      !/^--(cov|ignore|deselect|rootdir)$|^-c$/.test(rest[index - 1] ?? "") &&
-      !word.startsWith("-") && has(word)
+  const isDjango = /(^|\/)manage\.py$/.test(tool) && rest[0] === "test";
+  if (isDjango || tool === "pytest") {
+    if (typeof test !== "string" || test.endsWith("pytest") === isDjango) {
+      return { purpose: "test", run: test, suite: "" };
+    }
+    const own = portable(rest.slice(isDjango ? 1 : 0)).filter((word) => word !== "--noinput");
+    const paths = own.filter((word, index) =>
+      !/^--(cov|ignore|deselect|rootdir)$|^-c$/.test(own[index - 1] ?? "") && has(word)
     );
-    const marker = flagsWithValues(rest, ["-m"]).join(" ");
-    const isSystemTest = SYSTEM_TESTS.test(
-      [...paths, marker.includes("not ") ? "" : marker].join(" "),
-    );
+    const marker = flagsWithValues(own, ["-m", "--tag"]).join(" ");
     return {
       purpose: "test",
-      run: isSystemTest ? NEEDS_SERVICES : `${test} ${commandLine([...paths, ...filters])}`.trim(),
+      run: systemTestsIn([...paths, marker.includes("not ") ? "" : marker].join(" ")) ??
+        `${test} ${commandLine(own)}`.trim(),
+      suite: [...isDjango ? own : paths, marker, ...flagsWithValues(own, ["-k"])].join(" "),
     };
   }
   const entry = /^(uv|poetry)$/.test(words[0] ?? "") ? entryPoint(files, command) : null;

@@ -1,17 +1,16 @@
-/** Reads what the tasks of make, just and Task run, and what a project's shell scripts do. It errs towards too much. */
+/** Reads the tasks of make, just and Task. */
+import { parse as parseYaml } from "yaml";
+import * as z from "zod/mini";
 import type { Project } from "../project.ts";
-import { parseManifest } from "./manifest.ts";
-import { expandScripts } from "./scripts.ts";
-
-export const MAKEFILES: readonly string[] = ["GNUmakefile", "makefile", "Makefile"];
+import { inFolder } from "./ecosystem.ts";
 
 export const RECIPE_FILES: ReadonlyMap<string, readonly string[]> = new Map([
-  ["make", MAKEFILES],
+  ["make", ["GNUmakefile", "makefile", "Makefile"]],
   ["just", ["justfile", "Justfile", ".justfile"]],
   ["task", ["Taskfile.yml", "Taskfile.yaml"]],
 ]);
 
-/** The commands of each task, the default one first. A prerequisite appears as a call of `program`. */
+/** The script of each task, the default one first. A prerequisite appears as a call of `program`. */
 export function recipesOf({ has, read }: Project, program: string): Map<string, string> {
   const file = RECIPE_FILES.get(program)?.find(has);
   if (file === undefined) return new Map();
@@ -23,14 +22,15 @@ export function recipesOf({ has, read }: Project, program: string): Map<string, 
     : /^@?([\w-]+)(?: [^:\n]*)?:(?!=)([^#\n]*)/;
   const recipes = new Map<string, string>();
   for (const rule of text.split(/\n(?=[^\s#])(?!ifn?(?:eq|def)\b|else\b|endif\b)/)) {
-    const [line = "", names = "", prerequisites = ""] = header.exec(rule) ?? [];
+    const [line = "", names = "", after = ""] = header.exec(rule) ?? [];
+    const prerequisites = after.includes("=") ? [] : after.match(/[^\s|&]+/g) ?? [];
+    // Each line has its own shell, and a leading dash ignores its failure.
+    const lines = rule.slice(line.length).replace(/^\s*@?-(.*)/gm, "$1 || true")
+      .replace(/^[\s@+]*(.+)/gm, "($1\n)").replaceAll("$$", "$");
+    const own = /^ifn?(eq|def)\b/m.test(rule) ? `{ ${lines}\n}` : lines;
     for (const name of names.split(" ").filter(Boolean)) {
-      const commands = [
-        recipes.get(name) ?? "",
-        `${program} ${prerequisites}`,
-        rule.slice(line.length),
-      ];
-      recipes.set(name, commands.join("\n"));
+      const calls = prerequisites.map((task) => `${program} ${task}`);
+      recipes.set(name, [...calls, recipes.get(name) ?? "", own].join("\n"));
     }
   }
   return recipes;
@@ -38,43 +38,37 @@ export function recipesOf({ has, read }: Project, program: string): Map<string, 
 
 /** Fills in the short variables of a Makefile, which often name its tools. */
 function withValues(text: string): string {
-  const values = new Map([["MAKE", "make"]]);
+  const values = new Map(Object.entries({ MAKE: "make", CC: "cc", CXX: "c++", AR: "ar" }));
   for (const [, name, value] of text.matchAll(/^(\w+)[ \t]*[:?]?=[ \t]*(.{0,200})$/gm)) {
     if (!values.has(name!)) values.set(name!, value!);
   }
   return text.replace(/\$[({](\w+)[)}]/g, (use, name) => values.get(name) ?? use);
 }
 
-function taskfileRecipes(text: string): Map<string, string> {
-  const tasks = text.split(/^tasks:.*/m)[1] ?? "";
-  const indent = /^ +(?=\w)/m.exec(tasks)?.[0] ?? "";
-  return new Map(
-    tasks.split(new RegExp(`\n${indent}(?=\\w)`)).slice(1).map((task) => [
-      task.split(/:(\s|$)/)[0]!,
-      task.replace(/^\S+|^ *(desc|summary):.*|\bcmds?:/gm, "")
-        .replace(/\b(task|deps):|- (?=[\w:-]+$)/gm, "task "),
-    ]),
-  );
-}
+const call = z.pipe(z.object({ task: z.string() }), z.transform(({ task }) => `task ${task}`));
+const cmd = z.pipe(z.object({ cmd: z.string() }), z.transform(({ cmd }) => cmd));
+/** An entry of another form is a command that `init` does not know. */
+const entry = z.catch(z.union([z.string(), call, cmd]), "?");
+const entries = z.catch(z.array(entry), []);
+const task = z.object({
+  deps: entries,
+  cmds: entries,
+  cmd: z.optional(entry),
+  dir: z.catch(z.string(), ""),
+});
 
-/** The text of a command and of the tasks and scripts that it may run, without comments, messages and file handling. */
-export function expandRecipes(files: Project, command: string): string {
-  const recipes = new Map([...RECIPE_FILES.keys()].map((name) => [name, recipesOf(files, name)]));
-  const texts = new Set([command]);
-  const add = (text: string = "") =>
-    texts.add(
-      text.replace(/(^|\s)#.*|\[ -\w \S+|\b(echo|printf|cp|mv|chmod) ("[^"\n]*"|[^&;|\n])*/gm, ""),
-    );
-  for (const text of texts) {
-    for (const [, program, operands] of text.matchAll(/\b(make|just|task) ([^&;|\n]*)/g)) {
-      for (const name of operands!.split(/[\s,()[\]]+/)) add(recipes.get(program!)!.get(name));
-    }
-    for (const path of text.match(/[\w./-]+/g) ?? []) {
-      if (!/\.(ba)?sh$|\/[\w-]+$/.test(path)) continue;
-      const script = files.read(path.replace(/^\.\//, ""));
-      if (/sh$|\bscripts?\//.test(path) || script.startsWith("#!")) add(script);
-    }
+function taskfileRecipes(text: string): Map<string, string> {
+  try {
+    const tasks = Object.entries(parseYaml(text, { logLevel: "error" }).tasks);
+    return new Map(tasks.map(([name, value]) => {
+      const { deps, cmds, cmd = "", dir } = task.safeParse(value).data ??
+        task.parse({ cmds: [value].flat() });
+      const lines = [...deps.map((one) => one.replace(/^(task )?/, "task ")), ...cmds, cmd]
+        .map((line) => line.startsWith("task ") ? line : `(${inFolder(dir, `${line}\n`)})`);
+      return [name, lines.join("\n")];
+    }));
+  } catch {
+    // Task reports what is wrong with the file.
+    return new Map();
   }
-  const scripts = parseManifest(files.read("package.json"))?.scripts ?? {};
-  return expandScripts([...texts].join("\n"), scripts, []);
 }

@@ -12,7 +12,7 @@ import {
 } from "../instructions.ts";
 import { LABEL_INSTRUCTIONS } from "../workflow.ts";
 import { compare, fingerprint, paragraphsOf } from "./paragraphs.ts";
-import { RELEASED, RELEASED_LABEL, type Route } from "./released.ts";
+import { RELEASED_APPROVAL, RELEASED_DIRECT, RELEASED_HOSTS, RELEASED_LABEL } from "./released.ts";
 import type { Upgraded } from "./settings.ts";
 
 interface Lineage {
@@ -29,14 +29,18 @@ const LOOP_STEP = /--background|`(?:agentq )?(?:reopen|wait|abandon)\b/;
 const fingerprintsOf = (text: string): string[] => paragraphsOf(text).map(fingerprint);
 
 function lineages(kind: keyof Instructions): Lineage[] {
-  const textFor = (route: Route) =>
-    (route === "direct" ? { section: AGENTS_SECTION, skill: SKILL } : approvalInstructions(route))[
-      kind
-    ];
-  const released = RELEASED.flatMap((release) => {
-    const [base, current] = [release[kind].split(" "), textFor(release.route)];
-    const hasOtherLoop = release.route === "direct" &&
-      ["0.2", "0.3", "0.4", "0.5"].includes(release.version);
+  const direct = { section: AGENTS_SECTION, skill: SKILL }[kind];
+  const released = [
+    ...RELEASED_DIRECT[kind].map((line) => ({ line, current: direct })),
+    ...RELEASED_APPROVAL[kind].flatMap((line) =>
+      RELEASED_HOSTS.map(([host, print]) => ({
+        line: line.replace("HOST", print),
+        current: approvalInstructions(host)[kind],
+      }))
+    ),
+  ].flatMap(({ line, current }) => {
+    const [version = "", ...base] = line.split(" ");
+    const hasOtherLoop = current === direct && ["0.2", "0.3", "0.4", "0.5"].includes(version);
     const withLabel = {
       hasOtherLoop,
       base: [...base, RELEASED_LABEL],

@@ -10,6 +10,7 @@ import type { StepResult } from "../../runs/step-schema.ts";
 import type { ResultDocument } from "../../schemas.ts";
 import { explainFailure } from "../../setup/explain-failure.ts";
 import { instructionFiles } from "../../setup/instruction-files.ts";
+import { projectIn } from "../../setup/work-tree-project.ts";
 
 /**
  * The likely causes, and last the next step. Empty for any other ticket.
@@ -33,13 +34,15 @@ export function explainRefusedSetup(
 
   const local = steps.find(({ outcome }) => outcome !== "passed");
   const outcome = reason === REASONS.timeout ? "timeout" : "failed";
-  const instructions = instructionFiles(top, { section: "", skill: "" }).map(([path]) => path);
+  const isIgnored = ignoredPaths(clone, top);
+  const instructions = instructionFiles(top, projectIn(top, isIgnored), { section: "", skill: "" })
+    .map(([path]) => path);
   const { isDefaultState } = context;
   const place = { repository: clone, clone, state: stateOrNull(context), isDefaultState };
   const causes = explainFailure({
     config,
     top,
-    isIgnored: ignoredPaths(clone, top),
+    isIgnored,
     // Every report names the settings, in agentq's own lines.
     written: local ? [CONFIG_FILE, ...instructions] : instructions,
     checkouts: local ? realPath(checkoutsPlace(place).directory) : "",

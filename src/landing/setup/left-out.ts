@@ -1,26 +1,40 @@
-/** Finds the test, lint, type and build tasks that a project defines and no check runs. */
+/** Finds the commands and tasks that a project checks itself with, and that no check runs. */
 import type { Command, LeftOut } from "./ci/types.ts";
 import { inFolder } from "./ecosystems/ecosystem.ts";
 import type { FoundPackage } from "./ecosystems/find-packages.ts";
-import { expandRecipes, RECIPE_FILES, recipesOf } from "./ecosystems/recipes.ts";
+import { RECIPE_FILES, recipesOf } from "./ecosystems/recipes.ts";
 import { inOrder, kindOfName } from "./kinds.ts";
 import { joinPath, type Project } from "./project.ts";
+import { identityOf, reach } from "./reach.ts";
+import { readCommands } from "./shell.ts";
 
 const TARGETS = ["test", "tests", "check", "lint", "typecheck"];
 
-/** The tasks of make, just and Task that none of `commands` reaches. */
-export function unusedRecipes(project: Project, commands: readonly string[]): LeftOut[] {
-  const script = expandRecipes(project, commands.join("\n"));
-  return [...RECIPE_FILES].flatMap(([program, files]) => {
-    const recipes = recipesOf(project, program);
-    const isReached = (name: string) =>
-      new RegExp(`\\b${program} (.* )?${name}(?![\\w:-])`).test(script);
-    return TARGETS.filter((name) => recipes.has(name) && !isReached(name)).map((name) => ({
+/** Those of `candidates`, and of the usual tasks of make, just and Task, that `checks` do not reach. */
+export function notReached(
+  project: Project,
+  candidates: readonly LeftOut[],
+  checks: readonly string[],
+): LeftOut[] {
+  const targets = [...RECIPE_FILES].flatMap(([program, files]) =>
+    [...recipesOf(project, program).keys()].filter((name) => TARGETS.includes(name)).map((
+      name,
+    ): LeftOut => ({
       source: files.find(project.has)!,
       step: `${program} ${name}`,
       reason: "init cannot tell whether the checks cover it",
       kinds: inOrder([kindOfName(name)]),
-    }));
+    }))
+  ).filter((target) => !candidates.some(({ step }) => step === target.step));
+  const reached = checks.flatMap((check) => reach(project, check)).map(identityOf);
+  return [...candidates, ...targets].filter(({ step, command, source }) => {
+    const own = readCommands(command ?? step, command ? source : "").filter(({ words }) =>
+      words[0] !== "cd"
+    );
+    return own.length === 0 ||
+      !own.map(identityOf).every((one) =>
+        reached.some((other) => `${other} -- `.startsWith(`${one} -- `))
+      );
   });
 }
 

@@ -1,0 +1,145 @@
+/** Follows a command into the tasks, package scripts and shell scripts that it calls. */
+import { posix } from "node:path";
+import { denoManifest, manifestsIn } from "./ecosystems/manifest.ts";
+import { recipesOf } from "./ecosystems/recipes.ts";
+import { isHarmless, isKnownTool, isWrapper } from "./kinds.ts";
+import { joinPath, type Project, subfolder } from "./project.ts";
+import { readCommands, resolve, type ShellCommand } from "./shell.ts";
+
+export interface Call {
+  /** Of the tasks, or of the script without its folder and extension. */
+  readonly names: readonly string[];
+  readonly bodies: readonly { readonly script: string; readonly folder: string }[];
+  /** False if it may run only some of `bodies`, or something else as well. */
+  readonly isExact: boolean;
+}
+
+export interface Reached extends ShellCommand {
+  /** It does nothing but run other commands of the list. */
+  readonly isCall: boolean;
+  /** It runs every time, and its failure counts. */
+  readonly isCertain: boolean;
+}
+
+/** Beyond these, a call counts as a program that `init` does not know. */
+const MAX_COMMANDS = 5000;
+const MAX_SCRIPT_LENGTH = 256 * 1024;
+
+/** The commands of a script, and all that they may run. */
+export function reach(project: Project, script: string, folder = ""): Reached[] {
+  const reached: Reached[] = [];
+  const pending = new Map([[`${folder}\n${script}`, { script, folder, isCertain: true }]]);
+  for (const body of pending.values()) {
+    readCommands(body.script, body.folder).forEach((command, index, all) => {
+      const isCertain = body.isCertain && command.within === null &&
+        !/\|/.test(command.next + all[index - 1]?.next);
+      const call = reached.length < MAX_COMMANDS ? callOf(project, command) : null;
+      reached.push({ ...command, isCall: call?.isExact ?? false, isCertain });
+      for (const next of call?.bodies ?? []) {
+        const key = `${next.folder}\n${next.script}`;
+        if (!pending.has(key)) pending.set(key, { ...next, isCertain: isCertain && call!.isExact });
+      }
+    });
+  }
+  return reached;
+}
+
+/** What {@link reach} finds, as one script without messages and file handling. */
+export const reachedText = (project: Project, script: string, folder = ""): string =>
+  reach(project, script, folder).filter(({ words }) => !isHarmless(words)).map(({ text }) => text)
+    .join("\n");
+
+/** The first command that the script reaches and that is not a known tool. */
+export const firstUnknown = (project: Project, script: string, folder = ""): Reached | undefined =>
+  reach(project, script, folder).find(({ isCall, words }) => !isCall && !isKnownTool(words));
+
+/** The same for every spelling of one call, such as `npm test` and `npm run test`. */
+export const identityOf = ({ folder, words }: ShellCommand): string =>
+  `${folder}\n${words.join(" ").replace(/^(npm|pnpm|yarn)( run)? /, "npm ")}`;
+
+export function callOf(
+  project: Project,
+  { words, folder }: Pick<ShellCommand, "words" | "folder">,
+): Call | null {
+  if (isHarmless(words)) return null;
+  for (const [index, word] of words.slice(0, 10).entries()) {
+    const rest = words.slice(index + 1);
+    const call = /^(make|just|task)$/.test(word)
+      ? recipeCall(project, folder, word, rest)
+      : packageCall(project, folder, word, rest) ?? scriptCall(project, folder, word, rest);
+    if (call) return { ...call, isExact: call.isExact && words.slice(0, index).every(isWrapper) };
+  }
+  return null;
+}
+
+function recipeCall(
+  project: Project,
+  folder: string,
+  program: string,
+  rest: readonly string[],
+): Call | null {
+  const files = subfolder(project, folder);
+  const recipes = recipesOf(files, program);
+  const named = rest.filter((word) => !/^-|=|^\d+$/.test(word));
+  const first = program === "task" ? ["default"] : [...recipes.keys()].slice(0, 1);
+  const names = named.length > 0 ? named : first;
+  const isFile = (name: string) => files.has(name) || name.endsWith(".o");
+  const script = names.length > 1
+    ? names.map((name) => `${program} ${name}`).join("\n")
+    : recipes.get(names[0] ?? "") ?? (names.some(isFile) ? "" : null);
+  const isExact = !rest.some((word) => /^(-f|--(make|just|task)?file)/.test(word));
+  return script === null ? null : { names, bodies: [{ script, folder }], isExact };
+}
+
+const RUNS_ONE_SCRIPT = /^(npm (?!ci|i |install)|pnpm|yarn|bun (?!test)|nr|node --run|deno task)/;
+const RUNS_SEVERAL = /^(run-[sp]|npm-run-all|turbo|nx|lerna)$/;
+const SELECTS_MEMBER = /^(--filter|-F|--workspace|workspace)$/;
+const IN_MEMBERS = /^(turbo|nx|lerna|(--)?workspaces?|--filter|--recursive|-(r|F|w|ws))(=|$)/;
+
+function packageCall(
+  project: Project,
+  folder: string,
+  program: string,
+  rest: readonly string[],
+): Call | null {
+  const isSeveral = RUNS_SEVERAL.test(program);
+  const isManager = /^[a-z]{2,4}$/.test(program) && RUNS_ONE_SCRIPT.test(`${program} ${rest[0]} `);
+  if (!isSeveral && !isManager) return null;
+  const operands = rest.filter((_, index) => !SELECTS_MEMBER.test(rest[index - 1] ?? ""))
+    .flatMap((word) => word.replace(/^--targets?=/, "").split(","))
+    .filter((word) => !/^(-.*|run(-script|-many)?|task|workspaces?|foreach)$/.test(word));
+  const names = isSeveral ? operands : operands.slice(0, 1);
+  const isInMembers = [program, ...rest].some((word) => IN_MEMBERS.test(word));
+  const files = subfolder(project, folder);
+  const manifests = program === "deno"
+    ? new Map([["", { scripts: denoManifest(files)?.tasks ?? {} }]])
+    : manifestsIn(files, isInMembers);
+  const bodies = [...manifests].flatMap(([below, { scripts }]) =>
+    names.flatMap((name) =>
+      Object.keys(scripts).filter((key) =>
+        key === name || name.endsWith("*") && key.startsWith(name.replace(/\*+$/, ""))
+      )
+    ).flatMap((name) => [`pre${name}`, name, `post${name}`])
+      .filter((name) => Object.hasOwn(scripts, name))
+      .map((name) => ({ script: scripts[name]!, folder: joinPath(folder, below) }))
+  );
+  return bodies.length === 0 ? null : { names, bodies, isExact: !isInMembers };
+}
+
+function scriptCall(
+  { read }: Project,
+  folder: string,
+  word: string,
+  [flag, operand = ""]: readonly string[],
+): Call | null {
+  if (/^(ba)?sh$/.test(word) && /^-\w*c$/.test(flag ?? "")) {
+    return { names: [], bodies: [{ script: operand, folder }], isExact: true };
+  }
+  const script = /\/|\.(ba)?sh$/.test(word) ? read(resolve(folder, word)) : "";
+  const isShell = script.startsWith("#!")
+    ? /^.*sh\b/.test(script)
+    : /\.(ba)?sh$|\bscripts?\/[\w-]+$/.test(word);
+  if (!isShell || script === "" || script.length > MAX_SCRIPT_LENGTH) return null;
+  const names = [posix.basename(word).replace(/\.(ba)?sh$/, "")];
+  return { names, bodies: [{ script, folder }], isExact: true };
+}

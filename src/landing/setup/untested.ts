@@ -1,0 +1,107 @@
+/** Finds the tests of a project that no check runs. It reads commands and file names, and only ever leads to a warning. */
+import { posix } from "node:path";
+import { groupBy } from "../../platform/group-by.ts";
+import { cmake } from "./ecosystems/compiled.ts";
+import { inFolder, NO_TESTS } from "./ecosystems/ecosystem.ts";
+import { findPackages, type FoundPackage, isRunBy } from "./ecosystems/find-packages.ts";
+import { kindsOfStep, testToolsIn } from "./kinds.ts";
+import { listPaths, pathWithin, type Project } from "./project.ts";
+import { reach, type Reached } from "./reach.ts";
+import type { Weakness } from "./weak-checks.ts";
+
+const TEST_FILE = /(^|[/_.-])(tests?|specs?)[/_.-]|(^|\/)t\//i;
+const OTHER_LANGUAGE = /\.(c|cc|cpp|php|exs|erl|swift|dart|zig|lua|hs|ml|scala|clj|jl|R|t|bats)$/;
+const SOURCE = new RegExp(
+  String.raw`\.([cm]?[jt]sx?|rs|go|py|rb|java|kt|[cf]s)$|${OTHER_LANGUAGE.source}`,
+);
+
+export function untested(project: Project, checks: readonly string[]): Weakness[] {
+  const reached = checks.flatMap((check) => reach(project, check));
+  const packages = findPackages(project);
+  // Beside another package, CMake is no check by default, but may have tests of its own.
+  const native = packages.some(({ ecosystem }) => ecosystem === "CMake")
+    ? null
+    : cmake(project, []);
+  if (native) packages.push({ ...native, ecosystem: "CMake", folder: "" });
+  const tested = packages.filter((found) => coverageOf(found, reached) !== "none");
+  const missing = packages.filter((found) =>
+    found.test !== NO_TESTS && coverageOf(found, reached) !== "all"
+  );
+  return [
+    ...outsidePackages(
+      project,
+      packages.filter((one) => tested.includes(one) || missing.includes(one)),
+      reached,
+    ),
+    ...missing.map((found) => weakness(found, tested.includes(found))),
+  ];
+}
+
+function coverageOf(found: FoundPackage, reached: readonly Reached[]): "all" | "some" | "none" {
+  const runs = reached.flatMap((command) => {
+    const below = pathWithin(found.folder, command.folder);
+    const isInside = below === "" || below !== null && (found.includes?.(below) ?? true);
+    const namesFolder = found.folder !== "" && command.text.includes(found.folder);
+    if (!isInside && !namesFolder) return [];
+    const known = found.recognize?.(command.words, below ?? "");
+    const isTest = known
+      ? known.purpose === "test"
+      : (found.ecosystem === "make" || isRunBy(found, command.text)) && looksLikeTests(command);
+    const isPartial = known?.purpose === "test" && known.isPartial && !command.isCall;
+    return { text: command.text, isTest, isPartial };
+  });
+  // A side suite, such as `test:docs`, does not stand for the tool that the `test` script runs.
+  const wanted = testToolsIn(found.testScript ?? "");
+  const tools = testToolsIn(runs.map(({ text }) => text).join("\n"));
+  if (wanted.length > 0) return wanted.some((tool) => tools.includes(tool)) ? "all" : "none";
+  const tests = runs.filter(({ isTest }) => isTest);
+  if (tests.length === 0) return "none";
+  return tests.every(({ isPartial }) => isPartial) ? "some" : "all";
+}
+
+const looksLikeTests = ({ text }: Reached): boolean =>
+  kindsOfStep(text.replaceAll("/", " ")).includes("tests") || /\bmake check\b/.test(text);
+
+function weakness(
+  { ecosystem, folder, install, activate, test }: FoundPackage,
+  isPartial: boolean,
+): Weakness {
+  const tests = folder
+    ? `the ${ecosystem} tests in ${folder}/`
+    : `the project's ${ecosystem} tests`;
+  const run = inFolder(folder, [install?.run, activate, test].filter(Boolean).join(" && "));
+  return {
+    problem: `no check seems to run ${isPartial ? "all of " : ""}${tests}`,
+    remedy: typeof test === "string"
+      ? `If every machine can run them, add ${JSON.stringify({ run })} to "verify" in agentq.json.`
+      : `The usual command was left out, because ${test.reason}. ${ADD_COMMAND}`,
+  };
+}
+
+const ADD_COMMAND = 'Add a command that runs them to "verify" in agentq.json.';
+
+/** Test files that belong to none of the packages, and that no other command seems to run. */
+function outsidePackages(
+  project: Project,
+  packages: readonly FoundPackage[],
+  reached: readonly Reached[],
+): Weakness[] {
+  const files = listPaths(project, 4).filter((path) => TEST_FILE.test(path) && SOURCE.test(path));
+  // A few files in another language are usually the data of a package's tests.
+  const isMostlyOther = files.filter((path) => OTHER_LANGUAGE.test(path)).length > files.length / 2;
+  const isOwned = (path: string) =>
+    packages.some(({ folder, ecosystem }) =>
+      pathWithin(folder, path) !== null &&
+      (/make/i.test(ecosystem) || !isMostlyOther || !OTHER_LANGUAGE.test(path))
+    );
+  const others = reached.filter((one) =>
+    looksLikeTests(one) && !packages.some((found) => isRunBy(found, one.text))
+  );
+  const left = files.filter((path) =>
+    !isOwned(path) && !others.some(({ folder }) => pathWithin(folder, path) !== null)
+  );
+  const examples = [...groupBy(left, posix.extname).values()].map(([first]) => first).join(", ");
+  return examples
+    ? [{ problem: `no check seems to run tests such as ${examples}`, remedy: ADD_COMMAND }]
+    : [];
+}
