@@ -58,6 +58,12 @@ const NAMES: Table = [
 export const kindOfName = (name: string): CheckKind | undefined =>
   firstMatch(NAMES, name.replaceAll("_", "-"));
 
+const GENERAL = /(\b|_)(ci|all|default|verify|validate)(\b|_)/g;
+
+/** Whether a task's name does not say what it does. `test:ci` says it. */
+export const isGeneralName = (name: string): boolean =>
+  name.search(GENERAL) >= 0 && !kindOfName(name.replace(GENERAL, " "));
+
 /** Commands that handle files, text or packages, whatever their operands are called. */
 const HOUSEKEEPING =
   /^(sudo|curl|wget|find|tar|sed|awk|jq|git|gh|command) |[ /](install|add|i|get|setup|sync|upload|download|pull|report|erase|combine|merge|xml|html|export|==?|--version) /;

@@ -315,3 +315,14 @@ test("every job is required or listed, also after an edit of the checks", async 
   assert.deepEqual(leftOut(["go vet ./... && go test ./..."]).map(({ step }) => step), jobs);
   assert.deepEqual(leftOut(["go vet ./..."]).map(({ step }) => step), ["go test ./...", ...jobs]);
 });
+
+test("a general task that init cannot read is left out", async () => {
+  const ruby = { Gemfile: "", Rakefile: "TestTask\ntask default: %i[test rubocop ship]" };
+  for (
+    const [files, step, verify] of [
+      [{ ...GO, "bin/ci": "#!/usr/bin/env ruby\nship" }, "bin/ci", "go test ./..."],
+      [node({ test: "x" }, "nx"), "npx nx run-many -t ci", "npm test"],
+      [ruby, "bundle exec rake", "bundle install && bundle exec rake test"],
+    ]
+  ) assert.equal((await plan(files, job([step]))).verify, verify);
+});

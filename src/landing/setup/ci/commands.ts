@@ -1,5 +1,5 @@
 /** Turns the script of a CI step into the commands that `init` decides on. */
-import { kindOfName, kindsOfStep } from "../kinds.ts";
+import { isGeneralName, kindsOfStep } from "../kinds.ts";
 import type { Project } from "../project.ts";
 import { callOf } from "../reach.ts";
 import { readCommands, type ShellCommand } from "../shell.ts";
@@ -36,15 +36,13 @@ export function ciCommands(script: string, folder: string): CiCommand[] {
   return commands;
 }
 
-const GENERAL = /(\b|_)(ci|all|default|verify|validate)(\b|_)/g;
-
 /** The commands of a task whose name does not say what it does, such as `ci`. Null for any other command. */
 export function partsOfGeneralTask(project: Project, command: CiCommand): CiCommand[] | null {
   const call = callOf(project, command);
   if (call === null) return null;
   const parts = call.bodies.flatMap(({ script, folder }) => ciCommands(script, folder));
   const isGeneral = (name: string) =>
-    name.search(GENERAL) >= 0 && !kindOfName(name.replace(GENERAL, " ")) ||
+    isGeneralName(name) ||
     // With commands of its own, `check` is a usual name for the tests or the linter.
     name === "check" && parts.length > 1 && parts.every((part) => callOf(project, part));
   if (!call.names.some(isGeneral)) return null;

@@ -1,8 +1,8 @@
 /** A project's own ways to run its checks, in any language, such as `make lint` and `scripts/test`. */
 import { posix } from "node:path";
-import { inOrder, kindOfName, kindsOfTask } from "../kinds.ts";
+import { inOrder, isGeneralName, kindOfName, kindsOfTask } from "../kinds.ts";
 import type { Project } from "../project.ts";
-import { callOf, reachedText } from "../reach.ts";
+import { callOf, firstUnknown, reachedText } from "../reach.ts";
 import { commandLine, type RecognizedCheck } from "./ecosystem.ts";
 import { RECIPE_FILES } from "./recipes.ts";
 import { purposeOfKinds, scriptHazard } from "./scripts.ts";
@@ -26,6 +26,7 @@ export function entryPoint(files: Project, words: readonly string[]): EntryPoint
     ? callOf(files, { words, folder: "" })?.names ?? []
     : scriptName(files, words);
   if (names.length === 0 || !names.every(isCheckTask)) return null;
+  if (names.some(isGeneralName) && firstUnknown(files, commandLine(words))) return null;
   const script = reachedText(files, commandLine(words));
   const kinds = inOrder(names.flatMap((name) => kindsOfTask(nameFor(name, script), script)));
   const purpose = purposeOfKinds(kinds);

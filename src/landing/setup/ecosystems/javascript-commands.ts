@@ -1,5 +1,5 @@
 /** Says what a command does that the CI runs in a JavaScript package. */
-import { inOrder, kindsOfTask, kindsOfTools } from "../kinds.ts";
+import { inOrder, isGeneralName, kindsOfTask, kindsOfTools } from "../kinds.ts";
 import { firstUnknown, reachedText } from "../reach.ts";
 import {
   commandLine,
@@ -124,8 +124,9 @@ function judge(
   const script = reachedText(workspace.files, command, folder);
   const kinds = inOrder(tasks.flatMap((task) => kindsOfTask(task, script)));
   const purpose = purposeOfKinds(kinds);
-  const isCheck = tasks.every(purposeOf) ||
-    purpose !== "build" && !firstUnknown(workspace.files, command, folder);
+  const isNamed = tasks.every(purposeOf);
+  const isCheck = isNamed && !tasks.some(isGeneralName) ||
+    (isNamed || purpose !== "build") && !firstUnknown(workspace.files, command, folder);
   if (!isCheck) return null;
   const hazard = COMPARES_BRANCHES.test(script)
     ? { reason: "it checks only what differs from another branch" }

@@ -81,9 +81,11 @@ export function ruby(files: Project): Package | null {
       if (/^rake (rubocop|standard|lint)$/.test(line)) {
         return { purpose: "lint", run: `bundle exec ${line}` };
       }
-      const defaults = /\btask\W+default\b(.*)/.exec(read("Rakefile"))?.[1]?.split(/\W+/) ?? [];
+      const defaults = /\btask\W+default\b(.*)/.exec(read("Rakefile"))?.[1]?.match(/\w\w+/g) ?? [];
       const kinds = inOrder(defaults.map(kindOfName));
-      if (line === "rake" && !server && kinds.join() === "tests,lint") {
+      if (
+        line === "rake" && !server && defaults.every(kindOfName) && kinds.join() === "tests,lint"
+      ) {
         return { purpose: "test", kinds, run: "bundle exec rake" };
       }
       if (
