@@ -3,11 +3,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";
 import { parseBranchConfig } from "../../src/landing/checks/branch-config.ts";
-import { byNameAt } from "../../src/landing/integrate/by-name.ts";
-import { summaryOf } from "../../src/landing/integrate/provenance/commits.ts";
-import { mergeTrees } from "../../src/merge/merge-trees.ts";
-import { treePaths } from "../../src/merge/tree-paths.ts";
-import { history } from "./gate/history.ts";
+import { mergeOnBranch, versions } from "./on-branch.ts";
 
 const SETTINGS = {
   requires: "0.9",
@@ -16,24 +12,9 @@ const SETTINGS = {
   keepBoth: ["*.md", "*.rst", "/index.js", "/unchecked.js"],
 };
 
-/** Merges a task into the branch, and demands the same verdict for the reverse. */
-function merge(path, texts, settings = {}) {
-  const { db: objects, commit } = history();
-  const config = JSON.stringify({ ...SETTINGS, ...settings });
-  const commits = texts.map((text) => commit({ "agentq.json": config, [path]: text }));
-  const [base, branch, task] = commits.map((one) => summaryOf(objects, one).tree);
-  const [landing, sync] = [[branch, task], [task, branch]].map((sides) => {
-    const resolveConflict = byNameAt(objects, commits[1]);
-    const { clean, tree } = mergeTrees(objects, base, ...sides, { resolveConflict });
-    const { data } = objects.read(treePaths(objects).at(tree, path).oid);
-    return { clean, text: Buffer.from(data).toString() };
-  });
-  if (landing.clean || sync.clean) assert.deepEqual(sync, landing);
-  return landing;
-}
+const merge = (path, texts, settings = {}) =>
+  mergeOnBranch(path, texts, { ...SETTINGS, ...settings });
 
-/** Each side has its part in place of the tilde. */
-const versions = (text, ...parts) => ["", ...parts].map((part) => text.replace("~", part));
 const documented = (name) => `/**\n * ${name}.\n */\nif (${name}) {\n  go()\n}\n`;
 const section = (name) => `\n## ${name}\n\n\`\`\`sh\n# run\n${name}\n\`\`\`\n`;
 

@@ -5,6 +5,7 @@ import { listPaths } from "../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { isRegular } from "../../merge/entry.ts";
 import { isChangelog } from "../../merge/names/changelog.ts";
+import { hasNamedUnits } from "../../merge/names/markdown.ts";
 import { byNameResolver, MAX_BYTES } from "../../merge/names/merge-by-name.ts";
 import { isProse } from "../../merge/names/nesting.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
@@ -17,6 +18,7 @@ import {
 } from "../checks/branch-config.ts";
 import { pathMatcher } from "../checks/path-patterns.ts";
 import { isEnabled } from "../checks/requires.ts";
+import { generatorLookup } from "./generators.ts";
 
 /**
  * The hook for merges with the branch at `tip`. It reads agentq.json when it is first needed, and may throw
@@ -33,6 +35,7 @@ export function byNameAt(
   return byNameResolver((path) => mergesByName(config(), path), resolved, {
     isList: (path) => isList(config(), path),
     closesReleases: () => isEnabled(config(), "closedReleases"),
+    mergesUnits: (path) => mergesUnits(config(), path),
     read(path) {
       const { tree } = parseCommit(objects.read(tip).data, tip);
       const { mode, oid } = treePaths(objects).at(tree, path);
@@ -44,8 +47,13 @@ export function byNameAt(
 
 function mergesByName(config: BranchConfig, path: string): boolean {
   if (!config.mergeByName) return false;
-  return isChangelog(path) ? isEnabled(config, "changelogMerge") : isChecked(config, path);
+  if (isChangelog(path)) return isEnabled(config, "changelogMerge");
+  return hasNamedUnits(path) || isChecked(config, path);
 }
+
+/** Only its generator knows the order of a generated file. */
+const mergesUnits = (config: BranchConfig, path: string): boolean =>
+  isEnabled(config, "namedUnits") && generatorLookup(config)(path) === undefined;
 
 /** Changelogs have their own rules, and somebody must read merged settings. */
 const canKeepBoth = (path: string): boolean => !isChangelog(path) && path !== CONFIG_FILE;

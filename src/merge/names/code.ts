@@ -25,6 +25,8 @@ export interface Language extends Syntax {
   readonly continuation: Continuation;
   /** A body ends where the indentation ends, and has no closing line. */
   readonly isIndented?: boolean;
+  /** See {@link Block.splitsAtEdits}. */
+  readonly splitsAtEdits?: boolean;
   /**
    * Returns null for a statement whose position may matter.
    * @param code is `text` with its comments and literals masked
@@ -39,7 +41,8 @@ const REGISTERING =
 
 export function outlineCode(text: string, language: Language): Block | null {
   const lines = sourceLines(text, language);
-  return lines && blockOf(lines, "file", language, 0);
+  const block = lines && blockOf(lines, "file", language, 0);
+  return block && { ...block, splitsAtEdits: language.splitsAtEdits ?? false };
 }
 
 export const definition = (name: string): Identity => ({

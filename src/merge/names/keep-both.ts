@@ -3,11 +3,25 @@ import { Buffer } from "node:buffer";
 import { diffLines } from "../text/diff.ts";
 import { unstableChunks } from "../text/diff3.ts";
 import { classifyLines, splitLines } from "../text/lines.ts";
-import { keyOfEntry } from "./entry-key.ts";
-import { linesOf, type NestedLine, nestedLines } from "./nesting.ts";
+import { hasName, nameOfEntry } from "./entry-name.ts";
+import { linesOf, type LiteralFinder, type NestedLine, nestedLines } from "./nesting.ts";
 import type { Three } from "./merge-blocks.ts";
 
 type Block = readonly NestedLine[];
+
+/** The lines from `start` to `end` that one side has inserted. `lines` is that side's whole file. */
+export interface Inserted {
+  readonly lines: Block;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Narrows which insertions are kept. */
+export interface Restriction {
+  readonly findLiteral: LiteralFinder;
+  /** @param old the lines of the base */
+  allows(left: Inserted, right: Inserted, old: ReadonlySet<string>): boolean;
+}
 
 /** The diff puts an insertion as low as it can. This gives its lines if it is taken to begin `shift` lines higher. */
 type Insertion = (shift: number) => Block;
@@ -15,16 +29,13 @@ type Insertion = (shift: number) => Block;
 /** An insertion is shifted by at most this many lines in search of its real start. */
 const MAX_SHIFT = 100;
 
-/** The start of an entry, such as a step's number, a key, or a row's first cell. */
-const NAME = /^[^\w\x80-\xff]*[\w\x80-\xff].*?(?=[:.] | [|=-] |[\r\n]|$)/;
-
 /** A side may be the result of another merge. Its conflict markers are no entries. */
 const MARKER = /^(?:<{7}|>{7})/;
 
 /** The keys below such a line are those of another section. */
 const SECTION = /^\[.*\]\s*$/;
 
-const textOf = (block: Block): string => block.map(({ text }) => text).join("");
+export const textOf = (block: Block): string => block.map(({ text }) => text).join("");
 
 /**
  * Returns the merged text, or null if a conflict remains. The result is the same if the sides are swapped.
@@ -32,75 +43,89 @@ const textOf = (block: Block): string => block.map(({ text }) => text).join("");
  *   If they did not, a later merge would take a block for moved, and bring it back after its removal.
  */
 export function keepBoth(path: string, texts: Three<string>, onBranch: string): string | null {
+  const merged = keptLines(path, texts, onBranch);
+  return merged && textOf(merged);
+}
+
+/** Like {@link keepBoth}. Each line of the result has the depth that it has in its side. */
+export function keptLines(
+  path: string,
+  texts: Three<string>,
+  onBranch: string,
+  restriction?: Restriction,
+): Block | null {
   const { ids, tables } = classifyLines(texts.map((one) => splitLines(Buffer.from(one, "latin1"))));
   const [byOurs, byTheirs] = [1, 2].map((side) => diffLines(ids[0]!, ids[side]!, tables));
-  const [ours, theirs] = [nestedLines(path, texts[1]), nestedLines(path, texts[2])];
+  const ours = nestedLines(path, texts[1], restriction?.findLiteral);
+  const theirs = nestedLines(path, texts[2], restriction?.findLiteral);
   const old = new Set(linesOf(texts[0]));
   const positions = new Map(linesOf(onBranch).map((line, index) => [line, index]));
 
   function positionOf(block: Block): number {
-    const first = block.find(({ text }) => !old.has(text) && NAME.test(text));
+    const first = block.find(({ text }) => !old.has(text) && hasName(text));
     return positions.get(first?.text ?? "") ?? Number.MAX_SAFE_INTEGER;
   }
 
   function bothOf(left: Insertion, right: Insertion, above: Block): Block | null {
     if ([...left(0), ...right(0)].some(({ text }) => MARKER.test(text))) return null;
-    const names = new Set(namesIn(left(0), old));
-    if (namesIn(right(0), old).some((name) => names.has(name))) return null;
-    if (shareKey(path, left(0), right(0), old)) return null;
+    if (shareName(path, left(0), right(0), old)) return null;
     const distance = positionOf(right(0)) - positionOf(left(0));
     const isLeftFirst = distance === 0 ? textOf(left(0)) < textOf(right(0)) : distance > 0;
     return isLeftFirst ? inOrder(left, right, above) : inOrder(right, left, above);
   }
 
-  let [merged, next] = ["", 0];
+  const merged: Block[] = [];
+  let next = 0;
   for (const hunk of unstableChunks(byOurs!, byTheirs!, ids[1]!, ids[2]!)) {
-    const left = insertionIn(ours, hunk.ours, hunk.oursCount);
-    const right = insertionIn(theirs, hunk.theirs, hunk.theirsCount);
-    const above = ours.slice(next, hunk.ours);
-    let block: Block | null = hunk.take === "theirs" ? right(0) : left(0);
-    if (hunk.take === "conflict") block = hunk.baseCount > 0 ? null : bothOf(left, right, above);
+    const left = { lines: ours, start: hunk.ours, end: hunk.ours + hunk.oursCount };
+    const right = { lines: theirs, start: hunk.theirs, end: hunk.theirs + hunk.theirsCount };
+    const above = ours.slice(next, left.start);
+    let block: Block | null = insertionOf(hunk.take === "theirs" ? right : left)(0);
+    if (hunk.take === "conflict") {
+      if (hunk.baseCount > 0 || restriction?.allows(left, right, old) === false) return null;
+      block = bothOf(insertionOf(left), insertionOf(right), above);
+    }
     if (block === null) return null;
-    merged += textOf(above) + textOf(block);
-    next = hunk.ours + hunk.oursCount;
+    merged.push(above, block);
+    next = left.end;
   }
-  return merged + textOf(ours.slice(next));
+  return [...merged, ours.slice(next)].flat();
 }
 
-function insertionIn(lines: Block, start: number, count: number): Insertion {
-  return (shift) => lines.slice(start - shift, start + count - shift);
+function insertionOf({ lines, start, end }: Inserted): Insertion {
+  return (shift) => lines.slice(start - shift, end - shift);
 }
 
 function outermostLines(block: Block): string[] {
   let outermost = Infinity;
   return block.flatMap(({ text, depth }) => {
-    if (!NAME.test(text) || depth > outermost) return [];
+    if (!hasName(text) || depth > outermost) return [];
     outermost = depth;
     return text;
   });
 }
 
-/** The names of a block's outermost entries. A line that the file had before is boilerplate. */
-function namesIn(block: Block, old: ReadonlySet<string>): string[] {
-  return outermostLines(block).filter((line) => !old.has(line))
-    .map((line) => NAME.exec(line)![0].replace(/(?<=\S)[ \t]+/g, ""));
-}
-
-/** Whether both blocks set one key. A line is boilerplate only if the file and both blocks have it. */
-function shareKey(path: string, left: Block, right: Block, old: ReadonlySet<string>): boolean {
-  function linesByKey(block: Block): Map<string, string> {
-    const found = new Map<string, string>();
+/**
+ * Whether two outermost entries begin alike or set one key. A line that the file had before is boilerplate, but its
+ * key counts unless both blocks have that very line.
+ */
+function shareName(path: string, left: Block, right: Block, old: ReadonlySet<string>): boolean {
+  function namesIn(block: Block): { starts: Set<string>; linesByKey: Map<string, string> } {
+    const names = { starts: new Set<string>(), linesByKey: new Map<string, string>() };
+    let isInOwnSection = false;
     for (const line of outermostLines(block)) {
-      if (SECTION.test(line)) break;
-      const key = keyOfEntry(path, line);
-      if (key !== undefined) found.set(key, line);
+      const { start, key } = nameOfEntry(path, line)!;
+      isInOwnSection ||= SECTION.test(line);
+      if (!old.has(line)) names.starts.add(start);
+      if (key !== undefined && !isInOwnSection) names.linesByKey.set(key, line);
     }
-    return found;
+    return names;
   }
-  const others = linesByKey(right);
-  return [...linesByKey(left)].some(([key, line]) =>
-    others.has(key) && !(others.get(key) === line && old.has(line))
-  );
+  const [own, other] = [namesIn(left), namesIn(right)];
+  return [...own.starts].some((start) => other.starts.has(start)) ||
+    [...own.linesByKey].some(([key, line]) =>
+      other.linesByKey.has(key) && !(other.linesByKey.get(key) === line && old.has(line))
+    );
 }
 
 /** Both blocks, in an order that leaves the lower one in its item, list and section. Null if there is none. */

@@ -7,6 +7,7 @@ import {
   namedStatement,
   type Scope,
 } from "./code.ts";
+import { STATEMENT_CLAIM } from "./outline.ts";
 
 const SLASH_COMMENTS = /\/\/[^\r\n]*|\/\*[^]*?(?:\*\/|$)/;
 const QUOTED = /"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'/.source;
@@ -131,6 +132,25 @@ export const GO: Language = {
   literals: new RegExp(`${QUOTED}|\`[^\`]*\``),
   continuation: { start: /^\s*[})]/, end: /[=|&+,]$/ },
   declarationOf: goDeclaration,
+};
+
+/** The names that a `var` or `const` begins with: its first, or the first of each line of its group. */
+const GO_VALUE_NAMES = /^(?:(?:var|const)\s+|\t)(\w+)/gm;
+
+/** A value may depend on its place or take the next free number, so it claims what a statement does. */
+function goValue(text: string, code: string, scope: Scope): Declaration | null {
+  if (scope !== "file" || !/^(?:var|const)\b/.test(code)) return null;
+  const declared = /^\w+\s*\(/.test(code) ? code : code.split("\n", 1)[0]!;
+  const names = [...declared.matchAll(GO_VALUE_NAMES)].map(([, name]) => `name ${name}`);
+  return { kind: "definition", key: text, claims: [STATEMENT_CLAIM, ...names] };
+}
+
+/** A function's place never matters in Go, so one side may also add a `var` or `const`. */
+export const GO_WITH_VALUES: Language = {
+  ...GO,
+  splitsAtEdits: true,
+  declarationOf: (text, code, scope) =>
+    goValue(text, code, scope) ?? goDeclaration(text, code, scope),
 };
 
 const RUST_ITEM =

@@ -2,7 +2,7 @@
  * Merges three versions of a block. Entries that nobody changed divide it into chunks. A chunk that both sides changed is
  * merged by line if possible, and otherwise by name. Every choice is symmetric, so the order of the sides does not matter.
  */
-import { type Block, type Entry, renderEntries, unnamed } from "./outline.ts";
+import { type Block, type Entry, renderEntries, STATEMENT_CLAIM, unnamed } from "./outline.ts";
 
 /** The base's version, and the versions of the two sides. */
 export type Three<T> = readonly [base: T, left: T, right: T];
@@ -36,7 +36,7 @@ export function mergeBlocks(blocks: Three<Block>, mergeLines: LineMerge): string
   const { separator } = blocks[0];
   const merged: Entry[] = [];
   let isAtTop = blocks[0].isAtTop === true;
-  for (const chunk of splitAtUnchanged(lists)) {
+  for (const chunk of splitAtUnchanged(lists, blocks[0].splitsAtEdits)) {
     const entries = mergeChunk(chunk, separator, isAtTop, mergeLines);
     isAtTop &&= firstCode(chunk[0]) === undefined;
     if (entries === null) return null;
@@ -68,7 +68,7 @@ function hasSharedClaim([base, left, right]: Three<readonly Numbered[]>): boolea
   function newClaims({ id, kind, claims }: Numbered): string[] {
     const old = new Set(inBase.get(id)?.claims);
     const added = claims.filter((claim) => !old.has(claim));
-    return kind === "statement" && !inBase.has(id) ? [...added, "statement"] : added;
+    return kind === "statement" && !inBase.has(id) ? [...added, STATEMENT_CLAIM] : added;
   }
   const ofLeft = new Map(
     left.flatMap((entry) => newClaims(entry).map((claim) => [claim, entry.id] as const)),
@@ -79,14 +79,19 @@ function hasSharedClaim([base, left, right]: Three<readonly Numbered[]>): boolea
 }
 
 /** Yields all entries in chunks. An entry that is the same in all three versions is a chunk of its own. */
-function* splitAtUnchanged(lists: Three<Numbered[]>): Generator<Three<Numbered[]>> {
+function* splitAtUnchanged(
+  lists: Three<Numbered[]>,
+  splitsAtEdits = false,
+): Generator<Three<Numbered[]>> {
   const [base, left, right] = lists;
   const [, inLeft, inRight] = mapThree(lists, (list) => new Map(list.map(({ id }, i) => [id, i])));
   let [nextBase, nextLeft, nextRight] = [0, 0, 0];
   for (const [b, entry] of base.entries()) {
     const [l, r] = [inLeft.get(entry.id) ?? -1, inRight.get(entry.id) ?? -1];
     if (l < nextLeft || r < nextRight) continue;
-    if (left[l]!.text !== entry.text || right[r]!.text !== entry.text) continue;
+    const edits = [left[l]!, right[r]!].filter(({ text }) => text !== entry.text).length;
+    const allowedEdits = splitsAtEdits && entry.kind === "definition" ? 1 : 0;
+    if (edits > allowedEdits) continue;
     yield [base.slice(nextBase, b), left.slice(nextLeft, l), right.slice(nextRight, r)];
     yield [[entry], [left[l]!], [right[r]!]];
     [nextBase, nextLeft, nextRight] = [b + 1, l + 1, r + 1];

@@ -1,6 +1,6 @@
 /**
  * Resolves a line conflict in which the two sides add or change different named things: imports, independent keys,
- * plain functions, tests and changelog entries. docs/reference/conflicts.md lists what stays a conflict.
+ * plain functions, tests, changelog entries and units of Markdown. docs/reference/conflicts.md lists what stays a conflict.
  */
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/objects/oid.ts";
@@ -11,7 +11,8 @@ import { splitAtRelease, withoutStrayGaps } from "./changelog-review.ts";
 import { outlineCode } from "./code.ts";
 import { outlineJson } from "./json.ts";
 import { keepBoth } from "./keep-both.ts";
-import { GO, JAVASCRIPT, PYTHON, RUST } from "./languages.ts";
+import { GO, GO_WITH_VALUES, JAVASCRIPT, PYTHON, RUST } from "./languages.ts";
+import { hasNamedUnits, mergeMarkdown } from "./markdown.ts";
 import { mergeBlocks, pickChanged, type Three } from "./merge-blocks.ts";
 import type { Outliner } from "./outline.ts";
 import { outlineToml } from "./toml.ts";
@@ -39,17 +40,21 @@ interface SavedText {
   readonly added: string;
 }
 
+type Merger = (texts: Three<string>) => string | null;
+
 /** Returns the merged file, or null if a conflict remains. The result is the same if the sides are swapped. */
-export function mergeByName(path: string, versions: Three<Uint8Array>): Uint8Array | null {
-  const merge = mergerFor(path);
-  return merge && mergeSaved(versions, merge);
+export function mergeByName(
+  path: string,
+  versions: Three<Uint8Array>,
+  branch?: BranchRules,
+): Uint8Array | null {
+  const merged = mergeSaved(versions, mergerFor(path));
+  if (merged !== null || branch?.mergesUnits?.(path) === false) return merged;
+  return mergeSaved(versions, unitMergerFor(path, branch));
 }
 
-function mergeSaved(
-  versions: Three<Uint8Array>,
-  merge: (texts: Three<string>) => string | null,
-): Uint8Array | null {
-  if (isTooLarge(versions)) return null;
+function mergeSaved(versions: Three<Uint8Array>, merge: Merger | null): Uint8Array | null {
+  if (merge === null || isTooLarge(versions)) return null;
   const merged = merge(bodiesOf(versions));
   return merged === null ? null : savedLike(versions, merged);
 }
@@ -78,6 +83,8 @@ export interface BranchRules {
   isList(path: string): boolean;
   /** Whether a changelog's new entry conflicts with a release that would take it in. */
   closesReleases(): boolean;
+  /** Whether named units of Markdown are merged, and a Go function beside a new variable. They are by default. */
+  mergesUnits?(path: string): boolean;
 }
 
 /**
@@ -92,7 +99,7 @@ export function byNameResolver(
 ): ConflictResolver {
   const onBranch = (path: string): string => savedText(branch!.read(path)).body;
   const merge: ConflictResolver = (path, versions) => {
-    const byName = appliesTo(path) ? mergeByName(path, versions) : null;
+    const byName = appliesTo(path) ? mergeByName(path, versions, branch) : null;
     if (!branch?.isList(path)) return byName;
     const asList = mergeSaved(versions, (texts) => keepBoth(path, texts, onBranch(path)));
     if (byName === null || asList === null) return byName ?? asList;
@@ -128,10 +135,20 @@ export function byNameResolver(
 const sortedLines = (data: Uint8Array): string =>
   savedText(data).body.split("\n").filter((line) => line.trim() !== "").sort().join("\n");
 
-function mergerFor(path: string): ((texts: Three<string>) => string | null) | null {
+function mergerFor(path: string): Merger | null {
   if (isChangelog(path)) return mergeChangelog;
   const outline = OUTLINERS.find(([name]) => name.test(path))?.[1];
-  if (outline === undefined) return null;
+  return outline === undefined ? null : outlineMerger(outline);
+}
+
+/** These get only what `mergerFor` leaves in conflict, so they change no result that an older lander has. */
+function unitMergerFor(path: string, branch: BranchRules | undefined): Merger | null {
+  if (path.endsWith(".go")) return outlineMerger((text) => outlineCode(text, GO_WITH_VALUES));
+  if (!hasNamedUnits(path)) return null;
+  return (texts) => mergeMarkdown(path, texts, branch ? savedText(branch.read(path)).body : "");
+}
+
+function outlineMerger(outline: Outliner): Merger {
   return (texts) => {
     const [base, left, right] = texts.map((text) => outline(text));
     const merged = base && left && right ? mergeBlocks([base, left, right], mergeLines) : null;

@@ -19,6 +19,8 @@ export interface Block {
   readonly tail: string;
   /** The entries start at the top of the file, where a line such as `#!/bin/sh` has a special meaning. */
   readonly isAtTop?: boolean;
+  /** A definition that only one side has edited separates the changes above it from those below. */
+  readonly splitsAtEdits?: boolean;
 }
 
 /**
@@ -59,6 +61,9 @@ export const unnamed = (kind: "comment" | "statement", text: string): Identity =
   key: text,
   claims: [],
 });
+
+/** Every new statement claims this, so that only one side may add any. */
+export const STATEMENT_CLAIM = "statement";
 
 /** The claims of a name. A number in it is often an id, such as the number of a migration. */
 export function claimsOf(name: string): string[] {

@@ -1,5 +1,6 @@
 /** Conflicts that are resolved without an agent: by name, or by a merge driver of the submitter's clone. */
 import assert from "node:assert/strict";
+import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
 import { git } from "../../helpers/git.ts";
 import { runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
@@ -32,6 +33,30 @@ for (const method of ["merge", "squash", "rebase"]) {
     assert.deepEqual(keys(), ["open", "print", "save"]);
   });
 }
+
+overOne(
+  "https",
+  "with the settings of init, two new sections land, and a sync agrees",
+  async (make) => {
+    const readme = (...names: string[]) => ({
+      "README.md": `# Units\n${names.map((name) => `\n## ${name}\n\nAbout it.\n`).join("")}`,
+    });
+    const settings = initialSettings({ verify: [{ run: "true" }] }, null, false);
+    const origin = make({ files: { "agentq.json": JSON.stringify(settings), ...readme("Time") } });
+    const [first, second] = [await cloned(origin), await cloned(origin)];
+    pushed(origin, readme("Time", "Speed"));
+    await committed(first, readme("Time", "Mass"), "Describe mass");
+    const { warnings } = await runJson(first, ["submit"]);
+    assert.deepEqual(warnings, ["both sides' changes were kept by merging by name in README.md"]);
+    await committed(second, readme("Time", "Area"), "Describe areas");
+    await runJson(second, ["sync"]);
+    await runJson(second, ["submit"]);
+    assert.equal(
+      git(origin.dir, "show", "main:README.md"),
+      readme("Time", "Speed", "Mass", "Area")["README.md"].trimEnd(),
+    );
+  },
+);
 
 scenario("sync merges by name, and the gate accepts its merge", async () => {
   const { agent, keys } = await bothAddAKey({ mergeByName: true, verify: "true" });

@@ -1,0 +1,105 @@
+/**
+ * Merges the insertions in Markdown that say what they are about: whole sections, table rows, and items that begin with
+ * a link, code or bold words. Paragraphs and plain items have no name, and two of them often say one thing twice.
+ */
+import { Buffer } from "node:buffer";
+import { isChangelog } from "./changelog.ts";
+import { nameOfEntry } from "./entry-name.ts";
+import { type Inserted, keptLines, textOf } from "./keep-both.ts";
+import { findLiteral } from "./markdown-literals.ts";
+import type { Three } from "./merge-blocks.ts";
+import { isHeading, type NestedLine, nestedLines } from "./nesting.ts";
+
+/** The words of a unit's name, in lower case. */
+type Name = readonly string[];
+
+interface Label {
+  readonly kind: "section" | "row" | "item";
+  readonly text: string;
+}
+
+/** Agents obey these files, so somebody must read two new rules together. */
+const INSTRUCTIONS = /(?:^|\/)(?:\.[^/]+\/|(?:agents|claude|gemini|skill)(?:\.[^/]+)?\.md$)/i;
+
+/** Link targets and tags are not part of a name. */
+const MARKUP = /\]\([^()]*\)|\]\[[^[\]]*\]|<\/?(?:a|b|br|code|img|span|strong|sub|sup)\b[^<>]*>/gi;
+/** In a script without spaces, each character counts as a word. */
+const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]/gu;
+const WORD = /[\p{L}\p{N}][\p{L}\p{N}\p{M}]*(?:_+[\p{L}\p{N}\p{M}]+)*/gu;
+
+/** Every name of one block is compared with every name of the other, so a block with more stays a conflict. */
+const MAX_NAMES = 1000;
+
+export const hasNamedUnits = (path: string): boolean =>
+  /\.(?:md|markdown)$/i.test(path) && !isChangelog(path) && !INSTRUCTIONS.test(path);
+
+/**
+ * Returns the merged text, or null if a conflict remains. The order is that of `keepBoth`.
+ * @param onBranch the branch's version
+ */
+export function mergeMarkdown(path: string, texts: Three<string>, onBranch: string): string | null {
+  function allows(left: Inserted, right: Inserted, old: ReadonlySet<string>): boolean {
+    const [own, others] = [namesOf(path, left, old), namesOf(path, right, old)];
+    if (own === null || others === null) return false;
+    return !own.some((one) => others.some((other) => isWithin(one, other) || isWithin(other, one)));
+  }
+  const kept = keptLines(path, texts, onBranch, { findLiteral, allows });
+  if (kept === null) return null;
+  // A line can take another meaning from its new neighbour. Dashes below it make it a heading, for example.
+  const merged = textOf(kept);
+  const nested = nestedLines(path, merged, findLiteral);
+  return nested.every(({ depth }, index) => depth === kept[index]!.depth) ? merged : null;
+}
+
+/** The names of the inserted units. Null unless all of the insertion is whole units that may stand in any order. */
+function namesOf(path: string, inserted: Inserted, old: ReadonlySet<string>): Name[] | null {
+  const block = inserted.lines.slice(inserted.start, inserted.end).filter(hasText);
+  const [first] = block;
+  const kind = first && labelOf(path, first)?.kind;
+  if (!first || !kind || !standsAlone(inserted, block, kind)) return null;
+  const names: Name[] = [];
+  for (const line of block) {
+    const label = labelOf(path, line);
+    const isInner = line.depth > first.depth;
+    if (label?.kind !== kind) {
+      if (!isInner) return null;
+    } else if (!isInner || !old.has(line.text)) {
+      // An inner line that the file had before, such as "### Example", is boilerplate.
+      names.push(wordsOf(label.text));
+    }
+  }
+  return names.length > MAX_NAMES || names.some(isNumbered) ? null : names;
+}
+
+/** Whether the block lies outside literal text and takes in no old lines. Rows must also continue a table. */
+function standsAlone(
+  { lines, start, end }: Inserted,
+  block: readonly NestedLine[],
+  kind: Label["kind"],
+): boolean {
+  const above = lines[start - 1];
+  if (above?.isInProse === false || !lines[end - 1]!.isInProse) return false;
+  if (kind === "row" && (block.length < end - start || !above?.text.includes("|"))) return false;
+  const below = lines.slice(end).find(hasText);
+  return below === undefined || block.every(({ depth }) => depth >= below.depth);
+}
+
+function labelOf(path: string, line: NestedLine): Label | undefined {
+  if (isHeading(line)) return { kind: "section", text: line.text };
+  return line.isInProse ? nameOfEntry(path, line.text)?.label : undefined;
+}
+
+/** Blank lines, rules and the underlines of headings have none. */
+const hasText = ({ text }: NestedLine): boolean => !/^(?:-{3,}|={3,}|\*{3,})?\s*$/.test(text);
+
+function wordsOf(label: string): Name {
+  const text = Buffer.from(label, "latin1").toString().toLowerCase();
+  return text.replace(MARKUP, " ").replace(UNSPACED, " $& ").match(WORD) ?? [];
+}
+
+/** A number or a date gives its unit a place: "2. Build", "v1.2", "Step 3", "May 5". */
+const isNumbered = ([first = "", second = ""]: Name): boolean =>
+  /^v?\d/.test(first) || /^\d/.test(second);
+
+/** "Retries" is within "Retries and limits". A name without words is within any. */
+const isWithin = (one: Name, other: Name): boolean => one.every((word) => other.includes(word));
