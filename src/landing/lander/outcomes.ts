@@ -5,6 +5,7 @@ import { numberOf } from "../chain/chain.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { isEnabled, type Requirement } from "../checks/requires.ts";
 import { describeDefect, isDefect, refusingOnDefect } from "../integrate/defects.ts";
+import { withoutLeftovers } from "../runs/leftovers.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
 import { breakagesIn } from "../train/broken/record.ts";
 import type { Car } from "../train/cars.ts";
@@ -60,7 +61,8 @@ export async function outcomesOf(
     const explanation = broken ? explainBreakage(finding, snapshot.tip!) : explain(car, finding);
     const limit = failed!.timedOut && finding.check.by !== "ticket" ? explainLimit(config) : "";
     const whole = await board.report(finding.failure, signal);
-    const report = advice`${whole}\n${limit}${explanation}`;
+    const output = finding.on === "branch" ? whole : withoutLeftovers(whole);
+    const report = advice`${output}\n${limit}${explanation}`;
     const reason = failed!.timedOut ? REASONS.timeout : REASONS.verify;
     const refusal = workspace.refusalOf?.(finding.failure.id) ??
       { verdict: "refused", reason, files: [], regions: [], ...reportOf(report), verify };

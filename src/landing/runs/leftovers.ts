@@ -11,6 +11,10 @@ export const MARK_SUFFIX = ".unfinished";
 const CAVEAT =
   "an earlier run on this machine was stopped, and may have left something behind, such as a test database";
 
+/** A run cannot know whether its base fails too. Unless it does, the reader gets the report without the caveat. */
+export const withoutLeftovers = (report: string): string =>
+  report.replace(`\nagentq: ${CAVEAT}`, "");
+
 export interface LeftoverWatch {
   /** What a failure of this run should mention. */
   readonly caveats: readonly string[];

@@ -65,3 +65,18 @@ story("a failure mentions a stopped run until another has passed", async ({ ada 
   await ada(`rmdir ${database}; agentq start; save Two two; agentq submit`);
   assert.doesNotMatch(await ada("save Bad bad.c; agentq submit", 1), stopped);
 });
+
+story("a failure does not mention a stopped run if the base passes", async ({ ada }) => {
+  const began = join(tempDir(), "began");
+  configure(ada, {
+    verify: [{ run: `test ! -e slow || { touch ${began}; sleep 600; }; make test` }],
+  });
+  await ada(`${PUSH}; save One one; agentq submit; save Slow slow; ${SUBMIT}`);
+  const lander = ada.start("agentq land");
+  await until("the check", () => existsSync(began));
+  await ada("agentq cancel 1");
+  await lander.done;
+  const text = await ada("agentq start; save Bad bad.c; agentq submit", 1);
+  assert.match(text, /bad\.c:1/);
+  assert.doesNotMatch(text, /was stopped/);
+});
