@@ -16,8 +16,8 @@ export function taskOrTicketName(
 export const nameOfTicket = (message: Ticket): string =>
   taskOrTicketName(taskNumberOf(message), message.ticket);
 
-/** Empty unless each ticket's task has a number. */
+/** Each task once, although it may have several tickets. Empty unless each ticket's task has a number. */
 export function tasksOfTickets(tickets: readonly Ticket[]): { tasks?: number[] } {
   const tasks = tickets.flatMap((ticket) => taskNumberOf(ticket) ?? []);
-  return tasks.length > 0 && tasks.length === tickets.length ? { tasks } : {};
+  return tasks.length > 0 && tasks.length === tickets.length ? { tasks: [...new Set(tasks)] } : {};
 }

@@ -11,7 +11,7 @@ const KEEP_BOTH = "sed -i '/^[<=>|]/d' list; sort -uo list list";
 const SUBMIT = "agentq submit --no-wait";
 
 const OFFER_AND_MERGE = `\
-warning: task 1 conflicts in list with task 0 "Login", and will be refused if that one lands. To resolve the conflict while both are checked, run agentq reopen 1 --with 0
+warning: task 1 conflicts in list with task 0 "Login". To resolve it now, so that your task can land whether or not task 0 does, run agentq reopen 1 --with 0
 ticket 1: ID is queued
 reopened task 1 "Visits" for main, with conflicts:
   list:1-5, changed by task 0 "Login"

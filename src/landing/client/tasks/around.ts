@@ -32,6 +32,7 @@ interface SubmitOptions {
   readonly pr?: number | undefined;
   readonly replace?: number | string | undefined;
   readonly noWait: boolean;
+  readonly background?: boolean | undefined;
 }
 
 /** The draft comes back only after the report, because until then a repeated call finds its ticket by HEAD. */
@@ -63,7 +64,8 @@ export async function aroundSubmit(
       await noteLine(context);
     }
     if (document.ticket !== null) await refreshWaiting(context, document.task, options.noWait);
-    reminders = unseenRefusals(context, document.task);
+    const advisesWait = options.background === true && document.reason === "queued";
+    reminders = unseenRefusals(context, document.task, advisesWait);
     for (const reminder of reminders) progress.warn(reminder);
     return isReceived = await report(withWarnings(document, reminders), details);
   };

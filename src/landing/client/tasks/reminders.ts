@@ -5,6 +5,7 @@ import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { describeTask, wordsFor } from "../../tasks/naming.ts";
+import { nextStep } from "../../tasks/next-step.ts";
 import { refreshTasks } from "../../tasks/refresh.ts";
 import {
   hasUnseenRefusal,
@@ -44,8 +45,21 @@ export async function refreshWaiting(
   }
 }
 
-/** At most one warning. */
-export function unseenRefusals(context: Call<unknown>, reported?: string): string[] {
+/** Whether the task was only blocked, by a cause that has gone. `wait` then queues it again without the agent. */
+function isReadyAgain(task: Task, tasks: readonly Task[]): boolean {
+  const facts = { tasks, refusals: new Map(), tip: null, now: 0, urgent: undefined };
+  return nextStep(task, facts).do === "requeue";
+}
+
+/**
+ * At most one warning.
+ * @param advisesWait the command tells the agent to run `wait` in any case
+ */
+export function unseenRefusals(
+  context: Call<unknown>,
+  reported?: string,
+  advisesWait = false,
+): string[] {
   const tasks = ownTasks(context);
   const isKnown = (task: Task): boolean => taskState(task) === "refused" && !hasUnseenRefusal(task);
   // A task that is blocked by a known refusal needs nothing of its own.
@@ -53,15 +67,24 @@ export function unseenRefusals(context: Call<unknown>, reported?: string): strin
     task.name !== reported && hasUnseenRefusal(task) &&
     !(taskState(task) === "blocked" && tasksBelow(tasks, task).some(isKnown))
   );
-  const refused = unseen.map((task) => {
+  const needAgent = unseen.filter((task) => !isReadyAgain(task, tasks));
+  if (needAgent.length === 0) {
+    if (unseen.length === 0 || advisesWait) return [];
+    const more = unseen.length > 1 ? ` and ${unseen.length - 1} more` : "";
+    return [
+      `${describeTask(unseen[0]!)}${more} can be queued again. To do that, run ${
+        spell("wait", ANY_BRANCH)
+      }`,
+    ];
+  }
+  const refused = needAgent.map((task) => {
     const { ticket, reason } = lastTicket(task);
     return `${describeTask(task)} (${task.shared ? "" : `ticket ${ticket}: `}${reason})`;
   });
-  if (refused.length === 0) return [];
   const more = refused.length > MAX_NAMED ? ` and ${refused.length - MAX_NAMED} more` : "";
   // Without a name, `wait` would repeat the known refusal, whose advice may lead back here.
   const command = tasks.some(isKnown)
-    ? spell("wait", ANY_BRANCH, ...wordsFor(unseen[0]!))
+    ? spell("wait", ANY_BRANCH, ...wordsFor(needAgent[0]!))
     : spell("wait", ANY_BRANCH);
   return [
     `${refused.slice(0, MAX_NAMED).join(", ")}${more} did not land. To see why, run ${command}`,

@@ -55,7 +55,7 @@ export async function warnOfTicketAhead(
   const conflict = task && await predictConflict(context, session, task, own, lander);
   if (!conflict) return;
   if (options.noWait) warn(`${conflict.fact} ${conflict.offer}`);
-  else context.progress.line(conflict.fact);
+  else context.progress.line(`${conflict.fact} It will be refused if that one lands.`);
 }
 
 /** The sentences about a task's conflict with a ticket ahead, if it has one. */
@@ -77,14 +77,15 @@ export async function predictConflict(
   const { cause, other, paths } = conflict;
   const name = cause ? `task ${cause.task}` : nameOfTicket(other.message);
   const title = quoteTitle(cause?.title ?? (agentq?.title || agentq?.subject || ""));
-  const fact = `${labelOf(task)} conflicts in ${listPaths(paths)} with ${name} ${title}, ` +
-    "and will be refused if that one lands.";
+  const fact = `${labelOf(task)} conflicts in ${listPaths(paths)} with ${name} ${title}.`;
   const command = spell(
     "reopen",
     { with: taskNumberOf(other.message) ?? ticket },
     ...wordsFor(task),
   );
-  return { fact, offer: `To resolve the conflict while both are checked, run ${command}` };
+  const offer =
+    `To resolve it now, so that your task can land whether or not ${name} does, run ${command}`;
+  return { fact, offer };
 }
 
 /**

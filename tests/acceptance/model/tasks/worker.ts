@@ -171,7 +171,7 @@ export class Worker {
       this.accept = undefined;
       return [submit];
     }
-    const offer = commandAfter("To resolve the conflict while", text);
+    const offer = commandAfter("To resolve it now", text);
     const stuck = name === "abandon" && commandAfter("To repair that task", text);
     if (stuck) return [stuck];
     assert.ok(
