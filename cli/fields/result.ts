@@ -14,6 +14,7 @@ export const UNCONFIRMED_FAILURE: Descriptions = {
   tasks: "The tasks of those tickets.",
   machine: "The machine that ran the check.",
   report: "An excerpt of the output.",
+  isNarrowed: "The failure has been repeated, and narrowed to one ticket.",
 };
 
 export const RESULT: Descriptions = {
@@ -106,13 +107,16 @@ export const RESULT: Descriptions = {
     "When this ticket's agent is asked if no repair has come, in milliseconds since 1970.",
   "broken.advice": "What to do, as lines of text.",
   changedMeanwhile:
-    "From `submit` and `wait`: up to five files that a failing log mentions, and that other tasks have changed since this one's base. It is no blame.",
+    "From `submit` and `wait`: up to five files that other tasks have changed since this one's base, if a failing log mentions them or their `names`. It is no blame.",
   "changedMeanwhile.path": "The file.",
   "changedMeanwhile.how": "What the other task did to it. A rename is a removal and an addition.",
   "changedMeanwhile.task": "That task's number, if it has one.",
   "changedMeanwhile.ticket": "Its ticket.",
   "changedMeanwhile.title": "Its title.",
   "changedMeanwhile.hasLanded": "False while it is ahead in the queue.",
+  "changedMeanwhile.names": "The names in the errors that the file declared.",
+  "changedMeanwhile.names.name": "The name.",
+  "changedMeanwhile.names.how": "What the other task did to its declaration.",
   unconfirmedFailure: "While queued: a check has failed, but the ticket may still land.",
   ...within("unconfirmedFailure", UNCONFIRMED_FAILURE),
   flaky: "Commands that failed and then passed on a retry.",

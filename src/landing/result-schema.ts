@@ -29,6 +29,7 @@ export const unconfirmedFailure = z.object({
   tasks: z.optional(z.array(count)),
   machine: z.string(),
   report: z.string(),
+  isNarrowed: z.optional(z.boolean()),
 });
 
 const conflictCause = z.object({ task: z.nullable(count), commit: oid, title: z.string() });
@@ -95,6 +96,7 @@ export const resultDocument = z.object({
     ticket: count,
     title: z.string(),
     hasLanded: z.boolean(),
+    names: z.optional(z.array(z.object({ name: z.string(), how: z.enum(["changed", "removed"]) }))),
   }))),
   unconfirmedFailure: z.optional(unconfirmedFailure),
   flaky: z.optional(z.array(z.string())),

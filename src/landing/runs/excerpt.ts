@@ -53,6 +53,10 @@ const isPassing = (line: string): boolean => PASS.test(line.slice(0, MAX_LINE_BY
 /** The part of a line in which marks count. */
 const markable = (line: string): string => line.slice(0, MAX_LINE_BYTES).replace(NO_FAILURES, "");
 
+/** Whether the line itself has a mark of failure. */
+export const isMark = (line: string): boolean =>
+  !isPassing(line) && MARKS.some((pattern) => pattern.test(markable(line)));
+
 export interface FailureFinder {
   /** The lines around the marks so far. A line may be listed more than once. */
   readonly found: readonly RankedLine[];

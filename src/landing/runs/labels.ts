@@ -17,7 +17,7 @@ export function labelOf(
   },
 ): string {
   const tickets = first === last ? `ticket ${last}` : `tickets ${first} to ${last}`;
-  const label = tasks ? listTasks(tasks) : tickets;
+  const label = tasks ? listTasks([...new Set(tasks)]) : tickets;
   return control ? `without ${label}` : label;
 }
 
@@ -28,9 +28,16 @@ export interface UnconfirmedFailure {
   readonly tasks?: number[];
   readonly machine: string;
   readonly report: string;
+  /** It has been repeated, and the work ahead of this one ticket seems to lack it. */
+  readonly isNarrowed?: boolean;
 }
 
 export function describeUnconfirmed(failure: UnconfirmedFailure): string {
+  if (failure.isNarrowed) {
+    return `${
+      labelOf(failure)
+    } has failed twice, and is likely to be refused (output from ${failure.machine})`;
+  }
   const doubt = failure.first === failure.last
     ? "it may still land; act only if your change is the cause"
     : "agentq is finding out which is the cause";
@@ -67,12 +74,29 @@ export interface ChangedFile {
   readonly how: "added" | "changed" | "removed";
 }
 
-/** A file that a failing log mentions, and that another task has changed since the failed one's base. */
+/** A name in an error, and what a change did to its declaration. */
+export interface ChangedName {
+  readonly name: string;
+  readonly how: "changed" | "removed";
+}
+
+/** A file that another task has changed since the failed one's base. The log mentions it, or a name that it declared. */
 export interface OtherChange extends ChangedFile {
+  readonly names?: ChangedName[] | undefined;
   readonly task: number | null;
   readonly ticket: number;
   readonly title: string;
   readonly hasLanded: boolean;
+}
+
+function describeChange({ how, path, names }: OtherChange): string {
+  if (!names) return `${how} ${path}`;
+  if (how === "removed") {
+    return `removed ${path} with ${names.map(({ name }) => name).join(" and ")}`;
+  }
+  return names.map(({ name, how }) =>
+    how === "removed" ? `removed ${name} from ${path}` : `changed ${name} in ${path}`
+  ).join(", ");
 }
 
 /** One sentence for each of the other tasks. */
@@ -80,7 +104,7 @@ export function describeMeanwhile(changes: readonly OtherChange[] = []): string[
   return [...groupBy(changes, ({ ticket }) => ticket).values()].map((files) => {
     const { task, ticket, title, hasLanded } = files[0]!;
     const name = `${taskOrTicketName(task ?? undefined, ticket)} ${JSON.stringify(title)}`;
-    const what = files.map(({ how, path }) => `${how} ${path}`).join(", ");
+    const what = files.map(describeChange).join(", ");
     const state = hasLanded ? "" : " It has not landed yet, so keep waiting.";
     return `Meanwhile ${name} ${what}.${state}`;
   });

@@ -2,6 +2,7 @@
 import { numberOf } from "../chain/chain.ts";
 import type { UnconfirmedFailure } from "../runs/labels.ts";
 import { shortenLog } from "../runs/excerpt.ts";
+import { withoutLeftovers } from "../runs/leftovers.ts";
 import { covers, type Fact, hasFailed } from "./facts.ts";
 import { findingsAt, isOpen, type Train, waitingCars } from "./train.ts";
 import { tasksOfTickets } from "../chain/task-names.ts";
@@ -58,7 +59,7 @@ function failureOf(train: Train, ticket: number): Suspicion | null {
 }
 
 export function unconfirmedFailure(
-  { run, first, tasks }: Suspicion,
+  { run, first, tasks, isNarrowed }: Suspicion,
   report: string,
 ): UnconfirmedFailure {
   const { subject: { last }, machine } = run;
@@ -67,6 +68,7 @@ export function unconfirmedFailure(
     last,
     ...(tasks && { tasks }),
     machine,
-    report: shortenLog(report, REPORT_LIMIT),
+    report: shortenLog(withoutLeftovers(report), REPORT_LIMIT),
+    ...(isNarrowed && { isNarrowed }),
   };
 }

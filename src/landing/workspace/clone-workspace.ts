@@ -21,6 +21,7 @@ import { slotNotice } from "../runs/labels.ts";
 import { queueKey } from "../runs/run-store.ts";
 import { createRunner } from "../runs/runner.ts";
 import type { Runner } from "../runs/types.ts";
+import { type ChangedText, readChangedTexts } from "./changed-texts.ts";
 import type { LanderPlace } from "./clone-emulation.ts";
 import type { OpenHost } from "./hosted.ts";
 import { sweepDeletedClones } from "../storage/deleted-clones.ts";
@@ -163,8 +164,12 @@ export function createCloneWorkspace(
     }), signal);
   }
 
+  const treeOf = (commit: Oid): Oid => parseCommit(objects.read(commit).data, commit).tree;
+
+  const changedTexts = (from: Oid, to: Oid, signal: AbortSignal): Promise<ChangedText[]> =>
+    objects.withLazyFetch(() => readChangedTexts(objects, treeOf(from), treeOf(to)), signal);
+
   function changedFiles(from: Oid, to: Oid, signal: AbortSignal): Promise<ChangedFile[]> {
-    const treeOf = (commit: Oid): Oid => parseCommit(objects.read(commit).data, commit).tree;
     const list = (): ChangedFile[] =>
       listedDifferences(objects, treeOf(from), treeOf(to)).map(({ path, left, right }) => ({
         path: pathText(path),
@@ -232,6 +237,7 @@ export function createCloneWorkspace(
     isShallow: repository.objects.depth !== undefined,
     contains: guard(contains),
     changedFiles: guard(changedFiles),
+    changedTexts: guard(changedTexts),
     merge: guard(merge),
     prefetch: guard(objects.ensure),
     reading: guard(reading),

@@ -9,6 +9,7 @@ import type { BranchConfig } from "../checks/branch-config.ts";
 import type { Runner } from "../runs/types.ts";
 import type { Landing } from "../chain/landings.ts";
 import type { VerifyRecord } from "../chain/messages.ts";
+import type { ChangedText } from "./changed-texts.ts";
 import type { OpenHost } from "./hosted.ts";
 import type { Left, Refusal } from "../checks/types.ts";
 import type { Integrator, Landings, ReadyMerge, Sealed } from "../integrate/types.ts";
@@ -24,6 +25,8 @@ export interface Verified {
 export interface Workspace extends Integrator {
   /** The files that differ between two commits, which may be merges of this workspace. Paths are text. */
   changedFiles?(from: Oid, to: Oid, signal: AbortSignal): Promise<ChangedFile[]>;
+  /** Both versions of those files, as far as they are text and within the limits of changed-texts.ts. */
+  changedTexts?(from: Oid, to: Oid, signal: AbortSignal): Promise<ChangedText[]>;
   /** True when `ancestor` is `commit` or reachable from it. */
   contains(commit: Oid, ancestor: Oid, signal: AbortSignal): Promise<boolean>;
   /** Applies the branch's rules at `tip` and this lander's restrictions. Null means that the ticket may proceed. */

@@ -21,6 +21,36 @@ story("a refusal names the task that removed a file", async ({ ada, ben, server,
   assert.equal(titles().at(-1), "Use");
 });
 
+story("a refusal names the task that removed a function", async ({ ada, ben, server, titles }) => {
+  const enter = container("job", `${server.url}/origin.git`);
+  await ada("echo 'int strip(void) { return 0; }' > lib.c; agentq submit -m Library");
+  await ben(enter);
+  await ada("sed -i s/strip/trim/ lib.c; agentq submit -m Rename; save Other other; agentq submit");
+  const use = "echo 'int strip(void); int use(void) { return strip(); }' > use.c";
+  const text = await ben(`${enter}; ${use}; agentq submit -m Use`, 1);
+  assert.match(text, /Meanwhile task 1 "Rename" removed strip from lib\.c\.\n/);
+  const { results: [result] } = JSON.parse(await ben(`${enter}; agentq wait --json --quiet`, 1));
+  const names = [{ name: "strip", how: "removed" }];
+  assert.deepEqual(result.changedMeanwhile, [
+    { path: "lib.c", how: "changed", task: 1, ticket: 1, title: "Rename", hasLanded: true, names },
+  ]);
+  await ben(`${enter}; ${result.command}; sed -i s/strip/trim/g use.c; agentq submit`);
+  assert.equal(titles().at(-1), "Use");
+});
+
+story("a task that wait queues again is not reported as refused", async ({ ada, ben, titles }) => {
+  await ada(`save First one; ${SUBMIT}`);
+  const offer = await ben(`save Second one; ${SUBMIT}`);
+  await ben(`save Above two; ${SUBMIT}`);
+  await ben(`${hintAfter("To resolve", offer)}; sed -i '/^[<=>]/d' one; ${SUBMIT}`);
+  await ada("agentq land --max 4");
+  const reminder = await ben("agentq sync");
+  assert.doesNotMatch(reminder, /did not land/);
+  const text = await ben(hintAfter('"Above" can be queued again', reminder));
+  assert.match(text, /queued task 2 "Above" again/);
+  assert.deepEqual(titles(), ["First", "Second", "Above"]);
+});
+
 for (const landed of [0, 2]) {
   story(
     `a stack above a resolution hears of its conflict, with ${landed} results`,

@@ -1,4 +1,4 @@
-/** Finds the tasks that have changed the files of a failing log under a ticket. It decides nothing about blame. */
+/** Finds the tasks that have changed the files or names of a failing log under a ticket. It decides nothing about blame. */
 import { isAgentqError } from "../../../errors.ts";
 import { isZeroOid } from "../../../git/objects/object-format.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -8,6 +8,7 @@ import { taskNumberOf } from "../../chain/task-names.ts";
 import { CONFIG_FILE } from "../../checks/branch-config.ts";
 import type { OtherChange } from "../../runs/labels.ts";
 import { mentionedIn } from "./mentioned-files.ts";
+import { searchNames } from "./name-search.ts";
 import type { Branch } from "../broken/since-last-pass.ts";
 import type { Car } from "../cars.ts";
 import { MAX_RESULTS } from "../past-results.ts";
@@ -20,16 +21,18 @@ export interface FailedTicket {
   readonly log: string;
   /** The unlanded tickets that it was checked with. */
   readonly ahead: readonly Car[];
+  /** Its own merge onto those. */
+  readonly car?: Car | undefined;
 }
 
 /** What one ticket does to the branch. */
-interface BranchMove extends Omit<OtherChange, "path" | "how"> {
+interface BranchMove extends Omit<OtherChange, "path" | "how" | "names"> {
   readonly candidate: Oid;
   readonly from: Oid | null;
   readonly to: Oid;
 }
 
-/** Removals come first, and then the newest changes. They only explain, so there are none after an error. */
+/** Names and removals come first, and then the newest changes. They only explain, so there are none after an error. */
 export async function changedMeanwhile(
   failed: FailedTicket,
   branch: Branch,
@@ -39,24 +42,29 @@ export async function changedMeanwhile(
   if (!workspace.changedFiles) return [];
   const { candidate: own, agentq } = failed.ticket;
   const isMentioned = mentionedIn(failed.log);
+  const namesIn = searchNames(failed.log, failed.car, workspace, signal);
   const changes: OtherChange[] = [];
   try {
     for await (const { candidate, from, to, ...other } of movesBefore(failed, branch, signal)) {
       if (other.hasLanded && await workspace.contains(own, to, signal)) break;
       const isBelow = agentq?.after?.some(({ ticket }) => ticket === other.ticket);
       if (isBelow || from === null || isZeroOid(from)) continue;
+      const names = await namesIn({ from, to, hasLanded: other.hasLanded });
       // Every report names the settings.
       const files = (await workspace.changedFiles(from, to, signal))
-        .filter(({ path }) => path !== CONFIG_FILE && isMentioned(path));
+        .filter(({ path }) => path !== CONFIG_FILE && isMentioned(path) || names.has(path));
       if (files.length === 0 || await workspace.contains(own, candidate, signal)) continue;
       const title = other.title.slice(0, MAX_TITLE).toWellFormed();
-      for (const file of files) changes.push({ ...other, ...file, title });
+      for (const file of files) {
+        const changed = names.get(file.path);
+        changes.push({ ...other, ...file, title, ...(changed && { names: changed }) });
+      }
     }
   } catch (error) {
     if (signal.aborted || !isAgentqError(error)) throw error;
     return [];
   }
-  const rank = ({ how }: OtherChange): number => how === "removed" ? 0 : 1;
+  const rank = ({ how, names }: OtherChange): number => names || how === "removed" ? 0 : 1;
   return changes.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_CHANGES);
 }
 

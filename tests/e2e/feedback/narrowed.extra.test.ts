@@ -1,0 +1,76 @@
+/** A compile error is shown while the checks ahead of it still run. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { tempDir } from "../../helpers/git.ts";
+import { until } from "../harness/scenario.ts";
+import { container, hintAfter, SUBMIT } from "../shared-tasks/steps.ts";
+import { withWorld } from "../submit/world.ts";
+
+const WAIT = "agentq wait --wait-timeout 100";
+const FAILED_TWICE = /task \d has failed twice.*\n(.*\n)*.*undefined reference to .strip/;
+
+/** The program builds at once, and then runs until `finish`. Three idle machines land. */
+function withSlowTests(body) {
+  return withWorld(async (world) => {
+    const { ada, ben, server } = world;
+    const hold = join(tempDir(), "hold");
+    await ada(`printf '\\t@while test -e ${hold}; do sleep 0.2; done\\n' >> Makefile
+      echo 'int strip(void) { return 0; }' > lib.c; save Library; git push -q; touch ${hold}`);
+    await ben("git pull -q");
+    const landers = [];
+    const startLanders = () =>
+      landers.push(
+        ...["one", "two", "three"].map((name) =>
+          ben.start(`${container(name, `${server.url}/origin.git`)}; exec agentq land --watch`)
+        ),
+      );
+    const finish = () => ada(`rm -f ${hold}`);
+    try {
+      await body({ ...world, startLanders, finish });
+    } finally {
+      await finish();
+      for (const { child } of landers) child.kill();
+      await Promise.all(landers.map(({ done }) => done));
+    }
+  });
+}
+
+const USE = "echo 'int strip(void); int use(void) { return strip(); }' > use.c";
+
+test("wait shows the failure of a later task, and its one step repairs it", () =>
+  withSlowTests(async ({ ada, ben, titles, startLanders, finish }) => {
+    await ben(`rm lib.c; save Remove note; git push -q`);
+    await ada(`save Good good; ${SUBMIT}`);
+    await ben(`save Other other; ${SUBMIT}`);
+    await ada(`${USE}; ${SUBMIT} -m Use`);
+    startLanders();
+    const text = await ada(WAIT, 3);
+    assert.match(text, FAILED_TWICE);
+    assert.doesNotMatch(text, /keep waiting|act only if/);
+    assert.match(await ada("agentq status"), FAILED_TWICE);
+    await ada(hintAfter("To repair task 2 now", text));
+    await ada(`echo 'int use;' > use.c; ${SUBMIT}`);
+    await finish();
+    await ada("agentq wait");
+    assert.deepEqual(titles().slice(-3), ["Good", "Other", "Use"]);
+  }));
+
+test("wait goes on until the task that removed the name has landed", () =>
+  withSlowTests(async ({ ada, ben, titles, startLanders, finish }) => {
+    await ben(`sed -i s/strip/trim/ lib.c; ${SUBMIT} -m Rename`);
+    await ada(`${USE}; ${SUBMIT} -m Use`);
+    startLanders();
+    await until("the narrowed failure", async () => FAILED_TWICE.test(await ada("agentq status")));
+    // This outlasts the age at which a narrowed failure ends the call.
+    const early = await ada("agentq wait --wait-timeout 12", 3);
+    assert.match(early, /task 0 "Rename" removed strip from lib\.c\. It has not landed yet/);
+    assert.doesNotMatch(early, /reopen/);
+    await finish();
+    await ben("agentq wait");
+    const { text } = await ada.start(WAIT).done;
+    assert.match(text, /task 0 "Rename" removed strip from lib\.c\.\n/);
+    await ada(/agentq reopen.*/.exec(text)[0]);
+    await ada("grep trim lib.c; sed -i s/strip/trim/g use.c; agentq submit");
+    assert.equal(titles().at(-1), "Use");
+  }));
