@@ -5,7 +5,7 @@
  *
  *   table    five fleets in virtual time, where 80% of the bad tickets also fail alone
  *   half     the same, where half of them do
- *   early    those with bad tickets, and 20 agents on one machine, where a bad ticket fails after 2% or 30% of a check
+ *   early    20 and 30 agents, and 20 on one machine, where a bad ticket fails after 2% or 30% of a check
  *   broken   the time from a push that breaks the branch to its landed repair
  *   conflict how long conflicting tasks take, and how many tries they need
  *   retries  the waits of 20 agents on one machine, or of --agents N, and the good tickets refused, over all seeds
@@ -209,7 +209,7 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
     }
   },
   async early() {
-    const fleets = TABLE.filter(({ bad }) => bad > 0);
+    const fleets = TABLE.filter(({ agents, bad }) => agents <= 30 && bad > 0);
     for (const failsAfter of [0.02, 0.3]) {
       const note = `, failing after ${failsAfter} V`;
       for (const workload of fleets) await measure({ ...workload, failsAfter }, note);

@@ -82,6 +82,15 @@ export function missingRetry(place: Open, isFree: boolean, chooser: Chooser): Ch
   return isFree || chooser.isGraceOver ? choice : null;
 }
 
+/** The retry of a machine that is known to be healthy counts at once. If it is quick, that beats waiting for another's control. */
+export function decisiveRetry(place: Open, chooser: Chooser): Choice | null {
+  const here = place.findings.find(({ failure }) => failure.machine === chooser.machine);
+  const isUseful = here?.on === "retry" && !isRetry(here.failure) && chooser.isQuick(here.failure);
+  return isUseful && runningOn(place.car, chooser.facts).length === 0
+    ? retryOf(place, chooser)
+    : null;
+}
+
 /** The retry that this machine can make beside another's, so that no further round is needed if both fail. */
 export function witnessRetry(place: Open, train: Train, chooser: Chooser): Choice | null {
   const isBeingRetried = place.isRetryDue && runningOn(place.car, train.facts).length > 0;

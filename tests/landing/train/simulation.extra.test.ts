@@ -26,6 +26,12 @@ test("the invariants hold while locks are taken early, and no ticket is given up
   assert.ok(takeovers > 0);
 });
 
+test("the invariants hold while bad tickets fail quickly", async () => {
+  for (let i = 0; i < size(20, 1000); i++) {
+    await simulate(FIRST + 19_000 + i, { failsQuickly: true });
+  }
+});
+
 const MUTATIONS = {
   "the lease on the lock": [
     "lander/publish.ts",

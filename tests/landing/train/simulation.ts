@@ -12,7 +12,7 @@ import { pauseQueue, requestCancel, resumeQueue } from "../../../src/landing/lea
 import { createLockReservation } from "../../../src/landing/lease/reservation.ts";
 import { generator } from "../world.ts";
 import { BRANCH, createFleet, TTL } from "./fleet.ts";
-import { ownCheck, REQUIRED } from "./machine.ts";
+import { failsRequired, ownCheck, REQUIRED } from "./machine.ts";
 import { createParticipant } from "../../../src/compat/landing/lander/election.ts";
 import { readSnapshot } from "../../../src/landing/chain/snapshot.ts";
 
@@ -72,9 +72,29 @@ function withEarlyTakeovers(plan) {
   };
 }
 
-export async function simulate(seed, { isCrowded = false, takesEarly = false } = {}) {
+/** A bad ticket fails long before a check ends, so the lengths of runs guide the schedule. */
+function withQuickFailures(plan) {
+  const settings = { requires: "0.9", stopsOldLanders: true, hosted: null, parallel: 4, batch: 8 };
+  const lasts = (files) => failsRequired(files) ? 200 : 10_000;
+  return {
+    ...plan,
+    settings: { ...plan.settings, ...settings },
+    oldLander: false,
+    patience: 5,
+    lasts,
+  };
+}
+
+export async function simulate(
+  seed,
+  { isCrowded = false, takesEarly = false, failsQuickly = false } = {},
+) {
   const usual = { ...planOf(seed, isCrowded), ttl: TTL };
-  const plan = takesEarly ? withEarlyTakeovers(usual) : usual;
+  const plan = takesEarly
+    ? withEarlyTakeovers(usual)
+    : failsQuickly
+    ? withQuickFailures(usual)
+    : usual;
   const fleet = createFleet(seed, plan.settings, ["base"], plan.ttl);
   const seen = {
     cancelled: new Map(),
@@ -130,7 +150,7 @@ async function live(plan, fleet, seen) {
     actors.push({ who, machine, end: killed.resolve, done: Promise.race([lived, killed.promise]) });
   };
   const machine = (name, fault = null) =>
-    fleet.machine(name, { fault, flaky: plan.flaky, names: () => ["one test"] });
+    fleet.machine(name, { fault, flaky: plan.flaky, lasts: plan.lasts, names: () => ["one test"] });
   // Many short sleeps: the world may let one long sleep end before anything else has happened.
   const later = async (who) => {
     for (let naps = world.random() * 30; naps > 0; naps--) await world.clock(who).sleep(200);
