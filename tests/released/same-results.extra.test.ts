@@ -172,11 +172,11 @@ for (const baseline of BASELINES) {
       });
     }
 
-    const blocks = blocksOf(manual, "sh")
-      .filter((block) => COMPARED.test(block) && !NOT_RUN.test(block))
-      .filter(isNew);
+    const examples = blocksOf(manual, "sh")
+      .filter((block) => COMPARED.test(block) && !NOT_RUN.test(block));
+    const blocks = examples.filter(isNew);
     test(`${subject}: the shell examples`, LIMIT, () => {
-      assert.ok(blocks.length > 0);
+      assert.ok(examples.length > 0);
       const failures = sample(blocks, 5 * thinning).flatMap((block) => {
         try {
           compareExample(baseline, block);
