@@ -108,6 +108,12 @@ describe("Markdown stays a conflict", () => {
   }
 });
 
+test("one side may also put old lines into a fence", () => {
+  const [old, fenced] = ["a\n\nb\n\n", "```\na\n\nb\n```\n\n"].map((top) => top + PAGE);
+  const texts = [old.replace("~", ""), fenced.replace("~", PLUM), old.replace("~", PEAR)];
+  assert.equal(merge("README.md", texts).text, fenced.replace("~", PLUM + PEAR));
+});
+
 test("instructions are recognised in any folder", () => {
   const data = versions(PAGE, PLUM, PEAR).map((text) => Buffer.from(text));
   const paths = ["app/CLAUDE.md", "app/.github/rules.md", ".cursor/a/b.md", "docs/for-agents.md"];

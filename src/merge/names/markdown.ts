@@ -38,22 +38,28 @@ export const hasNamedUnits = (path: string): boolean =>
  * @param onBranch the branch's version
  */
 export function mergeMarkdown(path: string, texts: Three<string>, onBranch: string): string | null {
+  const units: Inserted[] = [];
   function allows(left: Inserted, right: Inserted, old: ReadonlySet<string>): boolean {
+    units.push(left, right);
     const [own, others] = [namesOf(path, left, old), namesOf(path, right, old)];
     if (own === null || others === null) return false;
     return !own.some((one) => others.some((other) => isWithin(one, other) || isWithin(other, one)));
   }
   const kept = keptLines(path, texts, onBranch, { findLiteral, allows });
   if (kept === null) return null;
-  // A line can take another meaning from its new neighbour. Dashes below it make it a heading, for example.
+  // Beside the other side's text, a unit's line can mean something else. An underlined heading can join a paragraph.
+  const unitLines = new Set(units.flatMap(linesIn));
   const merged = textOf(kept);
   const nested = nestedLines(path, merged, findLiteral);
-  return nested.every(({ depth }, index) => depth === kept[index]!.depth) ? merged : null;
+  const isIntact = kept.every((line, i) => !unitLines.has(line) || line.depth === nested[i]!.depth);
+  return isIntact ? merged : null;
 }
+
+const linesIn = ({ lines, start, end }: Inserted): NestedLine[] => lines.slice(start, end);
 
 /** The names of the inserted units. Null unless all of the insertion is whole units that may stand in any order. */
 function namesOf(path: string, inserted: Inserted, old: ReadonlySet<string>): Name[] | null {
-  const block = inserted.lines.slice(inserted.start, inserted.end).filter(hasText);
+  const block = linesIn(inserted).filter(hasText);
   const [first] = block;
   const kind = first && labelOf(path, first)?.kind;
   if (!first || !kind || !standsAlone(inserted, block, kind)) return null;
