@@ -108,6 +108,11 @@ describe("Markdown stays a conflict", () => {
   }
 });
 
+test("a name that the other side adds further down stays a conflict", () => {
+  const [base, branch, task] = versions(PAGE, PLUM, PEAR);
+  assert.equal(merge("README.md", [base, `${branch}\n## Pear\n`, task]).clean, false);
+});
+
 test("one side may also put old lines into a fence", () => {
   const [old, fenced] = ["a\n\nb\n\n", "```\na\n\nb\n```\n\n"].map((top) => top + PAGE);
   const texts = [old.replace("~", ""), fenced.replace("~", PLUM), old.replace("~", PEAR)];

@@ -3,6 +3,7 @@
  * a link, code or bold words. Paragraphs and plain items have no name, and two of them often say one thing twice.
  */
 import { Buffer } from "node:buffer";
+import { groupBy } from "../../platform/group-by.ts";
 import { isChangelog } from "./changelog.ts";
 import { nameOfEntry } from "./entry-name.ts";
 import { type Inserted, keptLines, textOf } from "./keep-both.ts";
@@ -12,6 +13,11 @@ import { isHeading, type NestedLine, nestedLines } from "./nesting.ts";
 
 /** The words of a unit's name, in lower case. */
 type Name = readonly string[];
+
+/** An insertion that consists of whole units. */
+interface Units extends Inserted {
+  readonly names: readonly Name[];
+}
 
 interface Label {
   readonly kind: "section" | "row" | "item";
@@ -38,21 +44,39 @@ export const hasNamedUnits = (path: string): boolean =>
  * @param onBranch the branch's version
  */
 export function mergeMarkdown(path: string, texts: Three<string>, onBranch: string): string | null {
-  const units: Inserted[] = [];
+  const units: Units[] = [];
   function allows(left: Inserted, right: Inserted, old: ReadonlySet<string>): boolean {
-    units.push(left, right);
     const [own, others] = [namesOf(path, left, old), namesOf(path, right, old)];
     if (own === null || others === null) return false;
+    units.push({ ...left, names: own }, { ...right, names: others });
     return !own.some((one) => others.some((other) => isWithin(one, other) || isWithin(other, one)));
   }
   const kept = keptLines(path, texts, onBranch, { findLiteral, allows });
-  if (kept === null) return null;
+  if (kept === null || repeatsName(path, units, kept)) return null;
   // Beside the other side's text, a unit's line can mean something else. An underlined heading can join a paragraph.
   const unitLines = new Set(units.flatMap(linesIn));
   const merged = textOf(kept);
   const nested = nestedLines(path, merged, findLiteral);
   const isIntact = kept.every((line, i) => !unitLines.has(line) || line.depth === nested[i]!.depth);
   return isIntact ? merged : null;
+}
+
+/** Whether the other side has added the very name of a unit somewhere else in the file. */
+function repeatsName(
+  path: string,
+  units: readonly Units[],
+  merged: readonly NestedLine[],
+): boolean {
+  const files = new Set([merged, ...units.map(({ lines }) => lines)]);
+  const labels = new Map([...files].map((lines) => {
+    const found = lines.flatMap((line) => labelOf(path, line) ?? []);
+    return [lines, groupBy(found, ({ text }) => wordsOf(text).join(" "))];
+  }));
+  const count = (lines: readonly NestedLine[], name: Name): number =>
+    labels.get(lines)!.get(name.join(" "))?.length ?? 0;
+  return units.some(({ lines, names }) =>
+    names.some((name) => count(merged, name) > count(lines, name))
+  );
 }
 
 const linesIn = ({ lines, start, end }: Inserted): NestedLine[] => lines.slice(start, end);
