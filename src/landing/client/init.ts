@@ -21,6 +21,7 @@ import { DETACHED_COPY_ADVICE, isDetachedCopy } from "../setup/detached-copy.ts"
 import { layoutOf } from "../setup/layout.ts";
 import { inFolder } from "../setup/ecosystems/ecosystem.ts";
 import { planChecks } from "../setup/plan.ts";
+import { inWholeRun } from "../setup/probes/spelling.ts";
 import type { Project } from "../setup/project.ts";
 import { projectIn, readFile, readText } from "../setup/work-tree-project.ts";
 import {
@@ -151,10 +152,11 @@ async function writeFiles(
   const ci = await readCi(project);
   const plan = planChecks(project, ci, verifyCmd);
   const [given] = plan.settings.verify;
-  const isGiven = (run: string): boolean => run === verifyCmd || run === given?.run;
+  const isGiven = (run: string): boolean =>
+    [run, inWholeRun(run)].some((one) => one === verifyCmd || one === given?.run);
   const detected = workflow && rules.branch && verifyCmd === undefined
-    ? await settingsForWorkflow(project, plan.settings, rules.branch)
-    : plan.settings;
+    ? await settingsForWorkflow(project, plan.settingsWithProbes, rules.branch)
+    : plan.settingsWithProbes;
   const settings = initialSettings(detected, check, verifyCmd !== undefined);
   const layout = layoutOf(project, CONFIG_FILE);
   const config = settingsText(settings, layout);
@@ -171,7 +173,7 @@ async function writeFiles(
   const files = contents.map(([path, content]) => {
     let action = addToFile(top, path, content);
     if (path === CONFIG_FILE && action === "kept" && verifyCmd !== undefined) {
-      const guess = planChecks(project, ci, undefined).settings;
+      const guess = planChecks(project, ci, undefined).settingsWithProbes;
       const isKept = hasTrackedSettings(context.repository()) ||
         guess.verify.some(({ run }) => isGiven(run));
       action = fillChecks(
@@ -204,7 +206,8 @@ async function writeFiles(
   }
   // The plan says nothing about checks that the user wrote or that the host runs.
   const isPlanned = !required.hosted &&
-    required.checks.join("\n") === plan.settings.verify.map(({ run }) => run).join("\n");
+    required.checks.map(inWholeRun).join("\n") ===
+      plan.settings.verify.map(({ run }) => inWholeRun(run)).join("\n");
   if (isPlanned) warnings.push(...plan.warnings);
   const written = projectIn(top, isIgnored);
   for (const { problem, remedy } of [...weakChecksIn(written), ...hiddenInstructions(written)]) {

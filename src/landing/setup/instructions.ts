@@ -104,8 +104,11 @@ Change no source file and never weaken a test. If the project's code already fai
 4. Put installs in \`"setup": {"run": "COMMAND", "inputs": ["LOCK FILE"]}\`, and list the ignored folders that they fill in \`cache\`.
 5. Run \`agentq init --try\` until it passes. Explain or resolve each warning.
 6. Break one test in each suite, confirm that the trial fails on that test, and undo it.
-7. If the suites share no port, database or folder, set \`jobs\` to the number of runs that one machine can do at once.
-8. Tell the user each suite's count and time, what you left out, and which programs every machine needs. Do not submit.
+7. Let the slowest suite take \`$AGENTQ_FAILED\`, unquoted, if its runner accepts test files: \`rspec $AGENTQ_FAILED\`. It is empty in a whole run, and names the
+   failed files while agentq looks for their cause. Keep the builds, and skip the other commands of that check and of earlier ones:
+   \`if [ -z "$AGENTQ_FAILED" ]; then LINT; fi && TESTS\`. Leave it out if the command names paths or enforces coverage, and for Go.
+8. If the suites share no port, database or folder, set \`jobs\` to the number of runs that one machine can do at once.
+9. Tell the user each suite's count and time, what you left out, and which programs every machine needs. Do not submit.
 
 ## Good to know
 

@@ -11,6 +11,8 @@ import { commandLine, inFolder, type Install, NO_TESTS } from "./ecosystems/ecos
 import { findPackages, type FoundPackage } from "./ecosystems/find-packages.ts";
 import { type CheckKind, type Kind, kindsOfTask } from "./kinds.ts";
 import { notReached, unusedScripts } from "./left-out.ts";
+import { isSkippable, narrowed } from "./probes/commands.ts";
+import { unlessProbing } from "./probes/spelling.ts";
 import { joinPath, pathWithin, type Project } from "./project.ts";
 import { identityOf, reach } from "./reach.ts";
 import { readCommands } from "./shell.ts";
@@ -48,6 +50,8 @@ export interface DetectedCheck {
 
 export interface Plan {
   readonly settings: DetectedSettings;
+  /** What `init` writes: the same, with `$AGENTQ_FAILED` where it narrows the detected tests. */
+  readonly settingsWithProbes: DetectedSettings;
   /** The parts of `settings.verify`. Empty if the user gave the command. */
   readonly checks: readonly DetectedCheck[];
   /** The detected checks, each with its own install. */
@@ -59,8 +63,10 @@ export interface Plan {
 
 interface Checked {
   readonly found: FoundPackage;
-  readonly commands: readonly Command[];
+  readonly commands: readonly Step[];
 }
+
+type Step = Command & { readonly skipsProbes?: boolean };
 
 const MAX_PACKAGES = 40;
 /** Owns the tasks and scripts of a top folder that has no package. */
@@ -115,14 +121,19 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       kinds: [...kinds],
     }))
   );
+  const settings = {
+    ...(commands.length > 0 && { requires: "0.3" }),
+    ...(installs.length > 0 && { setup }),
+    ...(cache.length > 0 && { cache }),
+    verify: commands.map((run) => ({ run })),
+    ...(regenerate.length > 0 && { regenerate }),
+  };
+  const probed = given === null
+    ? withProbes(project, checked).map((one) => checkCommand(one, !isInSetup(one.found)))
+    : commands;
   return {
-    settings: {
-      ...(commands.length > 0 && { requires: "0.3" }),
-      ...(installs.length > 0 && { setup }),
-      ...(cache.length > 0 && { cache }),
-      verify: commands.map((run) => ({ run })),
-      ...(regenerate.length > 0 && { regenerate }),
-    },
+    settings,
+    settingsWithProbes: { ...settings, verify: probed.map((run) => ({ run })) },
     checks,
     standalone: checked.map((one) => checkCommand(one, true)),
     leftOut: (verify) => notReached(project, [...detected, ...leftOut], verify),
@@ -203,6 +214,27 @@ function commandsOf(
   return { commands, obstacle };
 }
 
+/**
+ * A probe runs the checks up to the failed one, all with the same files. A runner fails on the files of another suite, so
+ * only the first suite that can take them gets them, and the commands around it skip themselves.
+ */
+function withProbes(project: Project, checked: readonly Checked[]): readonly Checked[] {
+  const suite = checked.flatMap(({ found, commands }, index) =>
+    commands.map((command) => ({ index, command, run: narrowed(project, found.folder, command) }))
+  ).find(({ run }) => run !== null);
+  if (suite === undefined) return checked;
+  return checked.map(({ found, commands }, index) => ({
+    found,
+    commands: index > suite.index
+      ? commands
+      : commands.map((command) =>
+        command === suite.command
+          ? { ...command, run: suite.run! }
+          : { ...command, skipsProbes: isSkippable(project, found.folder, command) }
+      ),
+  }));
+}
+
 function detectedCheck(checked: Checked, withInstall: boolean): DetectedCheck {
   const { found } = checked;
   const commands = checked.commands.map((command): DetectedCommand => ({
@@ -234,16 +266,30 @@ function checkCommand({ found, commands }: Checked, withInstall: boolean): strin
 }
 
 /** Neighbouring commands with the same variables share a subshell that sets them. */
-function withVariables(commands: readonly Command[]): string[] {
-  const groups: { assignments: string; runs: string[] }[] = [];
-  for (const { run, env } of commands) {
-    const assignments = commandLine(Object.entries(env).map(([name, value]) => `${name}=${value}`));
-    if (groups.at(-1)?.assignments !== assignments) groups.push({ assignments, runs: [] });
+function withVariables(commands: readonly Step[]): string[] {
+  const groups: { assignments: string; steps: Step[] }[] = [];
+  for (const step of commands) {
+    const assignments = commandLine(
+      Object.entries(step.env).map(([name, value]) => `${name}=${value}`),
+    );
+    if (groups.at(-1)?.assignments !== assignments) groups.push({ assignments, steps: [] });
+    groups.at(-1)!.steps.push(step);
+  }
+  return groups.map(({ assignments, steps }) =>
+    assignments === "" ? joined(steps) : `(export ${assignments} && ${joined(steps)})`
+  );
+}
+
+/** Neighbouring commands that a probe skips share one condition. */
+function joined(steps: readonly Step[]): string {
+  const groups: { skipsProbes: boolean; runs: string[] }[] = [];
+  for (const { run, skipsProbes = false } of steps) {
+    if (groups.at(-1)?.skipsProbes !== skipsProbes) groups.push({ skipsProbes, runs: [] });
     groups.at(-1)!.runs.push(run);
   }
-  return groups.flatMap(({ assignments, runs }) =>
-    assignments === "" ? runs : `(export ${assignments} && ${runs.join(" && ")})`
-  );
+  return groups.map(({ skipsProbes, runs }) =>
+    skipsProbes ? unlessProbing(runs.join(" && ")) : runs.join(" && ")
+  ).join(" && ");
 }
 
 function installFromTop({ folder, install }: FoundPackage): Install[] {

@@ -1,5 +1,6 @@
 /** The one reader of shell text in this folder. It lists the simple commands of a script, and runs nothing. */
 import { posix } from "node:path";
+import { inWholeRun } from "./probes/spelling.ts";
 
 export interface ShellCommand {
   /** As the script has it, without keywords. */
@@ -39,8 +40,9 @@ function isExpanded(token: string): boolean {
 export const resolve = (folder: string, path: string): string =>
   posix.join(path.startsWith("/") ? "" : folder, path).replace(/^\.\/?$|\/$/, "");
 
+/** Reads a check as a whole run executes it. */
 export function readCommands(script: string, start = ""): ShellCommand[] {
-  const text = script.replace(/\\\n/g, " ").replace(HERE_DOCUMENT, "$1");
+  const text = inWholeRun(script).replace(/\\\n/g, " ").replace(HERE_DOCUMENT, "$1");
   const all = (text.match(TOKEN) ?? []).filter((token) => !token.startsWith("#"));
   while (/^[;\n]$/.test(all.at(-1) ?? "")) all.pop();
   const commands: ShellCommand[] = [];

@@ -35,6 +35,7 @@ import {
   type FailedTrial,
 } from "../../setup/explain-failure.ts";
 import { type DetectedCheck, planChecks } from "../../setup/plan.ts";
+import { inWholeRun } from "../../setup/probes/spelling.ts";
 import type { InitDocument } from "../../setup/schemas.ts";
 import { copyUnpushed } from "../../setup/unpushed.ts";
 import { projectIn } from "../../setup/work-tree-project.ts";
@@ -119,7 +120,7 @@ function splitCheck(
   check: Check,
   detectedChecks: readonly DetectedCheck[],
 ): (Check & Pick<FailedCommand, "detected">)[] {
-  const same = detectedChecks.find(({ run }) => run === check.command);
+  const same = detectedChecks.find(({ run }) => run === inWholeRun(check.command));
   if (same === undefined) return [check];
   return same.commands.map((one) => ({
     ...check,

@@ -1,0 +1,116 @@
+/** Where `init` writes `$AGENTQ_FAILED`. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+import { stringify } from "yaml";
+import { readCi } from "../../../src/landing/setup/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/plan.ts";
+import { inWholeRun } from "../../../src/landing/setup/probes/spelling.ts";
+import { missingPrograms } from "../../../src/landing/setup/programs.ts";
+import { weakChecksIn } from "../../../src/landing/setup/weak-checks.ts";
+import { asConfig, projectOf } from "./project.ts";
+
+const F = "$AGENTQ_FAILED";
+const skip = (command) => `if [ -z "${F}" ]; then ${command}; fi`;
+const PYTEST = ". .venv/bin/activate && python -m pytest";
+const python = (settings = "") => ({ "pyproject.toml": settings, "tests/test_a.py": "" });
+const node = (scripts, more = {}) => ({
+  "package.json": JSON.stringify({ scripts, devDependencies: { vitest: "3", turbo: "2" } }),
+  "a.test.js": "",
+  ...more,
+});
+const ci = (...steps) => ({
+  ".github/workflows/ci.yml": stringify({
+    on: "pull_request",
+    jobs: { a: { steps: steps.map((run) => ({ run })) } },
+  }),
+});
+const within = (folder, files) =>
+  Object.fromEntries(Object.entries(files).map(([path, text]) => [`${folder}/${path}`, text]));
+
+/** Also asserts that whole runs, warnings and left-out steps are as without the variable. */
+async function checksOf(files) {
+  const project = projectOf(files);
+  const plan = planChecks(project, await readCi(project));
+  const [plain, probed] = [plan.settings, plan.settingsWithProbes].map((settings) => {
+    const { verify } = asConfig(settings);
+    const written = projectOf({ ...files, "agentq.json": JSON.stringify(settings) });
+    return { verify, findings: [weakChecksIn(written), plan.leftOut(verify)] };
+  });
+  assert.deepEqual(probed.verify.map(inWholeRun), plain.verify);
+  assert.deepEqual(probed.findings, plain.findings);
+  return probed.verify;
+}
+
+const THRESHOLD = { "jest.config.js": "module.exports = { coverageThreshold: {} }" };
+const TOOLS = { test: "jest", lint: "eslint .", build: "tsc", typecheck: "tsc --noEmit" };
+
+test("Jest, Vitest and pytest get the failed files, and only builds run beside them", async () => {
+  // deno-fmt-ignore
+  for (const [files, ...checks] of [
+    [node({ test: "jest" }), `npm test -- ${F}`],
+    [node({ test: "jest" }, THRESHOLD), `npm test -- ${F}`],
+    [node({ test: "tsc && cross-env A=b jest --ci -c a.json" }), `npm test -- ${F}`],
+    [node({ test: "node --experimental-vm-modules node_modules/jest/bin/jest.js" }), `npm test -- ${F}`],
+    [node({ test: "vitest run" }, { "pnpm-lock.yaml": "" }), `pnpm test ${F}`],
+    [node({ test: "vitest" }, { "yarn.lock": "" }), `yarn test ${F}`],
+    [node({ test: "vitest" }, { "bun.lock": "" }), `bun run test ${F}`],
+    [node({}, ci("npx vitest run")), `npx vitest run ${F}`],
+    [node({ test: "jest" }, ci("npm test -- --ci")), `npm test -- --ci ${F}`],
+    [node({ test: "jest", coverage: "npm test -- --coverage" }, ci("npm run coverage")), `npm run coverage -- ${F}`],
+    [node(TOOLS, ci("npm run build", "npm run lint", "npm run typecheck", "npm test")),
+      `npm run build && ${skip("npm run lint && npm run typecheck")} && npm test -- ${F}`],
+    [node({ ...TOOLS, typecheck: "tsc" }, ci("npm run typecheck", "npm test")), `npm run typecheck && npm test -- ${F}`],
+    [node({ ...TOOLS, lint: "prisma generate && eslint ." }, ci("npm run lint", "npm test")), `npm run lint && npm test -- ${F}`],
+    [python(), `${PYTEST} ${F}`],
+    [python('[tool.pytest.ini_options]\naddopts = "--cov tests"'), `${PYTEST} ${F}`],
+    [{ ...python(), ...ci("pytest -m 'not slow'") }, `${PYTEST} -m 'not slow' ${F}`],
+    [{ ...python(), "uv.lock": "" }, `uv run --locked --with pytest python -m pytest ${F}`],
+    [{ ...within("a", node({ test: "mocha" })), ...within("b", python()), ...within("c", node({ test: "jest" })) },
+      `cd a && ${skip("npm test")}`, `cd b && ${PYTEST} ${F}`, "cd c && npm test"],
+  ]) assert.deepEqual(await checksOf(files), checks);
+});
+
+test("the variable is left out where naming files would not narrow the run, or would fail it", async () => {
+  // deno-fmt-ignore
+  for (const files of [
+    ...["mocha", "jest src", "vitest run test/", "jest --selectProjects a", "jest --reporters=default", "vitest --silent",
+      "jest && echo done", "jest | cat", "jest # all", "eslint . && jest", "c8 jest", "turbo run test", "nx test", "npm test",
+    ].map((test) => node({ test })),
+    node({ pretest: "eslint .", test: "jest" }),
+    node({ test: "jest", posttest: "node report.js" }),
+    node({ test: "jest --coverage" }, THRESHOLD),
+    node({ test: "vitest run --coverage" }, { "vitest.config.ts": "thresholds: { lines: 90 }" }),
+    node({ test: "vitest" }, { "pnpm-lock.yaml": "", ...ci("pnpm test -- --run") }),
+    node({ ...TOOLS, test: "mocha" }, ci("npm run lint", "npm test")),
+    { ...python(), ...ci("pytest tests") },
+    { ...python(), ...ci("pytest --cov=a --cov-fail-under=90") },
+    python('[tool.pytest.ini_options]\naddopts = [\n  "--cov=a",\n]\n[tool.coverage.report]\nfail_under = 90'),
+    python('[tool.pytest.ini_options]\naddopts = "-q tests/"'),
+  ]) {
+    const checks = await checksOf(files);
+    assert.match(checks.join(), /test/, JSON.stringify(files));
+    assert.doesNotMatch(checks.join(), /AGENTQ_FAILED/, JSON.stringify(files));
+  }
+});
+
+test("a whole run fails at the linter, and a probe skips it", async () => {
+  const [check] = await checksOf(node(TOOLS, ci("npm run build", "npm run lint", "npm test")));
+  function run(env) {
+    const npm = 'npm() { echo "$*"; [ "$2" != lint ]; }';
+    const { status, stdout } = spawnSync("/bin/sh", ["-c", `${npm}; ${check}`], { env });
+    return [status, String(stdout)];
+  }
+  assert.deepEqual(run({}), [1, "run build\nrun lint\n"]);
+  assert.deepEqual(run({ AGENTQ_FAILED: "" }), [1, "run build\nrun lint\n"]);
+  assert.deepEqual(run({ AGENTQ_FAILED: "a.js b.js" }), [0, "run build\ntest -- a.js b.js\n"]);
+});
+
+test("missing programs are found in the commands that a probe skips", () => {
+  const run = `${skip("no-such-a")} && { [ -n "${F}" ] || no-such-b; } && no-such-c ${F}`;
+  assert.deepEqual(missingPrograms(asConfig({ verify: [{ run }] })), [
+    "no-such-a",
+    "no-such-b",
+    "no-such-c",
+  ]);
+});
