@@ -22,6 +22,7 @@ import { openSession } from "../call/session.ts";
 import { ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
 import { documentOfTask, openTasksIn } from "../tasks/ledger/document.ts";
 import { bypassedIn } from "./commits/bypassed.ts";
+import { wouldProbesHelp } from "./probe-advice.ts";
 
 /** The page takes about 1 KB for a ticket. */
 const MAX_TICKETS = 20_000;
@@ -72,6 +73,7 @@ export async function run(
   }
   await tally.readFirstSubmits(queue, snapshot, signal);
   const stats = tally.document(queue, snapshot);
+  if (await wouldProbesHelp(context, session, stats)) stats.advisesProbes = true;
   const newest = gapAtTip(
     snapshot,
     control,

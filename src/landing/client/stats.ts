@@ -8,6 +8,7 @@ import { STAGES } from "../train/states.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, flag, integer, text } from "../call/options.ts";
 import { type LandingSession, openSession } from "../call/session.ts";
+import { wouldProbesHelp } from "./probe-advice.ts";
 
 const MAX_WAITING = 128;
 const DEFAULT_LAST = 1000;
@@ -33,6 +34,7 @@ export async function run(
   for await (const ticket of from === null ? newest : endedSince(newest, from)) tally.add(ticket);
   await tally.readFirstSubmits(queue, snapshot, context.signal);
   const document = tally.document(queue, snapshot);
+  if (await wouldProbesHelp(context, session, document)) document.advisesProbes = true;
   if (snapshot.unacked > 0 || snapshot.done?.message.agentq?.blame === "branch") {
     document.current = await currentState(context, session);
   }

@@ -284,6 +284,8 @@ export const statsDocument = z.object({
     tests: z.optional(z.array(z.object({ name: z.string(), count }))),
   })),
   ...costsSchema.shape,
+  /** Set if bisection took much of the time, and the settings allow probes but no check mentions `$AGENTQ_FAILED`. */
+  advisesProbes: z.optional(z.boolean()),
   /** The machines that had to leave tickets to others. Absent if there were none. */
   unfitMachines: z.optional(z.array(z.object({ machine: z.string(), count }))),
   /** From `status`, if tickets are waiting or the branch is broken. `stages` counts the oldest 128 tickets. */

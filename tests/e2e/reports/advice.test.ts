@@ -24,8 +24,8 @@ function failure(started, ended, control = false) {
   return { machine: "laptop", first: 0, control, passed: false, ...times };
 }
 
-function readerOf(tickets) {
-  const origin = makeOrigin();
+function readerOf(tickets, options = {}) {
+  const origin = makeOrigin(options);
   writeHistory(origin, tickets);
   return makeAgent(origin);
 }
@@ -54,6 +54,27 @@ for (const [cause, tickets, minutes, settings] of WAITS) {
     assert.equal(stdout.includes("while no run was recorded"), withoutRun > 0, stdout);
   });
 }
+
+test("probes are advised if bisection took the time and the settings lack only the variable", async () => {
+  const bad = ticket(0, 4, 6, { ...FAILED, otherRuns: [failure(0, 2), failure(2, 4)] });
+  const bisected = [bad, ticket(0, 6, 8)];
+  for (
+    const [tickets, settings, isAdvised] of [
+      [bisected, {}, true],
+      [bisected, { verify: [{ run: "pytest $AGENTQ_FAILED" }] }, false],
+      [bisected, { parallel: 1 }, false],
+      [bisected, { batch: 1 }, false],
+      [[bad, ticket(6, 6, 8)], {}, false],
+    ] as const
+  ) {
+    const config = { verify: [{ run: "pytest" }], parallel: 8, batch: 16, ...settings };
+    const reader = readerOf(tickets, { files: { "agentq.json": JSON.stringify(config) } });
+    const { stdout } = await run(reader, ["stats"]);
+    assert.equal(stdout.includes("$AGENTQ_FAILED"), isAdvised, stdout);
+    const { path } = await runJson(reader, ["report", "--out", "report.html"]);
+    assert.equal(readFileSync(path, "utf8").includes("$AGENTQ_FAILED"), isAdvised);
+  }
+});
 
 test("the failed runs of a broken branch are blamed on no task", async () => {
   const otherRuns = [failure(0, 1), failure(1, 2, true)];

@@ -3,7 +3,7 @@ import { formatDuration } from "../../../platform/format.ts";
 import { taskOrTicketName } from "../../chain/task-names.ts";
 import { quoteTitle } from "../../tasks/naming.ts";
 import type { StatsDocument } from "../schemas.ts";
-import type { Costs, Shares } from "./schema.ts";
+import type { Costs, Shares, Waited } from "./schema.ts";
 
 export interface Summary {
   readonly headlines: readonly string[];
@@ -85,7 +85,17 @@ function sharesOf({ sharesMs, totalMs, repeatedTasks }: TimeToLand): Summary["sh
   }).filter(({ percent }) => percent > 0);
 }
 
-function aboutFailures({ failedRuns, timeToLand }: StatsDocument): Finding[] {
+const behindFailures = ({ sharesMs }: TimeToLand, { behindPasses, withoutRun }: Waited): number =>
+  sharesMs.waiting - behindPasses - withoutRun;
+
+/** Whether a quarter of the time went to failed local runs, of which one task caused several. */
+export function isSlowedByBisection({ timeToLand: time, failedRuns }: StatsDocument): boolean {
+  if (!time?.waitedMs || time.hosted || (time.checkMs ?? 0) < SLOW_CHECK_MS) return false;
+  return failedRuns.tasks.some(({ count }) => count > 1) &&
+    behindFailures(time, time.waitedMs) >= time.totalMs / 4;
+}
+
+function aboutFailures({ failedRuns, timeToLand, advisesProbes }: StatsDocument): Finding[] {
   const { count, tasks, checks, medianMs } = failedRuns;
   if (count === 0) return [];
   const taskNotes = tasks.slice(0, MAX_NAMED).map((task) => {
@@ -100,6 +110,11 @@ function aboutFailures({ failedRuns, timeToLand }: StatsDocument): Finding[] {
   const checkMs = timeToLand?.checkMs ?? 0;
   if (checkMs >= SLOW_CHECK_MS && medianMs! >= 0.8 * checkMs) {
     notes.push("Failing took as long as passing. Let the check stop at its first failure.");
+  }
+  if (advisesProbes) {
+    notes.push(
+      "Each step of bisection ran a whole check. If the test runner accepts files, pass it $AGENTQ_FAILED in agentq.json, so that only the failed ones run.",
+    );
   }
   return [{ fact: `${counted(count, "run")} failed.`, notes }];
 }
@@ -150,13 +165,13 @@ function aboutPace({ timeToLand: time }: StatsDocument): Finding[] {
 
 /** Higher limits shorten only the wait behind runs that pass. */
 function aboutWaits(time: TimeToLand): Finding[] {
-  const { waitedMs, sharesMs, totalMs, tasks } = time;
+  const { waitedMs, totalMs, tasks } = time;
   if (waitedMs === undefined) return [];
   const { behindPasses, withoutRun } = waitedMs;
   const parts = [
     { ms: behindPasses, when: "behind the passing checks of other tasks", notes: [limitsOf(time)] },
     {
-      ms: sharesMs.waiting - behindPasses - withoutRun,
+      ms: behindFailures(time, waitedMs),
       when: "behind failed or extra runs",
       notes: [],
     },

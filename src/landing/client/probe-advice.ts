@@ -1,0 +1,28 @@
+/** Decides whether `stats` and `report` advise `$AGENTQ_FAILED`. */
+import { isAgentqError } from "../../errors.ts";
+import type { Context } from "../call/context.ts";
+import type { LandingSession } from "../call/session.ts";
+import { isSlowedByBisection } from "../reports/costs/summary.ts";
+import type { StatsDocument } from "../schemas.ts";
+
+/** Reads the branch's settings only if the figures call for the advice. */
+export async function wouldProbesHelp(
+  context: Context,
+  { origin, snapshot: { tip } }: LandingSession,
+  stats: StatsDocument,
+): Promise<boolean> {
+  if (tip === null || !isSlowedByBisection(stats)) return false;
+  const { readingTrees } = await import("../call/read-trees.ts");
+  const { readBranchConfig } = await import("../checks/branch-config.ts");
+  try {
+    return await readingTrees(context, origin, [tip], (objects, [tree]) => {
+      const { verify, parallel, batch } = readBranchConfig(objects, tree!);
+      return parallel > 1 && batch > 1 && verify.length > 0 &&
+        !verify.some((command) => /\bAGENTQ_FAILED\b/.test(command));
+    }) ?? false;
+  } catch (error) {
+    // The figures are right without the advice.
+    if (!isAgentqError(error) || context.signal.aborted) throw error;
+    return false;
+  }
+}
