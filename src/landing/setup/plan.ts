@@ -12,7 +12,7 @@ import { findPackages, type FoundPackage } from "./ecosystems/find-packages.ts";
 import { type CheckKind, type Kind, kindsOfTask } from "./kinds.ts";
 import { notReached, unusedScripts } from "./left-out.ts";
 import { isSkippable, narrowed } from "./probes/commands.ts";
-import { unlessProbing } from "./probes/spelling.ts";
+import { canGuard, unlessProbing } from "./probes/spelling.ts";
 import { joinPath, pathWithin, type Project } from "./project.ts";
 import { identityOf, reach } from "./reach.ts";
 import { readCommands } from "./shell.ts";
@@ -223,16 +223,17 @@ function withProbes(project: Project, checked: readonly Checked[]): readonly Che
     commands.map((command) => ({ index, command, run: narrowed(project, found.folder, command) }))
   ).find(({ run }) => run !== null);
   if (suite === undefined) return checked;
-  return checked.map(({ found, commands }, index) => ({
-    found,
-    commands: index > suite.index
-      ? commands
-      : commands.map((command) =>
-        command === suite.command
-          ? { ...command, run: suite.run! }
-          : { ...command, skipsProbes: isSkippable(project, found.folder, command) }
-      ),
-  }));
+  return checked.map((one, index) => {
+    if (index > suite.index) return one;
+    const { found, commands } = one;
+    const suiteAt = index === suite.index ? commands.indexOf(suite.command) : Infinity;
+    const steps = commands.map((command, at): Step => {
+      if (at === suiteAt) return { ...command, run: suite.run! };
+      const isUnneeded = at > suiteAt || isSkippable(project, found.folder, command);
+      return { ...command, skipsProbes: isUnneeded && canGuard(command.run) };
+    });
+    return { found, commands: steps };
+  });
 }
 
 function detectedCheck(checked: Checked, withInstall: boolean): DetectedCheck {

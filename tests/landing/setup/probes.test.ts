@@ -62,6 +62,7 @@ test("Jest, Vitest and pytest get the failed files, and only builds run beside t
       `npm run build && ${skip("npm run lint && npm run typecheck")} && npm test -- ${F}`],
     [node({ ...TOOLS, typecheck: "tsc" }, ci("npm run typecheck", "npm test")), `npm run typecheck && npm test -- ${F}`],
     [node({ ...TOOLS, lint: "prisma generate && eslint ." }, ci("npm run lint", "npm test")), `npm run lint && npm test -- ${F}`],
+    [node({ test: "jest", "test:docs": "node docs.js" }, ci("npm test", "npm run test:docs")), `npm test -- ${F} && ${skip("npm run test:docs")}`],
     [python(), `${PYTEST} ${F}`],
     [python('[tool.pytest.ini_options]\naddopts = "--cov tests"'), `${PYTEST} ${F}`],
     [{ ...python(), ...ci("pytest -m 'not slow'") }, `${PYTEST} -m 'not slow' ${F}`],

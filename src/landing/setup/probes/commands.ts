@@ -28,7 +28,7 @@ export function narrowed(project: Project, folder: string, { run }: Command): st
 
 /** Whether the tests of another command can do without this one. */
 export function isSkippable(project: Project, folder: string, { run, kinds }: Command): boolean {
-  return kinds.length > 0 && !kinds.includes("build") && !/[;\n]/.test(run) &&
+  return kinds.length > 0 && !kinds.includes("build") &&
     leavesOf(project, run, folder).every((one) => onlyChecks(project, one));
 }
 
