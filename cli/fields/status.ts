@@ -60,6 +60,8 @@ export const STATUS: Descriptions = {
     "Set if the newest result or lock entry is weave's, whose landers ignore agentq's controls.",
   runs: "The runs of checks that are in progress.",
   ...within("runs", RUN),
+  "runs.probe":
+    "True for a probe on this machine, which runs only the test files that have failed.",
   "runs.startedAt": "When it started, in milliseconds since 1970.",
   "runs.expiresAt":
     "The run is probably gone after this time. Null for a run on this machine, known to be alive.",

@@ -176,12 +176,14 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
     lines.push(`lander: ${lock!.holder} (last seen ${formatDuration(now - lock!.at)} ago)`);
   }
   for (const run of liveRuns(status, now)) {
-    const { first, last, control, machine, startedAt, expiresAt } = run;
+    const { first, last, control, probe, machine, startedAt, expiresAt } = run;
     const slow = asSlowRun(status, run, now);
     lines.push(
-      `checking: ${describeSubject(status, first, last, control)} on ${machine}${
-        expiresAt === null ? " (this machine)" : ""
-      } for ${formatDuration(now - startedAt)}`,
+      `${probe ? "probing the failed tests" : "checking"}: ${
+        describeSubject(status, first, last, control)
+      } on ${machine}${expiresAt === null ? " (this machine)" : ""} for ${
+        formatDuration(now - startedAt)
+      }`,
       ...slow ? slowRunLines(slow).map((line) => `  ${line}`) : [],
     );
   }

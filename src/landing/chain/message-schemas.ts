@@ -213,6 +213,8 @@ export const resultSchema = z.looseObject({
     runs: z.optional(count),
     /** The newest finished runs that ended with this ticket and did not decide it, for the timeline. */
     otherRuns: z.optional(z.array(pastRunSchema)),
+    /** The probes that ended with it, as far as the publisher knew them. */
+    probes: z.optional(z.array(pastRunSchema)),
     /** Commands that failed and then passed within `retries`. */
     flaky: optionalTexts,
     /** The tests that their output named. */

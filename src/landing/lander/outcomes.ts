@@ -13,7 +13,7 @@ import { type Fact, hasFailed, hasPassed, HOST, isRunning, lacksProgram } from "
 import { assertChecked, decidingRuns, type Passed, type Place } from "../train/train.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { landedBefore } from "./landed-before.ts";
-import { pastRuns } from "./records/past-runs.ts";
+import { pastProbes, pastRuns } from "./records/past-runs.ts";
 import { skipped } from "./rejected.ts";
 import type { Evaluated, Verdict } from "./result.ts";
 import { openTools, type Session } from "./session.ts";
@@ -122,6 +122,7 @@ export async function outcomesOf(
       verdict: await finalVerdictOf(place),
       ...(fact && { run: runInfo(place, fact, work!.train.facts, config) }),
       otherRuns: pastRuns(numberOf(place.ticket), facts, config, fact),
+      probes: pastProbes(numberOf(place.ticket), work!.probes),
       ...(place.state === "passed" && { skipped: place.car.skipped }),
     };
   }));

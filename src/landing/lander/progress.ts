@@ -59,6 +59,7 @@ const activities = (verb: string, noun: string): Readonly<Record<RunKind, string
   "warm retry": `${verb} again`,
   "fresh retry": `${verb} again, without caches`,
   "screening": `${verb} it alone first, because the queue is crowded`,
+  "probe": "probing the failed tests",
   "control": `a required check failed; running it without the ${noun}`,
   "tip control": "a required check failed; running it on the branch alone",
 });

@@ -62,6 +62,7 @@ export interface Evaluated {
   readonly startedAt: number;
   readonly run?: RunInfo;
   readonly otherRuns?: readonly PastRun[];
+  readonly probes?: readonly PastRun[];
   /** The required checks that did not apply to it. */
   readonly skipped?: readonly string[];
 }
@@ -135,6 +136,7 @@ export function resultMessage(facts: ResultFacts): Result {
       ...(verdict.kind === "refused" && verdict.broken && { broken: verdict.broken }),
       ...(run && { run: { ...run.run }, runs: run.runs }),
       ...(facts.otherRuns && listsRuns && { otherRuns: [...facts.otherRuns] }),
+      ...(facts.probes?.length && { probes: [...facts.probes] }),
       ...(run?.flakyTests?.length && { flakyTests: boundedList(run.flakyTests) }),
       ...(run?.flaky.length && { flaky: boundedList(run.flaky) }),
       ...(run?.unfit?.length && { unfit: boundedList(run.unfit) }),

@@ -76,8 +76,8 @@ export function timeLeft(
   now: number,
 ): number {
   const live = liveRuns(status, now);
-  const own = live.filter(({ first, last, control }) =>
-    !control && first <= ticket && ticket <= last
+  const own = live.filter(({ first, last, control, probe }) =>
+    !control && !probe && first <= ticket && ticket <= last
   );
   const elapsed = Math.max(
     0,

@@ -72,6 +72,7 @@ export const statusDocument = z.object({
     first: count,
     last: count,
     control: z.boolean(),
+    probe: z.optional(z.boolean()),
     machine: z.string(),
     startedAt: z.number(),
     expiresAt: z.nullable(z.number()),

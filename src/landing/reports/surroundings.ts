@@ -80,8 +80,16 @@ export async function localRuns(state: string, queue: Queue): Promise<RunInProgr
   const { openRunStore } = await import("../runs/run-store.ts");
   const runs = openRunStore(state, queueKey(queue.origin.url, queue.names.lock))?.list();
   return (runs ?? []).filter(({ outcome }) => outcome === null).map((run) => {
-    const { subject: { first, last, control }, machine, startedAt } = run;
-    return { first, last, control, machine, startedAt, expiresAt: null };
+    const { subject: { first, last, control, tests }, machine, startedAt } = run;
+    return {
+      first,
+      last,
+      control,
+      ...(tests && { probe: true }),
+      machine,
+      startedAt,
+      expiresAt: null,
+    };
   });
 }
 

@@ -39,8 +39,8 @@ export interface Row extends TicketFacts {
     readonly machine: string;
     readonly endedAt?: number | undefined;
   } | null;
-  /** Failed batches, retries and control runs that ended with this ticket. */
-  readonly otherRuns?: readonly PastRun[] | undefined;
+  /** Failed batches, retries and control runs that ended with this ticket, and its probes. */
+  readonly otherRuns?: readonly (PastRun & { isProbe?: boolean })[] | undefined;
 }
 
 /** @param task gives the row its state, if this ticket decides that task */
@@ -74,9 +74,10 @@ export function rowOfFinished(
       details.slice(-MAX_REPORT / 2),
     ].join("\n"),
     run: agentq?.run ?? null,
-    otherRuns: agentq?.otherRuns?.filter((run) =>
-      validTime(run.startedAt) && validTime(run.endedAt)
-    ),
+    otherRuns: [
+      ...agentq?.otherRuns ?? [],
+      ...(agentq?.probes ?? []).map((probe) => ({ ...probe, isProbe: true })),
+    ].filter((run) => validTime(run.startedAt) && validTime(run.endedAt)),
   };
 }
 
@@ -216,8 +217,8 @@ interface DrawnRun {
 /** The runs that decided nothing by themselves, with the tickets that they covered. */
 function otherRunsOf(rows: readonly Row[]): (DrawnRun & { first: number; last: number })[] {
   return rows.flatMap(({ ticket: last, otherRuns = [] }) =>
-    otherRuns.map(({ machine, first, control, passed, startedAt: from, endedAt: to }) => {
-      const name = `${range(first, last)}${control ? " left out" : ""}, ${
+    otherRuns.map(({ machine, first, control, isProbe, passed, startedAt: from, endedAt: to }) => {
+      const name = `${range(first, last)}${control ? " left out" : ""}, ${isProbe ? "probe " : ""}${
         passed ? "passed" : "failed"
       }`;
       return { machine, from, to, state: "search" as const, name, first, last };

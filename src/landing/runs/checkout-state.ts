@@ -27,7 +27,7 @@ const stampSchema = z.object({ key: z.string(), outputs: z.array(z.string()) });
 
 export const setupStampPath = (gitDir: string): string => join(gitDir, "agentq-setup");
 
-const trackedIn = ({ gitDir, tree }: FilledCheckout) =>
+export const trackedIn = ({ gitDir, tree }: FilledCheckout) =>
   readSparseIndex(join(gitDir, "index"), formatOf(tree)).entries;
 
 /** Lists untracked files, ignored or not. A cache, an empty folder or a nested repository is not entered. */

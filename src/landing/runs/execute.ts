@@ -1,16 +1,15 @@
 /**
  * Executes the checks of one run in a prepared checkout. Detached runs, tied runs and `Workspace.verify`
- * all come here. A job is plain JSON, so that it can be sent to another process.
+ * all come here.
  */
 import { commandName } from "../../advice/command.ts";
 import { isAgentqError } from "../../errors.ts";
 import type { KeepRule } from "../../git/checkout/clean.ts";
-import type { Oid } from "../../git/types.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { type CommandResult, GRACE_MS, runCommand } from "../../platform/process/process.ts";
 import { cacheRule } from "../checks/cache.ts";
 import { namesTicket } from "../checks/check-list.ts";
-import { copyLocalFiles, type LocalFile, removeLocalFiles } from "../checks/local-files.ts";
+import { copyLocalFiles, removeLocalFiles } from "../checks/local-files.ts";
 import {
   assertRoom,
   diskNotes,
@@ -22,13 +21,13 @@ import {
 import { assertSandboxWorks, unstartableSandbox } from "../checks/sandbox.ts";
 import { detachCheckRepository, resetCheckout } from "../checks/check-repository.ts";
 import { redactorFor } from "../secrets/redactor.ts";
-import type { HistoryDownload } from "../storage/full-history.ts";
-import { assertIntact, type RepositoryStamp } from "../storage/own-damage.ts";
+import { assertIntact } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
 import { failedTests, failureDigest } from "./failure-names.ts";
 import { leaveCheckout } from "./handover.ts";
+import { environmentOf, type Job, testsInCheckout } from "./job.ts";
 import { caveatsFor } from "./labels.ts";
 import { openLog } from "./logs.ts";
 import { saveNewChecks } from "./new-checks.ts";
@@ -39,40 +38,7 @@ import { recordStep, type StepRecorder } from "./step-results.ts";
 import type { StepResult } from "./step-schema.ts";
 import type { Check, RunInterrupted, RunLeft, RunVerdict } from "./types.ts";
 
-export interface Job {
-  readonly checks: readonly Check[];
-  readonly retries: number;
-  /** The checkout, and the commit and tree that it holds. */
-  readonly path: string;
-  readonly commit: Oid;
-  readonly tree: Oid;
-  /** The worktree's directory in the lander's repository. */
-  readonly gitDir: string;
-  readonly repository: RepositoryStamp;
-  /** Changes to the environment. Null removes a variable. */
-  readonly env: Readonly<Record<string, string | null>>;
-  /** The variables of `env` that move a shared build folder into the checkout. */
-  readonly buildFolders?: readonly string[];
-  /** Removed from the log and the report. A job must therefore never be stored. */
-  readonly secrets: readonly string[];
-  readonly localFiles?: readonly LocalFile[];
-  /** How the checkout differs from a user's. The report of a failure repeats this. */
-  readonly caveats: readonly string[];
-  /** The checkout holds caches of an earlier run. */
-  readonly usedCache?: boolean;
-  /** Those caches are from another clone, or a check was stopped while it may have been writing to them. */
-  readonly hasDoubtfulCaches?: boolean;
-  /** See `RunRequest`. */
-  readonly stopTimeout?: number;
-  /** The checks passed in `agentq try`, so only those that name the ticket need to run. */
-  readonly wasTried?: boolean;
-  /** The warning of that pass. */
-  readonly triedWarning?: string | undefined;
-  /** The checks after a failed one run too. The verdict and its report are those of the first failure. */
-  readonly keepsGoing?: boolean | undefined;
-  /** History to fetch before the checks start. */
-  readonly download?: HistoryDownload | undefined;
-}
+export type { Job };
 
 export interface ExecuteOptions {
   readonly signal: AbortSignal;
@@ -136,6 +102,7 @@ export async function execute(
   let stoppedAt = Infinity;
   const noteStop = () => stoppedAt = systemClock.monotonic();
 
+  let tests: string[] = [];
   const checkout = watchRemoval(job.path);
 
   /** A check that finds no files can exit with any code, even 0. */
@@ -147,7 +114,7 @@ export async function execute(
     assertNotRemoved();
     const result = await runCommand(check.command, {
       cwd: job.path,
-      env: environmentOf(job, check),
+      env: environmentOf(job, check, tests),
       timeoutMs: check.timeoutMs,
       signal,
       wrapper: check.sandbox,
@@ -198,6 +165,10 @@ export async function execute(
     return null;
   }
 
+  function notePass(check: Check): void {
+    if (!job.tests) options.onPass?.(check);
+  }
+
   async function runSetup(check: Check): Promise<Failure | null> {
     copyLocalFiles(job.path, job.localFiles);
     const pending = beginSetup(job, check);
@@ -238,7 +209,7 @@ export async function execute(
       if (keeps !== null) await reset(keeps);
       copyLocalFiles(job.path, job.localFiles);
       const failure = await runStep(check);
-      if (failure === null) options.onPass?.(check);
+      if (failure === null) notePass(check);
       else if (job.keepsGoing) assertNotInterrupted(failure);
       else return failure;
       firstFailure ??= failure;
@@ -294,8 +265,14 @@ export async function execute(
     const flaky = new Set<string>();
     const caches = cacheRule(job.checks[0]?.cache);
     let checks = job.checks.filter(({ command }) => !job.wasTried || namesTicket(command));
+    tests = testsInCheckout(job);
+    if (job.tests) {
+      say(`probing ${tests.join(" ") || "nothing: this commit lacks the failed test files"}`);
+    }
+    // With an empty list, the checks would run every test.
+    if (job.tests && tests.length === 0) checks = [];
     for (let retries = 0;;) {
-      const reused = checks.length < job.checks.length;
+      const reused = !job.tests && checks.length < job.checks.length;
       const failure = await runAll(checks);
       assertIntact(job.repository);
       const last = failure?.step ?? job.checks.at(-1);
@@ -315,7 +292,7 @@ export async function execute(
       if (failure === null) {
         if (reused) {
           log?.write(`${REUSED}\n`);
-          job.checks.forEach((check) => options.onPass?.(check));
+          job.checks.forEach(notePass);
         }
         const report = excerpt.report(reused ? [REUSED] : []);
         return { ...verdict, failed: null, flaky: [...flaky], report, reused };
@@ -368,7 +345,10 @@ export async function execute(
     if (options.log && steps.size > 0) saveNewChecks(options.log, steps);
     const timedOut = verdict.failed?.timedOut ||
       verdict.steps?.some(({ outcome }) => outcome === "timeout");
-    if (!timedOut) writeCacheState(job.gitDir, "sound");
+    // Only a whole run removes the doubt about caches.
+    if (!timedOut) {
+      writeCacheState(job.gitDir, job.tests && hasDoubtfulCaches ? "stopped" : "sound");
+    }
     return verdict;
   } catch (error) {
     if (signal.aborted) writeCacheState(job.gitDir, cachesAfterStop());
@@ -399,14 +379,4 @@ function interruptionOf({ repository }: Job, error: unknown): string | null {
   }
   if (isFull(error)) return "the lander's disk is full";
   return error instanceof Interruption ? error.message : null;
-}
-
-function environmentOf({ env }: Job, { ticket }: Check): Record<string, string | undefined> {
-  return {
-    ...Object.fromEntries(Object.entries(env).map(([name, value]) => [name, value ?? undefined])),
-    AGENTQ_TICKET: String(ticket.number),
-    AGENTQ_CANDIDATE: ticket.candidate,
-    WEAVE_QUEUE_TICKET: String(ticket.number),
-    WEAVE_QUEUE_CANDIDATE: ticket.candidate,
-  };
 }

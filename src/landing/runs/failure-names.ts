@@ -14,22 +14,31 @@ const NAMED: readonly RegExp[] = [
   /^--- FAIL: (\S+)/,
   // The files and packages of Jest, Vitest, pytest and Go
   /^FAIL(?:ED)?\s+(\S*\w[./]\w\S*)/,
+  // The same after the name of a Jest or Vitest project
+  /^FAIL\s+[\w|@/-]+\s+(\S+\.(?:test|spec)\.\w+)(?:\s|$)/,
+  // A file or fixture that pytest could not load
+  /^ERROR (\S+\.py)(?:::|\s|$)/,
+  // The files of RSpec and Node
+  /^(?:rspec|test at) (\S+\.\w+):\d/,
   // unittest
   /^(?:FAIL|ERROR): (\w+ \([\w.]+\))/,
   // Cargo and Deno
   /^(.+) \.\.\. FAILED\b/,
   // CTest
   /^\d+ - (.+) \(Failed\)$/,
-  // Compilers and type checkers
-  /^([^\s:(]+\.\w+)[:(][\d:,)]+ (?:- )?(?:fatal )?error\b/,
 ];
+/** The files of compilers and type checkers. */
+const COMPILED = /^([^\s:(]+\.\w+)[:(][\d:,)]+ (?:- )?(?:fatal )?error\b/;
 const DURATION = / [([]?[\d.]+ ?m?s[)\]]?$/;
 
 /** The failed tests and files in these lines, sorted, and without the times and positions that vary between runs. */
-export function failureNames(lines: readonly string[]): string[] {
+export const failureNames = (lines: readonly string[]): string[] =>
+  namesIn(lines, [...NAMED, COMPILED]);
+
+function namesIn(lines: readonly string[], patterns: readonly RegExp[]): string[] {
   const names = lines.flatMap((line) => {
     const text = line.trim().replace(DURATION, "");
-    return NAMED.flatMap((pattern) => pattern.exec(text)?.[1] ?? []);
+    return patterns.flatMap((pattern) => pattern.exec(text)?.[1] ?? []);
   });
   return [...new Set(names)].sort();
 }
@@ -41,9 +50,21 @@ export const firstFailure = (log: string): string | undefined =>
 const MAX_TESTS = 10;
 const MAX_NAME = 200;
 
-/** As many of {@link failureNames} as a verdict keeps. */
-export const failedTests = (lines: readonly string[]): string[] =>
-  failureNames(lines).slice(0, MAX_TESTS).map((name) => name.slice(0, MAX_NAME).toWellFormed());
+/**
+ * The file that the name of a failed test begins with. The name comes from a log and goes to a shell, so only a plain
+ * relative path counts: one that is not split or expanded, and is no option.
+ */
+export const testFileOf = (name: string): string | undefined =>
+  /^(?:\.\/)?(\w[\w./@-]*\.\w+)(?:::|$)/.exec(name)?.[1];
+
+/** As many failed tests as a verdict keeps. One name for each file comes first, because probes need the files. */
+export function failedTests(lines: readonly string[]): string[] {
+  const names = namesIn(lines, NAMED);
+  const byFile = new Map(names.toReversed().map((name) => [testFileOf(name), name]));
+  byFile.delete(undefined);
+  return [...new Set([...[...byFile.values()].sort(), ...names])].slice(0, MAX_TESTS).sort()
+    .map((name) => name.slice(0, MAX_NAME).toWellFormed());
+}
 
 /** A hash of {@link failureNames}, or undefined if there are none. */
 export function failureDigest(lines: readonly string[]): string | undefined {

@@ -25,7 +25,7 @@ import { urgentClaims } from "./urgent-claims.ts";
 
 export type CheckoutRequest =
   & Omit<RunRequest, "subject">
-  & Pick<Job, "commit" | "wasTried" | "keepsGoing">;
+  & Pick<Job, "commit" | "wasTried" | "keepsGoing" | "tests">;
 
 export interface PreparedRun {
   readonly job: Job;
@@ -276,8 +276,9 @@ export function createRunner(options: RunnerOptions): LocalRunner {
       else nameHolder(reservation.files.slotLock, holder);
       let run: PreparedRun;
       try {
-        const wasTried = !subject.control && !request.fresh && tried()?.covers(request) === true;
-        run = await options.prepare({ ...request, commit, wasTried }, signal);
+        const { control, tests } = subject;
+        const wasTried = !control && !tests && !request.fresh && tried()?.covers(request) === true;
+        run = await options.prepare({ ...request, commit, wasTried, tests }, signal);
         if (wasTried) {
           run = { ...run, job: { ...run.job, triedWarning: tried()?.warningOf(request) } };
         }

@@ -56,7 +56,7 @@ export async function supervise(
   const forgotten = new AbortController();
   const watch = setInterval(() => fs.existsSync(files.record) || forgotten.abort(), WATCH_MS);
   try {
-    const leftovers = files.unfinished ? watchLeftovers(files.unfinished) : null;
+    const leftovers = files.unfinished && !job.tests ? watchLeftovers(files.unfinished) : null;
     const caveats = [...job.caveats, ...leftovers?.caveats ?? []];
     const outcome = await settle({ ...job, caveats }, {
       ...options,

@@ -31,6 +31,8 @@ export interface RunSubject {
   readonly retry?: boolean;
   /** The ticket was merged onto the tip without those ahead of it. See train/screening.ts. */
   readonly alone?: boolean;
+  /** The test files of a probe, which runs no others. See train/probes.ts. */
+  readonly tests?: readonly string[];
   /** The commit that the first ticket was merged onto. */
   readonly base?: Oid | null;
   /** A pass also counts for the tickets ahead, from this number on. See train/coverage.ts. */
@@ -85,7 +87,7 @@ export interface RunVerdict {
   readonly usedCache?: boolean;
   /** The same for failures that name the same tests and files. See failure-names.ts. */
   readonly failureDigest?: string;
-  /** The first few of those names, from the redacted output. */
+  /** Some of the tests among those names, from the redacted output. */
   readonly failedTests?: readonly string[];
   /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */
   readonly reused?: boolean;

@@ -20,8 +20,18 @@ import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
 import { buildCar, type Car, type Span, withHostedCheck } from "./cars.ts";
 import { HOST } from "./facts.ts";
 import { type CheckHistory, historyOf } from "./past-results.ts";
+import { passMsOf } from "./outlived.ts";
+import { nextProbe } from "./probes.ts";
+import { recentAt } from "./recent.ts";
 import { screeningSpan } from "./screening.ts";
-import { assembleTrain, isOpen, type LeftOut, type Train, type TrainSource } from "./train.ts";
+import {
+  assembleTrain,
+  isOpen,
+  type LeftOut,
+  type Train,
+  type TrainSource,
+  waitingCars,
+} from "./train.ts";
 import type { Check } from "../checks/types.ts";
 import { nameOfTicket } from "../chain/task-names.ts";
 
@@ -169,7 +179,12 @@ export function createAssembler(
     // The train does not depend on this merge, so its error stops nothing.
     const screening = await screeningIn(train).catch(() => void throwIfAborted(signal));
     cache.end();
-    return { ...train, screening };
+    const { facts, probes = [], usesLengths } = request;
+    const passMs = passMsOf(recentAt(snapshot.done?.message).runMs, facts);
+    const probe = usesLengths
+      ? nextProbe(train, { cars: waitingCars(train), facts, probes, passMs })
+      : undefined;
+    return { ...train, screening, probe };
   }
 
   return { assemble, treeOf };

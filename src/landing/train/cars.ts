@@ -111,7 +111,7 @@ export const asRetry = (span: Span): Span => ({
 });
 
 /** A check may need what the required checks before it have built. */
-function checksBefore({ id }: Check, { checks }: Car): Check[] {
+export function checksBefore({ id }: Check, { checks }: Car): Check[] {
   const index = checks.findIndex((check) => check.id === id);
   return checks.filter(({ by }, at) => at < index && by === "branch");
 }

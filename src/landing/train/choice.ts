@@ -40,7 +40,7 @@ export interface Choice {
 }
 
 export const failedCheck = ({ car, findings, guess }: Open): Check | undefined =>
-  findings[0]?.check ?? car.checks.find(({ id }) => id === guess?.failure.verdict!.failed!.check);
+  findings[0]?.check ?? car.checks.find(({ id }) => id === guess?.check);
 
 /** Only a required check has a control run that would show damaged caches. Any other is retried without them. */
 export function retryOf(place: Open, { keepsCaches }: Chooser): Choice {

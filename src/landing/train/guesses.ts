@@ -3,6 +3,7 @@
  * behind are built and checked without it.
  *
  *     it failed alone on the tip (screening.ts) ──────────────────────▶ set aside
+ *     probes of the failed tests point to it (probes.ts) ─────────────▶ set aside
  *     a run on its base has outlived its failure (outlived.ts) ───────▶ set aside, once the failure is repeated
  *
  * A guess makes no finding. The ticket is still run in its place and judged by blame.ts, so a wrong guess costs only time.
@@ -12,14 +13,17 @@ import type { Car } from "./cars.ts";
 import { batchesBeyond } from "./failed-batches.ts";
 import { type Fact, hasFailed, hasPassed, siteOf } from "./facts.ts";
 import { areOutlived, hasOutlived } from "./outlived.ts";
-import { isControl } from "./run-kind.ts";
+import { pointsToTicket, probedCheck } from "./probes.ts";
+import { isControl, isScreening } from "./run-kind.ts";
 import { failureAlone } from "./screening.ts";
 
 export interface Guess {
   /** The run that points to the ticket. */
   readonly failure: Fact;
-  /** `screened` and `narrowed` set the ticket aside. An `unrepeated` one stays in the train, and wants a second run. */
-  readonly basis: "screened" | "narrowed" | "unrepeated";
+  /** The id of the check that failed. */
+  readonly check: string;
+  /** An `unrepeated` guess leaves the ticket in the train, and wants a second run. The others set it aside. */
+  readonly basis: "screened" | "probed" | "narrowed" | "unrepeated";
 }
 
 export interface Clues {
@@ -33,14 +37,29 @@ export interface Clues {
 
 export function guessFromScreening(car: Car, all: readonly Fact[]): Guess | undefined {
   const failure = failureAlone(car, all);
-  return failure && { failure, basis: "screened" };
+  return failure && { failure, check: failure.verdict!.failed!.check, basis: "screened" };
+}
+
+/** A whole run that ends with the ticket and passes outweighs the probes. */
+export function guessFromProbes(
+  { number }: Car,
+  probes: readonly Fact[],
+  all: readonly Fact[],
+): Guess | undefined {
+  const failure = probes.find((probe) => probe.subject.last === number && pointsToTicket(probe));
+  const isCleared = (fact: Fact): boolean =>
+    fact.subject.last === number && hasPassed(fact) && !isControl(fact) && !isScreening(fact);
+  return failure && !all.some(isCleared)
+    ? { failure, check: probedCheck(failure), basis: "probed" }
+    : undefined;
 }
 
 export function guessFromLengths(car: Car, { own, onBase, all }: Clues): Guess | undefined {
-  const failures = failuresOf(car, own).map(({ failure }) => failure);
-  if (!areOutlived(failures, onBase)) return undefined;
+  const failures = failuresOf(car, own);
+  if (!areOutlived(failures.map(({ failure }) => failure), onBase)) return undefined;
+  const { failure, check } = failures.at(-1)!;
   const basis = isRepeated(car, own, all) ? "narrowed" : "unrepeated";
-  return { failure: failures.at(-1)!, basis };
+  return { failure, check: check.id, basis };
 }
 
 /** Whether a run of the car itself has outlived all its failures. It then returns to the train. */

@@ -9,6 +9,8 @@ export type RunKind =
   | "fresh retry"
   /** One ticket on the tip, without those ahead of it. See screening.ts. */
   | "screening"
+  /** Only the test files that have just failed. See probes.ts. */
+  | "probe"
   /** A failed check on the base of a suspect. See blame.ts. */
   | "control"
   /** A failed check on the tip, before any ticket is suspected. See tip.ts. */
@@ -18,9 +20,12 @@ interface Run {
   readonly subject: RunSubject;
 }
 
+/** The check id of a probe begins with this. Older landers keep the id when they rewrite a lane, but drop new fields. */
+export const PROBE = "probe:";
+
 export function kindOf({ subject }: Run): RunKind {
   if (subject.control) return subject.ofTip ? "tip control" : "control";
-  if (subject.alone) return "screening";
+  if (subject.alone) return subject.checks[0]?.startsWith(PROBE) ? "probe" : "screening";
   if (subject.retry) return "warm retry";
   return subject.fresh ? "fresh retry" : "ordinary";
 }
@@ -32,3 +37,10 @@ export function isControl(run: Run): boolean {
 
 export const isScreening = (run: Run): boolean => kindOf(run) === "screening";
 export const isWarmRetry = (run: Run): boolean => kindOf(run) === "warm retry";
+export const isProbe = (run: Run): boolean => kindOf(run) === "probe";
+
+/** Separates the probes from the runs that are evidence. */
+export const apart = <T extends Run>(runs: readonly T[]): { facts: T[]; probes: T[] } => ({
+  facts: runs.filter((run) => !isProbe(run)),
+  probes: runs.filter(isProbe),
+});

@@ -10,7 +10,7 @@ import type { Check } from "../runs/types.ts";
 import type { Car } from "./cars.ts";
 import { type Fact, hasFailed, isRunning } from "./facts.ts";
 import { assembleTrain, type Train, type TrainSource } from "./train.ts";
-import { isControl, isScreening, kindOf } from "./run-kind.ts";
+import { apart, isControl, isScreening, kindOf } from "./run-kind.ts";
 
 export interface SketchSource
   extends Pick<TrainSource, "tickets" | "facts" | "retries" | "tipHistory" | "usesLengths"> {
@@ -26,7 +26,8 @@ const NO_OBJECTS: ObjectReader = { has: () => false, read: notMerged, stat: notM
 
 /** An urgent ticket is checked alone, so one that has runs is sketched alone too. */
 export async function sketchTrain(source: SketchSource): Promise<Train> {
-  const facts = source.facts.map(withOneCheck).sort((a, b) => b.startedAt - a.startedAt);
+  const { facts: whole, probes } = apart(source.facts);
+  const facts = whole.map(withOneCheck).sort((a, b) => b.startedAt - a.startedAt);
   const isAlone = ({ message: { ticket, agentq } }: TicketEntry) =>
     agentq?.urgent &&
     facts.some((fact) =>
@@ -42,6 +43,7 @@ export async function sketchTrain(source: SketchSource): Promise<Train> {
       ...source,
       tickets,
       facts,
+      probes,
       staged: [],
       examinesTip: facts.some((fact) => kindOf(fact) === "tip control"),
       rejected: new Map(),
@@ -51,6 +53,7 @@ export async function sketchTrain(source: SketchSource): Promise<Train> {
   return {
     places: trains.flatMap(({ places }) => places),
     facts: trains.flatMap(({ facts }) => facts),
+    runningProbe: probes.find(isRunning),
     runningAlone: facts.filter((fact) => isScreening(fact) && isRunning(fact)),
   };
 }

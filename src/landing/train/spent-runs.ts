@@ -2,7 +2,7 @@
 import { hasResult } from "../chain/early.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
 import type { LocalRun } from "../runs/types.ts";
-import { isControl, kindOf } from "./run-kind.ts";
+import { isControl, isProbe, kindOf } from "./run-kind.ts";
 
 export interface SortedRuns {
   readonly kept: readonly LocalRun[];
@@ -43,7 +43,7 @@ export function sortRuns(
       if (!isControl(control) || control.subject.last >= run.subject.last) return false;
       const failsToo = failedCheck(control) === failedCheck(run);
       if (kindOf(control) === "control") return failsToo;
-      const isOver = !waits(control) || later.some(isPass);
+      const isOver = !waits(control) || later.some((one) => isPass(one) && !isProbe(one));
       return isOver && (failsToo || control.subject.fresh && outcome.usedCache);
     });
   }

@@ -82,6 +82,9 @@ export function stageOf(
   );
   if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn, "turn");
   if (place?.state === "suspect") return is("suspect", suspectWaitsFor(place, own));
+  if (train.runningProbe && !own[0]) {
+    return is("waiting", `a probe of the failed tests on ${train.runningProbe.machine}`, "turn");
+  }
   const isNarrowing = train.doubt?.controls.length === 0 && running.length > 0;
   if (train.doubt && !isNarrowing && own.every(({ subject }) => subject.control)) {
     const run = train.doubt.controls.find(({ verdict }) => verdict === null);
@@ -104,6 +107,7 @@ export function stageOf(
 function suspectWaitsFor({ isRetryDue, guess }: Open, running: readonly Fact[]): string {
   const run = running.find(({ subject }) => !subject.control) ?? running[0];
   if (run) return `${run.subject.control ? "a run without it" : "a retry"} on ${run.machine}`;
+  if (guess?.basis === "probed") return "a whole run, after a probe has pointed to it";
   if (guess?.basis === "narrowed") return "a pass without it";
   return isRetryDue || guess ? "a retry" : "a run that explains the failure";
 }

@@ -45,7 +45,8 @@ function failureOf(train: Train, ticket: number): Suspicion | null {
       !excused.includes(fact.machine)
     );
   if (place?.state === "suspect") {
-    const { guess, isRepeated } = place;
+    const { guess } = place;
+    const isRepeated = place.isRepeated || guess?.basis === "probed";
     const run = guess?.failure ?? failureEndingAt(ticket);
     const isNarrowed = isRepeated === true && guess?.basis !== "screened";
     return run ? { run, first: ticket, isRepeated, isNarrowed } : null;

@@ -186,6 +186,7 @@ export function createPreparer(
         ...{ checks, retries, path, commit, tree, gitDir, caveats, usedCache, wasTried },
         stopTimeout,
         keepsGoing: request.keepsGoing,
+        tests: request.tests,
         download,
         buildFolders: Object.keys(buildFolders),
         hasDoubtfulCaches: usedCache && cacheState === "stopped" ||

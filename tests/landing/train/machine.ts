@@ -51,6 +51,7 @@ export const ownCheck = (ticket) => ticket.message.verify_cmd;
  * @param options.fails receives the files and the subject of a run, and makes the required check fail by returning true
  * @param options.names receives the same, and returns the tests that a failed run names
  * @param options.lasts receives the same, and may return how long this run takes
+ * @param options.command the command of the required check, and `options.probeFails` is like `fails` for its probes
  * @param options.onRun receives every finished run
  */
 export function createMachine(name, world, objects, settings, options = {}) {
@@ -74,7 +75,10 @@ export function createMachine(name, world, objects, settings, options = {}) {
   function exitOf(check, subject) {
     const files = objects.files(subject.commit);
     if (options.fault === "missing") return 127;
-    if (check.id !== REQUIRED) return files.includes(`ownbad-${check.id}`) ? 1 : 0;
+    if (subject.tests && options.probeFails) return Number(options.probeFails(files, subject));
+    if (check.id !== REQUIRED && !subject.tests) {
+      return files.includes(`ownbad-${check.id}`) ? 1 : 0;
+    }
     if (
       ["stray", "cache"].includes(options.fault) || world.random() < (options.flaky ?? 0) ||
       options.fails?.(files, subject)
@@ -104,6 +108,9 @@ export function createMachine(name, world, objects, settings, options = {}) {
         failed,
         failureDigest: failed && options.names?.(objects.files(subject.commit), subject).join() ||
           undefined,
+        failedTests: failed && options.command
+          ? options.names?.(objects.files(subject.commit), subject)
+          : undefined,
         usedCache: options.fault === "cache" || Boolean(options.hasCaches) && !fresh,
         flaky: attempt > 0 && !failed ? [REQUIRED] : [],
         verify: { cmd: REQUIRED, exit: failed?.exit ?? 0, ms: options.runMs ?? RUN_MS },
@@ -115,7 +122,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
   const checksOf = (ticket) =>
     [!config.hosted && !isDocs(ticket) && REQUIRED, ownCheck(ticket)].filter(Boolean).map((id) => ({
       id,
-      command: id,
+      command: id === REQUIRED && options.command || id,
       timeoutMs: 60_000,
       sandbox: [],
       by: id === REQUIRED ? "branch" : "ticket",

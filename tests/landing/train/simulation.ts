@@ -75,13 +75,16 @@ function withEarlyTakeovers(plan) {
 /** A bad ticket fails long before a check ends, so the lengths of runs guide the schedule. */
 function withQuickFailures(plan) {
   const settings = { requires: "0.9", stopsOldLanders: true, hosted: null, parallel: 4, batch: 8 };
-  const lasts = (files) => failsRequired(files) ? 200 : 10_000;
+  const lasts = (files, { tests }) => tests || failsRequired(files) ? 200 : 10_000;
+  // Half of the fleets can probe.
+  const command = plan.settings.method === "merge" ? "test $AGENTQ_FAILED" : undefined;
   return {
     ...plan,
     settings: { ...plan.settings, ...settings },
     oldLander: false,
     patience: 5,
     lasts,
+    command,
   };
 }
 
@@ -150,7 +153,13 @@ async function live(plan, fleet, seen) {
     actors.push({ who, machine, end: killed.resolve, done: Promise.race([lived, killed.promise]) });
   };
   const machine = (name, fault = null) =>
-    fleet.machine(name, { fault, flaky: plan.flaky, lasts: plan.lasts, names: () => ["one test"] });
+    fleet.machine(name, {
+      fault,
+      flaky: plan.flaky,
+      lasts: plan.lasts,
+      command: plan.command,
+      names: () => ["t/a.js"],
+    });
   // Many short sleeps: the world may let one long sleep end before anything else has happened.
   const later = async (who) => {
     for (let naps = world.random() * 30; naps > 0; naps--) await world.clock(who).sleep(200);

@@ -31,6 +31,11 @@ export function pastRuns(
     });
 }
 
+/** Probes have a list of their own, so that no version counts them as runs. */
+export function pastProbes(ticket: number, probes: readonly Fact[] = []): PastRun[] {
+  return pastRuns(ticket, probes, {}).map(({ tasks: _, ...probe }) => probe);
+}
+
 /** Adds their runs to the tickets that end outside a train, such as a withdrawn one. No result depends on that. */
 export async function withPastRuns(
   { tools, options: { signal } }: Session,
@@ -42,10 +47,16 @@ export async function withPastRuns(
   if (tools === null || !line.some(lacksRuns)) return line;
   const { board, workspace } = tools;
   try {
-    const { facts } = await board.read(snapshot, workspace.runner.list(), true, signal);
+    const { facts, probes } = await board.read(snapshot, workspace.runner.list(), true, signal);
     const config = facts.length > 0 ? await workspace.config(snapshot.tip, signal) : {};
     return line.map((one) =>
-      lacksRuns(one) ? { ...one, otherRuns: pastRuns(numberOf(one.ticket), facts, config) } : one
+      lacksRuns(one)
+        ? {
+          ...one,
+          otherRuns: pastRuns(numberOf(one.ticket), facts, config),
+          probes: pastProbes(numberOf(one.ticket), probes),
+        }
+        : one
     );
   } catch (error) {
     if (signal.aborted || !isAgentqError(error)) throw error;

@@ -1,0 +1,72 @@
+/** What one run has to do, and what its checks get to know. A job is plain JSON, so that it can be sent to another process. */
+import type { Oid } from "../../git/types.ts";
+import type { LocalFile } from "../checks/local-files.ts";
+import type { HistoryDownload } from "../storage/full-history.ts";
+import type { RepositoryStamp } from "../storage/own-damage.ts";
+import { trackedIn } from "./checkout-state.ts";
+import { testFileOf } from "./failure-names.ts";
+import type { Step } from "./step.ts";
+import type { Check } from "./types.ts";
+
+export interface Job {
+  readonly checks: readonly Check[];
+  readonly retries: number;
+  /** The checkout, and the commit and tree that it holds. */
+  readonly path: string;
+  readonly commit: Oid;
+  readonly tree: Oid;
+  /** The worktree's directory in the lander's repository. */
+  readonly gitDir: string;
+  readonly repository: RepositoryStamp;
+  /** Changes to the environment. Null removes a variable. */
+  readonly env: Readonly<Record<string, string | null>>;
+  /** The variables of `env` that move a shared build folder into the checkout. */
+  readonly buildFolders?: readonly string[];
+  /** Removed from the log and the report. A job must therefore never be stored. */
+  readonly secrets: readonly string[];
+  readonly localFiles?: readonly LocalFile[];
+  /** How the checkout differs from a user's. The report of a failure repeats this. */
+  readonly caveats: readonly string[];
+  /** The checkout holds caches of an earlier run. */
+  readonly usedCache?: boolean;
+  /** Those caches are from another clone, or a check was stopped while it may have been writing to them. */
+  readonly hasDoubtfulCaches?: boolean;
+  /** See `RunRequest`. */
+  readonly stopTimeout?: number;
+  /** The checks passed in `agentq try`, so only those that name the ticket need to run. */
+  readonly wasTried?: boolean;
+  /** The warning of that pass. */
+  readonly triedWarning?: string | undefined;
+  /** The checks after a failed one run too. The verdict and its report are those of the first failure. */
+  readonly keepsGoing?: boolean | undefined;
+  /** Set for a probe: the test files to run, as the failed run named them. */
+  readonly tests?: readonly string[] | undefined;
+  /** History to fetch before the checks start. */
+  readonly download?: HistoryDownload | undefined;
+}
+
+/** The test files of a probe that its commit has. A runner names them from its own folder, which may be any. */
+export function testsInCheckout(job: Job): string[] {
+  if (job.tests === undefined) return [];
+  const paths = trackedIn(job).map(({ path }) => `/${path}`);
+  return job.tests.filter((name) =>
+    testFileOf(name) === name && paths.some((path) => path.endsWith(`/${name}`))
+  );
+}
+
+/** @param tests those of {@link testsInCheckout} */
+export function environmentOf(
+  { env }: Job,
+  { ticket, isSetup }: Step,
+  tests: readonly string[],
+): Record<string, string | undefined> {
+  return {
+    ...Object.fromEntries(Object.entries(env).map(([name, value]) => [name, value ?? undefined])),
+    // An inherited value would narrow a whole run. The work of a setup is kept for whole runs.
+    AGENTQ_FAILED: isSetup ? "" : tests.join(" "),
+    AGENTQ_TICKET: String(ticket.number),
+    AGENTQ_CANDIDATE: ticket.candidate,
+    WEAVE_QUEUE_TICKET: String(ticket.number),
+    WEAVE_QUEUE_CANDIDATE: ticket.candidate,
+  };
+}
