@@ -434,6 +434,43 @@ describe("skip lists", () => {
 });
 
 describe("enqueue", () => {
+  test("pauses for at most one push after its first lost races, and longer in a crowd", async () => {
+    const fake = createFakeOrigin();
+    const { candidate } = appendTickets(fake, 1, () => true);
+    const open = (origin) => openQueue(origin, { namespace: "refs/weave", branch: "main" });
+    const draft = {
+      candidate,
+      submitter: "me",
+      verifyCmd: null,
+      verifyTimeout: 1,
+      submittedAt: 1,
+      title: null,
+      drops: [],
+    };
+    const [pauses, objects, mine] = [[], fake.reader(), fake.as("me")];
+    let now = 0;
+    const clock = {
+      wall: () => now,
+      monotonic: () => now,
+      random: () => 1,
+      sleep: async (ms) => void pauses.push(ms),
+    };
+    async function push(...args) {
+      now += 500;
+      if (pauses.length < 12) {
+        const rival = await open(fake.as("rival"));
+        await enqueue(rival.queue, rival.snapshot, { ...draft, submission: `${now}` }, {
+          clock,
+          objects,
+        });
+      }
+      return await mine.push(...args);
+    }
+    const { queue, snapshot } = await open({ ...mine, push });
+    await enqueue(queue, snapshot, { ...draft, submission: "mine" }, { clock, objects });
+    assert.deepEqual(pauses, [...Array(8).fill(500), 1000, 1500, 2000, 2500]);
+  });
+
   test("costs the same reads behind 10 and behind 10,000 tickets", async () => {
     const reads = [];
     for (const length of [10, 10_000]) {

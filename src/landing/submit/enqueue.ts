@@ -20,8 +20,10 @@ import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { objectionOfFence } from "./fence.ts";
 import { ticketCommits } from "./ticket-commits.ts";
 
-/** The longest pause after a lost race, in milliseconds. It starts at about half and grows with each loss. */
+/** The longest pause after a lost race, in milliseconds. */
 const MAX_BACKOFF_MS = 10_000;
+/** A pause that grew from the first loss on would let every new submit go ahead. Only a crowd causes more losses than this. */
+const PROMPT_LOSSES = 8;
 
 export type { Draft };
 
@@ -120,11 +122,9 @@ export async function enqueue(
     if (pushed.status === "lost" && !("isRetry" in pushed)) {
       // The backoff scales with the duration of a push, because each competitor needs that long. The refs are read
       // after the pause, since an earlier snapshot would be stale and lose again.
-      const window = Math.max(1, clock.monotonic() - asked) * Math.min(3 ** losses++, 36);
-      await clock.sleep(
-        clock.random() * Math.min(window, MAX_BACKOFF_MS * Math.min(1, 0.5 + losses / 20)),
-        signal,
-      );
+      const pushes = Math.max(1, ++losses - PROMPT_LOSSES + 1);
+      const window = Math.max(1, clock.monotonic() - asked) * pushes;
+      await clock.sleep(clock.random() * Math.min(window, MAX_BACKOFF_MS), signal);
     }
     snapshot = await readSnapshot(queue, signal);
     if (pushed.status === "unknown") {
