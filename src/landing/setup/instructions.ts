@@ -97,7 +97,7 @@ Do this only if you are asked to. The origin knows every queued task, so any clo
 Do this only if you are asked to. The checks that \`init\` wrote to \`agentq.json\` are a guess, and so are its reasons for leaving things out.
 Change no source file and never weaken a test. If the project's code already fails a check, stop and tell the user.
 
-1. Run \`agentq init --json\`, and read \`leftOut\` and \`warnings\`. Read the project's CI, or its scripts if there is none.
+1. Run \`agentq init --json\`, and read any \`leftOut\` and \`warnings\`. Read the project's CI, or its scripts if there is none.
 2. Make \`verify\` run types, build and lint, and then the tests of every language here, each suite once. Add coverage only if the project enforces it.
    Each entry is \`{"run": "COMMAND"}\`. Join commands that depend on each other with \`&&\`.
 3. Try a suite before you believe that it needs a service, but run nothing that deploys or uses real credentials.
@@ -107,7 +107,7 @@ Change no source file and never weaken a test. If the project's code already fai
 7. Let the slowest suite take \`$AGENTQ_FAILED\`, unquoted, if its runner accepts test files: \`rspec $AGENTQ_FAILED\`. It is empty in a whole run, and names the
    failed files while agentq looks for their cause. Keep the builds, and skip the other commands of that check and of earlier ones:
    \`if [ -z "$AGENTQ_FAILED" ]; then LINT; fi && TESTS\`. Leave it out if the command names paths or enforces coverage, and for Go.
-8. If the suites share no port, database or folder, set \`jobs\` to the number of runs that one machine can do at once.
+8. If the suites share no port, database or folder, set \`jobs\` to the number of runs that one machine can do at once. Leave \`parallel\`, which counts all machines.
 9. Tell the user each suite's count and time, what you left out, and which programs every machine needs. Do not submit.
 
 ## Good to know

@@ -33,7 +33,7 @@ test("a ticket that passes its probe but fails another test is refused", () =>
       assert.ok(whole.includes(`[] ${file}`), whole.join("\n"));
       assert.ok(whole.filter((run) => run.includes(file)).length >= 2, whole.join("\n"));
     }
-    assert.match(await ada("agentq report --output /dev/stdout"), /probe failed/);
+    assert.match(await ada("agentq report --out ~/report.html; cat ~/report.html"), /probe failed/);
   }));
 
 test("an inherited AGENTQ_FAILED narrows nothing", () =>
