@@ -13,8 +13,10 @@ import { type LandingSession, worktreeOf } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
 import { readClaims } from "../chain/claims.ts";
 import { readSnapshot } from "../chain/snapshot.ts";
+import type { SubmitRequest } from "../outbox/request.ts";
 import type { ResultDocument } from "../schemas.ts";
 import { isFenced } from "../submit/fence.ts";
+import { rivalsIn } from "../tasks/alternatives.ts";
 import { holds, orElse } from "../tasks/holdings.ts";
 import { plainRequest, withFlags } from "../tasks/inherit.ts";
 import { describeTask, labelOf, wordsFor } from "../tasks/naming.ts";
@@ -28,6 +30,7 @@ import {
   type Task,
   tasksAbove,
   tasksBelow,
+  taskState,
   unlandedLine,
   withDueResolution,
 } from "../tasks/task.ts";
@@ -46,7 +49,10 @@ import { withdrawReplaced } from "./deliver/withdraw.ts";
 import { createPipeline } from "./pipeline.ts";
 import { describeCandidate } from "./prepare/candidate.ts";
 import { openTarget } from "./prepare/target.ts";
+import { carryResolutions, resolutionsOf } from "./resolution/carry.ts";
+import { mayLand } from "./resolution/rivals.ts";
 import { rivalClaim } from "./sharing/claims.ts";
+import { withNewSnapshot } from "./sharing/lookup.ts";
 import type { Pipeline, Queued } from "./types.ts";
 
 export interface Requeued {
@@ -59,16 +65,17 @@ export interface Requeued {
 
 /**
  * Replays each task on the nearest open one below it, or else on the branch, and queues it. It does not wait, and
- * leaves the worktree alone. A task whose waiting ticket can land is passed over.
+ * leaves the worktree alone. A task whose waiting ticket can land is passed over. Its resolutions move with it.
  * @param wanted parents first
  * @param keepsConflicts queue a task that has a conflict as it is, if its parent has only gained commits
  * @param ignoresHead queue a task even if HEAD or its draft has a newer version of it
+ * @param behind also queue a task that can land, if its ticket is ahead of this one
  */
 export async function requeue(
   context: Context,
   session: LandingSession,
   wanted: readonly Task[],
-  { keepsConflicts = false, ignoresHead = false } = {},
+  { keepsConflicts = false, ignoresHead = false, behind = 0 } = {},
 ): Promise<Requeued> {
   const { signal, progress } = context;
   const store = tasksOf(context);
@@ -81,15 +88,17 @@ export async function requeue(
     done.queued.push(store.get(task.name)!);
     done.tickets.push(ticket);
   }
-  // Only the fence of shared tasks makes one push for all of them safe.
-  const isTogether = wanted.length > 1 && wanted.every(({ shared }) => shared);
+  // Only the fence of shared tasks makes one push for all of them safe. A resolution needs its original's number.
+  const isTogether = wanted.length > 1 &&
+    wanted.every((task) => task.shared && resolutionsOf(task).length === 0);
   const saved: SavedTask[] = [];
   for (const { name } of wanted) {
     session = { ...session, snapshot: await readSnapshot(session.queue, signal) };
     const { tip } = session.snapshot;
     const tasks = await refreshTasks(store, session, signal);
     const task = tasks.find((one) => one.name === name);
-    if (!task || tip === null || !isOpen(task) || task.mark || canLand(tasks, task)) continue;
+    if (!task || tip === null || !isOpen(task) || task.mark) continue;
+    if (canLand(tasks, task) && lastTicket(task).ticket! >= behind) continue;
     // Only the agent can bring back a task that was called off, or say that another should land without it.
     if (unlandedLine(tasks, task).some(isCalledOff)) continue;
     if (rivalClaim(context, await readClaims(session.queue, session.snapshot, signal), task)) {
@@ -121,23 +130,34 @@ export async function requeue(
     const restacking = { clone, tasks, tip, signal };
     // A needless copy would leave the worktree on a commit that never lands.
     const isUnchanged = !parent && !isOutdated(tasks, task.parent, task.base);
+    const version = withDueResolution(task);
     const replay = async (): Promise<Oid | null> =>
       task.base === null || isUnchanged && standsOnBranch(restacking, task)
         ? task.head
-        : await replayTask(restacking, withDueResolution(task), onto);
+        : await replayTask(restacking, version, onto);
     const replayed = await fetchingInto(context, session, replay);
     const commit = replayed ??
       (keepsConflicts && holds(clone, onto, task.base!) ? task.head : null);
-    const ticket = commit &&
-      await queueAgain(context, session, task, commit, isTogether).catch((error) => {
+    const queue = (request: SubmitRequest, session: LandingSession) =>
+      queueAgain(context, session, task, request, isTogether).catch((error) => {
         if (isFenced(error)) return "fenced" as const;
         if (!isAgentqError(error, "resolution-refused", ...NOT_ADMITTED)) throw error;
         progress.warn(`${describeTask(task)}: ${error.message}`);
       });
+    const ticket = commit && await queue(plainRequest(commit), session);
     if (ticket === "fenced") continue;
     if (!ticket) done.stuck.push(task);
     else if ("admitted" in ticket) saved.push(ticket);
-    else noteQueued(task, ticket);
+    else {
+      const hasResolution = version !== task && commit !== task.head;
+      const carried = hasResolution
+        ? undefined
+        : await carryResolutions(context, ticket, task, async (request, session) => {
+          const queued = await queue(request, session);
+          return typeof queued === "object" && "ticket" in queued ? queued : undefined;
+        });
+      noteQueued(task, carried ?? ticket);
+    }
   }
   const tickets = saved.length > 0 ? await deliverStack(context, session, saved) : [];
   for (const [index, ticket] of tickets.entries()) {
@@ -150,7 +170,7 @@ async function queueAgain(
   context: Context,
   session: LandingSession,
   task: Task,
-  commit: Oid,
+  asked: SubmitRequest,
   onlySaves: boolean,
 ): Promise<Queued | SavedTask> {
   const options = { ...waitOptions.parse({}), attempts: 1, noWait: true };
@@ -161,15 +181,18 @@ async function queueAgain(
     ? worktreeOf(context).worktree ?? null
     : task.worktree;
   const request = {
-    ...withFlags(plainRequest(commit), task.flags),
-    ...describeCandidate(context.repository(), commit),
+    ...withFlags(asked, task.flags),
+    ...describeCandidate(context.repository(), asked.candidate),
     ...(worktree !== null && { worktree }),
     task: task.id,
     unattended: task.unattended,
   };
   const prepared = { request, session, isRepair: true };
   const { admission } = await openTarget(pipeline, prepared);
-  const admitted = await withdrawReplaced(await admit({ ...admission, isRequeue: true }, request));
+  // A resolution that needed no replay has the commit of its cancelled ticket.
+  const again = admission.again || rivalsIn(asked.after).length > 0;
+  const checked = await admit({ ...admission, again, isRequeue: true }, request);
+  const admitted = await withdrawReplaced(checked);
   if (onlySaves && !admitted.objection) return await saveTask(admitted, task);
   const queued = await deliver(pipeline, admitted, prepared, undefined);
   if ("failure" in queued) throw queued.failure;
@@ -209,6 +232,27 @@ export async function requeueAbove(
     warn(`this worktree stays on ${labelOf(repaired)}: ${error.message}`);
   }
   return tickets[queued.findIndex(({ name }) => name === last.name)];
+}
+
+/**
+ * Moves the tasks above a resolution behind it, so that they share its check. They keep their commits, which are built
+ * on the original, and so they can land after either of the two.
+ */
+export async function requeueBehindResolution(
+  context: Context,
+  { session, ticket, submitted }: Queued,
+  resolved: Task,
+): Promise<void> {
+  // Without shared tasks, a caller follows a ticket's number, and would see a cancellation.
+  const above = tasksAbove(tasksOf(context).list(), resolved)
+    .filter((task) => task.shared && ["waiting", "blocked"].includes(taskState(task)));
+  if (above.length === 0) return;
+  session = await withNewSnapshot(context, session);
+  // If the original is going to land, their check may have begun.
+  for (const rival of rivalsIn(submitted!.request.after)) {
+    if (!await mayLand(context, session, rival.ticket)) return;
+  }
+  await requeue(context, session, above, { behind: ticket });
 }
 
 /** Moves HEAD and the files, if HEAD is at `from`. @throws `work-tree-dirty` */

@@ -120,7 +120,7 @@ async function submitTo(
   });
 }
 
-/** After a repair, queues the tasks above it again. Returns the last one's ticket. */
+/** After a repair or a resolution, queues the tasks above it again. For a repair, returns the last one's ticket. */
 async function requeueStack(
   pipeline: Pipeline,
   admitted: Admitted,
@@ -128,9 +128,15 @@ async function requeueStack(
 ): Promise<Queued | undefined> {
   const store = tasksOf(pipeline.context);
   const task = admitted.task?.name ? store.get(admitted.task.name) : null;
-  if (task === null || !admitted.task!.requeuesAbove || task.tickets.length < 2) return undefined;
-  if (tasksAbove(store.list(), task).length === 0) return undefined;
-  return await (await import("./requeue.ts")).requeueAbove(pipeline, queued, task);
+  if (task === null || task.tickets.length < 2) return undefined;
+  const { requeuesAbove, isResolution } = admitted.task!;
+  if (!requeuesAbove && !isResolution || tasksAbove(store.list(), task).length === 0) {
+    return undefined;
+  }
+  const { requeueAbove, requeueBehindResolution } = await import("./requeue.ts");
+  if (!isResolution) return await requeueAbove(pipeline, queued, task);
+  await requeueBehindResolution(pipeline.context, queued, task);
+  return undefined;
 }
 
 /**

@@ -20,6 +20,10 @@ interface Alternative {
 export const originalOf = ({ ticket, after }: Alternative): number | null =>
   after?.find(({ original }) => original !== undefined)?.original ?? ticket;
 
+/** The tickets ahead that a resolution merges, in the order of its merges. */
+export const rivalsIn = (after: readonly After[] = []): After[] =>
+  after.filter(({ original }) => original !== undefined);
+
 /** The last of a task's tickets, with its original and that one's other resolutions. */
 export function alternativesIn<T extends Alternative>(tickets: readonly T[]): T[] {
   const original = originalOf(tickets.at(-1)!);

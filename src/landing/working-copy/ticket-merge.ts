@@ -12,7 +12,9 @@ import { landingsOf } from "../chain/early.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { mergeOptionsAt } from "../integrate/provenance/commits.ts";
 import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
+import { createWorkingObjects, type WorkingObjects } from "../storage/working-objects.ts";
+import { holds } from "../tasks/holdings.ts";
+import { lastTicket, type Task } from "../tasks/task.ts";
 import { nameOfTicket } from "../chain/task-names.ts";
 
 export interface TicketMerge {
@@ -30,29 +32,49 @@ interface Sides {
   readonly other: TicketEntry;
 }
 
+type QueueView = { readonly queue: Queue; readonly snapshot: Snapshot };
+
+/** The task's base, or null once the task has merged its parent's landing, which settles the parent's conflicts. */
+export function unsettledBase(clone: Repository, tasks: readonly Task[], task: Task): Oid | null {
+  const parent = tasks.find(({ name }) => name === task.parent);
+  const landed = parent && lastTicket(parent).landed;
+  return landed && holds(clone, task.head, landed) ? null : task.base;
+}
+
+/** Fetches the commits. In `history`, a squash counts as a merge of the commit that any of them is built on. */
+export async function historyForMerge(
+  clone: Repository,
+  { queue, snapshot }: QueueView,
+  commits: readonly Oid[],
+  signal: AbortSignal,
+): Promise<{ working: WorkingObjects; history: CommitReader }> {
+  const tip = snapshot.tip!;
+  const working = createWorkingObjects(queue.origin, clone.objects);
+  await working.ensure([tip, ...commits], signal);
+  const landings = () => landingsOf(queue.chains, snapshot, signal);
+  const rewrites = new Map<Oid, Oid>();
+  for (const commit of commits) {
+    const found = await findRewrites(working, tip, commit, landings, signal);
+    for (const [landed, candidate] of found) rewrites.set(landed, candidate);
+  }
+  return { working, history: withRewrites<CommitReader>(working, rewrites) };
+}
+
 /** Merges as a lander does, and changes no file. */
 export async function mergeWithTicket(
   clone: Repository,
-  { queue, snapshot }: { readonly queue: Queue; readonly snapshot: Snapshot },
+  view: QueueView,
   { own, base, other: { message } }: Sides,
   signal: AbortSignal,
 ): Promise<TicketMerge> {
   const { candidate } = message;
-  const tip = snapshot.tip!;
-  const working = createWorkingObjects(queue.origin, clone.objects);
-  await working.ensure([tip, candidate], signal);
-  const landings = () => landingsOf(queue.chains, snapshot, signal);
-  // One side may have the squash of a commit that the other is built on.
-  const rewrites = new Map([
-    ...await findRewrites(working, tip, own, landings, signal),
-    ...await findRewrites(working, tip, candidate, landings, signal),
-  ]);
-  const objects = overlay(withRewrites<CommitReader>(working, rewrites));
+  const tip = view.snapshot.tip!;
+  const { working, history } = await historyForMerge(clone, view, [own, candidate], signal);
+  const objects = overlay(history);
   const labels = { ours: "HEAD", theirs: nameOfTicket(message) };
   function* steps(): Steps<TicketMerge> {
     const options = { ...mergeOptionsAt(working, tip), labels };
     const merge = yield* mergeSteps(objects, own, candidate, options);
-    const history = withRewrites<CommitReader>(working, rewrites);
     let isInherited = false;
     for (const below of merge.clean ? [] : [base ?? [], mergeBases(history, tip, own)].flat()) {
       isInherited ||= !(yield* mergeSteps(overlay(history), below, candidate, options)).clean;

@@ -114,7 +114,7 @@ export async function endDetour(
       spell("reopen", draft.name, ANY_BRANCH)
     }`;
   }
-  // A resolution queues no task above it again, so HEAD has not moved up the stack.
+  // A resolution replays no task above it, so HEAD has not moved up the stack.
   const isBelow = detour.resolving && detour.from.task !== detour.task &&
     tasks.some(({ name, head }) => name === detour.task && head === repository.head().oid);
   const cameFromBelow = tasks.some((task) =>

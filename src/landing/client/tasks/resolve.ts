@@ -2,20 +2,18 @@
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import type { Context } from "../../call/context.ts";
-import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { findResult } from "../../chain/early.ts";
 import { isEnabled } from "../../checks/requires.ts";
-import { readControl } from "../../lease/control.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
+import { mayLand } from "../../submission/resolution/rivals.ts";
 import { originalOf } from "../../tasks/alternatives.ts";
 import { union } from "../../tasks/inherit.ts";
 import { describeTask } from "../../tasks/naming.ts";
 import { lastTicket, type Task, taskState } from "../../tasks/task.ts";
 import { applyMerge } from "../../working-copy/apply-merge.ts";
 import type { Resolving } from "../../working-copy/switch/notes.ts";
-import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
+import { mergeWithTicket, unsettledBase } from "../../working-copy/ticket-merge.ts";
 import { detourFor, leftBehind } from "./detour.ts";
 import { about, nextSubmit, type Outcome, RESOLVE } from "./document.ts";
 import { ANY_BRANCH } from "./find.ts";
@@ -45,7 +43,7 @@ export async function resolveWith(
   ticket = await forecastTicketOf(context, session, ticket, last.ticket!) ??
     await currentTicket(context, session, ticket);
   if (ticket >= last.ticket!) throw nothingToResolve(task, `${given} is not ahead of it`);
-  if (!await canLand(context, session, ticket)) {
+  if (!await mayLand(context, session, ticket)) {
     throw nothingToResolve(task, `${given} will not land`);
   }
 
@@ -65,7 +63,7 @@ export async function resolveWith(
   const merged = await mergeWithTicket(
     repository,
     session,
-    { own: ours, base: task.base, other },
+    { own: ours, base: unsettledBase(repository, tasksOf(context).list(), task), other },
     signal,
   );
   const { merge, objects, isInherited } = merged;
@@ -103,16 +101,6 @@ export async function resolveWith(
     `${RESOLVE} Add no other work, because this resolution is used only if ${rival} lands. Your task can land either way. Then run ${nextSubmit()}\n` +
     `To go back without a resolution, run ${spell("reopen", { abort: true }, ANY_BRANCH)}`;
   return { outcome: "reopened", ...about(task), branch, conflicts, hint };
-}
-
-async function canLand(
-  { signal }: Context,
-  { queue, snapshot }: LandingSession,
-  ticket: number,
-): Promise<boolean> {
-  const result = await findResult(queue, snapshot, ticket, signal);
-  if (result) return Boolean(result.message.landed);
-  return !(await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket);
 }
 
 function nothingToResolve(task: Task, why: string): AgentqError {

@@ -25,7 +25,7 @@ import { createWorkingObjects } from "../../storage/working-objects.ts";
 import { holds } from "../../tasks/holdings.ts";
 import { labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
 import { createAssembler } from "../../train/assembler.ts";
-import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
+import { mergeWithTicket, unsettledBase } from "../../working-copy/ticket-merge.ts";
 import { createCloneWorkspace } from "../../workspace/clone-workspace.ts";
 import type { Pipeline } from "../types.ts";
 import { nameOfTicket, taskNumberOf } from "../../chain/task-names.ts";
@@ -71,7 +71,8 @@ export async function predictConflict(
   const unacked = numberOf(own) + 1 - session.snapshot.next;
   if (unacked > MAX_AHEAD + 1) return null;
   const snapshot = { ...session.snapshot, queue: own, queueHead: own.oid, unacked };
-  const conflict = await findConflict(context, { ...session, snapshot }, own, task.base, lander);
+  const base = unsettledBase(context.repository(), tasksOf(context).list(), task);
+  const conflict = await findConflict(context, { ...session, snapshot }, own, base, lander);
   if (conflict === null) return null;
   const { ticket, agentq } = conflict.other.message;
   const { cause, other, paths } = conflict;

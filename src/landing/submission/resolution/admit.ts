@@ -8,7 +8,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
 import { parentsOf } from "../../integrate/provenance/commits.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
-import { alternativesIn } from "../../tasks/alternatives.ts";
+import { alternativesIn, rivalsIn } from "../../tasks/alternatives.ts";
 import type { TaskClaim } from "../../tasks/claim.ts";
 import { holds } from "../../tasks/holdings.ts";
 import { union, withFlags } from "../../tasks/inherit.ts";
@@ -47,7 +47,7 @@ export function claimResolution(
 ): { request: SubmitRequest; task: TaskClaim; question: () => Promise<AgentqError | null> } | null {
   const { place, replace } = admission;
   const { candidate } = asked;
-  const found = replace === undefined && findResolution(store, candidate);
+  const found = replace === undefined && findResolution(admission, store, asked);
   if (!found) return null;
   const task = store.get(found.name);
   if (task === null || task.mark || task.head === candidate || !isInQueue(task, place)) return null;
@@ -68,7 +68,8 @@ export function claimResolution(
       title: request.title ?? title,
       after,
       accepts: union(request.accepts, resolving?.accepts),
-      includes: union(asked.includes, flags.includes, withdrawn.map((one) => one.candidate)),
+      includes: union(asked.includes, flags.includes, withdrawn.map((one) => one.candidate))
+        .filter((oid) => oid !== candidate),
     },
     task: {
       ...{ name, title, flags, head, commits: [], below: [], includes: [] },
@@ -77,11 +78,18 @@ export function claimResolution(
   };
 }
 
-/** The worktree's notes know a new resolution, and the task's record one that was saved or pushed before. */
+/**
+ * The request names a resolution that has moved with its task. The worktree's notes know a new one, and the task's
+ * record one that was saved or pushed before.
+ */
 function findResolution(
+  { isRequeue }: Admission,
   store: TaskStore,
-  candidate: Oid,
+  { candidate, task, after: links = [] }: SubmitRequest,
 ): { name: string; after: Resolving["after"]; resolving?: Resolving } | null {
+  const moved = isRequeue && rivalsIn(links).length > 0 &&
+    store.list().find(({ id }) => id === task);
+  if (moved) return { name: moved.name, after: [...links] };
   const { detour } = readNotes(store.clone);
   if (detour?.resolving && concludes(store.clone, detour.resolving, candidate)) {
     return { name: detour.task, after: detour.resolving.after, resolving: detour.resolving };

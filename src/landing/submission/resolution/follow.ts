@@ -7,6 +7,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../chain/chain.ts";
 import { hasResult } from "../../chain/early.ts";
 import type { After } from "../../chain/message-schemas.ts";
+import { REASONS } from "../../chain/reasons.ts";
 import { readSnapshot } from "../../chain/snapshot.ts";
 import { isForQueue } from "../../outbox/matching.ts";
 import { alternativesIn, isBlockedBy } from "../../tasks/alternatives.ts";
@@ -78,19 +79,24 @@ export async function nextAlternative(
   return next;
 }
 
-/** The ticket that has taken the place of a refused one while `wait` followed it. */
+/** The ticket that has taken the place of a refused one while it was followed. `submit` follows only its own commit. */
 export async function nextOfTask(
   { context }: Pipeline,
   queued: Queued,
   { message }: ResultEntry,
 ): Promise<Queued | null> {
   const wasKnown = hasResult(queued.session.snapshot, queued.ticket);
-  if (message.landed || message.agentq?.number === undefined || queued.submitted || wasKnown) {
-    return null;
-  }
+  if (message.landed || message.agentq?.number === undefined || wasKnown) return null;
+  if (queued.submitted && message.reason !== REASONS.cancelled) return null;
   const session = await withNewSnapshot(context, queued.session);
   const ticket = await currentTicket(context, session, queued.ticket);
-  return ticket > queued.ticket ? { session, ticket, outbox: queued.outbox, records: [] } : null;
+  if (ticket <= queued.ticket) return null;
+  if (!queued.submitted) return { session, ticket, outbox: queued.outbox, records: [] };
+  const { queue, snapshot } = session;
+  const entry = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
+  return entry.message.candidate === message.candidate
+    ? { ...queued, session, ticket, entry }
+    : null;
 }
 
 /** Submitting a commit again only asks about its task, if that goes on under a ticket which the outbox cannot find. */

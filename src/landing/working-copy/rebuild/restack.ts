@@ -123,8 +123,8 @@ export async function moveRepair(
 }
 
 /** Stores a commit with the identities and dates of `model`, so that a repeated call makes the same one. */
-async function commitLike(
-  { clone, signal }: Restacking,
+export async function commitLike(
+  { clone, signal }: Pick<Restacking, "clone" | "signal">,
   scratch: Overlay,
   model: Oid,
   fields: { readonly tree: Oid; readonly parents: Oid[]; readonly message: string },

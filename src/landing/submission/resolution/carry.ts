@@ -1,0 +1,116 @@
+/** Queues a task's resolutions beside its new ticket, so that the agent does not resolve the same conflicts again. */
+import { spell } from "../../../advice/spell.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Context } from "../../call/context.ts";
+import type { LandingSession } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { REASONS } from "../../chain/reasons.ts";
+import { nameOfTicket, taskNumberOf } from "../../chain/task-names.ts";
+import { requestOf, type SubmitRequest } from "../../outbox/request.ts";
+import { alternativesIn, isBlockedBy, rivalsIn } from "../../tasks/alternatives.ts";
+import { plainRequest, union } from "../../tasks/inherit.ts";
+import { labelOf, wordsFor } from "../../tasks/naming.ts";
+import type { Attempt, Task } from "../../tasks/task.ts";
+import { type Move, moveResolution } from "../../working-copy/rebuild/move-resolution.ts";
+import {
+  historyForMerge,
+  mergeWithTicket,
+  unsettledBase,
+} from "../../working-copy/ticket-merge.ts";
+import { withNewSnapshot } from "../sharing/lookup.ts";
+import type { Queued } from "../types.ts";
+import { mayLand } from "./rivals.ts";
+
+/** The reasons that find no fault with a resolution. One that conflicts with a second ticket is the base of the next. */
+const isSound = (reason: string | null): boolean =>
+  reason === null || reason === REASONS.cancelled || reason === REASONS.merge ||
+  isBlockedBy(reason);
+
+/** The resolutions of the task's head that are worth keeping, oldest first. */
+export function resolutionsOf({ tickets, head }: Task): Attempt[] {
+  const all = alternativesIn(tickets);
+  if (!all.some(({ after, candidate }) => !after && candidate === head)) return [];
+  return all.filter(({ after, ticket, reason }) => after && ticket !== null && isSound(reason));
+}
+
+const keyOf = (rivals: readonly { ticket: number }[]): string =>
+  rivals.map(({ ticket }) => ticket).join();
+
+/**
+ * Returns the ticket of the last resolution that was kept.
+ * @param original the task's new ticket
+ * @param before its record from before that ticket
+ */
+export async function carryResolutions(
+  context: Context,
+  original: Queued,
+  before: Task,
+  queue: (request: SubmitRequest, session: LandingSession) => Promise<Queued | undefined>,
+): Promise<Queued | undefined> {
+  const { signal, progress } = context;
+  const store = tasksOf(context);
+  const task = store.get(before.name)!;
+  // A resolution starts from the task's head, or from the resolution of the rivals before its own.
+  const moved = new Map([[keyOf([]), { from: before.head, to: task.head }]]);
+  let last: Queued | undefined;
+  for (const { ticket, candidate: resolution, after } of resolutionsOf(before)) {
+    const rivals = rivalsIn(after);
+    const rival = rivals.at(-1)!;
+    const start = moved.get(keyOf(rivals.slice(0, -1)));
+    const session = await withNewSnapshot(context, original.session);
+    const find = (number: number) =>
+      session.queue.chains.find("queue", session.snapshot.queue!, number, signal);
+    const other = await find(rival.ticket);
+    const name = nameOfTicket(other.message);
+    const dropped = `the resolution of ${labelOf(task)} with ${name} was not kept, because`;
+    if (start === undefined) {
+      progress.warn(`${dropped} it builds on another resolution that was not kept`);
+      continue;
+    }
+    if (!await mayLand(context, session, rival.ticket)) {
+      progress.line(`${dropped} that version of ${name} will not land`);
+      continue;
+    }
+    const commit = await move(context, session, { ...start, resolution, other: rival.commit });
+    if (commit === null) {
+      const sides = { own: start.to, base: unsettledBase(store.clone, store.list(), task), other };
+      const { merge, isInherited } = await mergeWithTicket(store.clone, session, sides, signal);
+      const number = taskNumberOf(other.message) ?? rival.ticket;
+      const command = spell("reopen", { with: number }, ...wordsFor(task));
+      if (merge.clean) progress.line(`${dropped} they no longer conflict`);
+      else if (isInherited) {
+        progress.warn(`${dropped} the work below it conflicts with ${name} too`);
+      } else {progress.warn(
+          `${dropped} the conflicts have changed. To resolve them, run ${command}`,
+        );}
+      continue;
+    }
+    const own = requestOf((await find(original.ticket)).message);
+    const old = requestOf((await find(ticket!)).message);
+    const links = rivals.map((one) => ({ ...one, original: original.ticket }));
+    const queued = await queue({
+      ...plainRequest(commit),
+      after: [...own.after ?? [], ...links],
+      accepts: union(own.accepts, old.accepts),
+      drops: old.drops,
+    }, session);
+    if (queued === undefined) continue;
+    progress.line(`kept the resolution of ${labelOf(task)} with ${name}`);
+    moved.set(keyOf(rivals), { from: resolution, to: commit });
+    last = queued;
+  }
+  return last;
+}
+
+async function move(context: Context, session: LandingSession, sides: Move): Promise<Oid | null> {
+  if (sides.from === sides.to) return sides.resolution;
+  const { signal } = context;
+  const clone = context.repository();
+  const { history } = await historyForMerge(clone, session, Object.values(sides), signal);
+  const restacking = { clone, tip: session.snapshot.tip!, signal };
+  return await withLazyFetch(
+    () => moveResolution(restacking, history, sides),
+    (oids) => session.origin.fetch(oids, clone.objects, { signal }),
+  );
+}
