@@ -171,7 +171,9 @@ export class Worker {
       this.accept = undefined;
       return [submit];
     }
-    const offer = commandAfter("To resolve it now", text);
+    // Some stories are played on earlier releases, which have the second wording.
+    const offer = commandAfter("To resolve it now", text) ??
+      commandAfter("To resolve the conflict while", text);
     const stuck = name === "abandon" && commandAfter("To repair that task", text);
     if (stuck) return [stuck];
     assert.ok(
