@@ -7,6 +7,7 @@ import { whenWaiting } from "../src/platform/waiting.ts";
 import { sourceOf } from "./args/settings.ts";
 import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";
 import type { Context } from "./context.ts";
+import { type Heartbeat, startHeartbeat } from "./output/heartbeat.ts";
 import { describeResult, type Layout } from "./output/landing.ts";
 import { createShortOutput, failureExcerpt, MAX_LINES } from "./output/short.ts";
 import { isRoutine } from "./output/states.ts";
@@ -52,6 +53,7 @@ export function command(
       const isFull = streams || isTerminal("stderr");
       const short = !isFull && piped === "short" ? createShortOutput(progress) : null;
       if (short) whenWaiting((text) => text && short.onProgress({ kind: "line", text }));
+      let heartbeat: Heartbeat | undefined;
       const warned = new Set<string>();
       const namesBranch = settings.branch !== undefined && sourceOf(flags, "branch") === null;
       const client = createClient(
@@ -60,6 +62,7 @@ export function command(
           signal,
           onProgress(event) {
             const { kind, text } = event;
+            heartbeat?.onProgress(event);
             if (kind === "warn" && isRoutine(text)) return;
             if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
             if (short) short.onProgress(event);
@@ -96,6 +99,7 @@ export function command(
           { ...layout, isTerminal: isTerminal("stdout") },
         );
       try {
+        if (piped === "short" && !isTerminal("stderr")) heartbeat = startHeartbeat(progress.line);
         return await body({ context, client, args, flags, options, print, describe });
       } catch (error) {
         const room = short?.flush(MAX_LINES.failure) ?? MAX_LINES.failure;
@@ -105,6 +109,8 @@ export function command(
           progress.stream(failureExcerpt(output, room - 2, "--progress prints more").join("\n"));
         }
         throw error;
+      } finally {
+        heartbeat?.stop();
       }
     },
   };
