@@ -29,6 +29,7 @@ export function withLogin(
   warn: (text: string) => void = () => {},
 ): Wire["send"] {
   let accepted: FoundCredential | null = null;
+  let wasAccepted = false;
 
   async function* credentials(signal: AbortSignal): AsyncGenerator<FoundCredential> {
     if (accepted) yield accepted;
@@ -59,6 +60,7 @@ export function withLogin(
           `${home.host} does not accept ${OWN_TOKEN}, so the credential from ${accepted.source} is used`,
         );
       }
+      wasAccepted ||= accepted !== null;
       if (accepted) return reply;
       rejected.set(value, credential.source);
     }
@@ -71,7 +73,7 @@ export function withLogin(
       {
         hint: `Set AGENTQ_TOKEN to a token with ${PERMISSIONS[kind]}.` +
           (kind === "github" ? ` Or run gh auth login --hostname ${shellWord(home.host)}` : ""),
-        details: { status: 401, ofApi: rejected.size > 0 },
+        details: { status: 401, ofApi: rejected.size > 0, ...(wasAccepted && { wasAccepted }) },
       },
     );
   };

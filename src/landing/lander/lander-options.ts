@@ -1,4 +1,5 @@
 /** The options of a process that waits for the queue and lands, and the reasons why a lander stops. */
+import type { AgentqError } from "../../errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import type { LanderLiveness } from "../lease/lander-liveness.ts";
@@ -36,6 +37,10 @@ export interface ElectionOptions extends CommonOptions {
   readonly adaptivePoll?: boolean;
   /** Nobody will restart this process, so it keeps retrying pushes that have no effect. */
   readonly watch?: boolean;
+  /** Nobody waits for this process, so it retries a refusal that may pass for as long as with `watch`. */
+  readonly unattended?: boolean;
+  /** Receives each refusal of the origin that is going to be retried, and null when it has ended. */
+  readonly onRefusal?: (refusal: AgentqError | null) => void;
   /** Opens the workspace. It is called when there is something to land, and not before. */
   readonly workshop: () => Promise<Workspace>;
   /** The liveness records that the landers on this machine share. */

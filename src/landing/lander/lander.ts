@@ -11,12 +11,14 @@
 import { type AgentqError, isAgentqError } from "../../errors.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { CHECKPOINT_EVERY } from "../chain/names.ts";
+import { isRefusedForNow, mayPass } from "../chain/passing-refusal.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { numberOf } from "../chain/chain.ts";
 import { describeMove } from "./base-moved.ts";
 import { decide } from "./decide.ts";
 import { leave } from "./leave.ts";
 import { observe } from "./observe.ts";
+import { createPatience, isUnattended } from "./patience.ts";
 import { perform } from "./perform.ts";
 import * as polling from "./polling.ts";
 import { describeTurn, shownTurn } from "./progress.ts";
@@ -61,22 +63,47 @@ export async function runLander(
     // The host's API can be down while its git server answers.
     (error) => watch === true && session.seen?.mode === "hosted" && isOutage(error),
   );
-  // A watching lander must survive an outage. Each failed read restarts the interrupted step's minute of retries.
+  // A watching lander must survive an outage. Each failed read restarts the interrupted step's time for retries.
+  const patience = createPatience(options);
+  const restart = () => [errors, patience].forEach((policy) => policy.reset());
   const read = polling.createReader(
     queue,
     options,
-    watch ? errors.reset : undefined,
+    watch ? restart : undefined,
     session.seat.read,
   );
   const pace = polling.createPace(queue, options);
+
+  /** Prepares the next step after a failed one, and returns the pause before it. @throws the error, if it is final */
+  async function recover(error: unknown, snapshot: Snapshot): Promise<number> {
+    if (mayPass(error) && !isOutage(error)) {
+      const isForNow: boolean = isRefusedForNow(error);
+      // If the refs can be read between two failed logins, the credential probably lacks a permission.
+      const isDenied = !isForNow && patience.pending() !== null && !isUnattended(options);
+      const pause = isDenied ? null : patience.pauseAfter(error);
+      // Another lander may have a valid token, but it would fare no better with a read-only origin.
+      if (isForNow && pause !== null) session.tenure.rejected.clear();
+      else await release(session);
+      if (pause !== null) return pause;
+      if (!watch || !isRejection(error)) throw error;
+    }
+    await release(session);
+    if (!watch || !isRejection(error)) return errors.retry(error) || pace(snapshot);
+    (options.onWarning ?? options.onProgress)(`${error.message}; trying again`);
+    return options.ttl / 4;
+  }
+
   let snapshot = first;
   let resultsSeen = 0;
+  let front = first?.next;
   const noteProgress = watchForCheckpoint(session);
   try {
     for (let isFirst = true;; isFirst = false) {
       const now = clock.wall();
       if (!isFirst || snapshot === null) snapshot = await read();
       noteProgress(snapshot);
+      if (snapshot.next !== front) patience.reset();
+      front = snapshot.next;
       try {
         // Whoever publishes a result answers the tickets that it dooms.
         if (session.results > resultsSeen && options.max === undefined) {
@@ -85,27 +112,24 @@ export async function runLander(
         }
         const next = await caller.onSnapshot(snapshot) ? await step(session, snapshot, now) : null;
         if (next === "read") continue;
+        patience.reset();
         if (next && caller.endsAt(next.turn)) return { turn: next.turn, snapshot };
         const text = next && describeTurn(next.turn, snapshot, until ?? null);
         if (text) options.onProgress(text, shownTurn(next.turn, snapshot, until ?? null));
         errors.reset();
         await sleep(session, snapshot, next, pace(snapshot, session.seat.held() ? 0 : until));
       } catch (error) {
-        await release(session);
-        const isRejection = watch && isAgentqError(error, "push-refused") && error.details?.refused;
-        if (isRejection) {
-          (options.onWarning ?? options.onProgress)?.(`${error.message}; trying again`);
-        }
-        await clock.sleep(
-          isRejection ? options.ttl / 4 : errors.retry(error) || pace(snapshot),
-          signal,
-        );
+        await clock.sleep(await recover(error, snapshot), signal);
       }
     }
   } finally {
     await Promise.all([release(session), snapshot && leave(session, snapshot)]);
   }
 }
+
+/** Whether the origin has rejected a ticket's publication, as opposed to a push to the queue's own refs. */
+const isRejection = (error: unknown): error is AgentqError =>
+  isAgentqError(error, "push-refused") && error.details?.refused !== undefined;
 
 /** Returns a function that takes each new snapshot. */
 function watchForCheckpoint(session: Session): (snapshot: Snapshot) => void {

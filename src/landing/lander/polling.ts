@@ -4,6 +4,8 @@ import { type AgentqError, isAgentqError } from "../../errors.ts";
 import { isRedirect, retryAfterMs } from "../../git/transport/protocol/again.ts";
 import { makeRoom } from "../../platform/fs/durable.ts";
 import type { ElectionOptions } from "./lander-options.ts";
+import { createPatience } from "./patience.ts";
+import { mayPass } from "../chain/passing-refusal.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { recentAt } from "../train/recent.ts";
 
@@ -153,7 +155,7 @@ export async function sleepOrWake(
 
 /**
  * Returns a function that reads the queue, after a pause of `ms` if given. An origin that is out of
- * reach is retried for a minute.
+ * reach is retried for a minute, and a refusal that may pass for the time in patience.ts.
  * @param onOutage if given, an outage is retried for ever, and this is called for each failed read
  */
 export function createReader(
@@ -170,15 +172,21 @@ export function createReader(
       isOutage,
     )
     : createRetryPolicy(options, isRetryable);
+  const patience = createPatience(options);
   return async (ms = 0) => {
     for (;;) {
       if (ms > 0) await clock.sleep(ms, signal);
       try {
         const snapshot = await read();
         policy.reset();
+        patience.reset();
         return snapshot;
       } catch (error) {
-        ms = Math.max(policy.retry(error), options.poll * (0.8 + clock.random() * 0.4));
+        const pause = mayPass(error) && !isOutage(error)
+          ? patience.pauseAfter(error)
+          : Math.max(policy.retry(error), options.poll * (0.8 + clock.random() * 0.4));
+        if (pause === null) throw error;
+        ms = pause;
         onOutage?.();
       }
     }

@@ -15,10 +15,12 @@
  *                  └── rejected: try the next one behind it, at most MAX_BEHIND, then throw
  *
  * If nothing behind it is accepted either, the ticket stays queued. Nothing good is thrown away in a
- * freeze, and `agentq cancel` removes a ticket that the origin will never accept.
+ * freeze, and `agentq cancel` removes a ticket that the origin will never accept. Nothing is tried
+ * behind a ticket that was told to come back later, because that time may come between two pushes.
  */
 import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
+import { isRefusedForNow } from "../chain/passing-refusal.ts";
 import type { Queue } from "../chain/snapshot.ts";
 import { decided, isOpen, type Place, type Train } from "../train/train.ts";
 import type { Action, View } from "./view.ts";
@@ -41,6 +43,7 @@ export function countRejection({ rejected, isRejectionCounted, control }: View):
 /** Whether the origin has rejected a ticket and nothing more is to be tried now. */
 export function isStuck({ rejected, control, attempts }: View, { places }: Train): boolean {
   if (rejected.size === 0) return false;
+  if ([...rejected.values()].some(isRefusedForNow)) return true;
   return (control.refusals?.count ?? 0) < attempts || places.length === 0 ||
     places[0]?.state === "rejected" &&
       !places.some((place) => isOpen(place) || place.state === "passed");
@@ -83,7 +86,10 @@ export function stuck(queue: Queue, refusal: {
     }.`
     : "Leave it to its submitter to cancel it.";
   const waits = behind === 0 ? "" : `, and ${behind} behind it ${behind === 1 ? "waits" : "wait"}`;
-  const tried = count >= attempts
+  const isForNow: boolean = isRefusedForNow(error);
+  const tried = isForNow
+    ? "The origin says that this is temporary."
+    : count >= attempts
     ? behind === 0
       ? "No other ticket is waiting that could show whether the ticket or the branch is the cause."
       : "The tickets behind it were rejected too, so the cause is probably the branch or this lander."

@@ -2,6 +2,7 @@
 import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
+import { isRefusedForNow } from "../chain/passing-refusal.ts";
 import { createRetry, type Retry } from "../chain/push-retry.ts";
 import type { Queue } from "../chain/snapshot.ts";
 import type { BranchConfig } from "../checks/branch-config.ts";
@@ -103,13 +104,14 @@ function newTenure({ clock, onProgress }: ElectionOptions): Tenure {
   };
 }
 
-/** The rejection of several tickets together names none of them. */
+/** The rejection of several tickets together names none of them. A temporary one holds up the first. */
 export function rememberRejection(
   { tenure }: Session,
   tickets: readonly number[],
   error: AgentqError,
 ): void {
-  if (tickets.length > 1) tenure.singlyUntil = tickets.at(-1)!;
+  const isForNow: boolean = isRefusedForNow(error);
+  if (tickets.length > 1 && !isForNow) tenure.singlyUntil = tickets.at(-1)!;
   else tenure.rejected.set(tickets[0]!, error);
 }
 

@@ -51,9 +51,11 @@ export async function waitForTicket(
   const { clock } = options;
   const deadline = clock.monotonic() + options.timeout;
   const timeUp = new AbortController();
+  const timedOut = new TimeUp();
   const ended = new AbortController();
   const signal = AbortSignal.any([options.signal, timeUp.signal]);
   let result = null as ResultEntry | null;
+  let retried = null as AgentqError | null;
   const bounded: Session["options"] = {
     ...options,
     until: ticket,
@@ -61,6 +63,10 @@ export async function waitForTicket(
     onProgress: (text, shown) => {
       options.onProgress?.(text, shown);
       options.onWaiting?.(text);
+    },
+    onRefusal: (error) => {
+      retried = error;
+      options.onRefusal?.(error);
     },
     onResult: (entry) => {
       options.onResult?.(entry);
@@ -94,11 +100,12 @@ export async function waitForTicket(
       throw lostTicket(ticket);
     }
     [result, missingSince, seen] = [found, null, head];
-    if (isLate || options.stopsAt?.(snapshot)) timeUp.abort(new TimeUp());
+    if (isLate) timeUp.abort(timedOut);
+    else if (options.stopsAt?.(snapshot)) timeUp.abort(new TimeUp());
     return true;
   }
 
-  void clock.sleep(options.timeout, ended.signal).then(() => timeUp.abort(new TimeUp()), () => {});
+  void clock.sleep(options.timeout, ended.signal).then(() => timeUp.abort(timedOut), () => {});
   try {
     await runLander(queue, begin, bounded, {
       onSnapshot,
@@ -106,6 +113,8 @@ export async function waitForTicket(
     });
   } catch (error) {
     if (!timeUp.signal.aborted || options.signal.aborted) throw error;
+    // A short timeout must not hide a refusal that may be permanent.
+    if (retried && result === null && timeUp.signal.reason === timedOut) throw retried;
   } finally {
     ended.abort();
   }

@@ -5,6 +5,7 @@ import type { Oid } from "../../git/types.ts";
 import type { LockEntry } from "../chain/chain.ts";
 import type { NewCommit } from "../chain/chain-commit.ts";
 import { type Control, lockCommit, readControl } from "./control.ts";
+import { mayPass } from "../chain/passing-refusal.ts";
 import { pushOnce } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { watchWeaveTickets, WEAVE_TTL_MS } from "./weave.ts";
@@ -235,7 +236,8 @@ export function hold(
         `the lock could not be renewed: ${(error as Error)?.message ?? error}`,
         { cause: error },
       );
-      if (!reason.retryable) lose(reason);
+      const isPassing: boolean = mayPass(reason);
+      if (!reason.retryable && !isPassing) lose(reason);
       else if (clock.monotonic() - renewedAt > ttl) {
         lose(
           new AgentqError(
@@ -245,7 +247,7 @@ export function hold(
           ),
         );
       }
-      return soon;
+      return isPassing ? ttl / 6 : soon;
     }
   }
 

@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { rejectPush } from "../../git/transport-http/rejection.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
-import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
+import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
+import { results } from "../harness/chains.ts";
 import { makeOrigin, setHook } from "../harness/origin.ts";
-import { scenario } from "../harness/scenario.ts";
+import { scenario, until } from "../harness/scenario.ts";
 
 scenario(
   "a push is repeated after the host's own failure, but not if a hook only quotes one",
@@ -25,6 +26,7 @@ scenario(
             0,
           ],
           ["refs/heads/main", "failed", "", 0],
+          ["refs/heads/main", "pre-receive hook declined", "Read-only. Please try again later.", 0],
           ["refs/heads/main", "unpacker error", "fatal: write error", 0, "index-pack failed"],
           ["refs/heads/main", "pre-receive hook declined", "Internal Server Error", 2],
         ]
@@ -66,3 +68,33 @@ scenario(
     assert.equal((await runJson(ada, ["wait", "0"])).outcome, "landed");
   },
 );
+
+scenario("land --watch outlasts a gap between tokens, but not a first failed login", async () => {
+  const origin = makeOrigin({ config: { "http.receivepack": "true" } });
+  const server = await serveGit(dirname(origin.dir));
+  const [ada, ben] = [makeAgent(origin), makeAgent({ ...origin, url: `${server.url}/origin.git` })];
+  const refuseLogin = (_exchange, response) => {
+    response.writeHead(401, { "WWW-Authenticate": "Basic" }).end();
+    return true;
+  };
+  try {
+    server.intercept = refuseLogin;
+    assert.equal((await runJson(ben, ["land", "--watch"], 2)).error.code, "auth-required");
+
+    server.intercept = null;
+    const lander = start(ben, ["land", "--watch", "--max", "2"]);
+    const submit = (name) => {
+      agentCommit(ada, { [name]: "text\n" });
+      return runJson(ada, ["submit", "--no-wait"]);
+    };
+    await submit("a");
+    await until("the first landing", () => results(origin).length > 0);
+    server.intercept = refuseLogin;
+    await until("a retry", () => lander.stderr().includes("trying again for up to 10 minutes"));
+    server.intercept = null;
+    await submit("b");
+    assert.equal((await lander.done).status, 0, lander.stderr());
+  } finally {
+    await server.close();
+  }
+});

@@ -19,6 +19,8 @@ import { ASSIGNMENT_VARIABLE, type WaiterAssignment } from "./launch.ts";
 import { ticketsIn, writeNote } from "./registry.ts";
 import { createSubmitters } from "./submitters.ts";
 import { WATCH_MS, whenUnchanged } from "./time-limit.ts";
+import { mayPass } from "../../chain/passing-refusal.ts";
+import { createPatience } from "../../lander/patience.ts";
 import { isOutage } from "../../lander/polling.ts";
 import { waitForTicket } from "../../lander/wait-for-ticket.ts";
 
@@ -88,15 +90,26 @@ async function landThroughOutages(
   signal: AbortSignal,
   note: (error: string | null) => void,
 ): Promise<void> {
+  const patience = createPatience({ clock: systemClock, unattended: true });
+  let wasConnected = false;
   for (let pause: number = RETRY_MS.first;; pause = Math.min(2 * pause, RETRY_MS.longest)) {
+    let isConnected = false;
     try {
-      return await landAll(assignment, signal, () => note(null));
+      return await landAll(assignment, signal, note, () => {
+        wasConnected = isConnected = true;
+        patience.reset();
+        note(null);
+      });
     } catch (thrown) {
       signal.throwIfAborted();
       const error = toAgentqError(thrown);
-      if (!error.retryable && !isOutage(thrown)) throw error;
+      let ms: number | null = null;
+      if (error.retryable || isOutage(thrown)) ms = Math.max(pause, retryAfterMs(error) ?? 0);
+      // While it is connected, the lander itself retries a refusal that may pass.
+      else if (wasConnected && !isConnected && mayPass(error)) ms = patience.pauseAfter(error);
+      if (ms === null) throw error;
       note(error.message);
-      await systemClock.sleep(Math.max(pause, retryAfterMs(error) ?? 0), signal);
+      await systemClock.sleep(ms, signal);
     }
   }
 }
@@ -104,6 +117,7 @@ async function landThroughOutages(
 async function landAll(
   { directory, settings, options }: WaiterAssignment,
   signal: AbortSignal,
+  note: (error: string | null) => void,
   onConnected: () => void,
 ): Promise<void> {
   const warn = (text: string): void => submitters.warnAll(text);
@@ -129,6 +143,8 @@ async function landAll(
         ...lander,
         timeout: TIME_LIMIT_MS,
         stopsAt,
+        unattended: true,
+        onRefusal: (refusal) => note(refusal?.message ?? null),
       })
         .catch((error) => isAgentqError(error, "ticket-unknown") ? "lost" : Promise.reject(error));
       if (result) fs.rmSync(join(directory, String(ticket)), { force: true });
