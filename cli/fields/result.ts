@@ -146,4 +146,7 @@ export const RESULT: Descriptions = {
   submittedAt: "With `log --long`: when the ticket was submitted, in milliseconds since 1970.",
   startedAt: "With `log --long`: when the work on its result began, in milliseconds since 1970.",
   endedAt: "With `log --long`: when its result was recorded, in milliseconds since 1970.",
+  durationMs: "With `log --long`: how long its checks took.",
+  withdrawn: "In `log`: it only made way for a repair of its task, or of one below.",
+  replacedBy: "In `log`: the ticket of that repair, once it is queued.",
 };

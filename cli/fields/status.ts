@@ -88,8 +88,7 @@ export const STATUS: Descriptions = {
   "unfit.machine": "The machine's name.",
   "unfit.ticket": "The ticket that it leaves to others.",
   "unfit.why": "What failed there.",
-  typicalDurationMs:
-    "How long the newest tickets took from the start of their checks to their result.",
+  typicalDurationMs: "How long the checks of the newest tickets took.",
   tickets: "The tickets from `next` on, oldest first and at most `--limit`.",
   "tickets.ticket": "The ticket's number.",
   "tickets.number": "With `requires` 0.7: the number of its task.",
@@ -137,6 +136,7 @@ export const STATUS: Descriptions = {
   "tasks.ticket": "Its last ticket. Null if that is not in the queue yet.",
   "tasks.reason": "Why that ticket was refused or declined.",
   recent: "With `--watch`: the newest results, as `log --long` returns them.",
+  behind: "Set if this worktree lacks commits of the branch.",
   recentTasks: "With `--watch`: the tasks of those results.",
   warnings: "The warnings of this call.",
 };

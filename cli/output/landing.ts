@@ -9,6 +9,7 @@ import {
   describeMeanwhile,
   describeUnconfirmed,
   HOST,
+  hostOfMachine,
   REASONS,
   reusedPassIn,
   type SlowRun,
@@ -200,7 +201,10 @@ export function slowRunLines({ ticket, machine, isLocal, elapsedMs, usualMs }: S
   }.`;
   if (machine === HOST) return [fact];
   const command = spell("show", ticket, { log: true });
-  return [fact, `To read its output so far${isLocal ? "" : `, on ${machine}`}, run ${command}`];
+  return [
+    fact,
+    `To read its output so far${isLocal ? "" : `, on ${hostOfMachine(machine)}`}, run ${command}`,
+  ];
 }
 
 /** A run that is overdue gives no basis for an estimate. */

@@ -1,16 +1,26 @@
 /** The text output of `log`. */
 import type { ResultDocument } from "../../src/landing/client/schemas.ts";
-import { type TaskStatusDocument, wordForReason } from "../../src/landing/client/presentation.ts";
+import {
+  type TaskStatusDocument,
+  WITHDRAWAL,
+  wordForReason,
+} from "../../src/landing/client/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";
 import { fittedTable, shortAge, table } from "./table.ts";
 
+/** Undefined unless the ticket made way for a repair. */
+function describeWithdrawal({ withdrawn, replacedBy }: ResultDocument): string | undefined {
+  if (replacedBy !== undefined) return `replaced by ticket ${replacedBy}`;
+  return withdrawn ? WITHDRAWAL : undefined;
+}
+
 /** One line of `log`. */
 export function describeLine(result: ResultDocument, namesTask = false): string {
   const what = result.outcome === "landed"
     ? `landed ${short(result.landed!)}`
-    : `refused: ${escapeLine(result.reason)}`;
+    : describeWithdrawal(result) ?? `refused: ${escapeLine(result.reason)}`;
   const long = result.subject === undefined ? [] : [result.author ?? "-", result.subject ?? "-"];
   const task = namesTask && long.length === 0 ? [`task ${result.number}`, result.title ?? "-"] : [];
   return [result.ticket, short(result.candidate), what, ...[...long, ...task].map(escapeLine)].join(
@@ -21,14 +31,17 @@ export function describeLine(result: ResultDocument, namesTask = false): string 
 const between = (from?: number | null, to?: number | null): string =>
   from == null || to == null ? "-" : formatDuration(to - from);
 
+const durationOf = ({ durationMs }: ResultDocument): string =>
+  durationMs === undefined ? "-" : formatDuration(durationMs);
+
 const COMMIT_DIGITS = 9;
 
 const summaryCells = (
-  { number, ticket, reason, landed, endedAt }: ResultDocument,
+  { number, ticket, reason, landed, endedAt, withdrawn, replacedBy }: ResultDocument,
   now: number,
 ): string[] => [
   String(number ?? ticket),
-  wordForReason(reason),
+  replacedBy !== undefined ? "replaced" : withdrawn ? "withdrawn" : wordForReason(reason),
   landed?.slice(0, COMMIT_DIGITS) ?? "-",
   shortAge(endedAt, now),
 ];
@@ -70,7 +83,7 @@ export function describeTicketResults(
     String(result.ticket),
     ...summaryCells(result, now),
     between(result.submittedAt, result.endedAt),
-    between(result.startedAt, result.endedAt),
+    durationOf(result),
     sourceOf(result),
     result.subject ?? "-",
   ]);
@@ -95,10 +108,10 @@ export function describeResults(results: readonly ResultDocument[], now: number)
     results.map((result) => [
       String(result.ticket),
       short(result.candidate),
-      result.reason,
+      describeWithdrawal(result) ?? result.reason,
       between(result.endedAt, now),
       between(result.submittedAt, result.endedAt),
-      between(result.startedAt, result.endedAt),
+      durationOf(result),
       result.author ?? "-",
       result.worktree ?? "-",
       result.subject ?? "-",

@@ -1,5 +1,9 @@
 /** The text and Prometheus output of `stats`. */
-import { summarize } from "../../src/landing/client/presentation.ts";
+import {
+  hostOfMachine,
+  refusalsWithoutWithdrawn,
+  summarize,
+} from "../../src/landing/client/presentation.ts";
 import type { StatsDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { label } from "../../src/queuefs/metrics.ts";
@@ -19,7 +23,7 @@ function summaryLines(stats: StatsDocument): string[] {
 }
 
 export function describeStats(stats: StatsDocument, isOfPeriod = false): string {
-  const { tickets, first, last, from, to, landed, refused, landedPerHour, runsPerTicket } = stats;
+  const { tickets, first, last, from, to, landedPerHour, runsPerTicket } = stats;
   const queue = escapeLine(`${stats.url} ${stats.branch}`);
   const current = describeCurrent(stats);
   if (tickets === 0) {
@@ -35,7 +39,7 @@ export function describeStats(stats: StatsDocument, isOfPeriod = false): string 
   const quantiles = (ms: StatsDocument["waitMs"]) =>
     ms && `median ${formatDuration(ms.median)}, 95th percentile ${formatDuration(ms.p95)}`;
   const figures: [string, string | null][] = [
-    ["Results", `${landed} landed, ${refused} refused, ${stats.waiting} still queued`],
+    ["Results", describeOutcomes(stats)],
     ["Throughput", landedPerHour === null ? null : `${landedPerHour} landed per hour`],
     ["Wait", quantiles(stats.waitMs)],
     ["Check duration", quantiles(stats.durationMs)],
@@ -55,13 +59,28 @@ export function describeStats(stats: StatsDocument, isOfPeriod = false): string 
     ...figures.flatMap(([name, value]) =>
       value === null ? [] : [`${`${name}:`.padEnd(18)}${value}`]
     ),
-    ...counts("Refusal reasons", stats.refusals.map(({ reason, count }) => [reason, count])),
+    ...counts(
+      "Refusal reasons",
+      refusalsWithoutWithdrawn(stats).map(({ reason, count }) => [reason, count]),
+    ),
     ...counts("Flaky checks", stats.flaky.map(({ command, count }) => [command, count])),
     ...stats.unfitMachines
       ? counts("Unfit machines", stats.unfitMachines.map(({ machine, count }) => [machine, count]))
       : [],
     ...current,
   ].join("\n");
+}
+
+function describeOutcomes(
+  { landed, refused, waiting, withdrawn = 0, replaced = 0 }: StatsDocument,
+): string {
+  return [
+    `${landed} landed`,
+    `${refused - withdrawn} refused`,
+    ...replaced > 0 ? [`${replaced} replaced`] : [],
+    ...withdrawn > replaced ? [`${withdrawn - replaced} withdrawn`] : [],
+    `${waiting} still queued`,
+  ].join(", ");
 }
 
 function taskFigures({ tasks }: StatsDocument): [string, string][] {
@@ -75,12 +94,15 @@ function taskFigures({ tasks }: StatsDocument): [string, string][] {
 
 function describeCurrent({ current }: StatsDocument): string[] {
   if (current === undefined) return [];
-  const { stages, branchFailure, unfit = [], finishedRuns = [] } = current;
+  const { stages, branchFailure, unfit = [], finishedRuns = [], withdrawn = 0 } = current;
   const counts = new Map<string, number>();
   for (const { stage, count } of stages) {
     counts.set(STAGE_WORDS[stage], (counts.get(STAGE_WORDS[stage]) ?? 0) + count);
   }
-  const states = [...counts].map(([word, count]) => `${count} ${word}`).join(", ");
+  counts.set("cancelled", (counts.get("cancelled") ?? 0) - withdrawn).set("withdrawn", withdrawn);
+  const states = [...counts].filter(([, count]) => count > 0).map(([word, count]) =>
+    `${count} ${word}`
+  ).join(", ");
   const lines = [
     ...stages.some(({ stage }) => stage !== "waiting") ? [`Tickets now: ${states}`] : [],
     ...branchFailure
@@ -88,7 +110,7 @@ function describeCurrent({ current }: StatsDocument): string[] {
       : [],
     ...unfit.map(({ machine, why }) => `${machine} is unfit: ${why}`),
     ...finishedRuns.map(({ last, machine }) =>
-      `A run for ticket ${last} has finished on ${machine} and waits for a caller.`
+      `A run for ticket ${last} has finished on ${hostOfMachine(machine)} and waits for a caller.`
     ),
   ];
   return lines.length > 0 ? ["", ...lines.map(escapeLine)] : [];
@@ -120,7 +142,7 @@ export function prometheusText(stats: StatsDocument): string {
     ["wait_seconds", "Time from submission to result.", quantiles(stats.waitMs)],
     [
       "duration_seconds",
-      "Time from the start of the checks to the result.",
+      "Length of the run that decided a ticket.",
       quantiles(stats.durationMs),
     ],
     ["runs_per_ticket", "Finished runs divided by tickets.", [[stats.runsPerTicket]]],

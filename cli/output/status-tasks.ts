@@ -1,5 +1,10 @@
 /** Turns the tickets and open tasks of `status` into one row for each task. */
-import { liveRuns, slowRunAhead, timeLeft } from "../../src/landing/client/presentation.ts";
+import {
+  hostOfMachine,
+  liveRuns,
+  slowRunAhead,
+  timeLeft,
+} from "../../src/landing/client/presentation.ts";
 import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { describeRows, stoppedRows, type TaskRow } from "./open-tasks.ts";
@@ -12,6 +17,10 @@ export const isLanding = ({ lock }: StatusDocument, now: number): boolean =>
 
 export const isStopped = ({ paused, rewound, configError }: StatusDocument): boolean =>
   paused !== null || rewound || configError !== null;
+
+/** An unfit clone keeps its id, because another clone on its machine may be healthy. */
+export const machineIn = ({ unfit = [] }: StatusDocument, id: string): string =>
+  unfit.some(({ machine }) => machine === id) ? id : hostOfMachine(id);
 
 /** A ticket whose lander has gone silent is waiting again. */
 export function stageNow(
@@ -72,11 +81,16 @@ function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow
 
 /** Nothing if the state says it all. */
 function describeWait(
-  { jobSlots }: StatusDocument,
+  status: StatusDocument,
   { stage, waitReason, waitsFor, conflictsWith }: Ticket,
 ): string[] {
+  const { jobSlots, runs } = status;
   if (waitsFor === null || waitReason === "turn" || stage === "running") return [];
   if (waitReason === "conflict") return [`conflicts with task ${conflictsWith}`];
   if (waitReason === "slot") return [`after ${jobSlots?.holders.join(" and ") || "another run"}`];
-  return [`waits for ${waitsFor}`];
+  const named = runs.reduce(
+    (text, { machine }) => text.replaceAll(machine, () => machineIn(status, machine)),
+    waitsFor,
+  );
+  return [`waits for ${named}`];
 }

@@ -4,6 +4,7 @@ import type { StatusDocument } from "../../src/landing/client/schemas.ts";
 import {
   asSlowRun,
   describeAsked,
+  describeProcess,
   describeWindow,
   liveRuns,
   taskOrTicketName,
@@ -13,7 +14,7 @@ import { escapeLine } from "./escape.ts";
 import { short, slowRunLines, unconfirmedLines } from "./landing.ts";
 import { STAGE_WORDS } from "./states.ts";
 import { describeOwnWork } from "./status-own.ts";
-import { describeTasks, isLanding, isStopped, stageNow } from "./status-tasks.ts";
+import { describeTasks, isLanding, isStopped, machineIn, stageNow } from "./status-tasks.ts";
 
 /** What is wrong, and what to run. Both are escaped. */
 export interface Problem {
@@ -35,7 +36,17 @@ export function describeStatus(
     (status.waiters ?? []).flatMap((waiter) => describeWaiter(status, waiter)),
     status.openFrom ? [describeWindow(status.openFrom)] : [],
     ...describeOwnWork(status, (ticket) => STAGE_WORDS[stageNow(status, ticket, now)], columns),
+    describeLag(status),
   ]).join("\n");
+}
+
+/** An open task needs no update to land, and one would only add a merge to it. */
+function describeLag({ behind, branch, tasks = [] }: StatusDocument): string[] {
+  if (!behind) return [];
+  const hint = tasks.every(({ state }) => state === "landed")
+    ? ` To update it, run ${spell("sync")}`
+    : "";
+  return [escapeLine(`This worktree is behind ${branch}.${hint}`)];
 }
 
 /** Puts an empty line between the blocks that have lines. */
@@ -120,9 +131,9 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
     add(
       `no one is landing, and ${waiting}`,
       lock?.holder && !lock.claim
-        ? `${lock.holder} has been silent for ${formatDuration(now - lock.at)}. To take over, run ${
-          spell("land")
-        }`
+        ? `${describeProcess(lock.holder)} has been silent for ${
+          formatDuration(now - lock.at)
+        }. To take over, run ${spell("land")}`
         : status.finishedRuns
         ? `A run has finished and waits for a caller. Run ${spell("wait", status.next)}`
         : `Run ${spell("land")}, or keep a lander running with ${spell("land", { watch: true })}`,
@@ -173,7 +184,9 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
     lines.push(`the origin has no branch ${JSON.stringify(branch)} yet`);
   }
   if (isLanding(status, now)) {
-    lines.push(`lander: ${lock!.holder} (last seen ${formatDuration(now - lock!.at)} ago)`);
+    lines.push(
+      `lander: ${describeProcess(lock!.holder!)} (last seen ${formatDuration(now - lock!.at)} ago)`,
+    );
   }
   for (const run of liveRuns(status, now)) {
     const { first, last, control, probe, machine, startedAt, expiresAt } = run;
@@ -181,7 +194,7 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
     lines.push(
       `${probe ? "probing the failed tests" : "checking"}: ${
         describeSubject(status, first, last, control)
-      } on ${machine}${expiresAt === null ? " (this machine)" : ""} for ${
+      } on ${machineIn(status, machine)}${expiresAt === null ? " (this machine)" : ""} for ${
         formatDuration(now - startedAt)
       }`,
       ...slow ? slowRunLines(slow).map((line) => `  ${line}`) : [],
@@ -199,7 +212,11 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
   for (const { first, last, control, machine, endedAt, passed } of status.finishedRuns ?? []) {
     const subject = describeSubject(status, first, last, control);
     const ago = formatDuration(now - endedAt);
-    lines.push(`finished: ${subject} ${passed ? "passed" : "failed"} on ${machine} ${ago} ago`);
+    lines.push(
+      `finished: ${subject} ${passed ? "passed" : "failed"} on ${
+        machineIn(status, machine)
+      } ${ago} ago`,
+    );
   }
   return [...lines, ...(status.hosted ?? []).flatMap(describeJobs), ...describeBypassed(status)]
     .map(escapeLine);

@@ -117,5 +117,8 @@ export const resultDocument = z.object({
   submittedAt: z.optional(z.nullable(z.number())),
   startedAt: z.optional(z.nullable(z.number())),
   endedAt: z.optional(z.nullable(z.number())),
+  durationMs: z.optional(z.number()),
+  withdrawn: z.optional(z.boolean()),
+  replacedBy: z.optional(count),
 });
 export type ResultDocument = z.infer<typeof resultDocument>;

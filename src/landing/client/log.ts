@@ -1,21 +1,18 @@
 /** `log`: results, newest first. They are reported as they arrive. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
 import { documentOfResult } from "../documents.ts";
 import { endedSince, finished, finishedTickets, resultPages } from "../reports/history.ts";
 import { resultsOfOpen } from "../reports/open-tasks.ts";
 import { startOfPeriod } from "../reports/period.ts";
+import { mayBeWithdrawn, type Withdrawal, withdrawalFinder } from "../reports/withdrawals.ts";
 import type { ResultDocument } from "../schemas.ts";
+import type { Context } from "../call/context.ts";
 import { type Call, flag, integer, seconds, text } from "../call/options.ts";
-import { type LandingSession, openSession } from "../call/session.ts";
+import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
 import { openTasksIn } from "../tasks/ledger/document.ts";
-import {
-  type StepFinder,
-  stepFinder,
-  withStep,
-  withStepOfNew,
-} from "../submission/conclude/step.ts";
-import { ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
+import { stepFinder, withStep, withStepOfNew } from "../submission/conclude/step.ts";
+import { ledgerFrom, readerOf, withNewSnapshot } from "../submission/sharing/lookup.ts";
 import type { ResultEntry } from "../chain/chain.ts";
 import { isEnabled } from "../checks/requires.ts";
 import { requirementOf } from "../submission/admit/requirement.ts";
@@ -39,9 +36,35 @@ type Options = Omit<z.output<typeof OPTIONS>, "follow" | "open"> & {
 
 const DEFAULT_NUMBER = 20;
 
-async function advised(result: ResultEntry, findStep?: StepFinder): Promise<ResultDocument> {
-  const document = titled(result);
-  return findStep ? withStep(document, await findStep(document, result.message)) : document;
+type Describe = (result: ResultEntry) => Promise<ResultDocument>;
+
+/** Returns a function that makes a result's document, with what has become of its task since. */
+function describer(context: Context, session: LandingSession): Describe {
+  const findStep = stepFinder(context, session);
+  const findWithdrawal = withdrawalFinder(session, {
+    state: stateOrNull(context),
+    signal: context.signal,
+  });
+  return async (result) => {
+    const document = { ...titled(result), ...await findWithdrawal(result.message) };
+    return withStep(document, await findStep(document, result.message));
+  };
+}
+
+/** A stream must outlast a fault of the origin, so then it reports the result as it is. */
+async function withdrawalOfNew(
+  context: Context,
+  session: LandingSession,
+  { message }: ResultEntry,
+): Promise<Withdrawal> {
+  if (!mayBeWithdrawn(message)) return {};
+  const options = { state: stateOrNull(context), signal: context.signal };
+  try {
+    return await withdrawalFinder(await withNewSnapshot(context, session), options)(message);
+  } catch (error) {
+    if (context.signal.aborted || !isAgentqError(error)) throw error;
+    return {};
+  }
 }
 
 function titled(result: ResultEntry): ResultDocument {
@@ -74,8 +97,8 @@ export async function run(
   const session = await openSession(context, { cached: true });
   const total = session.snapshot.next + (session.snapshot.early?.length ?? 0);
   const results: ResultDocument[] = [];
-  const findStep = stepFinder(context, session);
-  for await (const document of newestResults(session, options, context.signal, findStep)) {
+  const describe = describer(context, session);
+  for await (const document of newestResults(session, options, context.signal, describe)) {
     results.push(document);
     await report(context, session, document, total);
   }
@@ -98,17 +121,17 @@ async function select(
   const session = await openSession(context, { cached: true });
   const { queue, snapshot } = session;
   const selected: ResultDocument[] = [];
-  const findStep = stepFinder(context, session);
+  const describe = describer(context, session);
   if (open) {
     const tasks = openTasksIn(await ledgerFrom(context, session), readerOf(context, queue))
       .filter(({ endedAt }) => endedAt !== null && endedAt >= from);
     for (const { result, status, ...facts } of await resultsOfOpen(session, tasks, signal)) {
-      selected.push({ ...await advised(result, findStep), ...facts, needs: status.needs! });
+      selected.push({ ...await describe(result), ...facts, needs: status.needs! });
     }
   } else {
     const all = finishedTickets(queue.chains, snapshot, Infinity, signal);
     for await (const { result, ...facts } of endedSince(all, from)) {
-      selected.push({ ...await advised(result, findStep), ...(long && facts) });
+      selected.push({ ...await describe(result), ...(long && facts) });
     }
   }
   const results = selected.slice(0, number);
@@ -129,6 +152,7 @@ async function follow(context: Call<ResultDocument>, { long, poll }: Options): P
     const { result, ...facts } = finished(entry);
     const document = {
       ...withStepOfNew(context, queue, titled(result), result.message),
+      ...await withdrawalOfNew(context, session, result),
       ...(long && facts),
     };
     if (!await report(context, session, document)) break;
@@ -140,15 +164,15 @@ export async function* newestResults(
   { queue: { chains }, snapshot }: LandingSession,
   { number = DEFAULT_NUMBER, long }: Options,
   signal: AbortSignal,
-  findStep?: StepFinder,
+  describe: Describe = (result) => Promise.resolve(titled(result)),
 ): AsyncGenerator<ResultDocument> {
   if (long) {
     for await (const { result, ...facts } of finishedTickets(chains, snapshot, number, signal)) {
-      yield { ...await advised(result, findStep), ...facts };
+      yield { ...await describe(result), ...facts };
     }
   } else {
     for await (const page of resultPages(chains, snapshot, number, signal)) {
-      for (const result of page) yield await advised(result, findStep);
+      for (const result of page) yield await describe(result);
     }
   }
 }

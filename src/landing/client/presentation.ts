@@ -5,6 +5,9 @@ export { isMergeRefusal, REASONS, WITHDRAWAL } from "../chain/reasons.ts";
 export { describeAsked } from "../reports/activity.ts";
 export { summarize } from "../reports/costs/summary.ts";
 export { asSlowRun, liveRuns, type SlowRun, slowRunAhead, timeLeft } from "../reports/estimate.ts";
+export { describeProcess } from "../reports/process-name.ts";
+export { hostOfMachine } from "../runs/machine-name.ts";
+export { refusalsWithoutWithdrawn } from "../reports/withdrawals.ts";
 export { shortenLog } from "../runs/excerpt.ts";
 export {
   describeMeanwhile,

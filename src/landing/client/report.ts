@@ -15,6 +15,7 @@ import { resultsOfOpen } from "../reports/open-tasks.ts";
 import { renderPage } from "../reports/page.ts";
 import { createTally } from "../reports/stats.ts";
 import { type Row, rowOfFinished, rowOfWaiting } from "../reports/timeline.ts";
+import { withdrawalIn } from "../reports/withdrawals.ts";
 import type { ReportDocument } from "../schemas.ts";
 import { oldestTickets } from "../status.ts";
 import { type Call, integer, text } from "../call/options.ts";
@@ -65,11 +66,12 @@ export async function run(
   const tally = createTally();
   const finished: Finished[] = [];
   for await (const ticket of finishedTickets(queue.chains, snapshot, last, signal)) {
-    tally.add(ticket);
+    const withdrawal = withdrawalIn(ledger, ticket.result.message.ticket);
+    tally.add(ticket, withdrawal);
     const message = { ...ticket.result.message, report: "" };
     finished.push({ ...ticket, result: { ...ticket.result, message } });
     const task = ledger.taskOf(message.ticket);
-    rows.push(rowOfFinished(ticket, task && documentOfTask(ledger, task, reader)));
+    rows.push(rowOfFinished(ticket, task && documentOfTask(ledger, task, reader), withdrawal));
   }
   await tally.readFirstSubmits(queue, snapshot, signal);
   const stats = tally.document(queue, snapshot);

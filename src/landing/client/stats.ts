@@ -3,11 +3,12 @@ import * as z from "zod/mini";
 import { endedSince, finishedTickets } from "../reports/history.ts";
 import { startOfPeriod } from "../reports/period.ts";
 import { createTally } from "../reports/stats.ts";
+import { withdrawalFinder } from "../reports/withdrawals.ts";
 import type { StatsDocument } from "../schemas.ts";
 import { STAGES } from "../train/states.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, flag, integer, text } from "../call/options.ts";
-import { type LandingSession, openSession } from "../call/session.ts";
+import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
 import { wouldProbesHelp } from "./probe-advice.ts";
 
 const MAX_WAITING = 128;
@@ -31,7 +32,13 @@ export async function run(
   const { queue, snapshot } = session;
   const tally = createTally();
   const newest = finishedTickets(queue.chains, snapshot, last, context.signal);
-  for await (const ticket of from === null ? newest : endedSince(newest, from)) tally.add(ticket);
+  const findWithdrawal = withdrawalFinder(session, {
+    state: stateOrNull(context),
+    signal: context.signal,
+  });
+  for await (const ticket of from === null ? newest : endedSince(newest, from)) {
+    tally.add(ticket, await findWithdrawal(ticket.result.message));
+  }
   await tally.readFirstSubmits(queue, snapshot, context.signal);
   const document = tally.document(queue, snapshot);
   if (await wouldProbesHelp(context, session, document)) document.advisesProbes = true;
@@ -48,15 +55,19 @@ async function currentState(
 ): Promise<StatsDocument["current"]> {
   const { statusReader } = await import("./status.ts");
   const { document } = await statusReader(context, session, MAX_WAITING)(session.snapshot);
-  const { tickets, branchFailure, finishedRuns, unfit } = document;
+  const { tickets, branchFailure, finishedRuns, unfit, open = [] } = document;
   const stages = STAGES.filter((stage) => stage !== "landed" && stage !== "refused").map((
     stage,
   ) => ({
     stage,
     count: tickets.filter((ticket) => ticket.stage === stage).length,
   }));
+  const ofOpenTasks = new Set(open.flatMap((task) => task.tickets.map(({ ticket }) => ticket)));
+  const withdrawn =
+    tickets.filter(({ stage, ticket }) => stage === "cancelled" && ofOpenTasks.has(ticket)).length;
   return {
     stages: stages.filter(({ count }) => count > 0),
+    ...(withdrawn > 0 && { withdrawn }),
     branchFailure,
     ...(finishedRuns && { finishedRuns }),
     ...(unfit && { unfit }),

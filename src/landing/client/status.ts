@@ -25,6 +25,7 @@ import { taskDirectories } from "../tasks/directories.ts";
 import type { Context } from "../call/context.ts";
 import { openTasksIn } from "../tasks/ledger/document.ts";
 import { readUnfinished } from "../tasks/ledger/open.ts";
+import { lagOfWorktree } from "./overview/behind.ts";
 import type { jobsReader } from "./hosted/jobs.ts";
 import { type Call, flag, integer, seconds } from "../call/options.ts";
 import { warnOfElsewhere } from "../submission/deliver/warnings.ts";
@@ -214,6 +215,10 @@ export function statusReader(
       const { addOwnTasks } = await import("./overview/own-tasks.ts");
       if (await addOwnTasks(context, { queue, snapshot }, document)) repeatable = false;
     }
+    const tip = document.rewound ? null : document.snapshot.tip;
+    const lag = await lagOfWorktree(context.repositoryOrNull(), context.remote, queue, tip);
+    if (lag.isBehind) document.behind = true;
+    if (lag.inputs === null) repeatable = false;
     if (warnings.length > 0) document.warnings = warnings;
     // Whether a process is alive cannot be expressed as a cache input.
     const dependsOnProcess = runs !== null || recorded !== null ||
@@ -221,6 +226,7 @@ export function statusReader(
       all.some((one) => one.ticket === null && !own.includes(one));
     if (dependsOnProcess || warnings.length > 0) repeatable = false;
     const more = state === null ? [] : [idleInput(state), recordsInput(state, queue)];
+    more.push(...lag.inputs ?? []);
     return { document, inputs: () => repeatable ? inputsOf(context, session, more) : null };
   };
 }

@@ -6,6 +6,7 @@ import type { ChainReader, ResultEntry } from "../chain/chain.ts";
 import type { Breakage } from "../chain/message-schemas.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import type { Control } from "../lease/control.ts";
+import { checkDuration } from "./durations.ts";
 import type { StatusDocument } from "./schemas.ts";
 import { lifetimeOf } from "../train/claims.ts";
 import type { PostedFact } from "../train/facts.ts";
@@ -121,10 +122,10 @@ export function branchFailure(
 export const describeAsked = ({ ticket, who }: Breakage["asked"]): string =>
   `The agent of ticket ${ticket} (${who.slice(0, 200)}) was asked to repair it. `;
 
-/** The mean time that recent tickets took. Conflicts end early and do not count. Null if unknown. */
+/** The mean time that the checks of recent tickets took. Conflicts end early and do not count. Null if unknown. */
 export function typicalDuration(recent: readonly ResultEntry[]): number | null {
   const times = recent.flatMap(({ message: { landed, agentq } }) =>
-    agentq && (landed || agentq.verify) ? [Math.max(0, agentq.endedAt - agentq.startedAt)] : []
+    agentq && (landed || agentq.verify) ? [checkDuration(agentq)] : []
   );
   const mean = times.reduce((sum, ms) => sum + ms, 0) / times.length;
   return Number.isFinite(mean) ? Math.round(mean) : null;

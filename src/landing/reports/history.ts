@@ -15,6 +15,7 @@ import { CLOCK_SKEW_MS } from "../chain/early.ts";
 import { standingResult } from "../chain/overwritten.ts";
 import { readAhead } from "../chain/read-ahead.ts";
 import type { Snapshot } from "../chain/snapshot.ts";
+import { checkDuration } from "./durations.ts";
 
 /** Entries that are read together. The reader's cache holds this many, however large they are. */
 const PAGE = 250;
@@ -32,6 +33,8 @@ export interface TicketFacts {
   readonly submittedAt: number | null;
   readonly startedAt: number | null;
   readonly endedAt: number | null;
+  /** How long its checks took. */
+  readonly durationMs?: number | undefined;
 }
 
 export interface Finished extends TicketFacts {
@@ -140,5 +143,7 @@ export function finished(result: ResultEntry, ticket?: TicketEntry): Finished {
     ),
     startedAt: validTime(own?.startedAt),
     endedAt: validTime(own?.endedAt ?? result.seconds * 1000),
+    ...(own && validTime(own.startedAt) && validTime(own.endedAt) &&
+      { durationMs: checkDuration(own) }),
   };
 }

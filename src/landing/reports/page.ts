@@ -9,6 +9,7 @@ import { summarySection } from "./costs/section.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
+import { refusalsWithoutWithdrawn } from "./withdrawals.ts";
 
 const STYLE = new Markup(`
 :root { color-scheme: light dark; --page: #f6f7f9; --card: #fff; --text: #1c2128; --dim: #59636e;
@@ -48,7 +49,7 @@ i.landed { background: var(--landed); }
 i.refused { background: var(--refused); }
 i.running { background: var(--running); }
 i.search { background: var(--search); }
-i.waiting { background: var(--waiting); }
+i.waiting, i.withdrawn { background: var(--waiting); }
 i.idle { background: repeating-linear-gradient(120deg, var(--dim) 0 1px, transparent 1px 4px); }
 .legend i { display: inline-block; width: 14px; height: 9px; margin: 0 5px 0 14px; border-radius: 2px; }
 .section { margin-bottom: 8px; overflow-x: auto; }
@@ -90,7 +91,7 @@ export function renderPage(
   bypassed?: Bypassed,
   attention: Omit<Attention, "bypassed"> = {},
 ): string {
-  const { url, branch, tickets, landed, waiting, refusals, flaky } = stats;
+  const { url, branch, tickets, landed, waiting, flaky } = stats;
   // A ticket that names no task counts as one.
   const repeats = (stats.tasks?.byTickets ?? []).reduce(
     (sum, one) => sum + (one.tickets - 1) * one.count,
@@ -124,7 +125,9 @@ ${attentionSection({ ...attention, bypassed }, now)}
   }</dl>
 <div class="cards wide">
 <section><h2>Results over time</h2>${chart(stats, rows)}</section>
-<section id="refusals"><h2>Refusal reasons</h2>${counts(refusalsByState(refusals))}</section>
+<section id="refusals"><h2>Refusal reasons</h2>${
+    counts(refusalsByState(refusalsWithoutWithdrawn(stats)))
+  }</section>
 <section id="flaky"><h2>Flaky checks</h2>${
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
@@ -160,7 +163,7 @@ function chart({ from, to }: StatsDocument, rows: readonly Row[]): Markup {
   const step = Math.max(1, to - from) / COLUMNS;
   const columns = Array.from({ length: COLUMNS }, () => ({ landed: 0, refused: 0 }));
   for (const { state, endedAt } of rows) {
-    if (state === "waiting" || state === "running" || endedAt === null) continue;
+    if (state !== "landed" && state !== "refused" || endedAt === null) continue;
     columns[Math.min(COLUMNS - 1, Math.floor((endedAt - from) / step))]![state]++;
   }
   const most = Math.max(1, ...columns.map(({ landed, refused }) => landed + refused));

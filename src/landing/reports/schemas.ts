@@ -154,6 +154,7 @@ export const statusDocument = z.object({
     ),
   ),
   tasks: z.optional(z.array(taskSummary)),
+  behind: z.optional(z.boolean()),
   recent: z.optional(z.array(resultDocument)),
   recentTasks: z.optional(z.array(taskStatusDocument)),
   warnings: z.optional(z.array(z.string())),
@@ -262,10 +263,13 @@ export const statsDocument = z.object({
   to: z.nullable(z.number()),
   landed: count,
   refused: count,
+  /** Among the refused: those that only made way for a repair, and how many of these it has replaced. */
+  withdrawn: z.optional(count),
+  replaced: z.optional(count),
   landedPerHour: z.nullable(z.number()),
   /** From submission to result. */
   waitMs: quantiles,
-  /** From the start of the deciding run to the result, for tickets that had checks. */
+  /** The length of the deciding run, for tickets that had checks. */
   durationMs: quantiles,
   runs: z.number(),
   runsPerTicket: z.nullable(z.number()),
@@ -277,7 +281,7 @@ export const statsDocument = z.object({
     byTickets: z.array(z.object({ tickets: count, count })),
   })),
   /** The 50 most frequent of each. */
-  refusals: z.array(z.object({ reason: z.string(), count })),
+  refusals: z.array(z.object({ reason: z.string(), count, withdrawn: z.optional(count) })),
   flaky: z.array(z.object({
     command: z.string(),
     count,
@@ -292,6 +296,8 @@ export const statsDocument = z.object({
   /** From `status`, if tickets are waiting or the branch is broken. `stages` counts the oldest 128 tickets. */
   current: z.optional(z.object({
     stages: z.array(z.object({ stage: z.enum(STAGES), count })),
+    /** Among the cancelled: those whose task goes on. */
+    withdrawn: z.optional(count),
     branchFailure: statusDocument.shape.branchFailure,
     finishedRuns: statusDocument.shape.finishedRuns,
     unfit: statusDocument.shape.unfit,

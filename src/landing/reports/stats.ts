@@ -4,18 +4,19 @@ import { nullIfGap } from "../chain/messages.ts";
 import { REASONS } from "../chain/reasons.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
 import { countWaiting } from "./activity.ts";
-import { type Attempt, attemptOf, clipped, MAX_LISTED } from "./costs/attempt.ts";
+import { type Attempt, attemptOf, clipped, MAX_LISTED, sum } from "./costs/attempt.ts";
 import { conflicts, failedRuns } from "./costs/causes.ts";
 import type { Costs } from "./costs/schema.ts";
 import { tasksBegunEarlier, timeToLand } from "./costs/time-to-land.ts";
 import { between, type Finished, validTime } from "./history.ts";
 import type { StatsDocument } from "./schemas.ts";
+import type { Withdrawal } from "./withdrawals.ts";
 
 const HOUR_MS = 3_600_000;
 
 /** Collects figures one ticket at a time, so that the results themselves need not stay in memory. */
 export interface Tally {
-  add(ticket: Finished): void;
+  add(ticket: Finished, withdrawal?: Withdrawal): void;
   /** After the last `add`: reads when the tasks began whose first ticket was not added. */
   readFirstSubmits(queue: Queue, snapshot: Snapshot, signal?: AbortSignal): Promise<void>;
   document(queue: Queue, snapshot: Snapshot): StatsDocument;
@@ -33,6 +34,8 @@ export function createTally(): Tally {
   const ticketsOfTask = new Map<string, number>();
   const landedTasks = new Set<string>();
   let [tickets, landed, runs, ticketsWithRuns] = [0, 0, 0, 0];
+  const withdrawn = new Map<string, number>();
+  let replaced = 0;
   let [from, to] = [Infinity, -Infinity];
   let [first, last] = [Infinity, -Infinity];
   return {
@@ -43,8 +46,8 @@ export function createTally(): Tally {
         if (time) firstSubmits.set(number, time);
       }
     },
-    add(finished) {
-      const { result: { message }, submittedAt, startedAt, endedAt } = finished;
+    add(finished, withdrawal = {}) {
+      const { result: { message }, submittedAt, endedAt, durationMs } = finished;
       const attempt = attemptOf(finished);
       attempts.push(attempt);
       const { agentq } = message;
@@ -52,6 +55,8 @@ export function createTally(): Tally {
       [first, last] = [Math.min(first, message.ticket), Math.max(last, message.ticket)];
       if (message.landed) landed++;
       else increment(refusals, message.reason);
+      if (withdrawal.withdrawn) increment(withdrawn, message.reason);
+      if (withdrawal.replacedBy !== undefined) replaced++;
       if (agentq?.task) increment(ticketsOfTask, agentq.task);
       if (agentq?.task && message.landed) landedTasks.add(agentq.task);
       for (const command of new Set(agentq?.flaky)) {
@@ -70,9 +75,11 @@ export function createTally(): Tally {
         const drawn = (agentq.otherRuns?.length ?? 0) + Number(hasOwnRun);
         runs += Math.max(drawn, agentq.runs ?? (agentq.verify ? 1 : 0));
       }
-      const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endedAt)];
+      const wait = between(submittedAt, endedAt);
       if (wait !== null) waits.push(wait);
-      if (duration !== null && agentq?.verify && !attempt.hasReusedPass) durations.push(duration);
+      if (durationMs !== undefined && agentq?.verify && !attempt.hasReusedPass) {
+        durations.push(durationMs);
+      }
       for (const time of [submittedAt, endedAt]) {
         if (time !== null) [from, to] = [Math.min(from, time), Math.max(to, time)];
       }
@@ -90,6 +97,7 @@ export function createTally(): Tally {
       to: from <= to ? to : null,
       landed,
       refused: tickets - landed,
+      ...(withdrawn.size > 0 && { withdrawn: sum([...withdrawn.values()]), replaced }),
       landedPerHour: from < to ? rounded(landed * HOUR_MS / (to - from)) : null,
       waitMs: quantiles(waits),
       durationMs: quantiles(durations),
@@ -97,7 +105,11 @@ export function createTally(): Tally {
       runsPerTicket: ticketsWithRuns > 0 ? rounded(runs / ticketsWithRuns) : null,
       ...(ticketsOfTask.size > 0 &&
         { tasks: taskFigures([...ticketsOfTask.values()], landedTasks.size) }),
-      refusals: mostFrequent(refusals).map(([reason, count]) => ({ reason, count })),
+      refusals: mostFrequent(refusals).map(([reason, count]) => ({
+        reason,
+        count,
+        ...(withdrawn.has(reason) && { withdrawn: withdrawn.get(reason) }),
+      })),
       flaky: mostFrequent(flaky).map(([command, count]) => {
         const tests = mostFrequent(flakyTests.get(command)!).map(([name, count]) => ({
           name,
@@ -134,7 +146,7 @@ function taskFigures(counts: readonly number[], landed: number): StatsDocument["
   return {
     count: counts.length,
     landed,
-    ticketsPerTask: rounded(counts.reduce((sum, tickets) => sum + tickets) / counts.length),
+    ticketsPerTask: rounded(sum(counts) / counts.length),
     byTickets: [...groupBy(counts, (tickets) => tickets)]
       .map(([tickets, tasks]) => ({ tickets, count: tasks.length }))
       .sort((a, b) => a.tickets - b.tickets),

@@ -15,6 +15,8 @@ import type { RunInProgress } from "./activity.ts";
 import { between, type Finished, type TicketFacts, validTime } from "./history.ts";
 import { formatTime, type Markup, markup, percent } from "./html.ts";
 import { groupBy } from "../../platform/group-by.ts";
+import { hostOfMachine } from "../runs/machine-name.ts";
+import type { Withdrawal } from "./withdrawals.ts";
 
 const SECTION_TICKETS = 25;
 const OPEN_SECTIONS = 2;
@@ -27,10 +29,10 @@ export interface Row extends TicketFacts {
   readonly ticket: number;
   readonly candidate: string;
   readonly submitter: string;
-  readonly state: "landed" | "refused" | "running" | "waiting";
+  readonly state: "landed" | "refused" | "withdrawn" | "running" | "waiting";
   readonly reason: string;
   /** What `status` calls its state. */
-  readonly word?: StateWord;
+  readonly word?: StateWord | "replaced";
   /** The files and the report of a refusal, and flaky checks. */
   readonly details: string;
   /** The run that decided the ticket, or that covers it now. */
@@ -47,6 +49,7 @@ export interface Row extends TicketFacts {
 export function rowOfFinished(
   { result: { message }, ...facts }: Finished,
   task?: TaskStatusDocument,
+  { withdrawn, replacedBy }: Withdrawal = {},
 ): Row {
   const { ticket, candidate, submitter, landed, reason, files = [], agentq } = message;
   // The ways around the task below were for the submitter, at the time.
@@ -56,16 +59,19 @@ export function rowOfFinished(
     ...(agentq?.flakyTests ?? []).map((name) => `Flaky test: ${name}`),
     ...agentq?.approvedBy ? [`Approved by ${agentq.approvedBy}`] : [],
     ...files.slice(0, MAX_FILES),
-    ...landed ? [] : [stripVTControlCharacters(report).replaceAll("\r\n", "\n")],
+    ...replacedBy === undefined ? [] : [`Replaced by ticket ${replacedBy}`],
+    ...landed || withdrawn ? [] : [stripVTControlCharacters(report).replaceAll("\r\n", "\n")],
   ].join("\n").trim();
   return {
     ...facts,
     ticket,
     candidate,
     submitter,
-    state: landed ? "landed" : "refused",
+    state: landed ? "landed" : withdrawn ? "withdrawn" : "refused",
     reason,
-    word: task?.ticket === ticket
+    word: replacedBy !== undefined
+      ? "replaced"
+      : task?.ticket === ticket
       ? task.state
       : task?.tickets.find((one) => one.ticket === ticket)?.state ?? wordForReason(reason),
     details: details.length <= MAX_REPORT ? details : [
@@ -221,10 +227,21 @@ function otherRunsOf(rows: readonly Row[]): (DrawnRun & { first: number; last: n
       const name = `${range(first, last)}${control ? " left out" : ""}, ${isProbe ? "probe " : ""}${
         passed ? "passed" : "failed"
       }`;
-      return { machine, from, to, state: "search" as const, name, first, last };
+      return {
+        machine: hostOfMachine(machine),
+        from,
+        to,
+        state: "search" as const,
+        name,
+        first,
+        last,
+      };
     })
   );
 }
+
+const endOfChecks = ({ startedAt, durationMs, endedAt }: Row): number | null =>
+  startedAt === null || durationMs === undefined ? endedAt : startedAt + durationMs;
 
 /** When the runs began that followed the deciding one on its machine. */
 const startsAfter = ({ run, startedAt, otherRuns = [] }: Row): number[] =>
@@ -238,14 +255,10 @@ function machineRows(rows: readonly Row[], axis: Axis): Markup[] {
     .map((tickets): DrawnRun => {
       const oldest = tickets.at(-1)!;
       return {
-        machine: oldest.run!.machine,
+        machine: hostOfMachine(oldest.run!.machine),
         from: oldest.startedAt!,
         // A control run may follow it, before the result is recorded.
-        to: Math.min(
-          oldest.endedAt!,
-          validTime(oldest.run!.endedAt) ?? Infinity,
-          ...startsAfter(oldest),
-        ),
+        to: Math.min(endOfChecks(oldest)!, ...startsAfter(oldest)),
         state: tickets[0]!.state,
         name: range(oldest.ticket, tickets[0]!.ticket),
       };
@@ -287,18 +300,18 @@ function ticketRow(row: Row, section: readonly Row[], axis: Axis | null): Markup
     row.worktree ? `${row.worktree} (${row.author ?? row.submitter})` : row.author ?? row.submitter,
     row.word === "refused" ? `refused: ${row.reason}` : row.word ?? row.reason,
   ].map((text) => text.slice(0, MAX_LABEL)) as [string, string, string];
-  const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endedAt)];
+  const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endOfChecks(row))];
   const facts = [
     subject,
     `Commit ${row.candidate.slice(0, 12)} by ${author}`,
     submittedAt !== null && `Submitted ${formatTime(submittedAt)}`,
     duration !== null &&
     `${state === "running" ? "Checking for" : "Took"} ${formatDuration(duration)}`,
-    run && `Checked on ${run.machine.slice(0, MAX_LABEL)}`,
+    run && `Checked on ${hostOfMachine(run.machine).slice(0, MAX_LABEL)}`,
   ].filter(Boolean).join(" · ");
   const bars = axis && [
-    bar(axis, "waiting", submittedAt, startedAt ?? endedAt),
-    state !== "waiting" && bar(axis, state, startedAt ?? endedAt, endedAt),
+    bar(axis, "waiting", submittedAt, endedAt),
+    state !== "waiting" && bar(axis, state, startedAt ?? endedAt, endOfChecks(row)),
     otherRunsOf(section).filter(({ first, last }) => first <= ticket && ticket <= last)
       .map(({ state, from, to, name }) => bar(axis, state, from, to, name)),
   ];

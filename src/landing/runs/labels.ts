@@ -1,6 +1,7 @@
 /** How messages name runs, and the waits for them. */
 import { groupBy } from "../../platform/group-by.ts";
 import { taskOrTicketName } from "../chain/task-names.ts";
+import { hostOfMachine } from "./machine-name.ts";
 import type { RunSubject } from "./types.ts";
 
 const MAX_NAMED = 6;
@@ -33,15 +34,16 @@ export interface UnconfirmedFailure {
 }
 
 export function describeUnconfirmed(failure: UnconfirmedFailure): string {
+  const machine = hostOfMachine(failure.machine);
   if (failure.isNarrowed) {
     return `${
       labelOf(failure)
-    } has failed twice, and is likely to be refused (output from ${failure.machine})`;
+    } has failed twice, and is likely to be refused (output from ${machine})`;
   }
   const doubt = failure.first === failure.last
     ? "it may still land; act only if your change is the cause"
     : "agentq is finding out which is the cause";
-  return `unconfirmed failure of ${labelOf(failure)} on ${failure.machine} (${doubt})`;
+  return `unconfirmed failure of ${labelOf(failure)} on ${machine} (${doubt})`;
 }
 
 const slotHeldBy = (holders: readonly string[]): string =>

@@ -11,3 +11,6 @@ export function machineName(parts: readonly unknown[]): string {
 /** The name that all clones with this host and state directory share. */
 export const siteName = (state: string | null, identity: string | undefined): string =>
   machineName([state, identity]);
+
+/** What text calls the machine of a run. Each of its clones has a name of its own, but they share the host name. */
+export const hostOfMachine = (name: string): string => name.replace(/(?<=.)-[0-9a-f]{8}$/, "");

@@ -41,8 +41,9 @@ scenario(
         machine: failure.machine,
         report: output.join("\n"),
       });
+      const host = failure.machine.replace(/-\w{8}$/, "");
       const heading =
-        `unconfirmed failure of task 0 on ${failure.machine} (it may still land; act only if your change is the cause)`;
+        `unconfirmed failure of task 0 on ${host} (it may still land; act only if your change is the cause)`;
       assert.ok((await run(ada, ["status"])).stdout.includes([heading, ...output].join("\n  ")));
       await until("the failure in a wait that times out", async () => {
         const { status, stdout } = await run(ben, ["wait", "0", "--wait-timeout", "2"]);

@@ -28,7 +28,8 @@ const replayAs = ({ dir, state }, steps, standIns = []) =>
       [dir, "/home/ada/app"],
       [`${state}/checkouts`, "/home/ada/agentq-checkouts"],
       [state, "/home/ada/.local/state/agentq"],
-      [/(?<=^lander: )\S+/gm, "laptop-4182-9b1d03c7e2aa"],
+      [/(?<=^lander: process )\d+ on \S+/gm, "4182 on laptop"],
+      [/\S+(?= \(this machine\))/g, "laptop"],
       [/(?<= on )\S+-[0-9a-f]{8}\b/g, "laptop-c6ed5394"],
       // A busy machine can take long enough for this notice.
       [/^waiting for .* so far\n/gm, ""],

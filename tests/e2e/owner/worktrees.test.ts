@@ -137,7 +137,7 @@ scenario(
       const statusIn = (name) => ada(`cd '${trees}/${name}'; agentq status`);
       assert.match(
         await statusIn("queued"),
-        /\nIn the queue\n +6 +queued +\(you\) +Add search .*\n +7 +queued +\(you\) +Add help .*\n$/,
+        /\nIn the queue\n +6 +queued +\(you\) +Add search .*\n +7 +queued +\(you\) +Add help .*\n\nThis worktree is behind main\.\n$/,
       );
       assert.doesNotMatch(await statusIn("repaired"), /\(you\)|tasks of|from this machine/);
 

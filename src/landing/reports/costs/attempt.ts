@@ -1,7 +1,8 @@
 /** What the account of costs keeps of a result. */
 import type { PastRun } from "../../chain/message-schemas.ts";
 import { reusedPassIn } from "../../chain/report-parser.ts";
-import { type Finished, validTime } from "../history.ts";
+import { runLength } from "../durations.ts";
+import type { Finished } from "../history.ts";
 
 export const MAX_NAME = 200;
 export const MAX_LISTED = 50;
@@ -19,6 +20,8 @@ export interface Attempt extends Pick<Finished, "submittedAt" | "startedAt" | "e
   /** That run skipped checks which `try` had passed, so its length says nothing about them. */
   readonly hasReusedPass: boolean;
   readonly otherRuns: readonly PastRun[] | undefined;
+  /** They count as no run, but their time went to finding a culprit. */
+  readonly probes: readonly PastRun[];
 }
 
 export const clipped = (text: string): string => text.slice(0, MAX_NAME).toWellFormed();
@@ -36,19 +39,18 @@ export function attemptOf(finished: Finished): Attempt {
     run: runOf(finished),
     hasReusedPass: Boolean(landed) && reusedPassIn(report).length > 0,
     otherRuns: agentq?.otherRuns,
+    probes: agentq?.probes ?? [],
   };
 }
 
 function runOf({ result: { message }, startedAt, endedAt }: Finished): Attempt["run"] {
   const { run, verify } = message.agentq ?? {};
   if (!run && !verify || startedAt === null || endedAt === null) return null;
-  // Older landers record only the time of the commands, and a hosted run has none.
-  const end = validTime(run?.endedAt) ?? (verify?.ms ? startedAt + verify.ms : endedAt);
   return {
     id: run ? `${run.machine} ${run.id} ${run.commit}` : String(message.ticket),
     site: run?.site ?? run?.machine ?? "",
     command: verify?.cmd,
-    ms: Math.max(0, Math.round(Math.min(end, endedAt) - startedAt)),
+    ms: runLength(message.agentq!),
   };
 }
 

@@ -20,8 +20,8 @@ export function explainWaits(waits: readonly Period[], attempts: readonly Attemp
 const decidingRun = ({ run, startedAt }: Attempt): Period[] =>
   run && startedAt !== null ? [{ from: startedAt, to: startedAt + run.ms }] : [];
 
-const otherRuns = ({ otherRuns = [] }: Attempt): Period[] =>
-  otherRuns.flatMap(({ startedAt: from, endedAt: to }) =>
+const otherRuns = ({ otherRuns = [], probes }: Attempt): Period[] =>
+  [...otherRuns, ...probes].flatMap(({ startedAt: from, endedAt: to }) =>
     validTime(from) && validTime(to) && from < to ? { from, to } : []
   );
 

@@ -78,7 +78,7 @@ export type Line = z.infer<typeof lineSchema>;
 export type Resolving = z.infer<typeof resolvingSchema>;
 export type WorktreeNotes = z.infer<typeof notesSchema>;
 
-const NOTES = "agentq-worktree";
+export const notesPath = ({ gitDir }: Repository): string => join(gitDir, "agentq-worktree");
 
 export const switchJournalPath = ({ gitDir }: Repository): string => join(gitDir, "agentq-switch");
 
@@ -87,15 +87,15 @@ export const hasSwitchJournal = (repository: Repository): boolean =>
   fs.existsSync(switchJournalPath(repository));
 
 /** @throws `io-error` */
-export function readNotes({ gitDir }: Repository): WorktreeNotes {
-  return readJson(join(gitDir, NOTES), notesSchema) ?? { lines: [] };
+export function readNotes(repository: Repository): WorktreeNotes {
+  return readJson(notesPath(repository), notesSchema) ?? { lines: [] };
 }
 
 /** @throws `io-error` */
 export function writeNotes(repository: Repository, notes: WorktreeNotes): void {
   const text = JSON.stringify(notes);
   if (text === JSON.stringify(readNotes(repository))) return;
-  replaceFileDurable(join(repository.gitDir, NOTES), text, { mode: 0o644 });
+  replaceFileDurable(notesPath(repository), text, { mode: 0o644 });
 }
 
 /** Null if the file does not exist. @throws `io-error` */

@@ -1,0 +1,58 @@
+/** Tells `status` whether the worktree lacks commits of the branch that it works for. It fetches nothing. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { isAncestor } from "../../../git/history/history.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Input } from "../../../platform/fs/inputs.ts";
+import type { Queue } from "../../chain/snapshot.ts";
+
+export interface Lag {
+  readonly isBehind: boolean;
+  /** What the answer depends on, besides the tip, HEAD's file and the configuration. Null if that cannot be listed. */
+  readonly inputs: Input[] | null;
+}
+
+export async function lagOfWorktree(
+  clone: Repository | null,
+  remote: string,
+  { names: { branchName }, isDefault }: Queue,
+  tip: Oid | null,
+): Promise<Lag> {
+  if (!clone?.workTree || tip === null) return { isBehind: false, inputs: [] };
+  try {
+    const { oid: head, branch: local } = clone.head();
+    const inputOfRef = (ref: string | null): Input[] =>
+      ref === null ? [] : [["text", join(clone.commonDir, ref)]];
+    const inputs = [...inputOfRef("packed-refs"), ...inputOfRef(local)];
+    const hasTip = (head: Oid): boolean =>
+      head === tip || clone.objects.has(tip) && isAncestor(clone.objects, tip, head);
+    if (head === null || hasTip(head)) return { isBehind: false, inputs };
+    // Such a merge is usually the one that brings the branch in.
+    const merging = join(clone.gitDir, "MERGE_HEAD");
+    inputs.push(["there", merging]);
+    if (existsSync(merging)) return { isBehind: false, inputs };
+
+    const { currentLine, lastSeenTip, trackedBy } = await import(
+      "../../working-copy/switch/lines.ts"
+    );
+    const { notesPath, readNotes } = await import("../../working-copy/switch/notes.ts");
+    const { trackingRefOf } = await import("../../working-copy/tracking.ts");
+    const own = currentLine(clone, remote)?.branch ?? trackedBy(clone, remote, local);
+    // With a URL for a remote, the queue may be that of another project.
+    const isTracked = lastSeenTip(clone, remote, branchName) !== null;
+    inputs.push(
+      ["text", notesPath(clone)],
+      ...inputOfRef(trackingRefOf(clone, remote, branchName)),
+    );
+    return {
+      isBehind: isTracked && (own === null ? isDefault === true : own === branchName),
+      inputs: readNotes(clone).lines.length > 0 ? null : inputs,
+    };
+  } catch (error) {
+    // The queue's status does not depend on the clone's health.
+    if (!isAgentqError(error)) throw error;
+    return { isBehind: false, inputs: null };
+  }
+}
