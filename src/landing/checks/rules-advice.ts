@@ -6,6 +6,7 @@ import { spell } from "../../advice/spell.ts";
 export const UPGRADE_COMMAND: string = commandLine(command("init", { upgrade: true }));
 
 export const WHERE_CHECKS_RUN = "Checks run at the top of a fresh checkout, without ignored files.";
+export const OFFER_INSTALL = `${WHERE_CHECKS_RUN} To install the dependencies there first`;
 
 export const describeOldestRules = (branch: string): string =>
   `${branch} has the oldest rules, so refused, cancelled or another branch's work can land with a change`;

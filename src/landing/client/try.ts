@@ -1,6 +1,7 @@
 /** `try`: merges, gates and checks a commit as a lander would, without writing to the origin. */
 import * as z from "zod/mini";
 import { spell, spellReport } from "../../advice/spell.ts";
+import { OFFER_INSTALL } from "../checks/rules-advice.ts";
 import { followLine } from "../call/line.ts";
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
 import { NO_TIP } from "../chain/messages.ts";
@@ -120,7 +121,7 @@ export async function run(
   const begin = () => progress.update("running the checks");
   const end = await workspace.verify(ticket, tip, merge, signal, begin);
   if (end.verdict === "refused" && end.verify?.cmd === checked.verifyCmd) {
-    const { explainFailedCheck, OFFER_INSTALL } = await import(
+    const { explainFailedCheck } = await import(
       "../submission/feedback/fresh-checkout.ts"
     );
     const verifyCmd = await explainFailedCheck(context, end.verify.cmd, [tip, candidate]);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { git } from "../../helpers/git.ts";
+import { same, stepsOf } from "../harness/next-step.ts";
 import { container, FIX, hintAfter, SUBMIT } from "../shared-tasks/steps.ts";
 import { withWorld } from "../submit/world.ts";
 
@@ -9,25 +10,7 @@ const setting = (text) =>
   `sed -i 's|"mergeByName": true|&, ${text}|' agentq.json; save Settings; git push -q`;
 const NUMBERS = "seq 100 120 > list; save Numbers; git push -q";
 
-/** The `command` of each reader. `status N` has no report, so it points to `show` where the steps are in the report. */
-async function stepsIn(agent, { number, ticket }) {
-  const log = (await agent("agentq log --json --quiet")).trim().split("\n").map((line) =>
-    JSON.parse(line)
-  );
-  return {
-    waitForOne: (await agent.json(`wait ${number}`)).command,
-    show: (await agent.json(`show ${ticket}`)).result.command,
-    log: log.find((one) => one.ticket === ticket).command,
-    status: (await agent.json(`status ${number}`)).command,
-  };
-}
-
-const same = (command, status = command) => ({
-  waitForOne: command,
-  show: command,
-  log: command,
-  status,
-});
+const stepsIn = (agent, refusal) => stepsOf(agent.ask, refusal);
 
 /** Ada runs `before`, Ben `rival`, and Ada `work` and then `call`. After the step, she runs `then`. */
 const REFUSALS = {
@@ -196,4 +179,13 @@ test("an approval has a step for the agent, and one for the person", () =>
     await ada(command);
     await ben(`${(await ben.json("status 0")).command} --yes`);
     assert.equal(titles().at(-1), "One");
+  }));
+
+test("a check whose program is missing gets an install", () =>
+  withWorld(async ({ ada }) => {
+    await ada(`echo '{"scripts": {"test": "absent-tool"}}' > package.json
+      echo '{"lockfileVersion": 3}' > package-lock.json; save One`);
+    const result = await ada.json("submit --verify-cmd absent-tool");
+    assert.match(result.command, /^agentq submit --verify-cmd 'npm .* && absent-tool'$/);
+    assert.deepEqual(await stepsIn(ada, result), same(result.command));
   }));

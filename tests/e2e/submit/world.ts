@@ -1,12 +1,13 @@
 /** Two agents on a small C project, over HTTP, with the settings that `init` writes. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { cpSync, renameSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, renameSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { binary, sequentialProgram } from "../harness/agent.ts";
+import { assertSameStep } from "../harness/next-step.ts";
 
 const PROJECT = `
   printf 'test:\\n\\t@cc -o app *.c && ./app\\n' > Makefile
@@ -49,10 +50,14 @@ function agentIn(dir, name, program) {
     );
     return { child, done };
   }
-  function run(script) {
+  let hasMetRefusal = false;
+  async function run(script) {
     const standIn = sequentialProgram();
     const isSequential = program === binary() && standIn !== program && !NEEDS_BINARY.test(script);
-    return start(script, isSequential ? `${dirname(standIn)}:${env.PATH}` : env.PATH).done;
+    const ended = await start(script, isSequential ? `${dirname(standIn)}:${env.PATH}` : env.PATH)
+      .done;
+    hasMetRefusal ||= ended.status === 1 && /refused/.test(ended.text);
+    return ended;
   }
   /** Runs a script, demands its exit code, and returns its output. */
   async function sh(script, expected = 0) {
@@ -61,7 +66,12 @@ function agentIn(dir, name, program) {
     return text;
   }
   const json = async (words) => JSON.parse((await run(`agentq ${words} --json`)).stdout);
-  return Object.assign(sh, { start, json, dir, home });
+  const ask = async (words) => (await run(`agentq ${words}`)).stdout;
+  /** It costs nothing for an agent that has met no refusal. */
+  async function checkNextStep() {
+    if (hasMetRefusal && program === binary() && existsSync(dir)) await assertSameStep(ask);
+  }
+  return Object.assign(sh, { start, json, ask, checkNextStep, dir, home });
 }
 
 /** For each binary, copies of the repositories of its first world. `init` writes nothing outside the clone. */
@@ -94,7 +104,7 @@ export async function withWorld(body, program = binary()) {
     await fillRepositories(program, { origin, url: `${server.url}/origin.git`, ada, ben });
     const start = git(origin, "rev-parse", "main");
     const lines = (...args) => git(origin, ...args).split("\n").filter(Boolean);
-    return await body({
+    const result = await body({
       ada,
       ben,
       server,
@@ -107,6 +117,8 @@ export async function withWorld(body, program = binary()) {
         return await work().finally(() => renameSync(`${origin}.away`, origin));
       },
     });
+    for (const agent of [ada, ben]) await agent.checkNextStep();
+    return result;
   } finally {
     await server.close();
   }

@@ -27,12 +27,19 @@ const shared = (needs, more = {}) => ({ shared: { number: 5, flags: {}, needs, .
 const CLAIMED = shared("repair", { isClaimed: true });
 const REPAIRED = taskOf(5, null, { tickets: [attempt(5, REASONS.verify), attempt(6, null)] });
 
+const install = (isProgramMissing) =>
+  own(REASONS.verify, { install: { command: "agentq submit", isProgramMissing } });
+
 const ROWS = [
   ["overOrClaimed: it has gone on", { ...own(REASONS.verify), ...shared(null) }, null],
   ["overOrClaimed: a claim, in any clone", CLAIMED, null],
   ["overOrClaimed: a claim, in the task's clone", { ...own(REASONS.verify), ...CLAIMED }, null],
   ["needsApproval: by its need", shared("approval"), "approve 5"],
   ["needsApproval: by its reason", own(REASONS.approval), "approve 5"],
+  ["overOrClaimed: a claim, beside a missing install", { ...install(true), ...CLAIMED }, null],
+  ["missingInstall: a program is missing", install(true), "submit"],
+  ["missingInstall: the change may be at fault", install(false), "reopen 5"],
+  ["missingInstall: no other row has a command", { ...install(false), hasCommand: true }, "submit"],
   [
     "failedRevert: its own",
     { ...own(REASONS.verify, { isFailedRevert: true }), hasCommand: true },

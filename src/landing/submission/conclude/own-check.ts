@@ -1,43 +1,37 @@
-/** Offers to submit a commit again with an install in front of its own check. */
+/** Finds out whether a task's own check may have failed for lack of an install. */
 import { spell } from "../../../advice/spell.ts";
 import type { Context } from "../../call/context.ts";
 import type { Result } from "../../chain/messages.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import type { Queue } from "../../chain/snapshot.ts";
 import { submitFlags } from "../../outbox/request.ts";
-import type { ResultDocument } from "../../schemas.ts";
 import { plainRequest, withFlags } from "../../tasks/inherit.ts";
-import type { NextStep } from "../../tasks/refusal/facts.ts";
+import type { OwnFacts } from "../../tasks/refusal/facts.ts";
 import { isOpen, lastTicket, type Task } from "../../tasks/task.ts";
-import { withStep } from "./step.ts";
 
 /** The shell's exit code for a program that is missing. */
 const NOT_FOUND = 127;
 
-/**
- * The refusal with that offer, or null if there is none to make.
- * @param step the table's answer. A command of it stays the document's own, unless a program was missing.
- */
-export async function withOfferToInstall(
+/** @param options.isQuiet it does not print where checks run if there is nothing to install */
+export async function installFactsOf(
   context: Context,
+  { isDefault, names }: Queue,
   task: Task,
-  document: ResultDocument,
   { ticket, reason, candidate, tip, agentq }: Result,
-  step: NextStep,
-): Promise<ResultDocument | null> {
+  options: { readonly isQuiet?: boolean } = {},
+): Promise<OwnFacts["install"]> {
   const failed = agentq?.verify;
-  if (reason !== REASONS.verify || !failed || failed.cmd !== task.flags.verifyCmd) return null;
-  if (!isOpen(task) || lastTicket(task).ticket !== ticket) return null;
-  const { explainFailedCheck, OFFER_INSTALL } = await import("../feedback/fresh-checkout.ts");
-  const verifyCmd = await explainFailedCheck(context, failed.cmd, [tip, candidate]);
-  if (verifyCmd === null) return null;
+  if (reason !== REASONS.verify || !failed || failed.cmd !== task.flags.verifyCmd) return undefined;
+  if (!isOpen(task) || lastTicket(task).ticket !== ticket) return undefined;
+  const { explainFailedCheck } = await import("../feedback/fresh-checkout.ts");
+  const verifyCmd = await explainFailedCheck(context, failed.cmd, [tip, candidate], options);
+  if (verifyCmd === null) return undefined;
 
   const request = withFlags(plainRequest(candidate), task.flags);
   const flags = submitFlags(request, context.repository().head().oid);
-  const command = spell("submit", flags, { verifyCmd, branch: document.branch });
-  if (step.do !== "run" || failed.exit === NOT_FOUND) {
-    return withStep(document, { do: "run", sentence: OFFER_INSTALL, command });
-  }
-  const sentence = `${OFFER_INSTALL}, run: ${command}\n` +
-    `If the check needs none, the change is at fault. ${step.sentence}`;
-  return withStep(document, { ...step, sentence });
+  const branch = isDefault === false ? names.branchName : undefined;
+  return {
+    command: spell("submit", flags, { verifyCmd, branch }),
+    isProgramMissing: failed.exit === NOT_FOUND,
+  };
 }

@@ -22,6 +22,7 @@ import { isInQueue, type Task, tasksBelow } from "../../tasks/task.ts";
 import { ELSEWHERE } from "../../tasks/worktree-id.ts";
 import { isManagedByJj } from "../../working-copy/state.ts";
 import { flagsForNumbers, ledgerFrom, readerOf } from "../sharing/lookup.ts";
+import { installFactsOf } from "./own-check.ts";
 
 /** This clone's record of the ticket's task. */
 export function recordOf(
@@ -87,11 +88,13 @@ export function stepFinder(context: Context, view: QueueView): StepFinder {
   let ledger: Promise<Ledger> | undefined;
   let refreshed: Promise<unknown> | undefined;
 
-  async function ownFacts(document: ResultDocument): Promise<OwnFacts | undefined> {
+  async function ownFacts(document: ResultDocument, stored: Result): Promise<OwnFacts | undefined> {
     const known = recordOf(context, view.queue, document);
     if (known === undefined || known.worktree === ELSEWHERE) return undefined;
     await (refreshed ??= refreshTasks(tasksOf(context), view, context.signal));
-    return ownFactsOf(context, recordOf(context, view.queue, document) ?? known, document);
+    const task = recordOf(context, view.queue, document) ?? known;
+    const install = await installFactsOf(context, view.queue, task, stored, { isQuiet: true });
+    return { ...ownFactsOf(context, task, document), install };
   }
 
   return async (document, stored) => {
@@ -101,7 +104,7 @@ export function stepFinder(context: Context, view: QueueView): StepFinder {
     if (task?.last.ticket !== stored.ticket || !task.needs) return { do: "nothing" };
     const shared = sharedFactsOf(unfinished, task, readerOf(context, view.queue));
     // A clone whose records cannot be written gets the step of any other.
-    const own = await ownFacts(document).catch((error) => {
+    const own = await ownFacts(document, stored).catch((error) => {
       if (context.signal.aborted || !isAgentqError(error)) throw error;
       return undefined;
     });

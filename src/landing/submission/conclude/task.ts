@@ -27,7 +27,7 @@ import { requirementOf } from "../admit/requirement.ts";
 import { withNewSnapshot } from "../sharing/lookup.ts";
 import { offerToCombine } from "./combine.ts";
 import { ownFactsOf, recordOf, refusalFactsOf, stepFinder, withStep } from "./step.ts";
-import { withOfferToInstall } from "./own-check.ts";
+import { installFactsOf } from "./own-check.ts";
 
 /** The result stands even if the record cannot be written. A later call reads it from the queue again. */
 function ignoreFailure(error: unknown): void {
@@ -142,12 +142,12 @@ export async function withTask(
     own: {
       ...ownFactsOf(context, task, given, { hasSeparateTasks: isSeparate, offersReopen }),
       isFailedRevert: failedReverts?.has(task.name) ?? false,
+      install: result && await installFactsOf(context, session.queue, task, result.message),
     },
   });
   const combine = step.do === "run" && isEnabled(requirement, "unseenRefusals") &&
     offerToCombine(tasksOf(context).list(), task);
-  const offered = result && await withOfferToInstall(context, task, document, result.message, step);
-  return { ...offered ?? withStep(document, step), giveUp, ...(combine && { combine }) };
+  return { ...withStep(document, step), giveUp, ...(combine && { combine }) };
 }
 
 /** Whether the worktree is on the refused commit, and had no other work when the refusal was first reported. */

@@ -11,16 +11,16 @@ import { orElse } from "../../tasks/holdings.ts";
 import { configAt } from "../prepare/advice.ts";
 import { unnamedSubfolder } from "../prepare/check-place.ts";
 
-export const OFFER_INSTALL = `${WHERE_CHECKS_RUN} To install the dependencies there first`;
-
 /**
  * Returns the check with the install that `init` would choose. If there is none, it prints where checks run.
  * @param commits the tip and the candidate, whose settings applied to the run
+ * @param options.isQuiet it prints nothing
  */
 export async function explainFailedCheck(
   context: Context,
   verifyCmd: string,
   commits: readonly (Oid | null)[],
+  { isQuiet = false } = {},
 ): Promise<string | null> {
   const clone = context.repository();
   for (const commit of commits) {
@@ -32,7 +32,7 @@ export async function explainFailedCheck(
     const project = projectIn(top, ignoredPaths(clone, top));
     return withInstall(project, verifyCmd, unnamedSubfolder(top, verifyCmd));
   });
-  if (installing === null) context.progress.line(`hint: ${WHERE_CHECKS_RUN}`);
+  if (installing === null && !isQuiet) context.progress.line(`hint: ${WHERE_CHECKS_RUN}`);
   return installing;
 }
 

@@ -27,6 +27,8 @@ export interface OwnFacts {
   readonly prefersReopen: boolean;
   /** It is a revert that has not repaired the branch. */
   readonly isFailedRevert?: boolean;
+  /** Its own check has failed where nothing installs the dependencies. `command` submits it with an install. */
+  readonly install?: { readonly command: string; readonly isProgramMissing: boolean } | undefined;
   /** HEAD is the refused commit. */
   readonly isCheckedOut: boolean;
   /** HEAD contains the refused commit, and the task's newest one. */

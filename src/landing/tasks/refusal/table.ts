@@ -5,6 +5,7 @@
 import { spell } from "../../../advice/spell.ts";
 import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
 import { isEnabled } from "../../checks/requires.ts";
+import { OFFER_INSTALL } from "../../checks/rules-advice.ts";
 import { alternativesIn, isBlockedBy } from "../alternatives.ts";
 import { describeTask, labelOf, shownNumber, wordsFor } from "../naming.ts";
 import { awaitsApproval, isCalledOff, isOpen, isVetoed, type Task, taskState } from "../task.ts";
@@ -46,6 +47,7 @@ const FIRST_ROWS: Rows<unknown> = {
   overOrClaimed: ({ shared }) => (shared?.needs === null || shared?.isClaimed) && { do: "nothing" },
   needsApproval: ({ reason, shared }) =>
     (shared ? shared.needs === "approval" : reason === REASONS.approval) && { do: "approve" },
+  missingInstall,
   failedRevert: ({ own, shared }) => {
     if (!shared?.isFailedRevert && !own?.isFailedRevert) return undefined;
     if (own && !isOpen(own.task)) return { do: "nothing" };
@@ -158,6 +160,17 @@ function firstOf<Facts>(
     if (step) return step;
   }
   return undefined;
+}
+
+/** Unless a program was missing, the change may be at fault, so a later row's command stays the step. */
+function missingInstall({ own, ...facts }: RefusalFacts): NextStep | undefined {
+  if (!own?.install) return undefined;
+  const { command, isProgramMissing } = own.install;
+  const otherwise = stepAfterRefusal({ ...facts, own: { ...own, install: undefined } });
+  if (isProgramMissing || otherwise.do !== "run") return run(OFFER_INSTALL, command);
+  const sentence = `${OFFER_INSTALL}, run: ${command}\n` +
+    `If the check needs none, the change is at fault. ${otherwise.sentence}`;
+  return { ...otherwise, sentence };
 }
 
 function needsEdit({ reason, isBranchBlamed, isCheckedOut }: RefusalFacts & OwnFacts): boolean {
