@@ -141,6 +141,8 @@ const FEATURES = {
 
   /** `mergeByName` also merges named units of Markdown, and a Go function beside a new variable. */
   namedUnits: "0.11",
+  /** The title is the subject with the highest conventional type, or else that of `submit -m`. */
+  intendedTitles: "0.11",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

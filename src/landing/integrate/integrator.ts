@@ -125,7 +125,9 @@ export function createIntegrator(
         : added;
       const trees = [summaryOf(objects, tip).tree, gated.tree] as const;
       const subject = ticket.message.agentq?.subject;
-      return withTitle(ticket, chooseTitle(history, { candidate, commits, subject, trees }));
+      const ranksTypes = isEnabled(config, "intendedTitles");
+      const title = chooseTitle(history, { candidate, commits, subject, trees, ranksTypes });
+      return withTitle(ticket, title);
     }, signal);
     let made = config.method === "merge"
       ? withSubjectOf(objects, titled, tip, gated)

@@ -8,7 +8,7 @@ import { pathText } from "../../merge/state.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { parentsOf, summaryOf } from "./provenance/commits.ts";
-import { fateOf } from "./surviving-work.ts";
+import { type Fate, fateOf } from "./surviving-work.ts";
 
 const PLACEHOLDER =
   /^(?:\W*wip\b|(?:fixup|squash|amend)! |(?:tmp|temp|checkpoint|work in progress)[\W\d]*$|[.\s-]*$)/i;
@@ -16,13 +16,38 @@ const PLACEHOLDER =
 const DRAFT = /^(?:wip:|\[wip\]) *(\S.*)/i;
 /** A subject that makes sense only after the commit that it corrects. */
 const REPAIR = /^(?:fix|repair|correct|resolve|address|oops)\b|\b(?:typos?|lint|pass(?:es)?)\b/i;
+/** A repair that names no subject of its own. */
+const GENERIC_REPAIR =
+  /^(?:oops\b|(?:fix|repair|correct|resolve|address)(?: an?| the)?(?: failing)?(?: (?:it|tests?|checks?|build|ci|typos?|lint|formatting|conflicts?|review))?(?: (?:errors?|comments|feedback))?\W*$)/i;
+const CONVENTIONAL = /^([a-z]+)(?:\([^()]*\))?(!?): /i;
 const AUTOMATIC_MERGE = /^Merge (?:remote-tracking branch|branch|branches|commit|tag) '/;
 
 /** Whether a subject says nothing about the change. */
 export const isPlaceholder = (subject: string): boolean =>
   PLACEHOLDER.test(subject) || AUTOMATIC_MERGE.test(subject);
 
-export interface TitleSources {
+export const soundsLikeRepair = (subject: string): boolean => REPAIR.test(subject);
+export const isGenericRepair = (subject: string): boolean => GENERIC_REPAIR.test(subject);
+
+/** The release that a conventional commit asks for: 3 for a major one, 2 for a minor one, 1 for a patch, or 0. */
+function releaseRank(subject: string): number {
+  const [, type = "", breaking] = CONVENTIONAL.exec(subject.toLowerCase()) ?? [];
+  if (breaking) return 3;
+  if (type === "feat") return 2;
+  return type === "fix" || type === "perf" ? 1 : 0;
+}
+
+/** What goes before the first meaningful commit, in this order. */
+export interface TitlePreferences {
+  /** A subject that asks for a greater release wins. */
+  readonly ranksTypes?: boolean;
+  /** A message that describes all of the commits. */
+  readonly summary?: string | undefined;
+  /** Subjects of commits that the author meant as a title. */
+  readonly intended?: readonly string[];
+}
+
+export interface TitleSources extends TitlePreferences {
   readonly candidate: Oid;
   /** The commits that the ticket adds, oldest first. */
   readonly commits: readonly Oid[];
@@ -36,22 +61,24 @@ export interface TitleSources {
 const MAX_COMMITS = 64;
 
 /**
- * The subject of the first commit that describes work which the candidate still has. Work that was rewritten keeps
+ * Without a preference, the subject of the first commit that describes work which the candidate still has. Work that was rewritten keeps
  * its title if only repairs follow. Failing that, the title names the changed files.
  * @throws `object-missing`
  */
 export function chooseTitle(objects: CommitReader, sources: TitleSources): string {
-  const { candidate, commits, subject = "" } = sources;
+  const { candidate, commits, subject = "", ranksTypes, summary, intended = [] } = sources;
   const subjectOf = (oid: Oid): string => summaryOf(objects, oid).subject;
   const isMerge = (oid: Oid): boolean => parentsOf(objects, oid).length > 1;
   const ordinary = commits.filter((oid) => !isMerge(oid));
   const paths = (): string[] =>
     treePaths(objects).differences(...sources.trees).map(({ path }) => path).sort();
+  const fateIn = (oid: Oid): Fate =>
+    ordinary.length === 1 ? "kept" : fateOf(objects, oid, candidate, paths());
   function firstKept(matches: (subject: string) => boolean): string | undefined {
     let task: string | undefined;
     for (const oid of ordinary.filter((one) => matches(subjectOf(one))).slice(0, MAX_COMMITS)) {
       if (task !== undefined && REPAIR.test(subjectOf(oid))) continue;
-      const fate = ordinary.length === 1 ? "kept" : fateOf(objects, oid, candidate, paths());
+      const fate = fateIn(oid);
       if (fate === "kept") return subjectOf(oid);
       if (fate === "rewritten") task = subjectOf(oid);
     }
@@ -61,10 +88,19 @@ export function chooseTitle(objects: CommitReader, sources: TitleSources): strin
     ...subject && !subjectOf(candidate).startsWith(subject.trim()) ? [subject] : [],
     ...commits.filter(isMerge).map(subjectOf),
   ];
-  return firstKept((text) => !isPlaceholder(text)) ??
+  const title = summary ??
+    firstKept((text) => intended.includes(text) && !isPlaceholder(text)) ??
+    firstKept((text) => !isPlaceholder(text)) ??
     others.find((text) => !isPlaceholder(text)) ??
     firstKept((text) => DRAFT.test(text))?.replace(DRAFT, "$1") ??
     describeFiles(paths());
+  if (!ranksTypes) return title;
+  const rankOf = (oid: Oid): number => releaseRank(subjectOf(oid));
+  const higher = ordinary.filter((oid) => rankOf(oid) > releaseRank(title))
+    .sort((a, b) => rankOf(b) - rankOf(a))
+    .slice(0, MAX_COMMITS)
+    .find((oid) => fateIn(oid) !== "gone");
+  return higher === undefined ? title : subjectOf(higher);
 }
 
 /** The ticket as if it had been submitted with `--title`. */

@@ -60,9 +60,11 @@ export async function versionOf(
   const link = parentLink(request.after);
   const parent = link &&
     findTasks(store.list(), link.ticket).find((one) => isInQueue(one, taskQueueOf(queue)));
+  const subject = request.subject ?? subjectsOf(clone, [request.candidate])[0]!;
+  // The subject of a shared task's ticket is the title that its clone chose.
+  const intended = request.shared ? [subject] : [];
   return {
-    title: message.agentq?.title ??
-      titleOf(clone, commits, request.subject ?? subjectsOf(clone, [request.candidate])[0]!),
+    title: message.agentq?.title ?? titleOf(clone, commits, subject, { intended }),
     flags: taskFlagsOf(request),
     head: original!.candidate,
     base: link?.commit ?? null,

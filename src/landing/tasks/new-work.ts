@@ -6,7 +6,7 @@ import { pathText } from "../../merge/state.ts";
 import { isMergeRefusal } from "../chain/reasons.ts";
 import { listedPathsOf, summaryOf, treeBefore } from "../integrate/provenance/commits.ts";
 import { splitParts } from "../integrate/provenance/parts.ts";
-import { chooseTitle, isPlaceholder } from "../integrate/title.ts";
+import { chooseTitle, isPlaceholder, type TitlePreferences } from "../integrate/title.ts";
 import { editsInMerge, taskHistory } from "./change.ts";
 import { endOf, type Holding, isMerge, orElse } from "./holdings.ts";
 import type { Situation } from "./relate.ts";
@@ -19,7 +19,7 @@ export const subjectsOf = ({ objects }: Repository, commits: readonly Oid[]): st
 
 const shorten = (text: string): string => [...text].slice(0, MAX_TITLE).join("");
 
-const pathsOf = (clone: Repository, commits: readonly Oid[]): string[] =>
+export const pathsOf = (clone: Repository, commits: readonly Oid[]): string[] =>
   commits.filter((oid) => !isMerge(clone, oid))
     .flatMap((oid) => orElse([], () => listedPathsOf(clone.objects, oid)))
     .map((path) => pathText(path));
@@ -75,9 +75,16 @@ export function looksRepaired(clone: Repository, held: Holding, unlanded: readon
 }
 
 /** The title that a lander would give these commits, or a placeholder if none describes them. */
-export function titleOf(clone: Repository, commits: readonly Oid[], subject: string): string {
+export function titleOf(
+  clone: Repository,
+  commits: readonly Oid[],
+  subject: string,
+  preferences: TitlePreferences = {},
+): string {
   const { objects } = clone;
-  if (commits.length < 2 || subjectsOf(clone, commits).every(isPlaceholder)) return subject;
+  const { summary } = preferences;
+  const hasChoice = commits.length > (summary === undefined ? 1 : 0);
+  if (!hasChoice || subjectsOf(clone, commits).every(isPlaceholder)) return summary ?? subject;
   const candidate = commits.at(-1)!;
   return orElse(subject, () => {
     const changes = commits.map((oid) =>
@@ -85,6 +92,6 @@ export function titleOf(clone: Repository, commits: readonly Oid[], subject: str
     );
     if (isTreeBomb(objects, changes)) return subject;
     const trees = [treeBefore(objects, commits[0]!), summaryOf(objects, candidate).tree] as const;
-    return shorten(chooseTitle(objects, { candidate, commits, subject, trees }));
+    return shorten(chooseTitle(objects, { candidate, commits, subject, trees, ...preferences }));
   });
 }

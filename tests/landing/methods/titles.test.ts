@@ -87,3 +87,25 @@ for (const method of ["merge", "squash", "rebase"]) {
     assert.deepEqual([title, branch.git("log", "-1", "--format=%s", commit)], ["Add a", "Add a"]);
   });
 }
+
+const adding = (...subjects) => subjects.map((subject, index) => [subject, { [`n${index}`]: "x" }]);
+
+for (
+  const [requires, commits, title] of [
+    ["0.9", adding("test: a", "feat!: b"), "test: a"],
+    ["0.11", adding("test: a", "feat: b", "refactor(api)!: c"), "refactor(api)!: c"],
+    ["0.11", adding("fix: a", "feat: b", "feat: c"), "feat: b"],
+    ["0.11", adding("test: a", "fix: b"), "fix: b"],
+    ["0.11", adding("Add a", "docs: b"), "Add a"],
+    ["0.11", [["feat!: a", { a: "a" }], ["fix: b", { a: null, b: "b" }]], "fix: b"],
+  ]
+) {
+  test(`with ${requires}, ${commits.map(([subject]) => subject)} lands as ${title}`, async () => {
+    const branch = await newBranch({ requires, method: "squash" });
+    const candidate = commits.reduce(
+      (at, [message, files]) => branch.commit(at, message, files),
+      branch.base,
+    );
+    assert.equal((await branch.land(candidate)).title, title);
+  });
+}

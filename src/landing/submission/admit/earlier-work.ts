@@ -4,6 +4,7 @@ import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../chain/reasons.ts";
+import { isEnabled } from "../../checks/requires.ts";
 import { splitParts } from "../../integrate/provenance/parts.ts";
 import { isPlaceholder } from "../../integrate/title.ts";
 import type { SubmitRequest } from "../../outbox/request.ts";
@@ -28,6 +29,7 @@ import { assertForward } from "./forward.ts";
 import { admitKey } from "./key-rule.ts";
 import { othersTickets } from "./others-tickets.ts";
 import { examineStack, type Related, type Stack } from "./stack.ts";
+import { titlesFromMessages } from "./title.ts";
 import type { Admission, Claimed, Superseded } from "./types.ts";
 import { claimResolution } from "../resolution/admit.ts";
 
@@ -111,9 +113,9 @@ export async function examineEarlierWork(
       // Its delivery admits it again, and must not ask about a task that it has been stacked on.
       after: awaited.filter((below) => holds(clone, commit, below.commit)),
     };
-    return claimOf(clone, stack, one, request);
+    return claimOf(admission, clone, stack, one, request);
   });
-  const { request, task } = claimOf(clone, stack, repaired, asked);
+  const { request, task } = claimOf(admission, clone, stack, repaired, asked);
   const replaces = request.replaces ?? await repeatedRefusal(clone, stack, asked.candidate);
   const last = repaired && lastTicket(repaired.task);
   return {
@@ -142,6 +144,7 @@ const inherits = ({ policy }: Stack, { state, relation }: Related): boolean =>
 
 /** @param continued the task that the request is a ticket of. Undefined for a new one. */
 function claimOf(
+  admission: Admission,
   clone: Repository,
   stack: Stack,
   continued: Related | undefined,
@@ -176,8 +179,17 @@ function claimOf(
   const keepsTitle = continued !== undefined && !isPlaceholder(old!.title) &&
     !isReworded(clone, continued, commits);
   const partTitle = stack.policy === "separate" ? titleOfOwnParts(clone, commits, below) : null;
+  const ranksTypes = isEnabled(admission, "intendedTitles");
+  const preferences = ranksTypes && sources.length === 0
+    ? { ranksTypes, ...titlesFromMessages(clone, commits, admission.summary) }
+    : { ranksTypes };
   const title = given.title ??
-    (keepsTitle ? old!.title : partTitle ?? titleOf(clone, commits, asked.subject ?? ""));
+    (keepsTitle
+      ? old!.title
+      : partTitle ?? titleOf(clone, commits, asked.subject ?? "", preferences));
+  const landerWouldDiffer = (): boolean =>
+    ranksTypes && (isHeir || continued === undefined) &&
+    title !== titleOf(clone, commits, describeCandidate(clone, candidate).subject!, { ranksTypes });
   const hasChanged = old?.head !== candidate || old.tickets.some(({ reason }) => reason !== null);
   const isTitleGiven = old?.flags.title !== undefined || given.title !== old?.title;
   const replaces = asked.replaces ?? sources.map(replacedTicket).find(Boolean);
@@ -185,7 +197,8 @@ function claimOf(
     request: {
       ...given,
       ...((isHeir && keepsTitle && hasChanged ||
-        (partTitle !== null || isOnEmptyTask(clone, stack)) && !isPlaceholder(title)) && { title }),
+        (partTitle !== null || isOnEmptyTask(clone, stack) || landerWouldDiffer()) &&
+          !isPlaceholder(title)) && { title }),
       ...(replaces && replaces.candidate !== candidate && { replaces }),
       includes: union(includes, withdrawn).filter((oid) => oid !== candidate).slice(
         0,

@@ -28,10 +28,12 @@ export async function admit(
   if (earlier.task?.name && !isTrial) {
     (await import("./emptied-task.ts")).assertRepairKeepsChange(admission, earlier.task);
   }
+  // No commit has such a title, so the guard has to read it here.
+  const isSummary = earlier.task?.name === null && earlier.request.title === admission.summary;
   // The commands in an error repeat this request, and leave the rest to the task's record.
   const checked = {
     ...earlier.request,
-    title: asked.title,
+    title: isSummary ? earlier.request.title : asked.title,
     includes: asked.includes,
     accepts: union(
       earlier.request.accepts,

@@ -29,6 +29,8 @@ export interface Admission extends Requirement {
   readonly isRequeue?: boolean;
   /** The submitter described another change than the candidate, so it does not mean to repeat a cancelled one. */
   readonly namesOtherWork?: boolean | undefined;
+  /** The subject of that `-m`. */
+  readonly summary?: string | undefined;
   /** The submissions that the candidate replaces have been withdrawn. */
   readonly hasWithdrawn?: boolean;
   /** The task that has the request's key, and the error if the request turns out to be another task. */

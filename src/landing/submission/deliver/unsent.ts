@@ -32,7 +32,7 @@ const isOfOrigin = (error: unknown): error is AgentqError =>
  */
 export async function keepUnsent(
   { context, options }: Pipeline,
-  { request, conflictAdvice, namesOtherWork }: Prepared,
+  { request, conflictAdvice, namesOtherWork, givenSubject }: Prepared,
   reached: SubmitPlace | undefined,
   error: unknown,
 ): Promise<void> {
@@ -55,6 +55,7 @@ export async function keepUnsent(
       replace,
       after,
       namesOtherWork,
+      summary: namesOtherWork ? givenSubject : undefined,
       hasWithdrawn: true,
       warn() {},
     };

@@ -135,10 +135,10 @@ export async function prepareRequest(
   }, warn);
   const request = { ...resolveCandidate(repository, made?.commit ?? "HEAD", command), ...terms };
   const subject = shorten(message.trim().split("\n", 1)[0]!.trimEnd());
-  if (made !== null) {
-    if (request.subject !== subject) noteGivenSubject(repository, made.commit, subject);
-    return { request, isRepeat: false };
+  if (made !== null || request.subject === subject) {
+    noteGivenSubject(repository, request.candidate, subject);
   }
+  if (made !== null) return { request, isRepeat: false };
   // Without this test, an agent that forgot to save its edits would get somebody else's result.
   const isRepeat = await hasSubject(repository, request.candidate, subject);
   // If everything was committed as "wip", this message is the only description of the work.

@@ -1,23 +1,41 @@
-/** Remembers the subject of the last `submit -m` that a commit hook changed, so that a repeat of the command is recognized. */
+/**
+ * Remembers the subjects of the last few `submit -m`. So a repeat is recognized after a commit hook has changed the
+ * message, and the title is known to a hint's command, which has no `-m`.
+ */
 import fs from "node:fs";
 import { join } from "node:path";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 
+const MAX_REMEMBERED = 8;
+
+export interface GivenSubject {
+  readonly commit: Oid;
+  readonly subject: string;
+}
+
 const pathIn = ({ gitDir }: Repository): string => join(gitDir, "agentq-subject");
 
-export function noteGivenSubject(repository: Repository, commit: Oid, subject: string): void {
+/** Oldest first. */
+export function givenSubjects(repository: Repository): GivenSubject[] {
   try {
-    fs.writeFileSync(pathIn(repository), `${commit} ${subject}`);
+    const lines = fs.readFileSync(pathIn(repository), "utf8").matchAll(/^(\w+) (.*)/gm);
+    return [...lines].map(([, commit, subject]) => ({ commit: commit!, subject: subject! }));
   } catch {
-    // A repeat then acts like a submit without -m.
+    return [];
   }
 }
 
-export function wasGivenSubject(repository: Repository, commit: Oid, subject: string): boolean {
+export function noteGivenSubject(repository: Repository, commit: Oid, subject: string): void {
+  if (wasGivenSubject(repository, commit, subject)) return;
+  const lines = [...givenSubjects(repository), { commit, subject }].slice(-MAX_REMEMBERED)
+    .map((one) => `${one.commit} ${one.subject}`);
   try {
-    return fs.readFileSync(pathIn(repository), "utf8") === `${commit} ${subject}`;
+    fs.writeFileSync(pathIn(repository), lines.join("\n"));
   } catch {
-    return false;
+    // A later submit then acts like one without -m.
   }
 }
+
+export const wasGivenSubject = (repository: Repository, commit: Oid, subject: string): boolean =>
+  givenSubjects(repository).some((one) => one.commit === commit && one.subject === subject);

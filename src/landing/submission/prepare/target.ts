@@ -19,7 +19,7 @@ export interface Target {
 /** @throws `usage` if the branch is ambiguous, and the errors of the origin and the outbox */
 export async function openTarget(
   { context, options, warn }: Pipeline,
-  { request, session: chosen, isRepair, namesOtherWork }: Prepared,
+  { request, session: chosen, isRepair, namesOtherWork, givenSubject }: Prepared,
 ): Promise<Target> {
   async function fail(error: unknown): Promise<never> {
     throw await withOutboxHint(context, request, error);
@@ -46,6 +46,7 @@ export async function openTarget(
     replace: isRepair ? undefined : options.replace,
     after: isRepair ? undefined : options.after,
     namesOtherWork,
+    summary: namesOtherWork ? givenSubject : undefined,
     warn,
   };
   return { admission, unreachable };
