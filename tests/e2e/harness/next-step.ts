@@ -12,7 +12,9 @@ interface Refusal {
 /** The `command` of each reader. `status N` has no report, so it points to `show` where the steps are in the report. */
 export async function stepsOf(ask: Ask, { number, ticket }: Refusal) {
   const json = async (words: string) => JSON.parse(await ask(`${words} --json`));
-  const log = (await ask("log --json --quiet")).trim().split("\n").map((line) => JSON.parse(line));
+  const log = (await ask("log -n 10000 --json --quiet")).trim().split("\n").map((line) =>
+    JSON.parse(line)
+  );
   return {
     waitForOne: (await json(`wait ${number}`)).command,
     show: (await json(`show ${ticket}`)).result.command,
@@ -28,10 +30,12 @@ export const same = (command: string | undefined, status = command) => ({
   status,
 });
 
-/** Checks the newest task that needs a repair, if the clone can still read the queue. */
+/** Checks the newest task of main that needs a repair, if the clone can still read the queue. */
 export async function assertSameStep(ask: Ask): Promise<void> {
   const { open = [] } = JSON.parse(await ask("status --json") || "{}");
-  const task = open.findLast(({ state, needs }) => state === "refused" && needs === "repair");
+  const task = open.findLast(({ branch, state, needs }) =>
+    branch === "main" && state === "refused" && needs === "repair"
+  );
   if (task === undefined) return;
   const steps = await stepsOf(ask, task);
   const status = steps.status?.startsWith(`agentq show ${task.ticket}`) ? steps.status : undefined;
