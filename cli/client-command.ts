@@ -10,7 +10,7 @@ import type { Context } from "./context.ts";
 import { type Heartbeat, startHeartbeat } from "./output/heartbeat.ts";
 import { describeResult, type Layout } from "./output/landing.ts";
 import { createShortOutput, failureExcerpt, MAX_LINES } from "./output/short.ts";
-import { isRoutine } from "./output/states.ts";
+import { isRoutine, needsNoAction } from "./output/states.ts";
 import { isOutputComplete } from "./output/write.ts";
 
 export interface Run {
@@ -61,11 +61,13 @@ export function command(
           ...settings,
           signal,
           onProgress(event) {
-            const { kind, text } = event;
+            const { text } = event;
             heartbeat?.onProgress(event);
-            if (kind === "warn" && isRoutine(text)) return;
-            if (kind === "warn" && !flags.watch && !flags.follow) warned.add(text);
-            if (short) short.onProgress(event);
+            const isWarning = event.kind === "warn";
+            if (isWarning && isRoutine(text)) return;
+            if (isWarning && !flags.watch && !flags.follow) warned.add(text);
+            const kind = isWarning && needsNoAction(text) ? "line" : event.kind;
+            if (short) short.onProgress({ ...event, kind });
             else if (kind !== "stream") progress[kind](text);
             else if (streams) progress.stream(text, event.label);
             else if (isFull) progress.glimpse(text, event.label);

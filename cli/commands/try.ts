@@ -5,6 +5,7 @@ import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
 import { refusalDetails, short } from "../output/landing.ts";
 import { fold } from "../output/short.ts";
+import { warningLine } from "../output/states.ts";
 
 const EXIT = { passed: 0, refused: 1, unchecked: 3 } as const;
 
@@ -23,7 +24,7 @@ function describe(document: Awaited<ReturnType<Client["try"]>>, room: number): s
     refused: `would be refused: ${reason}`,
     unchecked: "cannot be checked on this machine",
   }[outcome];
-  const notes = warnings.map((text) => `warning: ${escapeLine(text)}`);
+  const notes = warnings.map((text) => escapeLine(warningLine(text)));
   const refusal = { reason, files, regions: [], report: report.trimEnd() };
   const details = outcome === "passed"
     ? fold(notes, room - 1)

@@ -39,7 +39,8 @@ export const RESULT: Descriptions = {
     "The explanation of a refusal, an excerpt of the checks' output, or what a queued ticket waits for.",
   lander: "The id of the process that recorded the result.",
   drops: "The ticket's `--drop` arguments, as they were given.",
-  warnings: "The lander's warnings, then the submitter's own.",
+  warnings:
+    "The lander's warnings, then the submitter's own. `submit` includes each one that it has printed.",
   slowRun:
     "Set if the time is up, and a run that the ticket waits for has taken much longer than usual.",
   "slowRun.ticket": "The run's last ticket, for `show --log`.",

@@ -27,7 +27,7 @@ import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";
 import { conflictReport } from "./conflicts.ts";
 import { withNewChecks } from "./trial.ts";
-import { asPredicate } from "./states.ts";
+import { asPredicate, warningLine } from "./states.ts";
 
 export const short = (oid: string) => oid.slice(0, 12);
 const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
@@ -64,7 +64,7 @@ export function describeResult(
     ...target,
     ...result.repairedBy ? [`${result.repairedBy} has repaired this task.`] : [],
     ...result.dropped ? [`The repair left out your changes to ${namedFiles(result.dropped)}.`] : [],
-    ...warnings.map((text) => `warning: ${text}`),
+    ...warnings.map(warningLine),
     ...flaky.map((command) => `flaky check (failed, then passed): ${command}`),
     ...result.flakyTests ? [`flaky tests: ${result.flakyTests.join(", ")}`] : [],
     ...result.unchecked && result.outcome === "landed"

@@ -31,9 +31,18 @@ export function wordForTask(
   return state === "refused" && reason ? wordForReason(reason) : RECORD_WORDS.get(state) ?? state;
 }
 
-/** Merging by name asks nothing of the reader, so only `show` mentions it. */
+const KEPT_BOTH = "both sides' changes were kept by ";
+
+/** A ticket's record lists the conflicts that its merge resolved among its warnings, but they need no action. */
+export const needsNoAction = (warning: string): boolean => warning.startsWith(KEPT_BOTH);
+
+/** Only `show` mentions merging by name. */
 export const isRoutine = (warning: string): boolean =>
-  warning.startsWith("both sides' changes were kept by merging by name");
+  warning.startsWith(`${KEPT_BOTH}merging by name`);
+
+/** An entry of a document's `warnings` as a line of the result. */
+export const warningLine = (text: string): string =>
+  needsNoAction(text) ? text : `warning: ${text}`;
 
 const PREDICATES: ReadonlyMap<string, string> = new Map([
   ["conflict", "has a conflict"],

@@ -107,7 +107,7 @@ export function createContext(
     const rateLimit = { waitMs: context.rateLimitWaitMs, signal };
     const opened = await openReportingOrigin(
       remote,
-      { repository, note: progress.warn, rateLimit },
+      { repository, note: context.progress.warn, rateLimit },
       progress,
     )
       .catch(async (error) => {

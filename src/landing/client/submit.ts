@@ -7,6 +7,7 @@ import type { ResultDocument } from "../schemas.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
 import { type Call, flag, integer, waitOptions } from "../call/options.ts";
 import { openSession } from "../call/session.ts";
+import { reportingWarnings } from "../call/warnings.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
 import type { Pipeline, Prepared } from "../submission/types.ts";
 import { TASK_NAME } from "../tasks/task.ts";
@@ -51,7 +52,10 @@ type Options =
 export function run(context: Call<ResultDocument>, options: Options): Promise<ResultDocument> {
   assertValidKey(options.key);
   const noWait = options.noWait || options.background === true;
-  return aroundSubmit(context, options, () => submit(context, { ...options, noWait }));
+  return reportingWarnings(
+    context,
+    () => aroundSubmit(context, options, () => submit(context, { ...options, noWait })),
+  );
 }
 
 async function submit(

@@ -21,8 +21,7 @@ import { awaitResult, leftToWaiter, namingTicket, type Waiter, withWaiter } from
 import { conclude, reportRepeat } from "./conclude/mod.ts";
 import { deliver, saveForLater } from "./deliver/mod.ts";
 import { withdrawReplaced } from "./deliver/withdraw.ts";
-import { announceContents } from "./feedback/announce.ts";
-import { warnOfOtherRemote } from "./feedback/other-remote.ts";
+import { giveNotices } from "./notices/mod.ts";
 import { openTarget, type Target } from "./prepare/target.ts";
 import { withNewSnapshot } from "./sharing/lookup.ts";
 import { assertNoRefusedKey } from "./sharing/refused-key.ts";
@@ -103,8 +102,7 @@ async function submitTo(
       return await runSubmit(pipeline, { request: { ...prepared.request, candidate }, session });
     }
   }
-  warnOfOtherRemote(pipeline, admitted);
-  await announceContents(pipeline, admitted, prepared);
+  await giveNotices(pipeline, admitted, prepared);
   if (unreachable) return await saveForLater(pipeline, admitted, unreachable);
   const repeatOfCopy = admitted.isCopy &&
     await reportRepeat(pipeline, admitted.admission, admitted);

@@ -6,6 +6,7 @@
  *   a submodule that a merge left behind     keeps its committed version, unless it is named
  *   a file that only another task ignored    stays out, unless it is named or staged
  *   a new file with agentq's output          stays out, unless it is named or staged
+ *   a file after `git rm --cached`           is tracked again with a warning, unless it is ignored
  *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
 import { spell } from "../../advice/spell.ts";
@@ -125,7 +126,13 @@ export function collectChanges(
     const isMerged = merging.some((commit) => holds(commit, after));
     return hasSameType || isMerged ? [] : after;
   });
-  const indexed = changedLeaves(committed, index.entries).flatMap(({ after }) => after ?? []);
+  const inIndex = changedLeaves(committed, index.entries);
+  const indexed = inIndex.flatMap(({ after }) => after ?? []);
+  // A merge removes paths from the index too, and an empty index names no file in particular.
+  if (merging.length === 0 && index.entries.length > 0 && !options.discards) {
+    const removed = inIndex.flatMap(({ before, after }) => after ? [] : before!);
+    warnings.push(...undoneRemovals(removed, indexed, work));
+  }
   const lists = { added, deleted, committed, staged: indexed };
   const { leftOut, warnings: more } = findAccidents(repository, workTree, lists, options);
   warnings.push(...more);
@@ -136,4 +143,23 @@ export function collectChanges(
     ...committed.filter(({ path }) => isLeftOut(path)).map((leaf) => newEntry(leaf, UNKNOWN_STAT)),
   ];
   return { entries: entries.sort(compareEntries), warnings, leftOut, outputs };
+}
+
+/** Warns of the files that `git rm --cached` took out of the index, and that staging has put back. */
+function undoneRemovals(
+  removed: readonly TreeLeaf[],
+  indexed: readonly TreeLeaf[],
+  work: readonly TreeLeaf[],
+): string[] {
+  if (removed.length === 0) return [];
+  const moved = new Set(indexed.map(({ oid }) => oid));
+  const tracked = new Set(work.map(({ path }) => path));
+  const paths = removed.filter(({ path, oid }) => tracked.has(path) && !moved.has(oid))
+    .map(({ path }) => path);
+  return paths.length === 0 ? [] : [
+    `the staged removal of ${
+      listPaths(paths)
+    } is undone, because a commit takes every file that is not ignored. ` +
+    "To stop tracking a file, add it to .gitignore and run git rm --cached again.",
+  ];
 }

@@ -1,11 +1,13 @@
 /** Prepares a run: fetches what its checks can see, checks out its commit, and describes the job. */
 import { join } from "node:path";
 import type { CheckoutResult } from "../../git/checkout/checkout.ts";
+import { attributeLookup } from "../../git/paths/attributes.ts";
 import { shownPath } from "../../git/paths/path-quote.ts";
 import { sparseMatcher } from "../../git/paths/sparse.ts";
 import { openRepository } from "../../git/repository/repository.ts";
 import { sentSecrets } from "../../git/transport/redaction.ts";
-import type { Oid } from "../../git/types.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
+import { treeFiles } from "../../git/worktree/work-tree-settings.ts";
 import { prepareWorktree, type Worktree } from "../../git/worktree/worktree.ts";
 import { pathText } from "../../merge/state.ts";
 import { withoutRunSettings } from "../../platform/process/run-settings.ts";
@@ -29,10 +31,12 @@ import {
   worktreesOf,
 } from "../checks/checkouts.ts";
 import { environmentWarnings } from "../checks/environment-warnings.ts";
+import { fetchedContent } from "../checks/fetched-content.ts";
 import { homeCacheWarnings } from "../checks/home-caches.ts";
 import { localFilesOfRun } from "../checks/local-files.ts";
 import { secretSettingsAt } from "../checks/secret-settings.ts";
 import { joinSharedPool, poolOf, setupEnvironment } from "../checks/shared-pool.ts";
+import type { Check } from "../checks/types.ts";
 import { secretsIn } from "../secrets/known-secrets.ts";
 import { type CacheState, readCacheState } from "../runs/cache-state.ts";
 import { forgetSetup } from "../runs/checkout-state.ts";
@@ -143,7 +147,9 @@ export function createPreparer(
       // An earlier run may have had no place outside the clone.
       if (where.isShared) removeCheckout(join(home, name));
       if (state !== null) sweepState(state, directory);
-      const caveats = caveatsOf(checkout);
+      const caveats = caveatsOf(
+        await objects.withLazyFetch(() => missingContent(checkout, checks, objects, tree), signal),
+      );
       if (where.isExposed) caveats.push(exposedWarning(where));
       else if (isHidden(directory)) caveats.push(hiddenWarning(where));
       const local = await objects.withLazyFetch(
@@ -211,8 +217,25 @@ const SPARSE_WARNING = "this clone has a sparse checkout: for tickets submitted 
 
 const MAX_NAMED_SUBMODULES = 8;
 
+type MissingContent = Pick<CheckoutResult, "unfiltered" | "submodules">;
+
+/** What the checkout lacks, and the run's own commands do not fetch. */
+function missingContent(
+  { unfiltered, submodules }: CheckoutResult,
+  checks: readonly Check[],
+  objects: ObjectReader,
+  tree: Oid,
+): MissingContent {
+  const fetched = fetchedContent(checks.flatMap(({ command, setup }) => [command, setup?.command]));
+  const attributes = fetched.lfs ? attributeLookup({ files: treeFiles(objects, tree) }) : null;
+  return {
+    unfiltered: unfiltered.filter((path) => attributes?.of(path).get("filter") !== "lfs"),
+    submodules: fetched.submodules ? [] : submodules,
+  };
+}
+
 /** A sentence for files whose filter was not run, and one for submodules. */
-function caveatsOf({ unfiltered, submodules }: CheckoutResult): string[] {
+function caveatsOf({ unfiltered, submodules }: MissingContent): string[] {
   const shown = (path: string) => shownPath(pathText(path));
   const caveats: string[] = [];
   if (unfiltered.length > 0) {

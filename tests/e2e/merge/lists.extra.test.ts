@@ -91,7 +91,7 @@ test("a landing names the lists in which it kept both sides", () =>
     await ben(START);
     await ada("git pull -q; echo '- pear' >> README.md; agentq submit -m Pear");
     const text = await ben("echo '- fig' >> README.md; agentq submit -m Fig");
-    assert.match(text, /kept by "keepBoth" in README\.md/);
+    assert.match(text, /^ *both sides' changes were kept by "keepBoth" in README\.md/m);
     assert.equal(await ben("tail -3 README.md"), "- old\n- pear\n- fig\n");
   }));
 

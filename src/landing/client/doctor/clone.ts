@@ -19,13 +19,16 @@ import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { filterDoubt } from "../../../git/worktree/status.ts";
 import { workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { branchConfigAt } from "../../checks/branch-config.ts";
 import { environmentWarnings } from "../../checks/environment-warnings.ts";
+import { type FetchedContent, fetchedContent } from "../../checks/fetched-content.ts";
 import { hookPlace } from "../../setup/hook/place.ts";
 import { isPushHook } from "../../setup/hook/script.ts";
 import { isInstalled } from "../../checks/sandbox.ts";
 import { checkedOutChanges } from "../../submission/prepare/candidate.ts";
 import type { Context, FoundClone } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
+import { orElse } from "../../tasks/holdings.ts";
 import { lfsStore } from "../../submit/before-push.ts";
 import {
   adviceOnSubmodule,
@@ -231,7 +234,8 @@ function limitationChecks(repository: Repository): Check[] {
     ));
   }
   if (workTree !== null) {
-    if (filters.size > 0) {
+    const fetched = contentOfChecks(repository);
+    if ([...filters].some((name) => name !== "lfs" || !fetched.lfs)) {
       checks.push(check(
         "filters",
         "warn",
@@ -239,7 +243,7 @@ function limitationChecks(repository: Repository): Check[] {
         "Let the verify command fetch what it needs.",
       ));
     }
-    if (existsSync(join(workTree, ".gitmodules"))) {
+    if (existsSync(join(workTree, ".gitmodules")) && !fetched.submodules) {
       checks.push(check(
         "submodules",
         "warn",
@@ -249,6 +253,12 @@ function limitationChecks(repository: Repository): Check[] {
     }
   }
   return checks;
+}
+
+/** What the commands in HEAD's `agentq.json` fetch. Another check reports an invalid file. */
+function contentOfChecks(repository: Repository): FetchedContent {
+  const config = orElse(null, () => branchConfigAt(repository.objects, repository.head().oid));
+  return fetchedContent([config?.setup?.run, ...config?.verify ?? []]);
 }
 
 const SUFFIX = "/.gitattributes";

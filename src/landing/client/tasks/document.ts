@@ -3,6 +3,7 @@ import { spell } from "../../../advice/spell.ts";
 import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
+import { collectWarnings } from "../../call/warnings.ts";
 import { fieldsFor } from "../../tasks/naming.ts";
 import { isOpen, lastTicket, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
 import { listDrafts } from "../../working-copy/switch/drafts.ts";
@@ -39,19 +40,6 @@ export function ownDrafts(context: Context): TaskDocument["drafts"] {
     worktree === worktreeName(context)
   )
     .map(({ name }) => ({ draft: name, command: spell("reopen", name, ANY_BRANCH) }));
-}
-
-/** From here on, the call's warnings are also added to the list that this returns. */
-export function collectWarnings(context: Context): string[] {
-  const warnings: string[] = [];
-  const { progress } = context;
-  function warn(text: string): void {
-    if (warnings.includes(text)) return;
-    warnings.push(text);
-    progress.warn(text);
-  }
-  Object.assign(context, { progress: { ...progress, warn } });
-  return warnings;
 }
 
 export async function reporting(

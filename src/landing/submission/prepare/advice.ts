@@ -16,13 +16,8 @@ import type { BranchConfig } from "../../checks/branch-config.ts";
 import { workAmong } from "../../working-copy/uncommitted.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
+import { listed } from "../notices/listed.ts";
 import { spell } from "../../../advice/spell.ts";
-
-const LISTED = 5;
-
-const listed = (names: readonly string[]): string =>
-  names.slice(0, LISTED).join(", ") +
-  (names.length > LISTED ? ` and ${names.length - LISTED} more` : "");
 
 /** The index of about 5,000 files. Beyond that, the search would make `submit --no-wait` a third slower. */
 const QUICK_INDEX_BYTES = 512 * 1024;

@@ -1,0 +1,58 @@
+/** A package manager records the address of a registry proxy in its lock file, and other machines may not reach that. */
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { isFileMode } from "../../../git/objects/tree.ts";
+import type { Oid } from "../../../git/types.ts";
+import { isLockFile } from "../../../merge/gate/exemptions.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { readText } from "../../secrets/findings.ts";
+import { orElse } from "../../tasks/holdings.ts";
+import { upstreamOf } from "../admit/clone-view.ts";
+import { treeOf } from "./changed-files.ts";
+import { listed } from "./listed.ts";
+import type { Submission } from "./types.ts";
+
+/** Captures the host and the port, and never a login. */
+const URL_HOST =
+  /(?:https?|ssh|git):\/\/(?:[^\s"'/]{0,4096}@)?(\[[\da-f:.]{2,45}\]|[\w.-]{1,253})(:\d{1,5})?/gi;
+
+const PRIVATE_HOSTS: readonly RegExp[] = [
+  // A name without a domain, such as localhost or a container's.
+  /^[\w-]+$/,
+  /\.(?:localhost|localdomain|local|internal|lan|home\.arpa)$/,
+  /^(?:0|10|127)(?:\.\d+){3}$/,
+  /^(?:192\.168|169\.254|172\.(?:1[6-9]|2\d|3[01]))(?:\.\d+){2}$/,
+  // The shared address space of RFC 6598, which VPNs use.
+  /^100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])(?:\.\d+){2}$/,
+  /^\[(?:::1?\]|f[cd][\da-f]{2}:|fe[89ab][\da-f]:)/,
+];
+
+/** The loopback and private hosts of the URLs in a text, each with its port. */
+export function privateHostsIn(text: string): string[] {
+  const hosts = new Map<string, string>();
+  for (const [, name, port = ""] of text.matchAll(URL_HOST)) hosts.set(name + port, name!);
+  return [...hosts]
+    .filter(([, name]) => PRIVATE_HOSTS.some((pattern) => pattern.test(name.toLowerCase())))
+    .map(([host]) => host.toLowerCase());
+}
+
+export function privateHosts({ context, admitted, files }: Submission): string | null {
+  const { objects } = context.repository();
+  const hostsOf = (blob: Oid | null): string[] =>
+    blob === null ? [] : privateHostsIn(readText(objects, blob)?.text ?? "");
+  function onBranch(path: string): Oid | null {
+    const tip = upstreamOf(admitted.admission);
+    const version = tip && orElse(null, () => treePaths(objects).at(treeOf(objects, tip), path));
+    return version && isFileMode(version.mode) ? version.oid : null;
+  }
+  const found = files.filter(({ path }) => isLockFile(path)).flatMap(({ path, before, after }) => {
+    const named = hostsOf(after);
+    if (named.length === 0) return [];
+    const known = new Set([...hostsOf(before), ...hostsOf(onBranch(path))]);
+    return named.filter((host) => !known.has(host)).map((host) => ({ path, host }));
+  });
+  if (found.length === 0) return null;
+  const hosts = listed([...new Set(found.map(({ host }) => host))]);
+  const paths = listPaths([...new Set(found.map(({ path }) => path))]);
+  return `this submit adds ${hosts} to ${paths}, and other machines may not reach that. ` +
+    "Unless they do, put the registry's public address there and submit again.";
+}
