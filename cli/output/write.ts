@@ -75,7 +75,8 @@ const onFirstWrite = new Map<1 | 2, () => void>();
 export async function recordOutputFiles(): Promise<void> {
   for (const fd of [1, 2] as const) {
     if (!isFile(fd)) continue;
-    const records = await import("../../src/landing/working-copy/output-records.ts");
+    const { loadOutputRecords } = await import("../../src/landing/client/presentation.ts");
+    const records = await loadOutputRecords();
     records.trackDescriptor(fd);
     // The file must be recognized while this command runs, and after it was killed.
     onFirstWrite.set(fd, records.updateOutputRecords);

@@ -27,3 +27,7 @@ export type { ConflictCause, ExplainedConflict } from "../result-schema.ts";
 export { quoteTitle } from "../tasks/naming.ts";
 export { taskOrTicketName } from "../chain/task-names.ts";
 export { KINDS } from "../setup/kinds.ts";
+
+/** Only a command whose output goes to a file needs these. */
+export const loadOutputRecords = (): Promise<typeof import("../working-copy/output-records.ts")> =>
+  import("../working-copy/output-records.ts");
