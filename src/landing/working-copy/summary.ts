@@ -2,7 +2,7 @@
 import { parseCommit } from "../../git/objects/commit.ts";
 import { isTreeMode } from "../../git/objects/tree.ts";
 import { shownPath } from "../../git/paths/path-quote.ts";
-import type { ObjectReader } from "../../git/types.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import { groupBy } from "../../platform/group-by.ts";
@@ -33,6 +33,20 @@ export function addedAndDeleted(
     );
   const deleted = having("deleted").map((path) => shownPath(path));
   return [...lineOf("added", added), ...lineOf("deleted", deleted)];
+}
+
+/** Only the new files that none of the merged commits has, because the others are not the resolver's. */
+export function addedInMerge(
+  made: CommitDocument,
+  merged: readonly Oid[],
+  objects: ObjectReader,
+): string[] {
+  const trees = treePaths(objects);
+  const sides = merged.map((oid) => parseCommit(objects.read(oid).data, oid).tree);
+  const files = made.files.filter(({ status, path }) =>
+    status === "added" && sides.every((tree) => !trees.at(tree, byteString(path)).mode)
+  );
+  return addedAndDeleted({ ...made, files }, objects);
 }
 
 function lineOf(label: string, entries: readonly string[]): string[] {

@@ -151,6 +151,14 @@ test("the conflict of a moved task names the landing that a repair has brought i
     assert.doesNotMatch(await ada("sed -i '/^[<=>]/d' list; agentq submit"), /added:/);
   }));
 
+test("a resolution names the files that only it adds", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada("save First one theirs; agentq submit");
+    await ben(`save Second one own; ${SUBMIT} || agentq reopen 1`);
+    const text = await ben(`echo both > one; echo output > test.log; ${SUBMIT}`);
+    assert.match(text, /added: test\.log\n/);
+  }));
+
 test("a failure in a shallow clone names fullHistory only if it has to do with git", () =>
   withWorld(async ({ ada, server }) => {
     const enter = container("box", `${server.url}/origin.git`);

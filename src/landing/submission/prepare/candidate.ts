@@ -19,7 +19,7 @@ import { compiledEagerly } from "../../../platform/jit.ts";
 import { checkRequest, type SubmitRequest } from "../../submit/submit-request.ts";
 import { finishRebuild, isRebuilding } from "../../working-copy/rebuild/conflict.ts";
 import type { CommitDocument } from "../../working-copy/schemas.ts";
-import { addedAndDeleted } from "../../working-copy/summary.ts";
+import { addedAndDeleted, addedInMerge } from "../../working-copy/summary.ts";
 import { untrackedWarnings } from "./advice.ts";
 import type { Context } from "../../call/context.ts";
 import { flag, integer, seconds, text } from "../../call/options.ts";
@@ -173,6 +173,7 @@ async function commitChanges(
   }
   const { commitInClone } = await import("./commit.ts");
   const isMerging = operationInProgress(repository) !== null;
+  const merged = readMergeHeads(repository.gitDir);
   try {
     const made = await commitInClone(context, { ...options, onWarning: warn, cautious: true });
     if (
@@ -181,8 +182,9 @@ async function commitChanges(
       made.commit = await (await import("./repair-commit.ts")).splitMerge(context, made.commit);
     }
     progress.line(`committed ${made.commit.slice(0, 12)}: ${made.subject}`);
-    // A merge's list would name the branch's files, even if it has become a plain commit of a moved task.
-    if (!isMerging && made.parents.length < 2) {
+    if (merged.length > 0) {
+      for (const line of addedInMerge(made, merged, repository.objects)) progress.line(line);
+    } else if (!isMerging && made.parents.length < 2) {
       for (const line of addedAndDeleted(made, repository.objects)) progress.line(line);
     }
     for (const warning of made.warnings) warn(warning);
