@@ -155,7 +155,7 @@ test("a resolution names the files that only it adds", () =>
   withWorld(async ({ ada, ben }) => {
     await ada("save First one theirs; agentq submit");
     await ben(`save Second one own; ${SUBMIT} || agentq reopen 1`);
-    const text = await ben(`echo both > one; echo output > test.log; ${SUBMIT}`);
+    const text = await ben(`sed -i '/^[<=>]/d' one; echo output > test.log; ${SUBMIT}`);
     assert.match(text, /added: test\.log\n/);
   }));
 
