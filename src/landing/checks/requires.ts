@@ -12,6 +12,9 @@ export interface Requirement {
 /** The highest level, which may be older than this release. CONTRIBUTING.md says when to add one. */
 export const NEWEST: Version = "0.11";
 
+/** The later levels add no stop to a submit, so they are not worth a request to the origin. */
+export const NEWEST_WITH_STOPS: Version = "0.9";
+
 /** What each value of `requires` turns on. */
 const FEATURES = {
   /** Cancelled or refused work does not land with a new task. */

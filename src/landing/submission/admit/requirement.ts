@@ -9,7 +9,7 @@ import {
   requirementAt,
   UNKNOWN_REQUIREMENT,
 } from "../../checks/read-requirement.ts";
-import { NEWEST, type Requirement, requiresAtLeast } from "../../checks/requires.ts";
+import { NEWEST_WITH_STOPS, type Requirement, requiresAtLeast } from "../../checks/requires.ts";
 import { orElse } from "../../tasks/holdings.ts";
 import { upstreamOf, type View } from "./clone-view.ts";
 
@@ -32,8 +32,8 @@ export async function resolveRequirement(
   const upstream = upstreamOf(view);
   const seen = inClone(upstream);
   const tip = session?.snapshot.tip;
-  // No upgrade can go beyond the newest version, so such a clone saves the request.
-  if (seen && (upstream === tip || requiresAtLeast(seen, NEWEST))) return seen;
+  // No upgrade adds a stop beyond that level, so such a clone saves the request.
+  if (seen && (upstream === tip || requiresAtLeast(seen, NEWEST_WITH_STOPS))) return seen;
   const current = tip ? await readAtTip(context, session.origin, tip, willLand) : null;
   return current ?? seen ?? inClone(candidate) ?? (tip ? UNKNOWN_REQUIREMENT : NO_REQUIREMENT);
 }
