@@ -38,11 +38,15 @@ story("a refusal names the task that removed a function", async ({ ada, ben, ser
   assert.equal(titles().at(-1), "Use");
 });
 
-story("a task that wait queues again is not reported as refused", async ({ ada, ben, titles }) => {
+story("a task that wait queues again is not reported as refused", async (world) => {
+  const { ada, ben, titles } = world;
   await ada(`save First one; ${SUBMIT}`);
   const offer = await ben(`save Second one; ${SUBMIT}`);
   await ben(`save Above two; ${SUBMIT}`);
-  await ben(`${hintAfter("To resolve", offer)}; sed -i '/^[<=>]/d' one; ${SUBMIT}`);
+  await ben(`${hintAfter("To resolve", offer)}; sed -i '/^[<=>]/d' one`);
+  // A resolution from the outbox leaves the task above it where it is, so that task is blocked.
+  await world.offline(() => ben("agentq submit --offline --no-wait || true"));
+  await ben("agentq flush");
   await ada("agentq land --max 4");
   const reminder = await ben("agentq sync");
   assert.doesNotMatch(reminder, /did not land/);
