@@ -82,7 +82,9 @@ scenario("stderr says where checks run, only where that matters", async () => {
       cwd,
     });
     assert.deepEqual([status, stderr.includes("fresh checkout")], [exit, isSaid], check);
-    assert.doesNotMatch(stdout, /fresh checkout/);
+    const { warnings = [], ...others } = JSON.parse(stdout);
+    assert.doesNotMatch(JSON.stringify(others), /fresh checkout/);
+    assert.ok(isSaid || !warnings.join().includes("fresh checkout"), check);
   }
 });
 
