@@ -16,13 +16,19 @@ function withSlowTests(body) {
     const { ada, ben, server } = world;
     const hold = join(tempDir(), "hold");
     await ada(`printf '\\t@while test -e ${hold}; do sleep 0.2; done\\n' >> Makefile
-      echo 'int strip(void) { return 0; }' > lib.c; save Library; git push -q; touch ${hold}`);
+      echo 'int strip(void) { return 0; }' > lib.c; save Library; git push -q`);
+    // A failure is quick in relation to the last landing's check. Without one it has 3 s, which a busy machine can exceed.
+    await ada(
+      `echo long > long; agentq submit -m Long --verify-cmd 'sleep 45'; agentq start; touch ${hold}`,
+    );
     await ben("git pull -q");
     const landers = [];
     const startLanders = () =>
       landers.push(
         ...["one", "two", "three"].map((name) =>
-          ben.start(`${container(name, `${server.url}/origin.git`)}; exec agentq land --watch`)
+          ben.start(
+            `${container(name, `${server.url}/origin.git`)}; exec agentq land --watch --poll 0.5`,
+          )
         ),
       );
     const finish = () => ada(`rm -f ${hold}`);
@@ -49,7 +55,7 @@ test("wait shows the failure of a later task, and its one step repairs it", () =
     assert.match(text, FAILED_TWICE);
     assert.doesNotMatch(text, /keep waiting|act only if/);
     assert.match(await ada("agentq status"), FAILED_TWICE);
-    await ada(hintAfter("To repair task 2 now", text));
+    await ada(hintAfter("To repair task 3 now", text));
     await ada(`echo 'int use;' > use.c; ${SUBMIT}`);
     await finish();
     await ada("agentq wait");
@@ -64,12 +70,12 @@ test("wait goes on until the task that removed the name has landed", () =>
     await until("the narrowed failure", async () => FAILED_TWICE.test(await ada("agentq status")));
     // This outlasts the age at which a narrowed failure ends the call.
     const early = await ada("agentq wait --wait-timeout 12", 3);
-    assert.match(early, /task 0 "Rename" removed strip from lib\.c\. It has not landed yet/);
+    assert.match(early, /task 1 "Rename" removed strip from lib\.c\. It has not landed yet/);
     assert.doesNotMatch(early, /reopen/);
     await finish();
     await ben("agentq wait");
     const { text } = await ada.start(WAIT).done;
-    assert.match(text, /task 0 "Rename" removed strip from lib\.c\.\n/);
+    assert.match(text, /task 1 "Rename" removed strip from lib\.c\.\n/);
     await ada(/agentq reopen.*/.exec(text)[0]);
     await ada("grep trim lib.c; sed -i s/strip/trim/g use.c; agentq submit");
     assert.equal(titles().at(-1), "Use");
