@@ -41,6 +41,9 @@ test("object and ref operations succeed while git repacks, packs refs and prunes
   );
   const head = git(dir, "rev-parse", "HEAD");
   const old = git(dir, "rev-parse", "old");
+  // Newer versions of git repack after a commit. The script must wait for that, because fsck reports objects as
+  // missing while another git moves them.
+  git(dir, "config", "maintenance.autoDetach", "false");
   // git abandons a repack if we combine its packs meanwhile, so its status is not checked.
   const other = beside(
     dir,

@@ -197,6 +197,18 @@ export function fsyncDirectory(path: string): void {
   }
 }
 
+/**
+ * Syncs a directory of loose objects or refs, unless it is gone. Git removes such a directory once it has packed the
+ * last file in it, which can happen right after a rename.
+ */
+export function fsyncUnlessPacked(directory: string): void {
+  try {
+    fsyncDirectory(directory);
+  } catch (cause) {
+    if (!isMissing(cause)) throw cause;
+  }
+}
+
 /** An object to be written, with its id already known. */
 export interface LooseObject extends RawObject {
   readonly oid: Oid;
@@ -266,7 +278,7 @@ export function writeLoose(
       renameSync(entry.temp, entry.path);
       entry.temp = "";
     }
-    for (const directory of directories) fsyncDirectory(directory);
+    for (const directory of directories) fsyncUnlessPacked(directory);
   } catch (cause) {
     throw cause instanceof AgentqError ? cause : ioError(objectsDir, cause);
   } finally {

@@ -26,7 +26,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { GitConfig } from "../config/config.ts";
 import { describeOwner, readLock } from "../transport/file/ref-lock.ts";
 import { type SingleLock, takeSingleLock } from "../transport/file/single-lock.ts";
-import { fsyncDirectory } from "../objects/loose.ts";
+import { fsyncDirectory, fsyncUnlessPacked } from "../objects/loose.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { withPackedRefs } from "./packed-refs.ts";
@@ -212,7 +212,7 @@ function put(home: RefDirectories, name: string, content: string, before: () => 
     throw error;
   }
   for (let at = directory;; at = dirname(at)) {
-    fsyncDirectory(at);
+    fsyncUnlessPacked(at);
     if (created === undefined || at === dirname(created) || at === dirname(at)) break;
   }
 }
