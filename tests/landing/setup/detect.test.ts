@@ -66,6 +66,11 @@ test("installing becomes the setup, unless it builds the project", () => {
       PYTEST,
     ],
     [
+      { "tests/test_a.py": "", "tests/requirements.txt": "", "pyproject.toml": "[project]" },
+      `${VENV} pytest -r tests/requirements.txt -e .`,
+      PYTEST,
+    ],
+    [
       {
         ...TEST,
         "pyproject.toml": '[project]\n[project.optional-dependencies]\ntest = ["pytest"]',

@@ -38,6 +38,8 @@ const REQUIREMENTS = [
   ...["dev", "test"].flatMap((use) => [`${use}-requirements.txt`, `requirements/${use}.txt`]),
 ];
 const MANIFESTS = ["pyproject.toml", "setup.py", "setup.cfg", "manage.py", ...REQUIREMENTS];
+/** These list what the project's own tests need, so they do not make their folder a package. */
+const TEST_REQUIREMENTS = ["tests/requirements.txt", "test/requirements.txt"];
 const COMPILES =
   /ext[-_]modules|cffi_modules|cython|maturin|scikit.build|mesonpy|setuptools.rust|pybind11/i;
 const TEST_FILE_DEPTH = 5;
@@ -58,9 +60,11 @@ export function python(files: Project, ciCommands: readonly string[]): Package |
     ["", "tests", "test"].flatMap(list).some(isTestFile);
   if (!isMarked) return null;
   const isWorkspace = has("uv.lock") && readPyproject(files).tool.uv?.workspace !== undefined;
+  const hasManifest = MANIFESTS.some(has);
   // A subfolder with a manifest has its own dependencies.
   const includes = (folder: string) =>
-    isWorkspace || !MANIFESTS.some((name) => has(`${folder}/${name}`));
+    isWorkspace || !MANIFESTS.map((name) => `${folder}/${name}`)
+      .some((path) => has(path) && !(hasManifest && TEST_REQUIREMENTS.includes(path)));
   const paths = listPaths(files, TEST_FILE_DEPTH, includes);
   const settings = ["pytest.ini", "tox.ini", ...MANIFESTS].map(read).join("\n");
   const isDjango = has("manage.py") && /django/i.test(read("manage.py"));
@@ -159,7 +163,7 @@ function environmentOf(
     };
   }
   const isPackage = has("setup.py") || project !== undefined || backend !== undefined;
-  const requirements = REQUIREMENTS.filter(has);
+  const requirements = [...REQUIREMENTS, ...TEST_REQUIREMENTS].filter(has);
   const packages = [
     framework,
     ...requirements.map((path) => `-r ${path}`),
