@@ -142,7 +142,7 @@ const FEATURES = {
   /** A result records the commands of failed runs, and the names of flaky tests. An older `purge` would leave them. */
   recordedFailures: "0.9",
 
-  /** `mergeByName` also merges named units of Markdown, and a Go function beside a new variable. */
+  /** `mergeByName` also merges named units of Markdown, changelog groups, and a Go function beside a new variable. */
   namedUnits: "0.11",
   /** The title is the subject with the highest conventional type, or else that of `submit -m`. */
   intendedTitles: "0.11",

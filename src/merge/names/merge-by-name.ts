@@ -7,6 +7,7 @@ import { asBuffer } from "../../git/objects/oid.ts";
 import { mergeTexts } from "../text/merge3.ts";
 import type { ConflictResolver } from "../types.ts";
 import { hasSameEntries, isChangelog, mergeChangelog } from "./changelog.ts";
+import { mergeGroupedChangelog } from "./changelog-groups.ts";
 import { splitAtRelease, withoutStrayGaps } from "./changelog-review.ts";
 import { outlineCode } from "./code.ts";
 import { outlineJson } from "./json.ts";
@@ -83,7 +84,7 @@ export interface BranchRules {
   isList(path: string): boolean;
   /** Whether a changelog's new entry conflicts with a release that would take it in. */
   closesReleases(): boolean;
-  /** Whether named units of Markdown are merged, and a Go function beside a new variable. They are by default. */
+  /** Whether Markdown units, changelog groups and a Go function beside a new variable are merged. They are by default. */
   mergesUnits?(path: string): boolean;
 }
 
@@ -143,6 +144,7 @@ function mergerFor(path: string): Merger | null {
 
 /** These get only what `mergerFor` leaves in conflict, so they change no result that an older lander has. */
 function unitMergerFor(path: string, branch: BranchRules | undefined): Merger | null {
+  if (isChangelog(path)) return mergeGroupedChangelog;
   if (path.endsWith(".go")) return outlineMerger((text) => outlineCode(text, GO_WITH_VALUES));
   if (!hasNamedUnits(path)) return null;
   return (texts) => mergeMarkdown(path, texts, branch ? savedText(branch.read(path)).body : "");
