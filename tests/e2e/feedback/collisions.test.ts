@@ -102,6 +102,22 @@ story("a conflict above a resolution is refused only once that has landed", asyn
   assert.equal(await ada("git fetch -q; git show origin/main:one origin/main:two"), "both\nboth\n");
 });
 
+story("the gate's findings in a lower task are accepted by the printed steps", async (world) => {
+  const { ada, ben, titles } = world;
+  await ada("save Files one; git push -q");
+  await ben("git pull -q");
+  await ada("save First one; agentq submit; agentq pause");
+  await ben(`save Lower one; ${SUBMIT}; save Upper two; ${SUBMIT}; agentq resume`);
+  await ben("agentq wait", 1);
+  await ben(`agentq reopen 1; echo Lower > one; ${SUBMIT}`, 1);
+  const refusal = await ben("agentq wait", 1);
+  await ben(
+    `${hintAfter("or use --accept", refusal)}; ${hintAfter("If this is intended", refusal)}`,
+  );
+  await ben("agentq wait");
+  assert.deepEqual(titles().slice(-2), ["Lower", "Upper"]);
+});
+
 story("a change that undoes a landing by hand is asked to confirm that", async ({ ada, files }) => {
   await ada("echo 'int bug;' > bug.c; agentq submit -m Bug");
   const text = await ada("rm bug.c; echo note > note; agentq submit -m Tidy", 1);

@@ -24,8 +24,12 @@ function run(sentence: string, command: string, blocker?: Task): NextStep & { do
 }
 
 const reopen = (task: Task): string => spell("reopen", { branch: null }, ...wordsFor(task));
-const repair = (task: Task): NextStep =>
-  run(`Before you repair ${describeTask(task)}`, reopen(task));
+function repair(task: Task, reason: string): NextStep {
+  // The gate's report offers `submit --accept`, which would otherwise submit the task on top.
+  const orAccept = reason === REASONS.branchMerge ? " or use --accept" : "";
+  return run(`Before you repair ${describeTask(task)}${orAccept}`, reopen(task));
+}
+
 const closing = (name: string, command: string): NextStep => ({
   do: "read",
   then: `Once that has landed, close ${name}: ${command}`,
@@ -70,7 +74,8 @@ const STACK_ROWS: Rows<OwnFacts> = {
   ontoRepair,
   blockedInStack: (facts) =>
     isBlockedBy(facts.reason) && (aboveStopped(facts) ?? aboveEnded(facts) ?? aboveOpen(facts)),
-  staleAndLeft: ({ task, reason, holdsTask }) => needsSync(reason) && !holdsTask && repair(task),
+  staleAndLeft: ({ task, reason, holdsTask }) =>
+    needsSync(reason) && !holdsTask && repair(task, reason),
 };
 
 const OWN_ROWS: Rows<OwnFacts> = {
@@ -90,15 +95,16 @@ const OWN_ROWS: Rows<OwnFacts> = {
       `To queue ${describeTask(task)} without that command`,
       spell("submit", { candidate: task.head.slice(0, 12), verifyCmd: "" }, wordsFor(task)[1]),
     ),
-  needsEdit: (facts) => facts.hasSeparateTasks && needsEdit(facts) && repair(facts.task),
+  needsEdit: (facts) =>
+    facts.hasSeparateTasks && needsEdit(facts) && repair(facts.task, facts.reason),
   otherRefusal: ({ task, below, reason, prefersReopen, holdsCandidate }) => {
     if (!prefersReopen || !isOpen(task) || isCalledOff(task)) return READ;
     if (reason === REASONS.cancelled || reason === REASONS.nothing) return undefined;
     if (reason === REASONS.holdsCancelled && !below.some(hasCancelledTicket)) {
       // The ticket is a colleague's, so only the report's steps take its work out.
-      return holdsCandidate ? READ : { ...repair(task), keepsChoices: true };
+      return holdsCandidate ? READ : { ...repair(task, reason), keepsChoices: true };
     }
-    if (reason !== REASONS.blocked) return repair(task);
+    if (reason !== REASONS.blocked) return repair(task, reason);
     // Only the report says which ticket of a colleague it waits for.
     if (task.parent === null) return READ;
     return run(
