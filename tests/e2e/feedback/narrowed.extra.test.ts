@@ -33,7 +33,7 @@ function withSlowTests(body) {
       );
     const finish = () => ada(`rm -f ${hold}`);
     try {
-      await body({ ...world, startLanders, finish });
+      await body({ ...world, startLanders, finish, hold });
     } finally {
       await finish();
       for (const { child } of landers) child.kill();
@@ -79,4 +79,23 @@ test("wait goes on until the task that removed the name has landed", () =>
     await ada(/agentq reopen.*/.exec(text)[0]);
     await ada("grep trim lib.c; sed -i s/strip/trim/g use.c; agentq submit");
     assert.equal(titles().at(-1), "Use");
+  }));
+
+test("once that task has landed, wait does not go on for one that has only edited the failing file", () =>
+  withSlowTests(async ({ ada, ben, titles, startLanders, finish, hold }) => {
+    await finish();
+    await ben(`printf '// top\\n\\n\\n\\n// end\\n' > use.c; save File; git push -q`);
+    await ada("git pull -q");
+    await ben(`sed -i s/strip/trim/ lib.c; agentq submit -m Rename --verify-cmd 'sleep 45'`);
+    await ben(`touch ${hold}; agentq start; sed -i s/top/first/ use.c; ${SUBMIT} -m Comment`);
+    await ada(`${USE.replace(">", ">>")}; ${SUBMIT} -m Use`);
+    startLanders();
+    const text = await ada(WAIT, 3);
+    assert.match(text, /"Rename" removed strip from lib\.c\.\n/);
+    assert.doesNotMatch(text, /keep waiting/);
+    await ada(hintAfter("To repair task 3 now", text));
+    await ada(`sed -i s/strip/trim/g use.c; ${SUBMIT}`);
+    await finish();
+    await ada("agentq wait");
+    assert.deepEqual(titles().slice(-3), ["Rename", "Comment", "Use"]);
   }));

@@ -64,9 +64,16 @@ export async function changedMeanwhile(
     if (signal.aborted || !isAgentqError(error)) throw error;
     return [];
   }
-  const rank = ({ how, names }: OtherChange): number => names || how === "removed" ? 0 : 1;
-  return changes.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_CHANGES);
+  // An unlanded task delays the notice, so one that has only edited a file counts only for lack of a better clue.
+  const strong = changes.filter(isStrongClue);
+  const edits = changes.filter((one) =>
+    !isStrongClue(one) && (one.hasLanded || strong.length === 0)
+  );
+  return [...strong, ...edits].slice(0, MAX_CHANGES);
 }
+
+const isStrongClue = ({ how, names }: OtherChange): boolean =>
+  names !== undefined || how === "removed";
 
 /** Newest first. */
 async function* movesBefore(
