@@ -22,6 +22,8 @@ export interface Chooser {
   readonly isAlone: boolean;
   /** Whether other machines have had their time to retry a failure of this one. */
   mayRetryOwn(failure: Fact): boolean;
+  /** Whether the process that waits for the failed ticket has had its time to retry it, too. */
+  mayRetryForSubmitter(failure: Fact): boolean;
   /** See outlived.ts. */
   isQuick(failure: Fact): boolean;
   /** Every known run. */

@@ -78,6 +78,10 @@ export function missingRetry(place: Open, isFree: boolean, chooser: Chooser): Ch
   const choice = retryOf(place, chooser);
   const here = place.findings.find(({ failure }) => failure.machine === chooser.machine);
   if (here?.on === "machine") return null;
+  // The processes of a clone count as one machine, but a ticket's own check may need its submitter's environment.
+  if (here?.check.by === "ticket" && chooser.own !== place.car.number) {
+    return { ...choice, isDeferred: !chooser.mayRetryForSubmitter(here.failure) };
+  }
   if (here) return { ...choice, isDeferred: !chooser.mayRetryOwn(here.failure) };
   return isFree || chooser.isGraceOver ? choice : null;
 }

@@ -161,7 +161,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
           tiedTo: detached ? null : who,
         };
         runs.push(run);
-        options.onStart?.(run);
+        options.onStart?.(run, who);
         const ms = options.lasts?.(objects.files(subject.commit), subject);
         void clock.sleep(ms ?? options.runMs ?? RUN_MS).then(() => {
           if (!runs.includes(run) || run.outcome) return;
