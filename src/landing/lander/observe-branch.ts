@@ -8,7 +8,7 @@ import { isAnnounced } from "../lease/control.ts";
 import { faultOf } from "./faults.ts";
 import { alreadyPublished, buriedPublication } from "./partial-update.ts";
 import type { Evaluated, Verdict } from "./result.ts";
-import { branchRewound } from "./rewound.ts";
+import { branchGone, branchRewound } from "./rewound.ts";
 import { openTools, type Session } from "./session.ts";
 import { unrecordedResults } from "./unrecorded.ts";
 import type { Branch, View } from "./view.ts";
@@ -65,6 +65,11 @@ export async function observeBranch(
     : view.end && (view.end.why !== "until" || snapshot.unacked === 0 || control.paused)
     ? []
     : await recover(session, view, landed, signal);
+  if (tip === null && unrecorded.length === 0 && !view.end && snapshot.unacked > 0) {
+    // Only a ticket that was queued for a missing branch may create it.
+    const { message } = await queue.chains.find("queue", snapshot.queue!, snapshot.next, signal);
+    if (message.agentq?.tip) return { state: "rewound", error: branchGone(queue, message) };
+  }
   return { state: "sound", announced, unrecorded };
 }
 

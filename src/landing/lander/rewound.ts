@@ -1,9 +1,10 @@
-/** The error for a branch that lost a landed commit. Nothing lands until an operator decides. */
+/** The errors for a branch that is gone or has lost a landed commit. Nothing lands until an operator decides. */
 import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../../git/types.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import type { Ticket } from "../chain/message-schemas.ts";
 import { earlyRef } from "../chain/names.ts";
 
 export interface Lacking {
@@ -32,6 +33,21 @@ export function branchRewound(queue: Queue, snapshot: Snapshot, lacking: Lacking
         : `If this was intended, run: ${accept(tip)}; ` +
           `otherwise restore the branch by running this in any clone: ${restore}. Nothing lands until then.`,
       details: { branch: queue.names.branchName, tip, landed: anchor },
+    },
+  );
+}
+
+/** For a queue that has landed nothing, whose branch existed when its next ticket was queued. */
+export function branchGone({ names, flags }: Queue, { ticket }: Ticket): AgentqError {
+  const branch = names.branchName;
+  const cancel = spell("cancel", ticket, flags);
+  return new AgentqError(
+    "branch-unknown",
+    `branch ${JSON.stringify(branch)} was renamed or deleted after ticket ${ticket} was queued`,
+    {
+      hint: "Nothing lands on it until it is pushed again. " +
+        `To withdraw the ticket instead, run: ${cancel}`,
+      details: { branch },
     },
   );
 }
