@@ -28,7 +28,7 @@ import { recentAt } from "./recent.ts";
 import { screeningSpan } from "./screening.ts";
 import { refuseSuperseded } from "./superseded.ts";
 import { assembleTrain, isOpen, type LeftOut, type Train, type TrainSource } from "./train.ts";
-import { findOvertaker } from "./unchecked.ts";
+import { changedPaths, findOvertaker } from "./unchecked.ts";
 import type { Check } from "../checks/types.ts";
 import { nameOfTicket } from "../chain/task-names.ts";
 
@@ -201,8 +201,7 @@ export function createAssembler(
     const overtaker = mayOvertake && await findOvertaker(train, {
       mayOvertake,
       onTip: (ticket) => merge(ticket, []).then((car) => "verdict" in car ? null : car),
-      pathsOf: async ({ base, merge }) =>
-        (await workspace.changedFiles!(base!, merge.commit, signal)).map(({ path }) => path),
+      pathsOf: (car) => changedPaths(workspace, car, config, signal),
     }).catch(() => void throwIfAborted(signal));
     const screening = await screeningIn(train).catch(() => void throwIfAborted(signal));
     cache.end();

@@ -63,6 +63,7 @@ export async function buildCar(
   const before = readsOnlyPaths && base && await runner.inputsOf?.(base, signal);
   const after = before && await runner.inputsOf!(merge.commit, signal);
   const inputs = before && after ? { before, after } : undefined;
+  const pushed = inputs ? await lastDirectPush(ticket, base, landings) : null;
   // Signing gives the published commits new ids, and with them every commit behind them in the train.
   const whole = config.sign ? [base && await treeOf(base), merge.tree] : [base, merge.commit];
   return {
@@ -72,12 +73,37 @@ export async function buildCar(
     merge,
     checks,
     inputs,
-    target: digest(ticket.oid, ...inputs ? [before, after] : whole),
+    target: digest(ticket.oid, ...inputs ? [before, after] : whole, ...pushed ? [pushed] : []),
     left: admitted?.why ?? null,
     endsTrain,
     proposed,
     skipped: await runner.skippedOf?.(ticket, base, merge.tree, signal),
   };
+}
+
+/** How many landings are searched for a direct push. */
+const MAX_LANDINGS = 512;
+
+/**
+ * The newest commit that has reached the branch outside the queue since the ticket was queued, or null. `paths` says
+ * only which tickets need a check, so no run may outlive such a push. After too long a search, `base` counts as one.
+ */
+async function lastDirectPush(
+  { message }: TicketEntry,
+  base: Oid | null,
+  landings: Landings,
+): Promise<Oid | null> {
+  const queuedAt = message.agentq?.tip;
+  if (base === queuedAt) return null;
+  let commit = base;
+  let count = 0;
+  for await (const { landed, tip } of landings()) {
+    if (landed !== commit) break;
+    if (tip === queuedAt) return null;
+    if (++count > MAX_LANDINGS) return base;
+    commit = tip;
+  }
+  return commit;
 }
 
 /** The checks that one run on the last of `cars` needs to cover them all, without duplicates. */

@@ -5,6 +5,8 @@
  *     tip ── 4 ── 5 ── docs ── 7      becomes      docs ── 4 ── 5 ── 7
  */
 import { numberOf, type TicketEntry } from "../chain/chain.ts";
+import type { BranchConfig } from "../checks/branch-config.ts";
+import type { Workspace } from "../workspace/workspace.ts";
 import type { Car } from "./cars.ts";
 import { isOpen, type Place, type Train } from "./train.ts";
 
@@ -13,6 +15,23 @@ export interface UncheckedSource {
   onTip(ticket: TicketEntry): Promise<Car | null>;
   pathsOf(car: Car): Promise<readonly string[]>;
   mayOvertake(ticket: number): boolean;
+}
+
+/** A rebase applies each commit by itself, so there a file counts even if a later commit restores it. */
+export async function changedPaths(
+  workspace: Workspace,
+  { base, merge }: Car,
+  { method }: BranchConfig,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const paths: string[] = [];
+  for (let commit = merge.commit; commit !== base;) {
+    const parents = method === "rebase" ? await workspace.parents(commit, signal) : [];
+    const before = parents.length === 1 ? parents[0]! : base!;
+    for (const { path } of await workspace.changedFiles!(before, commit, signal)) paths.push(path);
+    commit = before;
+  }
+  return paths;
 }
 
 const changesNoInput = ({ checks, inputs }: Car): boolean =>

@@ -82,16 +82,24 @@ test("docs that the origin rejects ahead of their turn hold nobody up", async ()
   assert.deepEqual([early, results.map(({ reason }) => reason)], [[], ["landed", "landed"]]);
 });
 
-test("a batch with a ticket's own check runs again if any file changes under it", async () => {
-  for (const [verifyCmd, runs] of [[null, 1], ["own", 2]]) {
+test("a batch runs again after a direct push, even of a file outside its paths", async () => {
+  for (const verifyCmd of [null, "own"]) {
     const fleet = createFleet(1, SETTINGS);
     for (const file of ["a", "b", "c"]) {
       await fleet.run(fleet.submit("m", file, file === "b" ? { verifyCmd } : {}));
     }
     void fleet.world.clock("test").sleep(1000).then(() => fleet.push(["docs"]));
     await fleet.run(fleet.land("m", fleet.machine("m")));
-    assert.equal(fleet.started.length, runs);
+    assert.equal(fleet.started.length, 2);
   }
+});
+
+test("after a direct push, the new run still outlives the landing of docs", async () => {
+  const { early, started } = await play(["a", "docs"], {
+    gapMs: 15_000,
+    prepare: ({ push }, clock) => clock.sleep(1000).then(() => push(["docs-pushed"])),
+  });
+  assert.deepEqual([early, started.map(({ subject }) => subject.last)], [[1], [0, 0]]);
 });
 
 test("every published tree agrees with a passed one in the files that checks read", async () => {
