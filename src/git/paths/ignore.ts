@@ -17,6 +17,11 @@ export interface IgnoreLookup {
   ignores(path: string, isDirectory: boolean): boolean;
 }
 
+export interface IgnoreRules extends IgnoreLookup {
+  /** Drops every rule that ignores this path, for all other paths too. */
+  dropRulesAgainst(path: string, isDirectory: boolean): void;
+}
+
 export interface IgnoreLookupOptions {
   files: IgnoreFiles;
   /** $GIT_DIR/info/exclude. */
@@ -32,7 +37,7 @@ interface Frame {
   readonly strip: number;
 }
 
-export function ignoreLookup(options: IgnoreLookupOptions): IgnoreLookup {
+export function ignoreLookup(options: IgnoreLookupOptions): IgnoreRules {
   const ignoreCase = options.ignoreCase ?? false;
   const below = [options.files(""), options.info, options.global]
     .map((content) => ({ patterns: parsePatternFile(content ?? null, ignoreCase), strip: 0 }))
@@ -49,14 +54,24 @@ export function ignoreLookup(options: IgnoreLookupOptions): IgnoreLookup {
     directories.set(directory, frames);
     return frames;
   };
+  const dropped = new Set<PathPattern>();
+  function ruleAgainst(path: string, isDirectory: boolean): PathPattern | null {
+    const slash = path.lastIndexOf("/");
+    for (const { patterns, strip } of framesOf(slash < 0 ? "" : path.slice(0, slash))) {
+      const relative = path.slice(strip);
+      const rule = patterns.findLast((rule) =>
+        rule.matches(relative, isDirectory) && !dropped.has(rule)
+      );
+      if (rule !== undefined) return rule.negative ? null : rule;
+    }
+    return null;
+  }
   return {
-    ignores(path, isDirectory) {
-      const slash = path.lastIndexOf("/");
-      for (const { patterns, strip } of framesOf(slash < 0 ? "" : path.slice(0, slash))) {
-        const verdict = lastMatch(patterns, path.slice(strip), isDirectory);
-        if (verdict !== null) return verdict;
+    ignores: (path, isDirectory) => ruleAgainst(path, isDirectory) !== null,
+    dropRulesAgainst(path, isDirectory) {
+      for (let rule = ruleAgainst(path, isDirectory); rule; rule = ruleAgainst(path, isDirectory)) {
+        dropped.add(rule);
       }
-      return false;
     },
   };
 }

@@ -4,7 +4,7 @@ import { parseConfig } from "../config/config-file.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import type { Repository } from "../repository/repository.ts";
 import { isDenied } from "./unreadable.ts";
-import type { WorkTree } from "./work-tree.ts";
+import { parentOf, type WorkTree } from "./work-tree.ts";
 import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
 
 /** The files in the folder of a submodule that is not checked out. Git neither shows nor adds them. */
@@ -20,17 +20,29 @@ export function filesInFolder(files: WorkTree, folder: string): string[] {
   }
 }
 
-/** Returns a test of whether the repository's rules ignore a file below a submodule's folder. The folder itself is tracked. */
+/**
+ * Returns a test of whether the repository's rules ignore a file below a submodule's folder. The folder itself is tracked.
+ * @param tracked the submodule's files, as paths of this repository. A rule that ignores one of them describes
+ *   source there, and not build output, so it does not apply.
+ */
 export function ignoresInFolder(
   repository: Repository,
   files: WorkTree,
   folder: string,
+  tracked: readonly string[] = [],
 ): (path: string) => boolean {
   const rules = repositoryIgnores(repository, workTreeFiles(files.root, ".gitignore"));
   function isIgnored(path: string, isDirectory: boolean): boolean {
     if (path === folder) return false;
     return isIgnored(path.slice(0, path.lastIndexOf("/")), true) ||
       rules.ignores(path, isDirectory);
+  }
+  const seen = new Set([folder]);
+  for (const path of tracked) {
+    for (let up = path; !seen.has(up); up = parentOf(up)) {
+      seen.add(up);
+      rules.dropRulesAgainst(up, up !== path);
+    }
   }
   return (path) => isIgnored(path, false);
 }

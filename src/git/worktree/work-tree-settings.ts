@@ -9,7 +9,7 @@ import { quoteConfig } from "../config/config-file.ts";
 import { systemFiles } from "../config/installed-git.ts";
 import type { EolSettings } from "../paths/eol.ts";
 import type { StatTrust } from "../index/file-stat.ts";
-import { type IgnoreFiles, type IgnoreLookup, ignoreLookup } from "../paths/ignore.ts";
+import { type IgnoreFiles, ignoreLookup, type IgnoreRules } from "../paths/ignore.ts";
 import type { Repository } from "../repository/repository.ts";
 import { isFileMode, isTreeMode, parseTree } from "../objects/tree.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
@@ -112,7 +112,7 @@ export function repositoryIgnores(
   repository: Pick<Repository, "commonDir" | "config">,
   files: IgnoreFiles,
   env: Readonly<Record<string, string | undefined>> = process.env,
-): IgnoreLookup {
+): IgnoreRules {
   const { commonDir, config } = repository;
   return ignoreLookup({
     files,

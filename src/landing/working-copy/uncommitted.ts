@@ -44,8 +44,8 @@ export interface UncommittedWork {
   readonly submodules: readonly SubmoduleWork[];
 }
 
-/** Whether a repository around this one ignores a path of this one. */
-type OuterIgnores = (path: string) => boolean;
+/** Given the files that a submodule tracks, returns a test of whether a repository around it ignores another of its paths. */
+type OuterIgnores = (tracked: readonly string[]) => (path: string) => boolean;
 
 const NO_WORK: UncommittedWork = {
   paths: [],
@@ -74,8 +74,11 @@ export function uncommittedWork(
   const copy = { workTree, merging: readMergeHeads(gitDir), warnings: [] };
   const options = { index, committed, selects, cautious: true, onBlob() {} };
   const { entries } = collectChanges(repository, copy, options);
-  const changes = changedLeaves(committed, entries).filter(isSelected)
-    .filter(({ path, before }) => before !== null || !outerIgnores?.(path));
+  let changes = changedLeaves(committed, entries).filter(isSelected);
+  if (outerIgnores && changes.some(({ before }) => before === null)) {
+    const isIgnored = outerIgnores(committed.map(({ path }) => path));
+    changes = changes.filter(({ path, before }) => before !== null || !isIgnored(path));
+  }
   // The index may have the only copy of an edit.
   const staged = changedLeaves(committed, index.entries).filter(isSelected);
   const submodules = workInSubmodules(repository, entries.filter(isSelected), outerIgnores);
@@ -107,19 +110,25 @@ export function workAmong(
 export function workInSubmodules(
   repository: Repository,
   entries: readonly TreeLeaf[],
-  outerIgnores: OuterIgnores = () => false,
+  outerIgnores?: OuterIgnores,
 ): SubmoduleWork[] {
   const files = openWorkTree(repository.workTree!);
   function kindAt(path: string): SubmoduleWork["kind"] | null {
     const ignored = ignoreSetting(repository, files, path);
     if (ignored === "all" || ignored === "dirty") return null;
-    const ignores = ignoresInFolder(repository, files, path);
-    const isIgnored = (file: string): boolean => ignores(file) || outerIgnores(file);
+    function ignoresGiven(tracked: readonly string[]): (file: string) => boolean {
+      const here = ignoresInFolder(repository, files, path, tracked);
+      const outside = outerIgnores?.(tracked);
+      return (file) => here(file) || outside?.(file) === true;
+    }
     if (nestedHead(files, path) === null) {
-      return filesInFolder(files, path).every(isIgnored) ? null : "stray";
+      return filesInFolder(files, path).every(ignoresGiven([])) ? null : "stray";
     }
     const directory = join(files.root, pathFromBytes(path));
-    const kind = kindOfWork(directory, (file) => isIgnored(`${path}/${file}`));
+    const kind = kindOfWork(directory, (tracked) => {
+      const isIgnored = ignoresGiven(tracked.map((file) => `${path}/${file}`));
+      return (file) => isIgnored(`${path}/${file}`);
+    });
     return kind === ignored ? null : kind;
   }
   const gitlinks = entries.filter(({ mode }) => isGitlinkMode(mode)).map(({ path }) => path);
