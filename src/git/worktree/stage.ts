@@ -26,7 +26,7 @@ import { chunkedFile, LARGE_FILE_BYTES } from "./large-file.ts";
 import { fileComparison } from "./status.ts";
 import { hiddenIn } from "./twins.ts";
 import { compareReadable } from "./unreadable.ts";
-import { nestedHead, untrackedPaths } from "./untracked.ts";
+import { isLinkedWorktree, nestedHead, untrackedPaths } from "./untracked.ts";
 
 export interface StageOptions {
   /** Receives the new blobs. */
@@ -110,7 +110,9 @@ export function stageWorkTree(
       const oid = nestedHead(files, path)?.oid ?? old?.oid;
       if (oid === undefined) {
         warnings.push(
-          `${quotePath(path)} is another git repository: it has no commit and is left out`,
+          isLinkedWorktree(files, path)
+            ? `left out ${quotePath(path)} (another worktree). List it in .gitignore.`
+            : `${quotePath(path)} is another git repository: it has no commit and is left out`,
         );
         return;
       }

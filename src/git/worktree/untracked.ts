@@ -14,7 +14,7 @@ export type Tracked = Pick<TreeLeaf, "path" | "mode">;
 
 /**
  * Lists the paths (byte strings) that are neither tracked nor ignored, in no particular order. A nested repository is
- * listed as its directory.
+ * listed as its directory. Unlike in git, so is a linked worktree whose repository cannot be found.
  * @param allExist every entry is known to be on disk, so a directory with that many files has no others
  * @param onDenied receives each directory that may not be listed
  */
@@ -83,11 +83,26 @@ export function untrackedPaths(
         const stat = files.glance(path);
         if (stat?.isFile() || stat?.isSymbolicLink()) found.push(path);
       } else if (known) pending.push(path);
-      else if (nestedHead(files, path) !== null) found.push(path);
+      else if (nestedHead(files, path) !== null || isLinkedWorktree(files, path)) found.push(path);
       else pending.push(path);
     }
   }
   return found;
+}
+
+/**
+ * Whether the directory's `.git` file names the git directory of a linked worktree, which need not exist. A worktree
+ * that was made in a container names a path of that container.
+ */
+export function isLinkedWorktree(files: WorkTree, path: string): boolean {
+  const dotGit = `${path}/.git`;
+  if (!files.glance(dotGit)?.isFile()) return false;
+  try {
+    return /^gitdir: .*\/worktrees\/[^/]+$/.test(files.readFile(dotGit).toString("latin1"));
+  } catch (error) {
+    if (isDenied(error)) return false;
+    throw error;
+  }
 }
 
 /** HEAD of the repository whose work tree is the directory `path`, or null if it is an ordinary directory. */

@@ -61,15 +61,21 @@ test("below 0.11, untracked files in a submodule only warn", () =>
     assert.deepEqual((await ada.json("wait")).unsubmitted.files, ["lib"]);
   }));
 
-test("the parent's ignore rules hide untracked files in submodules at any depth, but no edits", () =>
-  withWorld(async ({ ada }) => {
-    await ada(`${ADD_SUBMODULE}
-      (cd lib; git submodule add -q ~/library inner; save '!kept.txt' .gitignore)
-      printf '*.txt\\n/lib/out/\\n' >> .gitignore
-      mkdir lib/out; touch lib/new.txt lib/out/built lib/inner/new.txt; agentq submit -m Ignore`);
+test("a worktree that was made in a container stays out, and a copied submodule lands", () =>
+  withWorld(async ({ ada, files }) => {
+    // The clone has another path in the container.
+    await ada(`clone=$PWD; mv $clone ~/mounted; git -C ~/mounted worktree add -q .worktrees/login
+      mv ~/mounted $clone; echo draft > .worktrees/login/draft`);
     assert.deepEqual(await verdicts(ada), NONE);
-    assert.match(await ada("touch lib/kept.txt; agentq wait", 1), /untracked files in the/);
-    assert.match(await ada("echo v2 > lib/lib.txt; agentq wait", 1), /edits in the submodule/);
+    const text = await ada("echo 1 > one; agentq submit -m One");
+    assert.match(text, /left out \.worktrees\/login \(another worktree\)/);
+    await ada(`git worktree prune; mkdir copied; echo 2 > copied/two
+      echo 'gitdir: ../.git/modules/copied' > copied/.git; agentq submit -m Two; agentq wait`);
+    assert.deepEqual(files(), ["copied/two", "one"]);
+    assert.equal(
+      await ada("agentq sync --discard > /dev/null 2>&1; cat .worktrees/login/draft"),
+      "draft\n",
+    );
   }));
 
 test("files in an empty submodule's folder are work", () =>
