@@ -23,6 +23,7 @@ const argv = process.argv.slice(2);
 if (
   argv.length === 1 && (argv[0] === "--version" || argv[0] === "-V") && !process.env.AGENTQ_JSON
 ) {
+  await recordOutputFiles("document");
   writeOut(`agentq ${VERSION}\n`);
   process.exitCode = codeAfterOutput(0);
   settleStderr();
@@ -37,10 +38,12 @@ if (
   declareCommand();
   const last = argv[0] === "status" ? statusCache(argv) : null;
   if (last?.output) {
-    await recordOutputFiles();
+    await recordOutputFiles("report");
     writeOut(last.output);
     endRun(codeAfterOutput(0));
   }
+  // The command is not known yet. If it reports on the queue, it records more.
+  await recordOutputFiles("document");
   if (process.pid === 1) (await import("../src/platform/process/orphans.ts")).reapOrphans();
   const { runCommandLine } = await import("./run.ts");
   endRun(await runCommandLine(argv, last?.keep));

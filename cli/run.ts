@@ -156,7 +156,7 @@ async function runCommand(argv: readonly string[], cacheOutput?: CacheOutput): P
       return await help(own);
     }
     const { spec, rest } = locate(argv, COMMANDS);
-    if (LOGGING_COMMANDS.has(spec.path[0]!)) await recordOutputFiles();
+    if (LOGGING_COMMANDS.has(spec.path[0]!)) await recordOutputFiles("report");
     const parsed = parse(spec, rest);
     refuseNonUtf8(argv, spec, parsed);
     const { args, given, repeated } = parsed;

@@ -71,13 +71,13 @@ function writeAll(fd: 1 | 2, text: string | Uint8Array): void {
 
 const onFirstWrite = new Map<1 | 2, () => void>();
 
-/** If stdout or stderr is a file in a clone, keeps it out of that clone's commits. */
-export async function recordOutputFiles(): Promise<void> {
+/** If stdout or stderr is a file in a clone, records it, so that a log stays out of that clone's commits. */
+export async function recordOutputFiles(kind: "report" | "document"): Promise<void> {
   for (const fd of [1, 2] as const) {
     if (!isFile(fd)) continue;
     const { loadOutputRecords } = await import("../../src/landing/client/presentation.ts");
     const records = await loadOutputRecords();
-    records.trackDescriptor(fd);
+    records.trackDescriptor(fd, kind);
     // The file must be recognized while this command runs, and after it was killed.
     onFirstWrite.set(fd, records.updateOutputRecords);
   }

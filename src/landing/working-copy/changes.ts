@@ -5,7 +5,7 @@
  *   a path that cannot be read               keeps its committed version
  *   a submodule that a merge left behind     keeps its committed version, unless it is named
  *   a file that only another task ignored    stays out, unless it is named or staged
- *   a new file with agentq's output          stays out, unless it is named or staged
+ *   a new log with agentq's output           stays out, unless it is named or staged (see output-records.ts)
  *   a file after `git rm --cached`           is tracked again with a warning, unless it is ignored
  *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
@@ -105,7 +105,7 @@ export function collectChanges(
     );
   }
 
-  const { entries: work, outputs } = withoutOwnOutput(
+  const { entries: work, outputs, mixed } = withoutOwnOutput(
     workTree,
     index.entries,
     staged.entries,
@@ -115,6 +115,13 @@ export function collectChanges(
     const paths = listPaths(outputs.map(({ path }) => path));
     warnings.push(
       `left out ${paths} (agentq's own output). Keep such files outside the clone, or include one with git add.`,
+    );
+  }
+  if (mixed.length > 0 && !options.discards) {
+    warnings.push(
+      `the changes include ${
+        listPaths(mixed)
+      } (agentq's output beside other text). Check that it belongs on the branch.`,
     );
   }
 

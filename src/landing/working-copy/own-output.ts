@@ -6,7 +6,7 @@ import { newEntry } from "../../git/checkout/checkout-plan.ts";
 import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
 import type { IndexEntry } from "../../git/index/index-format.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { holdsOutput, type OutputRecord } from "./output-records.ts";
+import { contentOf, type OutputRecord } from "./output-records.ts";
 
 interface OutputOptions {
   readonly records: ReadonlyMap<string, OutputRecord>;
@@ -43,6 +43,7 @@ function outputInodes(): string[] {
 /**
  * @param indexed the entries of the index
  * @param staged the entries that describe the work tree
+ * @returns also the new files that stay in although they hold a report, as `mixed`
  * @throws `io-error`
  */
 export function withoutOwnOutput(
@@ -50,10 +51,13 @@ export function withoutOwnOutput(
   indexed: readonly IndexEntry[],
   staged: readonly IndexEntry[],
   { records, earlier, named = [], cautious, discards }: OutputOptions,
-): { entries: readonly IndexEntry[]; outputs: OutputFile[] } {
+): { entries: readonly IndexEntry[]; outputs: OutputFile[]; mixed: string[] } {
   const current = cautious ? outputInodes() : [];
   const outputs: OutputFile[] = [];
-  if (current.length + records.size + earlier.size === 0) return { entries: staged, outputs };
+  const mixed: string[] = [];
+  if (current.length + records.size + earlier.size === 0) {
+    return { entries: staged, outputs, mixed };
+  }
   const files = openWorkTree(workTree);
   const tracked = new Map(indexed.map((entry) => [entry.path, entry]));
   const entries = staged.flatMap((entry) => {
@@ -64,15 +68,18 @@ export function withoutOwnOutput(
     const identity = stat.birthtimeNs ? `${stat.ino}:${stat.birthtimeNs}:${path}` : null;
     const isCurrent = current.includes(inodeOf(stat));
     const record = records.get(path);
-    const isEarlier = (): boolean =>
-      record ? holdsOutput(files, path, record) : identity !== null && earlier.has(identity);
+    const content = record && !old ? contentOf(files, path, record) : null;
+    const isLog = record ? content === "log" : identity !== null && earlier.has(identity);
     // A tracked file may hold edits too, unless the shell has just emptied it.
     const staysOut = old
       ? isCurrent && stat.size === 0n && old.stage === 0 && !discards
-      : isCurrent || isEarlier();
-    if (!staysOut) return entry;
+      : isCurrent || isLog;
+    if (!staysOut) {
+      if (content === "mixed") mixed.push(path);
+      return entry;
+    }
     outputs.push({ path, isCurrent });
     return old ? newEntry(old, UNKNOWN_STAT) : [];
   });
-  return { entries, outputs };
+  return { entries, outputs, mixed };
 }

@@ -1,7 +1,7 @@
 /** Which commits and files a submit publishes, and what it says about them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { git, write } from "../../helpers/git.ts";
+import { write } from "../../helpers/git.ts";
 import { withoutIds, withWorld } from "./world.ts";
 
 test("submit -m names the commits that it takes along, and counts the files of a new folder", () =>
@@ -38,24 +38,6 @@ test("the tags that a squash leaves behind are named", () =>
     assert.match(text, /^warning: the squash will leave the tags v1, v2, v3 off the branch/);
     const merged = await ada("save Next version; git tag v4; agentq submit --merge");
     assert.doesNotMatch(merged, /v4/);
-  }));
-
-test("a submit's output never lands, but another file of that name does", () =>
-  withWorld(async ({ ada, files, origin }) => {
-    // Only the binary has the shell's file descriptors.
-    async function redirected(script) {
-      const { status, text } = await ada.start(script).done;
-      assert.equal(status, 0, text);
-    }
-    await redirected("echo 1 > one; agentq submit -m One --json > result.json 2> log");
-    assert.match(await ada("cat log"), /left out log, result.json \(agentq's own output\)/);
-    await ada("echo 2 > two; agentq submit -m Two");
-    assert.deepEqual(files(), ["one", "two"]);
-
-    await ada("rm result.json; echo work > result.json; git add log; agentq submit -m Three");
-    await redirected("echo edit > one; agentq submit -m Four --json > result.json 2>> one");
-    assert.deepEqual(files(), ["log", "one", "result.json", "two"]);
-    assert.equal(git(origin, "show", "main:result.json", "main:one"), "work\nedit");
   }));
 
 test("a node_modules fixture lands beside a tracked one, and installed folders stay out", () =>

@@ -1,72 +1,86 @@
-/** Logs of agentq stay out of tasks, while they hold nothing else. */
+/** Which files with agentq's output belong to a task. Add every new case to the table, on whichever side it falls. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { git } from "../../helpers/git.ts";
 import { withWorld } from "./world.ts";
 
-/** Only the binary has the shell's file descriptors. */
-async function redirected(agent, script) {
-  const { status, text } = await agent.start(script).done;
-  assert.equal(status, 0, text);
-  return text;
-}
+/** `named` lands with a warning. */
+type Verdict = "out" | "lands" | "named";
 
-test("a log stays out, also when another command appends to it", () =>
+const KILLED = `touch killed-work; agentq submit -m Killed --no-wait
+  agentq land --watch > $f 2>&1 & pid=$!
+  until git fetch -q && git cat-file -e origin/main:killed-work && [ $(wc -l < $f) -gt 1 ]; do
+    i=$((i + 1)); [ $i -lt 300 ]; sleep 0.1
+  done
+  kill -9 $pid`;
+
+/** Each script writes the file `$f`. Those that commit come first, so that they take no other row's file along. */
+const CASES: readonly (readonly [file: string, verdict: Verdict, script: string])[] = [
+  ["killed", "out", KILLED],
+  ["result.json", "out", "touch first-work; agentq submit -m One --json > $f"],
+  ["run.log", "out", "touch second-work; agentq submit -m Two >> $f 2>&1; echo ok >> $f"],
+  ["committed", "out", "touch third-work; agentq commit -m Three > $f"],
+  ["half-written", "named", "touch fourth-work; (echo notes; agentq submit -m Four) > $f"],
+
+  // A file that is named like a log
+  ["logs/wait.log", "out", "mkdir logs; agentq wait > $f || true; agentq log >> $f"],
+  ["heading.log", "out", "echo start > $f; agentq status >> $f"],
+  ["nohup.out", "out", "(echo start; agentq status; echo between; agentq log; echo end) > $f"],
+  ["version.LOG", "out", "agentq --version > $f; echo ok >> $f"],
+  ["review.patch", "out", "agentq diff > $f"],
+  ["review.diff", "out", "agentq diff > $f"],
+  ["empty.log", "out", "agentq status 2> $f"],
+  ["rewritten.log", "lands", "agentq status > $f; echo fixture > $f"],
+  ["filled.log", "lands", "agentq status 2> $f; echo fixture > $f"],
+  ["fixture.out", "lands", "echo expected > $f"],
+  ["tee.log", "lands", "agentq status | tee $f"],
+  ["staged.log", "lands", "agentq status > $f; git add $f"],
+
+  // Any other file
+  ["reports", "out", "agentq status > $f; agentq log >> $f"],
+  ["cached", "out", "agentq status; agentq status > $f"],
+  ["from-outside", "out", "clone=$PWD; (cd; agentq status --repo $clone > $clone/$f)"],
+  ["agentq.schema.json", "lands", "agentq schema agentq.json > $f"],
+  ["version", "lands", "agentq --version > $f"],
+  ["help", "lands", "agentq wait --help > $f"],
+  ["rewritten", "lands", "agentq status > $f; echo work > $f"],
+  ["replaced", "lands", "agentq status > $f; rm $f; echo work > $f"],
+  ["filled", "lands", "agentq status 2> $f; echo work > $f"],
+  ["notes-before.md", "named", "echo notes > $f; agentq status >> $f; agentq log >> $f"],
+  ["notes-after.md", "named", "agentq status > $f; echo notes >> $f"],
+];
+
+const filesWith = (...verdicts: Verdict[]): string[] =>
+  CASES.filter(([, verdict]) => verdicts.includes(verdict)).map(([file]) => file).sort();
+
+test("logs stay out of a task, and documents and notes land", () =>
   withWorld(async ({ ada, files }) => {
-    await redirected(
-      ada,
-      `mkdir logs; agentq wait > logs/wait.log 2> empty.log; agentq log >> logs/wait.log
-      agentq status > first; agentq status > cached
-      clone=$PWD; (cd; agentq status --repo $clone > $clone/status)
-      echo 1 > one; agentq commit -m One > commit.log`,
-    );
-    assert.doesNotMatch(await ada("agentq submit"), /untracked/);
-    await ada("echo 2 > two; agentq submit -m Two; agentq wait");
-    assert.deepEqual(files(), ["one", "two"]);
+    for (const [file, , script] of CASES) {
+      // Only the binary has the shell's file descriptors.
+      const { status, text } = await ada.start(`f=${file}; ${script}`).done;
+      assert.equal(status, 0, `${file}: ${text}`);
+    }
+    const work = filesWith("lands", "named");
+    assert.deepEqual((await ada.json("wait")).unsubmitted.files.sort(), work);
+    const { warnings } = await ada.json("commit -m Rest");
+    assert.deepEqual(warnings.filter((text: string) => !text.startsWith("left out")), [
+      `the changes include ${filesWith("named").join(", ")} ` +
+      "(agentq's output beside other text). Check that it belongs on the branch.",
+    ]);
+    assert.doesNotMatch(await ada("agentq submit; agentq wait"), /untracked/);
+    assert.deepEqual(files().filter((file) => !file.endsWith("-work")), work);
     assert.equal((await ada.json("status --worktrees")).worktrees[0].state, "finished");
-    assert.match((await ada.json("doctor")).checks.find(isWorkTree).message, /^no uncommitted/);
+    const { checks } = await ada.json("doctor");
+    assert.match(checks.find(({ name }) => name === "work-tree").message, /^no uncommitted/);
   }));
 
-const isWorkTree = ({ name }) => name === "work-tree";
-
-test("a former output file is work once it is rewritten in place", () =>
-  withWorld(async ({ ada, origin }) => {
-    await redirected(ada, "echo 1 > one; agentq submit -m One --json > result 2> log");
-    await redirected(ada, "agentq status 2> empty; echo a > result; echo b > empty");
-    assert.deepEqual((await ada.json("wait")).unsubmitted.files, ["empty", "result"]);
-    await ada("agentq submit -m Two");
-    assert.equal(git(origin, "show", "main:result", "main:empty"), "a\nb");
-  }));
-
-test("the output of a killed command stays out", () =>
-  withWorld(async ({ ada }) => {
-    await ada("echo 1 > one; agentq submit -m One --no-wait");
-    await redirected(
-      ada,
-      `agentq land --watch > log 2>&1 & pid=$!
-      until git fetch -q && git cat-file -e origin/main:one && [ $(wc -l < log) -gt 1 ]; do
-        i=$((i + 1)); [ $i -lt 300 ]; sleep 0.1
-      done
-      kill -9 $pid`,
-    );
-    await ada("echo 2 > two");
-    assert.deepEqual((await ada.json("commit -m Two")).files, [{ path: "two", status: "added" }]);
-  }));
-
-test("saved documents land, and so do notes before or after a report", () =>
-  withWorld(async ({ ada, files }) => {
-    await redirected(
-      ada,
-      `agentq schema agentq.json > schema; agentq --version > version; agentq wait --help > help
-      echo notes > before; agentq status >> before; agentq status > after; echo notes >> after`,
-    );
-    await ada("agentq submit -m Documents; agentq wait");
-    assert.deepEqual(files(), ["after", "before", "help", "schema", "version"]);
-  }));
-
-test("a script's output does not land half written, and is work afterwards", () =>
-  withWorld(async ({ ada, files }) => {
-    await redirected(ada, "echo 1 > one; (echo notes; agentq submit -m One; agentq wait) > mixed");
-    assert.deepEqual(files(), ["one"]);
-    assert.deepEqual((await ada.json("wait")).unsubmitted?.files, ["mixed"]);
+test("submit -m names the output that it leaves out, and keeps the edits of a tracked file", () =>
+  withWorld(async ({ ada, files, origin }) => {
+    const { status, text } = await ada.start(`save Work emptied edited; git push -q
+      echo edit > edited; agentq submit -m One --json > emptied 2>> edited; git checkout -q .
+      echo 2 > two; agentq submit -m Two --json > result.json 2> log; cat log`).done;
+    assert.equal(status, 0, text);
+    assert.match(text, /left out log, result.json \(agentq's own output\)/);
+    assert.deepEqual(files(), ["edited", "emptied", "two"]);
+    assert.equal(git(origin, "show", "main:emptied", "main:edited"), "Work\nedit");
   }));
