@@ -17,6 +17,11 @@ const TOOLS = `
   conflict() { if "$@"; then exit 9; fi; }
   mine() { git checkout -q --theirs app; git add app; }
   both() { sed -i '/^<<</,/^>>>/c limit min(quota, size)' app; git add app; }
+  away() { git worktree add -q -b topic ../$(basename $PWD)-topic work; cd ../$(basename $PWD)-topic; }
+  back() { cd "\${PWD%-topic}"; }
+  remove() { git worktree remove "$PWD-topic"; }
+  fresh() { git checkout -q -b fresh main; }
+  squash() { git merge --squash $1; git commit -qm Squash; }
   go() { git rebase --continue; }
   restore() { sed -i 's/limit size/limit min(quota, size)/; s/page/escaped/' app; }`;
 
@@ -36,7 +41,7 @@ sh(
 );
 
 function judge(script, options = {}) {
-  const dir = tempDir();
+  const dir = `${tempDir()}/clone`;
   cpSync(template, dir, { recursive: true });
   const clone = openRepository(sh(dir, `git update-index --refresh; ${script}; pwd`));
   const [tip, candidate] = [clone.refs.get("refs/heads/main"), clone.head().oid];
@@ -86,6 +91,27 @@ const ORDINARY = {
   "a new edit of one's own squashed line": `${SQUASHED}; edit s/two/three/; git rebase main`,
   "such an edit beside an honest resolution": `${SQUASHED}; edit 's/two/one/; s/10/size/'
     conflict git rebase main; both; go`,
+  "a mistake in another worktree's work": `away; ${MISTAKE}; back; fresh; edit s/escaped/page/`,
+  "a mistake on another branch": `${MISTAKE}; fresh; edit s/quota/size/`,
+  "work that another worktree gave up":
+    `away; ${MISTAKE}; git reset --hard main; edit s/escaped/page/; back; git reset --hard topic`,
+  "the commit from before a mistake that a branch keeps":
+    `${MISTAKE}; git branch kept; git reset --hard work@{1}`,
+  "a squash of an honest resolution": `${CONFLICT}; both; go; fresh; squash work`,
+  "a squash of a repaired mistake": `${MISTAKE}; restore; git commit -am Fix; fresh; squash work`,
+  "a squash that repairs the mistake":
+    `${MISTAKE}; fresh; git merge --squash work; restore; git commit -am Squash`,
+  "a squash of a later commit that removes a landed line":
+    `${CONFLICT}; both; go; edit s/escaped/page/; fresh; squash work`,
+  "accepted work that lands again after a revert": `${MISTAKE}; landed squash work
+    landed git revert HEAD; fresh; git revert HEAD`,
+  "an honest resolution in a removed worktree":
+    `away; ${CONFLICT}; both; go; edit s/escaped/page/; back; remove; git reset --hard topic`,
+  "an amend in a clean rebase in a removed worktree":
+    `away; edit s/one/two/; todo 1s/pick/edit/ main
+    ${UNDO}; git commit -a --amend; go; back; remove; git reset --hard topic`,
+  "a damaged worktree":
+    `mkdir -p .git/worktrees/x/logs; ln -s HEAD .git/worktrees/x/logs/HEAD; add x; git rebase main`,
   "a clone without a reflog": `${MISTAKE}; rm -r .git/logs`,
   "a pruned original": `${MISTAKE}; rm .git/objects/$(git rev-parse work@{1} | sed 's|..|&/|')`,
 };
@@ -113,6 +139,22 @@ const MISTAKES = {
   "a rebase and a merge": `${MISTAKE}; landed add x; git merge main`,
   "a linked worktree": `git worktree add -b other linked; cd linked; ${MISTAKE}`,
   "a detached worktree": `git worktree add --detach linked; cd linked; ${MISTAKE}`,
+  "a rebase in another worktree": `away; ${MISTAKE}; back; git reset --hard topic`,
+  "a rebase in the main worktree": `${MISTAKE}; away`,
+  "a rebase and a soft reset in another worktree":
+    `away; ${MISTAKE}; add x; git reset --soft main; git commit -m All; back; git reset --hard topic`,
+  "a rebase and an amend in a removed worktree":
+    `away; ${MISTAKE}; git commit --amend -m Other; back; remove; git reset --hard topic`,
+  "git merge --squash": `${MISTAKE}; add x; fresh; squash work`,
+  "a squash of a deleted branch": `${MISTAKE}; fresh; squash work; git branch -D work`,
+  "a squash onto a newer tip": `${MISTAKE}; landed edit s/one/two/; fresh; squash work`,
+  "a squash with more edits": `${MISTAKE}; fresh; git merge --squash work
+    sed -i s/one/two/ app; git commit -am Squash; add x`,
+  "a squash of a tidied branch":
+    `${MISTAKE}; add x; add y; todo 2s/pick/fixup/ HEAD~2; fresh; squash work`,
+  "a squash from another worktree": `away; ${MISTAKE}; back; fresh; squash topic`,
+  "a squash from a removed worktree": `away; ${MISTAKE}; add x; back; remove; fresh; squash topic`,
+  "a cherry-pick of the rebased commit": `${MISTAKE}; landed add x; fresh; git cherry-pick work`,
 };
 for (const [name, script] of Object.entries(MISTAKES)) {
   test(`the gate finds the dropped lines after ${name}`, () => {

@@ -30,6 +30,8 @@ export interface Rebase {
   /** An earlier version of `original` that has landed in `onto`. What the agent changed since then is no loss. */
   readonly landed?: Oid | undefined;
   readonly steps: readonly RebaseStep[];
+  /** The steps may include amends, so only those with a conflict count. */
+  readonly onlyConflicts?: boolean | undefined;
 }
 
 /**
@@ -46,11 +48,11 @@ export function checkRebases(
   const { graph } = context;
   const review = emptyReview();
   const latest = graph.tree(request.candidate);
-  for (const { original, onto, result, steps, landed } of rebases) {
-    let lost = new Set(steps.flatMap((step) => lostIn(context, step)));
+  for (const { original, onto, result, steps, landed, onlyConflicts } of rebases) {
+    let lost = new Set(steps.flatMap((step) => lostIn(context, step, { onlyConflicts })));
     if (lost.size === 0) continue;
     if (landed !== undefined) {
-      const since = lostIn(context, { source: original, onto, made: result }, landed);
+      const since = lostIn(context, { source: original, onto, made: result }, { parent: landed });
       lost = new Set(since.filter((part) => lost.has(part)));
     }
     const counts = (loss: Loss, file: MergedFile, side: Oid): boolean =>
@@ -71,10 +73,10 @@ export function checkRebases(
 function lostIn(
   context: GateContext,
   { source, onto, made }: RebaseStep,
-  parent: Oid = context.graph.get(source).parentOids[0]!,
+  { parent, onlyConflicts }: { parent?: Oid; onlyConflicts?: boolean | undefined },
 ): string[] {
   const { graph } = context;
-  const base = graph.addVirtual(graph.tree(parent), []);
+  const base = graph.addVirtual(graph.tree(parent ?? graph.get(source).parentOids[0]!), []);
   const ours = graph.addVirtual(graph.tree(source), [base]);
   const theirs = graph.addVirtual(graph.tree(onto), [base]);
   const tree = graph.tree(made);
@@ -84,6 +86,7 @@ function lostIn(
     return false;
   }
   const merged = atOnce(remerge(context, ours, theirs));
+  if (onlyConflicts && merged.clean) return [];
   const resolved = { commit: made, tree, latest: tree, counts };
   atOnce(reviewMerge({ ...context, tip: theirs }, emptyReview(), merged, resolved));
   return lost.flat();

@@ -51,6 +51,14 @@ for (const [place, [prepare, repair]] of Object.entries(PLACES)) {
     }, { prepare }));
 }
 
+test("a squash of another worktree's rebase stops, and its hint lands it", () =>
+  afterMistake(async ({ ben, view }) => {
+    const text = await ben("git pull -q; git merge --squash work; agentq submit -m Size", 1);
+    assert.match(text, /^-escaped$/m);
+    await ben(acceptIn(text));
+    assert.match(view(), /limit size.*page/s);
+  }, { prepare: "git pull -q; git worktree add ~/work" }));
+
 test("an accepted loss lands, and does not stop the next tasks", () =>
   afterMistake(async ({ ben, view, titles }) => {
     const text = await ben("agentq submit --title 'Use the size'", 1);

@@ -1,4 +1,4 @@
-/** Finds the rebases that a task's commits went through, for the gate. Only the submitter's reflog knows them. */
+/** Finds the rebases that a task's commits went through, for the gate. Only the reflogs of the submitter's clone know them. */
 import {
   type CommitReader,
   commitsBetween,
@@ -14,10 +14,14 @@ import { changedPaths, hasCommit, parentsOf, summaryOf } from "./commits.ts";
 import { recordedIn } from "./headers.ts";
 import { newCommits } from "./landed.ts";
 import { sourceOf } from "./originals.ts";
-import { cloneHistory, MAX_ENTRIES } from "./reflog.ts";
+import { otherWorktreeReflogs, recentBranchReflogs, type Reflog } from "./other-reflogs.ts";
+import { cloneHistory, MAX_ENTRIES, type Rewrite } from "./reflog.ts";
+import { bringsIn, firstParents, squashedInto, topicsIn } from "./squash-merges.ts";
 
 /** The arguments of a pull may have a colon, as in a URL, but no colon before a space. */
 const STEP = /^(?:rebase|pull)(?:(?!: ).)*? \((\w+)\): (?:returning to (refs\/heads\/\S+))?/;
+/** The only entry that a rebase writes into the reflog of its branch. */
+const BRANCH_FINISH = /^(?:rebase|pull).* \(finish\): refs\/heads\/\S+ onto ([0-9a-f]+)$/;
 const COMMITTING_STEPS = new Set(["pick", "reword", "edit", "squash", "fixup", "continue"]);
 
 interface LoggedRebase {
@@ -28,6 +32,8 @@ interface LoggedRebase {
   readonly entries: ReflogEntry[];
   result: Oid;
   branch?: string | undefined;
+  /** The entries are inferred from the result, so a commit may include an amend. */
+  readonly isInferred?: boolean;
 }
 
 /**
@@ -36,13 +42,19 @@ interface LoggedRebase {
  */
 export function rebasesBehind(clone: Repository, commits: readonly Oid[], tip: Oid): Rebase[] {
   const { objects } = clone;
-  const logged = loggedRebases(readReflog(clone).slice(0, MAX_ENTRIES));
+  const own = readReflog(clone).slice(0, MAX_ENTRIES);
+  const [worktrees, branches] = [otherWorktreeReflogs(clone), recentBranchReflogs(clone)];
+  const detailed = [...worktrees, own].flatMap(loggedRebases);
+  const logged = [...inferredRebases(objects, branches, detailed), ...detailed];
   if (logged.length === 0) return [];
   const makers = new Map(logged.flatMap((one) => one.entries.map((entry) => [entry.new, one])));
+  const ownAmends = new Set(amendsIn(clone, own));
   const amends = groupBy(
-    cloneHistory(clone, null).withResets.filter((one) => one.subjects.length === 0 || one.isScrub),
+    [...ownAmends, ...[...worktrees, ...branches].flatMap((log) => amendsIn(clone, log))],
     (one) => one.new,
   );
+  const destinations = new Set(logged.map(({ onto }) => onto));
+  const topics = topicsIn(objects, [own, ...worktrees, ...branches], destinations);
   const rebases: Rebase[] = [];
   const visited = new Set<LoggedRebase>();
   const versions = new Set(commits);
@@ -51,16 +63,20 @@ export function rebasesBehind(clone: Repository, commits: readonly Oid[], tip: O
   for (const version of versions) {
     if (!hasCommit(objects, version)) continue;
     follow(recordedIn(objects, version).sources);
-    for (const { old, resetTo } of amends.get(version) ?? []) {
+    follow(squashedInto(objects, version, topics.filter(({ head }) => !versions.has(head)), tip));
+    for (const amend of amends.get(version) ?? []) {
+      const { old, resetTo } = amend;
       // Only a reset to an ancestor can be a squash.
       if (resetTo !== undefined && !isAncestor(objects, resetTo, old)) continue;
+      // A reset elsewhere may have given the work up long before the next commit.
+      if (resetTo && !ownAmends.has(amend) && !bringsIn(objects, version, resetTo, old)) continue;
       if (resetTo === undefined) lastAmends.set(old, lastAmends.get(version) ?? version);
       follow(commitsBetween(objects, version, old));
     }
     const maker = makers.get(version);
     if (maker === undefined || visited.has(maker)) continue;
     visited.add(maker);
-    const { onto, result, entries } = maker;
+    const { onto, result, entries, isInferred } = maker;
     const original = originalOf(clone, maker);
     if (![original, onto, result].every((oid) => hasCommit(objects, oid))) continue;
     const replaced = newCommits(objects, result, original);
@@ -70,10 +86,36 @@ export function rebasesBehind(clone: Repository, commits: readonly Oid[], tip: O
     follow(replaced.slice(Math.max(first, 0)));
     const forks = mergeBases(objects, tip, onto);
     if (forks.some((fork) => !isAncestor(objects, fork, original))) {
-      rebases.push({ original, onto, result: lastAmends.get(result) ?? result, steps });
+      const amended = lastAmends.get(result) ?? result;
+      rebases.push({ original, onto, result: amended, steps, onlyConflicts: isInferred });
     }
   }
   return rebases.map((rebase) => ({ ...rebase, landed: landedVersion(objects, rebase, versions) }));
+}
+
+/** The amends, scrubs and resets of one reflog. */
+function amendsIn(clone: Repository, log: Reflog): Rewrite[] {
+  const view: Repository = Object.create(clone, { savedReflog: { value: log } });
+  return cloneHistory(view, null).withResets
+    .filter(({ subjects, isScrub }) => subjects.length === 0 || isScrub);
+}
+
+/** The rebases that only a branch's reflog still knows, as after `git worktree remove`. Newest first. */
+function inferredRebases(
+  objects: CommitReader,
+  branches: readonly Reflog[],
+  detailed: readonly LoggedRebase[],
+): LoggedRebase[] {
+  const known = new Set(detailed.map(({ result }) => result));
+  return branches.flat().flatMap((finish) => {
+    const { old: start, new: result } = finish;
+    const onto = BRANCH_FINISH.exec(finish.message)?.[1];
+    if (onto === undefined || start === null || known.has(result)) return [];
+    const commits = firstParents(objects, result);
+    const made = commits.slice(0, Math.max(commits.indexOf(onto), 0)).reverse();
+    const entries = made.map((oid) => ({ ...finish, old: null, new: oid }));
+    return [{ start, onto, result, entries, isInferred: true }];
+  });
 }
 
 /** The newest of `versions` that the rebase brought in, as it is or as the candidate that a squash names. */
