@@ -4,7 +4,7 @@ set -eu
 scripts=$(dirname "$1")
 # For a variable that is not set here, -e would remove the image's own value.
 passed=
-for name in AGENTQ_TOKEN GIT_AUTHOR_NAME GIT_AUTHOR_EMAIL GIT_COMMITTER_NAME GIT_COMMITTER_EMAIL; do
+for name in AGENTQ_TOKEN NIGHT_PUBLISH_TEXT GIT_AUTHOR_NAME GIT_AUTHOR_EMAIL GIT_COMMITTER_NAME GIT_COMMITTER_EMAIL; do
   [ -z "$(printenv $name)" ] || passed="$passed -e $name"
 done
 # With --init, the SIGTERM that docker passes on ends the container.

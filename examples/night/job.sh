@@ -1,5 +1,6 @@
 #!/bin/sh
 # Runs in a throw-away container. Standard input has the job's text, whose first line of text is its title.
+# Only the title is published, unless NIGHT_PUBLISH_TEXT is 1.
 # Exit 65 means that another attempt cannot help. The agent's exit 75 pauses the worker.
 set -eu
 export AGENTQ_KEY="$AGENTQ_MESSAGE_ID"
@@ -8,7 +9,8 @@ saved=$PWD/$AGENTQ_KEY
 kept=$PWD/.kept
 cd "$(mktemp -d)"
 cat >job.txt
-title=$(LC_ALL=C sed -n '/^After:[[:space:]]*[A-Za-z0-9._-]*[[:space:]]*$/d; /[^[:space:]]/{p;q;}' job.txt)
+"$scripts/plain-text.sh" <job.txt >plain.txt
+title=$(LC_ALL=C sed -n '/^After:[[:space:]]*[A-Za-z0-9._-]*[[:space:]]*$/d; /[^[:space:]]/{p;q;}' plain.txt)
 [ -n "$title" ] || { echo "The job has no text."; exit 65; }
 label="Job $AGENTQ_KEY (cksum $(cksum <job.txt))"
 # A worker may run this script without night.sh.
@@ -39,10 +41,14 @@ try_message() {
   rm -rf ../probe
 }
 
-# Other hosts learn the job's text from the commit message. It is quoted, so that no line counts as a trailer.
-printf '%s\n' "$label" "$(LC_ALL=C sed 's/^/> /' ../job.txt)" >.git/job-note
-if ! try_message; then
-  echo "The job's text $problem, so other hosts will see only its title."
+# A repair on another host learns the job's text from the commit message. It is quoted, so that no line is a trailer.
+try_whole_text() {
+  [ "${NIGHT_PUBLISH_TEXT:-}" = 1 ] || return 1
+  printf '%s\n' "$label" "$(LC_ALL=C sed 's/^/> /' ../plain.txt)" >.git/job-note
+  try_message || { echo "The job's text $problem, so other hosts will see only its title."; return 1; }
+}
+
+if ! try_whole_text; then
   echo "$label" >.git/job-note
   try_message || { echo "The job's title $problem."; exit 65; }
 fi

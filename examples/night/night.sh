@@ -1,6 +1,6 @@
 #!/bin/sh
 # Works through the job queue "night", repairs what is refused, and exits 0 if every job has landed.
-# See docs/guides/night-shift.md for ORIGIN, AGENT, CONTAINER, NIGHT_SECONDS and NIGHT_POLL_SECONDS.
+# See docs/guides/night-shift.md for ORIGIN, AGENT, CONTAINER and the variables that start with NIGHT_.
 set -u
 : "$ORIGIN" "$AGENT" "$CONTAINER"
 scripts=$(cd "$(dirname "$0")" && pwd)

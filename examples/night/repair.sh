@@ -8,7 +8,7 @@ pause=1
 # Prints a number or a job's id from the JSON document on standard input.
 field() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\)[\",}].*/\1/p" | grep -vx null; }
 
-# Prints the commit message from the task's document on standard input. job.sh has quoted the job's text there.
+# Prints the commit message from the task's document on standard input. job.sh may have quoted the job's text there.
 message() {
   printf '%b\n' "$(sed 's/.*,"message":"//; s/\([^\\]\(\\\\\)*\)".*/\1/; s/\\"/"/g')" | sed 's/^> \{0,1\}//'
 }

@@ -43,6 +43,7 @@ function createHost(name: string) {
     PATH: `${home}:/usr/bin:/bin`,
     AGENTQ_TOKEN: gitea.token,
     AGENTQ_POLL: "5",
+    NIGHT_PUBLISH_TEXT: "1",
     NIGHT_POLL_SECONDS: size("10", "30"),
   };
   const connect = CONNECT.replace("https://git.example.com", gitea.http);

@@ -141,16 +141,45 @@ scenario(
 );
 
 scenario(
+  "a job publishes more than its title only on request, and neither skips CI nor closes an issue",
+  () =>
+    withWorld(async ({ ada, server, origin }) => {
+      const agent = `#!/bin/sh
+        cat > ~/prompt; touch $AGENTQ_KEY; test $AGENTQ_KEY != own || agentq submit -m Own --no-wait`;
+      const shell = setUp(server, agent, "");
+      const text = "Fix #7 [skip ci]\n\nAsk jane@example.com, then close #12. [no ci]\n";
+      async function land(id: string, variables = ""): Promise<string> {
+        await ada(
+          `${shell}; printf '${text}' | ${variables} TMPDIR=~ AGENTQ_MESSAGE_ID=${id} ${
+            join(NIGHT, "../job.sh")
+          }`,
+        );
+        assert.equal(await ada("cat ~/prompt"), text);
+        await ada("agentq land");
+        return git(origin, "log", "--all", "--format=%B");
+      }
+      assert.match(await land("a"), /^Fix \(#7\) \(skip ci\)$/m);
+      assert.doesNotMatch(await land("own", "NIGHT_PUBLISH_TEXT=0"), /jane/);
+      const messages = await land("b", "NIGHT_PUBLISH_TEXT=1");
+      assert.match(messages, /^> Ask jane@example.com, then close \(#12\). \(no ci\)$/m);
+      assert.doesNotMatch(messages, /Fix #7|close #12|ci]/);
+    }),
+);
+
+scenario(
   "the Docker sample overrides only the variables that the host has",
   () =>
     withWorld(async ({ ada }) => {
       fs.writeFileSync(join(ada.home, "docker"), '#!/bin/sh\necho "$@"', { mode: 0o755 });
       const words = await ada(
-        `IMAGE=image GIT_AUTHOR_NAME='A B' GIT_AUTHOR_EMAIL= ${
+        `IMAGE=image NIGHT_PUBLISH_TEXT=1 GIT_AUTHOR_NAME='A B' GIT_AUTHOR_EMAIL= ${
           join(NIGHT, "../container.sh")
         } job.sh`,
       );
-      assert.deepEqual(words.match(/-e (GIT_\w+|AGENTQ_TOKEN)/g), ["-e GIT_AUTHOR_NAME"]);
+      assert.deepEqual(words.match(/-e (GIT_\w+|AGENTQ_TOKEN|NIGHT_\w+)/g), [
+        "-e NIGHT_PUBLISH_TEXT",
+        "-e GIT_AUTHOR_NAME",
+      ]);
     }),
 );
 
@@ -217,7 +246,7 @@ scenario(
         "",
       );
       const run = (name, id, input) =>
-        `${shell}; printf %s '${input}' | TMPDIR=~ AGENTQ_MESSAGE_ID=${id} ${
+        `${shell}; printf %s '${input}' | NIGHT_PUBLISH_TEXT=1 TMPDIR=~ AGENTQ_MESSAGE_ID=${id} ${
           join(NIGHT, "..", name)
         }`;
       await ada(run("job.sh", "a", `Add it\nghp_${"DqgDg3tU1QII3uwBLY"}sPvAfrJPKMkbec7f4b`));
