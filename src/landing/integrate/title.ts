@@ -7,7 +7,7 @@ import type { Oid } from "../../git/types.ts";
 import { pathText } from "../../merge/state.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import type { TicketEntry } from "../chain/chain.ts";
-import { parentsOf, summaryOf, treeBefore } from "./provenance/commits.ts";
+import { parentsOf, summaryOf } from "./provenance/commits.ts";
 import { type Fate, fateOf } from "./surviving-work.ts";
 
 const PLACEHOLDER =
@@ -53,7 +53,7 @@ function releaseRank(subject: string): number {
 
 /** What goes before the first meaningful commit, in this order. */
 export interface TitlePreferences {
-  /** A subject that asks for a greater release wins, unless it is a repair or a placeholder. */
+  /** A subject that asks for a greater release wins, but a bare correction or a placeholder yields to one that names work. */
   readonly ranksTypes?: boolean;
   /** A message that describes all of the commits. */
   readonly summary?: string | undefined;
@@ -98,46 +98,26 @@ export function chooseTitle(objects: CommitReader, sources: TitleSources): strin
     }
     return task;
   }
-  const others = [
-    ...subject && !subjectOf(candidate).startsWith(subject.trim()) ? [subject] : [],
-    ...commits.filter(isMerge).map(subjectOf),
-  ];
-  const saysNothing = ranksTypes ? isPlaceholderOfAnyType : isPlaceholder;
+  const given = subject && !subjectOf(candidate).startsWith(subject.trim()) ? [subject] : [];
+  const others = [...given, ...commits.filter(isMerge).map(subjectOf)];
   const draft = (): string | undefined =>
     firstKept((text) => DRAFT.test(text))?.replace(DRAFT, "$1");
-  const first = (): string =>
-    firstKept((text) => !saysNothing(text)) ??
-      others.find((text) => !saysNothing(text)) ??
-      draft() ??
-      describeFiles(paths());
-  const meant = summary ?? firstKept((text) => intended.includes(text) && !saysNothing(text));
-  if (!ranksTypes) return meant ?? first();
-  const usual = meant ?? firstKept(namesWork) ?? first();
-  const title = namesWork(usual) ? usual : draft() ?? usual;
+  const work = (): string | undefined => firstKept(namesWork) ?? given.find(namesWork) ?? draft();
+  const title = summary ??
+    firstKept((text) => intended.includes(text) && !isPlaceholder(text)) ??
+    (ranksTypes ? work() : undefined) ??
+    firstKept((text) => !isPlaceholder(text)) ??
+    others.find((text) => !isPlaceholder(text)) ??
+    draft() ??
+    describeFiles(paths());
+  if (!ranksTypes) return title;
   const rankOf = (oid: Oid): number => releaseRank(subjectOf(oid));
-  function isRepair(oid: Oid): boolean {
-    // Beside a title without a type, "fix: x" says no more than "Fix x".
-    const earlier = ordinary.slice(0, ordinary.indexOf(oid));
-    return /^fix: /i.test(subjectOf(oid)) && !CONVENTIONAL.test(title) &&
-      sharesFile(objects, oid, earlier);
-  }
-  const higher = ordinary.filter((oid) =>
-    rankOf(oid) > releaseRank(title) && namesWork(subjectOf(oid))
-  )
+  const yields = (oid: Oid): boolean => namesWork(title) && !namesWork(subjectOf(oid));
+  const higher = ordinary.filter((oid) => rankOf(oid) > releaseRank(title) && !yields(oid))
     .sort((a, b) => rankOf(b) - rankOf(a))
     .slice(0, MAX_COMMITS)
-    .find((oid) => !isRepair(oid) && fateIn(oid) !== "gone");
+    .find((oid) => fateIn(oid) !== "gone");
   return higher === undefined ? title : subjectOf(higher);
-}
-
-function sharesFile(objects: CommitReader, commit: Oid, others: readonly Oid[]): boolean {
-  const trees = treePaths(objects);
-  const pathsOf = (oid: Oid): string[] =>
-    trees.differences(treeBefore(objects, oid), summaryOf(objects, oid).tree).map(({ path }) =>
-      path
-    );
-  const own = new Set(pathsOf(commit));
-  return others.slice(0, MAX_COMMITS).some((oid) => pathsOf(oid).some((path) => own.has(path)));
 }
 
 /** The ticket as if it had been submitted with `--title`. */

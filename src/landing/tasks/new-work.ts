@@ -6,12 +6,7 @@ import { pathText } from "../../merge/state.ts";
 import { isMergeRefusal } from "../chain/reasons.ts";
 import { listedPathsOf, summaryOf, treeBefore } from "../integrate/provenance/commits.ts";
 import { splitParts } from "../integrate/provenance/parts.ts";
-import {
-  chooseTitle,
-  isPlaceholder,
-  isPlaceholderOfAnyType,
-  type TitlePreferences,
-} from "../integrate/title.ts";
+import { chooseTitle, isPlaceholder, type TitlePreferences } from "../integrate/title.ts";
 import { editsInMerge, taskHistory } from "./change.ts";
 import { endOf, type Holding, isMerge, orElse } from "./holdings.ts";
 import type { Situation } from "./relate.ts";
@@ -87,10 +82,9 @@ export function titleOf(
   preferences: TitlePreferences = {},
 ): string {
   const { objects } = clone;
-  const { summary, ranksTypes } = preferences;
-  const saysNothing = ranksTypes ? isPlaceholderOfAnyType : isPlaceholder;
+  const { summary } = preferences;
   const hasChoice = commits.length > (summary === undefined ? 1 : 0);
-  if (!hasChoice || subjectsOf(clone, commits).every(saysNothing)) return summary ?? subject;
+  if (!hasChoice || subjectsOf(clone, commits).every(isPlaceholder)) return summary ?? subject;
   const candidate = commits.at(-1)!;
   return orElse(subject, () => {
     const changes = commits.map((oid) =>

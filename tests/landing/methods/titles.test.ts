@@ -4,66 +4,110 @@ import { test } from "node:test";
 import { lines, newBranch } from "./branch.ts";
 
 const bad = { f: lines({ 5: "bad" }) };
+const adding = (...subjects) => subjects.map((subject, index) => [subject, { [`n${index}`]: "x" }]);
+const extending = (first, second) => [[first, { a: "one\n" }], [second, { a: "one\ntwo\n" }]];
 
-for (
-  const [name, commits, title, ours] of [
-    ["the first commit names the work", [["Add a", { a: "a" }], ["Add b", { b: "b" }]], "Add a"],
-    [
-      "wip is skipped",
-      [["wip", { a: "1" }], ["WIP 2", { a: "2" }], ["Add a", { a: "a" }]],
-      "Add a",
-    ],
-    ["a fixup is skipped", [["fixup! Old", { a: "1" }], ["Add b", { b: "b" }]], "Add b"],
-    ["a word may start with wip", [["Wipe a", { a: "" }], ["Add b", { b: "b" }]], "Wipe a"],
-    [
-      "corrected work keeps its name",
-      [["Faster", bad], ["Typo", { f: lines({ 5: "good" }) }]],
-      "Faster",
-    ],
-    ["abandoned work does not", [["Faster", bad], ["Docs", { f: lines(), docs: "d" }]], "Docs"],
-    [
-      "nor if its file has other work",
-      [["Faster", bad], ["Other", { f: lines({ 25: "x" }) }]],
-      "Other",
-    ],
-    ["nor if its file is deleted", [["Try", { a: "a" }], ["Docs", { a: null, docs: "d" }]], "Docs"],
-    [
-      "replaced work gives no title",
-      [["Poll", { a: "sleep(1)" }], ["Watch", { a: "inotify()" }]],
-      "Watch",
-    ],
-    ["nor if a fix removes what it names", [["Use Redis", { a: "redis" }], ["Fix the cache", {
-      a: "memory",
-    }]], "Fix the cache"],
-    ["a repair of the second approach", [["Poll", { a: "x" }], ["Watch", { a: "y" }], ["Fix it", {
-      a: "z",
-    }]], "Watch"],
-    ["a small repair of the only line", [["Greet", { a: "say(helo, to, all)" }], ["Spell it out", {
-      a: "say(hello, to, all)",
-    }]], "Greet"],
-    [
-      "one line is enough",
-      [["Add a", { a: "one\ntwo 2\n" }], ["Rework", { a: "one\nthree\n" }]],
-      "Add a",
-    ],
-    [
-      "moved work survives",
-      [["Add a", { a: "one\n" }], ["Move", { a: null, b: "one\ntwo\n" }]],
-      "Add a",
-    ],
-    ["the message of submit comes next", [["wip", { a: "a" }]], "Add login", {
-      subject: "Add login",
-    }],
-    ["a draft has a title", [["WIP: Add login", { a: "a" }]], "Add login"],
-    ["files are the last resort", [["wip", { a: "a", b: "b" }]], "Update a and b", {
-      subject: "wip",
-    }],
-    ["many files are counted", [["tmp", { a: "a", b: "b", c: "c" }]], "Update a and 2 more files"],
-    ["--title wins", [["Add a", { a: "a" }]], "wip", { title: "wip" }],
-  ]
-) {
-  test(`${name}: ${title}`, async () => {
-    const branch = await newBranch({ method: "squash" });
+/** These hold at every level of `requires`. */
+const SURVIVING_WORK = [
+  ["the first commit names the work", [["Add a", { a: "a" }], ["Add b", { b: "b" }]], "Add a"],
+  [
+    "wip is skipped",
+    [["wip", { a: "1" }], ["WIP 2", { a: "2" }], ["Add a", { a: "a" }]],
+    "Add a",
+  ],
+  ["a fixup is skipped", [["fixup! Old", { a: "1" }], ["Add b", { b: "b" }]], "Add b"],
+  ["a word may start with wip", [["Wipe a", { a: "" }], ["Add b", { b: "b" }]], "Wipe a"],
+  [
+    "corrected work keeps its name",
+    [["Faster", bad], ["Typo", { f: lines({ 5: "good" }) }]],
+    "Faster",
+  ],
+  ["abandoned work does not", [["Faster", bad], ["Docs", { f: lines(), docs: "d" }]], "Docs"],
+  [
+    "nor if its file has other work",
+    [["Faster", bad], ["Other", { f: lines({ 25: "x" }) }]],
+    "Other",
+  ],
+  ["nor if its file is deleted", [["Try", { a: "a" }], ["Docs", { a: null, docs: "d" }]], "Docs"],
+  [
+    "replaced work gives no title",
+    [["Poll", { a: "sleep(1)" }], ["Watch", { a: "inotify()" }]],
+    "Watch",
+  ],
+  ["nor if a fix removes what it names", [["Use Redis", { a: "redis" }], ["Fix the cache", {
+    a: "memory",
+  }]], "Fix the cache"],
+  ["a repair of the second approach", [["Poll", { a: "x" }], ["Watch", { a: "y" }], ["Fix it", {
+    a: "z",
+  }]], "Watch"],
+  ["a small repair of the only line", [["Greet", { a: "say(helo, to, all)" }], ["Spell it out", {
+    a: "say(hello, to, all)",
+  }]], "Greet"],
+  [
+    "one line is enough",
+    [["Add a", { a: "one\ntwo 2\n" }], ["Rework", { a: "one\nthree\n" }]],
+    "Add a",
+  ],
+  [
+    "moved work survives",
+    [["Add a", { a: "one\n" }], ["Move", { a: null, b: "one\ntwo\n" }]],
+    "Add a",
+  ],
+  ["the message of submit comes next", [["wip", { a: "a" }]], "Add login", {
+    subject: "Add login",
+  }],
+  ["a draft has a title", [["WIP: Add login", { a: "a" }]], "Add login"],
+  ["files are the last resort", [["wip", { a: "a", b: "b" }]], "Update a and b", {
+    subject: "wip",
+  }],
+  ["many files are counted", [["tmp", { a: "a", b: "b", c: "c" }]], "Update a and 2 more files"],
+  ["--title wins", [["Add a", { a: "a" }]], "wip", { title: "wip" }],
+];
+
+const CASES = [
+  ...SURVIVING_WORK.flatMap(([name, commits, title, ours]) =>
+    [undefined, "0.11"].map((requires) => [requires, commits, title, ours, name])
+  ),
+  ["0.9", adding("test: a", "feat!: b"), "test: a"],
+  ["0.11", adding("test: a", "feat: b", "refactor(api)!: c"), "refactor(api)!: c"],
+  ["0.11", adding("fix: a", "feat: b", "feat: c"), "feat: b"],
+  ["0.11", adding("test: a", "fix: b"), "fix: b"],
+  ["0.11", adding("Add a", "docs: b"), "Add a"],
+  ["0.11", adding("Add a", "fix: typo"), "Add a"],
+  ["0.11", adding("Add a", "fix(docs): typo in the guide"), "Add a"],
+  ["0.11", adding("docs: a", "feat!: address review comments"), "docs: a"],
+  ["0.11", adding("fix: typo", "Add a"), "Add a"],
+  ["0.11", adding("feat: wip", "Add a"), "Add a"],
+  ["0.11", adding("fix: typo", "chore: lint"), "fix: typo"],
+  ["0.11", adding("Add a test", "fix: crash"), "fix: crash"],
+  ["0.11", extending("Add a", "fix: off by one"), "fix: off by one"],
+  ["0.11", extending("refactor: a", "fix: crash"), "fix: crash"],
+  ["0.11", extending("Prepare", "feat: add a lint rule"), "feat: add a lint rule"],
+  ["0.11", adding("WIP: Add a", "fix: typo"), "Add a"],
+  ["0.11", extending("test: a", "fix: fix the crash"), "fix: fix the crash"],
+  ["0.11", extending("chore: a", "feat: repair command"), "feat: repair command"],
+  ["0.11", extending("Add logging", "fix(auth): reject tokens"), "fix(auth): reject tokens"],
+  ["0.11", adding("feat: WIP limits"), "feat: WIP limits"],
+  ["0.11", adding("feat(cli): lint", "docs: a"), "feat(cli): lint"],
+  ["0.11", adding("feat: wip"), "feat: wip"],
+  ["0.9", adding("feat: wip", "Add a"), "feat: wip"],
+  ["0.11", [["feat!: a", { a: "a" }], ["fix: b", { a: null, b: "b" }]], "fix: b"],
+  ["0.11", extending("Extract the helper", "fix: round totals"), "fix: round totals"],
+  ["0.11", extending("Add search", "fix: typo"), "Add search"],
+  ["0.11", adding("chore: checkpoint"), "chore: checkpoint"],
+  ["0.11", adding("wip", "chore: checkpoint", "tmp"), "chore: checkpoint"],
+  ["0.11", adding("chore: checkpoint", "Fix the check"), "chore: checkpoint"],
+  ["0.11", adding("chore: wip", "feat: wip"), "feat: wip"],
+  ["0.11", adding("chore: lint", "fix: typo"), "fix: typo"],
+  ["0.11", adding("wip"), "chore: checkpoint", { subject: "chore: checkpoint" }],
+  ["0.11", adding("feat: wip"), "Add login", { subject: "Add login" }],
+  ["0.11", adding("wip"), "Update n0"],
+];
+
+for (const [requires, commits, title, ours, name] of CASES) {
+  const story = name ?? commits.map(([subject]) => subject).join(", ");
+  test(`with ${requires ?? "no level"}, ${story}: ${title}`, async () => {
+    const branch = await newBranch({ requires, method: "squash" });
     const candidate = commits.reduce(
       (at, [message, files]) => branch.commit(at, message, files),
       branch.base,
@@ -85,46 +129,5 @@ for (const method of ["merge", "squash", "rebase"]) {
     await branch.land(branch.commit(branch.tip, "Later", { other: "2" }));
     const { title, commit } = await branch.land(candidate, { subject: "Resolve the conflict" });
     assert.deepEqual([title, branch.git("log", "-1", "--format=%s", commit)], ["Add a", "Add a"]);
-  });
-}
-
-const adding = (...subjects) => subjects.map((subject, index) => [subject, { [`n${index}`]: "x" }]);
-const extending = (first, second) => [[first, { a: "one\n" }], [second, { a: "one\ntwo\n" }]];
-
-for (
-  const [requires, commits, title] of [
-    ["0.9", adding("test: a", "feat!: b"), "test: a"],
-    ["0.11", adding("test: a", "feat: b", "refactor(api)!: c"), "refactor(api)!: c"],
-    ["0.11", adding("fix: a", "feat: b", "feat: c"), "feat: b"],
-    ["0.11", adding("test: a", "fix: b"), "fix: b"],
-    ["0.11", adding("Add a", "docs: b"), "Add a"],
-    ["0.11", adding("Add a", "fix: typo"), "Add a"],
-    ["0.11", adding("Add a", "fix(docs): typo in the guide"), "Add a"],
-    ["0.11", adding("docs: a", "feat!: address review comments"), "docs: a"],
-    ["0.11", adding("fix: typo", "Add a"), "Add a"],
-    ["0.11", adding("feat: wip", "Add a"), "Add a"],
-    ["0.11", adding("fix: typo", "chore: lint"), "fix: typo"],
-    ["0.11", adding("Add a test", "fix: crash"), "fix: crash"],
-    ["0.11", extending("Add a", "fix: off by one"), "Add a"],
-    ["0.11", extending("refactor: a", "fix: crash"), "fix: crash"],
-    ["0.11", extending("Prepare", "feat: add a lint rule"), "feat: add a lint rule"],
-    ["0.11", adding("WIP: Add a", "fix: typo"), "Add a"],
-    ["0.11", extending("test: a", "fix: fix the crash"), "fix: fix the crash"],
-    ["0.11", extending("chore: a", "feat: repair command"), "feat: repair command"],
-    ["0.11", extending("Add logging", "fix(auth): reject tokens"), "fix(auth): reject tokens"],
-    ["0.11", adding("feat: WIP limits"), "feat: WIP limits"],
-    ["0.11", adding("feat(cli): lint", "docs: a"), "feat(cli): lint"],
-    ["0.11", adding("feat: wip"), "Update n0"],
-    ["0.9", adding("feat: wip", "Add a"), "feat: wip"],
-    ["0.11", [["feat!: a", { a: "a" }], ["fix: b", { a: null, b: "b" }]], "fix: b"],
-  ]
-) {
-  test(`with ${requires}, ${commits.map(([subject]) => subject)} lands as ${title}`, async () => {
-    const branch = await newBranch({ requires, method: "squash" });
-    const candidate = commits.reduce(
-      (at, [message, files]) => branch.commit(at, message, files),
-      branch.base,
-    );
-    assert.equal((await branch.land(candidate)).title, title);
   });
 }
