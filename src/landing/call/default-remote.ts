@@ -4,13 +4,18 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
+import * as z from "zod/mini";
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { configuredPushRemote } from "../../git/repository/push-remote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { errnoOf, replaceFileDurable } from "../../platform/fs/durable.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
+import { taskDirectories } from "../tasks/directories.ts";
 
 const RECORD = "agentq-remote";
 const NAMES_REMOTE = /^(?:branch\..+\.(?:push)?remote|remote\.pushdefault)$/;
+const USUAL_DEFAULT_BRANCHES = ["main", "master"];
+const TASK = z.object({ remote: z.string() });
 
 export interface RemoteChoice {
   readonly remote: string;
@@ -48,12 +53,40 @@ function namedRemotes({ config }: Repository, remotes: readonly string[]): strin
   return remotes.filter((name) => named.includes(name));
 }
 
-/** The one remote that all branches use, unless the clone was made from another. */
+/**
+ * The one remote that all branches use. If they differ, it is the one that the default branch and all earlier tasks use.
+ * Null if there is no such remote, or if the clone was made from another.
+ */
 function agreedRemote(clone: Repository, remotes: readonly string[]): string | null {
-  const [remote, ...others] = namedRemotes(clone, remotes);
-  if (remote === undefined || others.length > 0) return null;
+  const headOf = (name: string): string | undefined =>
+    clone.refs.read(`refs/remotes/${name}/HEAD`)?.target?.slice(`refs/remotes/${name}/`.length);
+  const named = namedRemotes(clone, remotes);
+  const heads = remotes.flatMap((name) => headOf(name) ?? []);
+  const used = named.length < 2 ? named : [
+    ...remotesOfBranches(clone, heads.length > 0 ? heads : USUAL_DEFAULT_BRANCHES),
+    ...remotesOfTasks(clone),
+  ];
+  const [remote, ...others] = remotes.filter((name) => used.includes(name));
+  if (remote === undefined || others.length > 0 || !named.includes(remote)) return null;
   const sources = remotes.filter((name) => clone.refs.read(`refs/remotes/${name}/HEAD`));
   return sources.length === 0 || sources.includes(remote) ? remote : null;
+}
+
+/** The remotes that these local branches pull from and push to, if they have an upstream. */
+function remotesOfBranches(clone: Repository, branches: readonly string[]): (string | null)[] {
+  return branches.flatMap((name) => {
+    const pulled = clone.config.get(`branch.${name}.remote`);
+    return pulled ? [pulled, configuredPushRemote(clone, `refs/heads/${name}`)] : [];
+  });
+}
+
+/** Every command loads this file, so it reads the records without the store. */
+function remotesOfTasks({ commonDir }: Repository): string[] {
+  const [directory] = taskDirectories(commonDir, null);
+  return readOr([], () => fs.readdirSync(directory)).flatMap((name) => {
+    const record = readOr(null, () => JSON.parse(fs.readFileSync(join(directory, name), "utf8")));
+    return TASK.safeParse(record).data?.remote ?? [];
+  });
 }
 
 /** Call it before the remote is used. @throws `remote-unknown` if the choice is ambiguous */
@@ -79,10 +112,15 @@ export function settleRemote(clone: Repository, { remote, ambiguous }: RemoteCho
 }
 
 function recordedRemote({ commonDir }: Repository): string | null {
+  return readOr(null, () => fs.readFileSync(join(commonDir, RECORD), "utf8").trim());
+}
+
+/** Returns `fallback` for a file that is missing, unreadable or damaged. */
+function readOr<T>(fallback: T, read: () => T): T {
   try {
-    return fs.readFileSync(join(commonDir, RECORD), "utf8").trim();
+    return read();
   } catch (error) {
-    if (errnoOf(error)) return null;
+    if (errnoOf(error) || error instanceof SyntaxError) return fallback;
     throw error;
   }
 }
