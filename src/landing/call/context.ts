@@ -21,6 +21,7 @@ import { shellWord } from "../../platform/process/shell-word.ts";
 import { systemError } from "../../platform/system-error.ts";
 import { keepOutOfCommits, writableStateDirectory } from "../setup/state-directory.ts";
 import { defaultRemote, type RemoteChoice, settleRemote } from "./default-remote.ts";
+import type { DeliveryLimit } from "./delivery-limit.ts";
 import { reportingWaits } from "./slow-origin.ts";
 import { type SharedThrottle, sharedThrottle } from "./shared-throttle.ts";
 
@@ -77,6 +78,8 @@ export interface Context {
   readonly isDefaultState?: boolean;
   /** How long this call waits for an origin that limits its rate. Set it before the origin is opened. */
   rateLimitWaitMs: number;
+  /** Set if this call delivers earlier submissions only until its timeout. */
+  deliveryLimit?: DeliveryLimit | undefined;
   /** Opens the origin that `remote` names. `close()` closes it. */
   origin(): Promise<Origin>;
   /** Registers a cleanup for `close()`. */

@@ -2,6 +2,7 @@
 import type * as z from "zod/mini";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
+import { systemClock } from "../../platform/clock.ts";
 import { numberOf } from "../chain/chain.ts";
 import { hasResult } from "../chain/early.ts";
 import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
@@ -13,6 +14,7 @@ import { ticketOf } from "../submit/find-ticket.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { ResultDocument } from "../schemas.ts";
 import type { Context } from "../call/context.ts";
+import { createDeliveryLimit } from "../call/delivery-limit.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, waitOptions } from "../call/options.ts";
 import { deliverOutbox } from "../submission/deliver/saved.ts";
@@ -45,8 +47,14 @@ export async function run(
     await (options.openQueue?.() ?? openSessionOfTicket(context, ticket, { cached: true }));
   const { queue } = session;
   const { budget } = pipeline;
+  const limit = context.deliveryLimit ?? createDeliveryLimit(systemClock.monotonic() + budget.left);
   const { snapshot } = submissions
-    ? await deliverOutbox(context, session, submissions, { budget, listed, heedsFaults: true })
+    ? await deliverOutbox(context, session, submissions, {
+      budget,
+      limit,
+      listed,
+      heedsFaults: true,
+    })
     : session;
   ticket = await currentTicket(context, { queue, snapshot }, ticket, {
     followsCarrier: !options.offersReopen,

@@ -6,7 +6,6 @@ import { isContentRefusal } from "../chain/content-refusal.ts";
 import { isOfConnection } from "../lander/polling.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
 import { noteOutcome, updateTicket } from "./events.ts";
-import { holds } from "./holdings.ts";
 import type { TaskStore } from "./store.ts";
 import {
   type Attempt,
@@ -31,16 +30,6 @@ export const isTransient = (fault: Fault | undefined): boolean =>
 /** Whether only a transient fault has kept the task from the queue. */
 export const isDelayed = (task: Task): boolean =>
   isTransient(faultOf(task)) && !lastTicket(task).replaced;
-
-/**
- * Whether `wait` may send the task. Its agent saw the submit fail, and may have dropped or undone the work since.
- * So HEAD must still be that task, or a later task that holds it.
- */
-export function isRedeliverable({ clone, list }: TaskStore, task: Task): boolean {
-  if (!isDelayed(task)) return false;
-  const head = clone.head().oid;
-  return list().some((one) => one.head === head && holds(clone, one.head, task.head));
-}
 
 /** For a task that its agent no longer wants as it was recorded. It needs no origin, which may still be down. */
 export async function stopRedelivery(store: TaskStore, task: Task): Promise<void> {

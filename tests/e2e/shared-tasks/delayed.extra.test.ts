@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { git } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { isPush, withWorld } from "../submit/world.ts";
 import { BROKEN_STACK, FIX, hintAfter, SUBMIT } from "./steps.ts";
@@ -64,6 +65,9 @@ story("wait sends no task that was given up or amended", async ({ ada, server, f
 const SECOND_THOUGHTS = {
   "a reset": "git reset -q --hard HEAD~",
   "a new commit in its place": "git reset -q HEAD~; rm one; save Two two",
+  "an edit": "echo corrected > one",
+  "an edit that only the index has": "echo corrected > one; git add one; echo One > one",
+  "a deletion": "rm one",
   "a revert": "git revert --no-edit HEAD",
   "an amend, without origin/HEAD": "git remote set-head origin -d; git commit --amend -m Other",
   "a cancel": "agentq cancel t1 || true",
@@ -79,6 +83,55 @@ for (const [name, script] of Object.entries(SECOND_THOUGHTS)) {
     assert.match(await ada("agentq wait", 1), /never queued|verify command failed/);
     assert.deepEqual(files(), []);
   });
+}
+
+for (
+  const [outage, intercept] of [["reads", answer(503, () => true)], ["pushes", answer(500)]]
+) {
+  for (
+    const [choice, landed] of [["finish them and run", "corrected"], ["without them:", "One"]]
+  ) {
+    story(`after failed ${outage} and an edit, a hint lands "${landed}"`, async (world) => {
+      const { ada, server, origin, titles } = world;
+      server.intercept = intercept;
+      await ada(`save One one; ${SUBMIT}`, 2);
+      server.intercept = null;
+      await ada("echo corrected > one");
+      const { outcome, hint, command } = await ada.json("wait --wait-timeout 0");
+      assert.deepEqual([outcome, command], ["refused", null]);
+      assert.match(hint, /you have since edited one\./);
+      await ada(new RegExp(`${choice} (.*)`).exec(hint)[1]);
+      await ada("agentq wait --leave-unsubmitted; agentq flush; agentq land");
+      assert.deepEqual([titles(), git(origin, "show", "main:one")], [["One"], landed]);
+    });
+  }
+}
+
+story("edits to other files hold no task back", async ({ ada, server, files }) => {
+  server.intercept = answer(503, () => true);
+  await ada(`save One one; ${SUBMIT}`, 2);
+  server.intercept = null;
+  await ada("echo >> main.c; echo 2 > two; agentq wait --leave-unsubmitted");
+  assert.deepEqual(files(), ["one"]);
+});
+
+for (const isSaved of [false, true]) {
+  story(
+    `wait gives up a ${isSaved ? "saved " : ""}push that hangs, and the next wait delivers it`,
+    async ({ ada, server, offline, titles }) => {
+      server.intercept = answer(503, () => true);
+      if (isSaved) await offline(() => ada(`save One one; ${SUBMIT} --offline`));
+      else await ada(`save One one; ${SUBMIT}`, 2);
+      let pushes = 0;
+      server.intercept = (request) => isPush(request) && ++pushes > 0;
+      assert.match(await ada("agentq wait --wait-timeout 0", 1), /--wait-timeout passed before/);
+      assert.equal(pushes, 1);
+      server.intercept = null;
+      await ada("agentq wait");
+      assert.deepEqual(titles(), ["One"]);
+      assert.equal((await ada.json("show 1")).error.code, "ticket-unknown");
+    },
+  );
 }
 
 story("cancel leads an unsent task to abandon", async ({ ada, server, files }) => {

@@ -6,6 +6,7 @@
  */
 import { spell } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { assertBranchIsClear } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
@@ -14,11 +15,12 @@ import { openSession, outboxOrNull, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { flagsOf, submitFlags } from "../../outbox/request.ts";
 import type { ResultDocument } from "../../schemas.ts";
+import { editedFilesOf, isRedeliverable } from "../../submission/deliver/redeliverable.ts";
 import { orderOf } from "../../submission/deliver/saved.ts";
 import { describeCandidate } from "../../submission/prepare/candidate.ts";
 import { createPipeline, runSubmit } from "../../submission/run.ts";
 import { deliverOne } from "../../submission/deliver/saved-record.ts";
-import { faultOf, isDelayed, isRedeliverable, noteFault } from "../../tasks/faults.ts";
+import { faultOf, isDelayed, noteFault } from "../../tasks/faults.ts";
 import { orElse } from "../../tasks/holdings.ts";
 import { plainRequest, withFlags } from "../../tasks/inherit.ts";
 import { describeTask, wordsFor } from "../../tasks/naming.ts";
@@ -37,7 +39,7 @@ const OUTAGE_MS = 60_000;
 
 interface Advice {
   readonly hint: string;
-  readonly command: string;
+  readonly command: string | null;
 }
 
 export interface Redelivery {
@@ -77,8 +79,7 @@ export function createRedelivery(context: Call<unknown>, deadline: number): Rede
       const pause = retryAt - Date.now();
       outageBegan = kind === "throttled" ? undefined : outageBegan ?? Date.now();
       if (pause <= 0) {
-        const { name } = task;
-        if (await inQueueOf(context, task, (call) => attempt(call, name))) {
+        if (await attempt(context, task) || context.deliveryLimit?.msLeft() === 0) {
           finished.add(keyOf(task));
           [backoff, outageBegan] = [FIRST_PAUSE_MS, undefined];
         } else {
@@ -116,11 +117,13 @@ function isRewritten(context: Context, task: Task): boolean {
 }
 
 /** Returns false if another attempt may succeed. */
-async function attempt(call: Call<unknown>, name: string): Promise<boolean> {
+async function attempt(call: Call<unknown>, before: Task): Promise<boolean> {
   const store = tasksOf(call);
-  const before = store.get(name)!;
+  const { name } = before;
+  const deliver = (limited: Call<unknown>): Promise<void> =>
+    inQueueOf(limited, before, (inQueue) => send(inQueue, name));
   try {
-    await send(call, name);
+    await (call.deliveryLimit?.run(call, deliver) ?? deliver(call));
     const task = store.get(name);
     if (task && lastTicket(task).ticket !== null) {
       call.progress.line(`delivered ${describeTask(task)}`);
@@ -207,7 +210,24 @@ export function adviceOnUnsent(context: Context, task: Task): Advice {
     const condition = fault?.kind === "rejected" ? " once the rejected content is gone" : "";
     return advise(`HEAD has a newer version of it. To queue that${condition}`, nextSubmit());
   }
-  if (fault?.kind !== "rejected") return advise("To try again", retryCommand(task));
+  if (fault?.kind !== "rejected") {
+    const edited = editedFilesOf(context.repository(), task);
+    if (edited.length === 0) return advise("To try again", retryCommand(task));
+    const correct = spell(
+      "submit",
+      { replace: task.name, message: task.title, background: true },
+      task.isDefault ? undefined : { branch: task.branch },
+    );
+    const hint = [
+      `${fact}: ${cause}`,
+      `It was not sent again, because you have since edited ${listPaths(edited)}.`,
+      `If your edits correct it, finish them and run ${correct}`,
+      `If they are other work, send it without them: ${retryCommand(task)}`,
+      `To give it up, run ${giveUp}`,
+    ].join("\n");
+    // Only the agent knows which of these is right, so a script gets no command to obey.
+    return { hint, command: null };
+  }
   const rule =
     "What the origin rejected must leave the task's history, so a further commit does not help.";
   const isHead = context.repository().head().oid === task.head;

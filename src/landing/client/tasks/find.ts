@@ -85,8 +85,9 @@ export function callOn<Document>(context: Call<Document>, queue: QueueAddress): 
   const clone = Object.assign(() => context.repository(), { problem: () => null, close() {} });
   const inner = createContext(settings, clone, context.signal, context.progress);
   context.defer(inner.close);
-  const { given, report, aside, updateTasks } = context;
-  return Object.assign(inner, { given, report, aside, updateTasks, namesBranch: true });
+  const { given, report, aside, updateTasks, deliveryLimit } = context;
+  const shared = { given, report, aside, updateTasks, deliveryLimit };
+  return Object.assign(inner, shared, { namesBranch: true });
 }
 
 /** Runs `work` so that its hints name the call's queue. The default branch is named only in a clone that uses others too. */

@@ -11,6 +11,7 @@ import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
 import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
 import type { FlushDocument } from "../../schemas.ts";
 import { type Context, toAgentqError } from "../../call/context.ts";
+import type { DeliveryLimit } from "../../call/delivery-limit.ts";
 import { cloneHere, type LandingSession, placeOfQueue, warnOfDamaged } from "../../call/session.ts";
 import { warnOfElsewhere, warnOfUnfinished } from "./warnings.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -35,11 +36,12 @@ export async function deliverOutbox(
   context: Context,
   session: LandingSession,
   submissions: Outbox,
-  { except, budget, listed, heedsFaults }: {
+  { except, budget, limit = context.deliveryLimit, listed, heedsFaults }: {
     /** Leaves out what the origin has rejected, or has asked to be sent later. */
     readonly heedsFaults?: boolean;
     readonly except?: Oid;
     readonly budget?: WaitBudget;
+    readonly limit?: DeliveryLimit | undefined;
     readonly listed?: readonly SubmissionRecord[];
   } = {},
 ): Promise<Delivery> {
@@ -58,8 +60,8 @@ export async function deliverOutbox(
   if (due.length === 0) return { snapshot: session.snapshot, failed: [], obstacle: null };
   const at = due.findIndex(isCallers);
   const behind = at < 0 ? [] : due.splice(at).filter((one) => !isCallers(one));
-  const order = await orderOf(context, submissions, budget);
-  const failed = await deliverEach(context, session, submissions, order, due);
+  const order = await orderOf(context, submissions, budget ?? (limit && { left: limit.msLeft() }));
+  const failed = await deliverEach(context, session, submissions, order, due, limit);
   return {
     // Read the queue again if anything was delivered, whether by this process or by another.
     snapshot: failed.length < due.length
@@ -94,16 +96,18 @@ async function deliverEach(
   submissions: Outbox,
   order: Order,
   records: readonly SubmissionRecord[],
+  limit?: DeliveryLimit,
 ): Promise<FlushDocument["kept"]> {
   const { deliverOne, NOT_ADMITTED } = await import("./saved-record.ts");
   const failed: FlushDocument["kept"] = [];
   const delivered = new Set<string>();
   const here = cloneHere(context);
   for (const record of records) {
+    const deliver = (call: Context) => deliverOne(call, session, submissions, record);
     try {
       const one = await order.inTurn(
         record,
-        () => deliverOne(context, session, submissions, record),
+        () => limit ? limit.run(context, deliver) : deliver(context),
         isFromHere(record, here),
       );
       // Two records that turned out to be one submission are delivered once.

@@ -18,15 +18,9 @@ import type { Admission } from "../admit/types.ts";
 import type { Pipeline, Prepared } from "../types.ts";
 import { ORIGIN_ERRORS } from "../../../errors/origin.ts";
 import { placeAsSet } from "./offline.ts";
+import { isRedeliverable } from "./redeliverable.ts";
 import { spell } from "../../../advice/spell.ts";
-import {
-  faultFrom,
-  faultOf,
-  isRedeliverable,
-  isTransient,
-  noteFault,
-  stopRedelivery,
-} from "../../tasks/faults.ts";
+import { faultFrom, faultOf, isTransient, noteFault, stopRedelivery } from "../../tasks/faults.ts";
 import { describeTask, wordsFor } from "../../tasks/naming.ts";
 
 /** A submit starts again after it has moved its commit. Only the last attempt is the task. */
