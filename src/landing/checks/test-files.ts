@@ -12,9 +12,5 @@ export const hasTestName = (path: string): boolean => SOURCE.test(path) && TEST_
 export const isTestFile = (path: string): boolean =>
   hasTestName(path) || SOURCE.test(path) && TEST_FOLDER.test(path);
 
-const SEPARATE_SUITE =
-  /(^|[/._-])(e2e|integration|acceptance|live|manual|smoke|load|stress|perf|bench(marks?)?|scripts|examples|fixtures)[/._-]/i;
-
-/** Leaves out the suites that projects tend to keep out of their usual test command. Some runners run any file that is named. */
-export const isOrdinaryTest = (path: string): boolean =>
-  hasTestName(path) && !SEPARATE_SUITE.test(path);
+/** @deprecated A name does not say whether a check runs the file. Use `hasTestName`. */
+export const isOrdinaryTest = (path: string): boolean => hasTestName(path);

@@ -25,8 +25,9 @@ import { assertIntact } from "../storage/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
+import { reportsPass, takesFailedFiles } from "./failed-files.ts";
 import { leaveCheckout } from "./handover.ts";
-import { environmentOf, type Job, namesOfFailure, testsInCheckout } from "./job.ts";
+import { environmentOf, type Job, namesOfFailure, namesOfPass, testsInCheckout } from "./job.ts";
 import { caveatsFor } from "./labels.ts";
 import { openLog } from "./logs.ts";
 import { saveNewChecks } from "./new-checks.ts";
@@ -48,7 +49,8 @@ export interface ExecuteOptions {
   readonly onOutput?: ((chunk: Uint8Array) => void) | undefined;
   /** Default: warnings go to the log. */
   readonly onWarning?: ((text: string) => void) | undefined;
-  readonly onPass?: ((check: Check) => void) | undefined;
+  /** `files` are the test files that the check has reported. */
+  readonly onPass?: ((check: Check, files?: readonly string[]) => void) | undefined;
   readonly onProgress?: ((starts: CheckStarts) => void) | undefined;
 }
 
@@ -62,6 +64,9 @@ const KILLED = 137;
 
 /** How often a failure is repeated because the machine was suspended. A bad ticket must fail in the end. */
 const MAX_SUSPENSIONS = 3;
+
+/** Files that are reported after this many lines get no early probes. */
+const MAX_PASS_LINES = 50_000;
 
 const REUSED = `agentq: reused the pass of ${commandName("try")} on the same tree and base`;
 
@@ -86,10 +91,15 @@ export async function execute(
   const steps = new Map<Step, StepResult>();
   /** The current step has mentioned a full disk. A test runner may print much more after it. */
   let hasComplained = false;
+  /** The lines in which the current step has reported a test file. Null if no probe needs them. */
+  let passLines: Set<string> | null = null;
   const blocks = splitBlocks(hide, job.secrets, (block, isRedacted) => {
     log?.write(block);
     if (firstFailure === null) excerpt.add(block);
     recorder?.add(block);
+    if (passLines !== null && passLines.size < MAX_PASS_LINES) {
+      for (const line of block.split(/\r?\n/).filter(reportsPass)) passLines.add(line);
+    }
     hasComplained ||= mentionsFullDisk(block);
     options.onOutput?.(new TextEncoder().encode(isRedacted ? block : hide(block)));
   });
@@ -159,6 +169,7 @@ export async function execute(
     if (!step.isSetup) checkStarts = { [step.id]: Date.now(), ...checkStarts };
     options.onProgress?.(checkStarts);
     hasComplained = false;
+    passLines = !job.tests && takesFailedFiles(step.command) ? new Set() : null;
     recorder = job.keepsGoing || step.by === "proposed" ? recordStep(step, hide) : null;
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
     ms += result.ms;
@@ -168,8 +179,8 @@ export async function execute(
     return null;
   }
 
-  function notePass(check: Check): void {
-    if (!job.tests) options.onPass?.(check);
+  function notePass(check: Check, lines: Iterable<string> = []): void {
+    if (!job.tests) options.onPass?.(check, namesOfPass(job, check, [...lines]));
   }
 
   async function runSetup(check: Check): Promise<Failure | null> {
@@ -213,7 +224,7 @@ export async function execute(
       if (keeps !== null) await reset(keeps);
       copyLocalFiles(job.path, job.localFiles);
       const failure = await runStep(check);
-      if (failure === null) notePass(check);
+      if (failure === null) notePass(check, passLines ?? []);
       else if (job.keepsGoing) assertNotInterrupted(failure);
       else return failure;
       firstFailure ??= failure;
@@ -297,7 +308,7 @@ export async function execute(
       if (failure === null) {
         if (reused) {
           log?.write(`${REUSED}\n`);
-          job.checks.forEach(notePass);
+          job.checks.forEach((check) => notePass(check));
         }
         const report = excerpt.report(reused ? [REUSED] : []);
         return { ...verdict, failed: null, flaky: [...flaky], report, reused };

@@ -1,7 +1,8 @@
-/** Finds the test files of a commit in the lines of a failure, whichever runner printed them. */
+/** Finds the test files of a commit in the output of a check, whichever runner printed them. */
 import { posix } from "node:path";
 import { hasTestName, isTestFile } from "../checks/test-files.ts";
-import { failureNames, testFileOf } from "./failure-names.ts";
+import { failedTests, testFileOf } from "./failure-names.ts";
+import { failedFilesIn, passedFilesIn, tracedFiles } from "./reported-files.ts";
 
 export interface FailedCheckout {
   /** The absolute path of the checkout. */
@@ -15,38 +16,37 @@ export interface FailedCheckout {
 
 /** A check that only asks whether the variable is empty, and has no `else`, skips itself in a probe, which then says nothing about its failure. */
 export const takesFailedFiles = (command: string): boolean =>
-  /\bAGENTQ_FAILED\b.*\belse\b/s.test(command) ||
+  /\bAGENTQ_FAILED\b.*\belse\b/s.test(command) || passesFailedFiles(command);
+
+/** Whether the command does more with the variable than ask whether it is empty. */
+export const passesFailedFiles = (command: string): boolean =>
   /\bAGENTQ_FAILED\b/.test(command.replace(/ -[nz] "\$\{?AGENTQ_FAILED(:?-)?\}?"/g, ""));
 
-const VERDICT = /\b(?:(?:SUB)?FAIL(?:ED)?|ERROR|not ok)\b|[✗✘✖✕×] /;
-/** A word, and the line number that follows a file in a stack trace. */
-const WORD = /([^\s:"'`(),]+)(:\d|", line \d)?/g;
-
-/**
- * The files as the check's runner would take them. Lines near a failure also list files that passed, so a file counts
- * only beside a word such as "FAIL" or, if there is none, with a line number.
- */
+/** The files as the check's runner would take them: those that it reports as failed or, without any, those of its stack traces. */
 export function failedFiles(lines: readonly string[], checkout: FailedCheckout): string[] {
-  const packages = failedGoPackages(lines, checkout);
+  const packages = goPackages(lines, /^FAIL\t(\S+)/, checkout);
   if (packages.length > 0) return packages;
   // A runner names files from its own folder, which may be any.
   const known = new Set(
     checkout.paths.filter((path) => isTestFile(path) && !path.endsWith(".go")).flatMap(endsOf),
   );
-  const mentions = [...new Set(lines)].flatMap((line) =>
-    [...withRelativePaths(line, checkout).matchAll(WORD)].flatMap(([, word, position]) => {
-      const file = testFileOf(word!);
-      return file !== undefined && known.has(file) ? [{ file, line, position }] : [];
-    })
-  );
-  const failed = mentions.filter(({ line }) =>
-    VERDICT.test(line) || failureNames([line]).length > 0
-  );
-  const traced = mentions.filter(({ position }) => position !== undefined);
-  const withoutHelpers = traced.filter(({ file }) => hasTestName(file));
-  const best = [failed, withoutHelpers].find(({ length }) => length > 0) ?? traced;
-  return [...new Set(best.map(({ file }) => file))];
+  const relative = lines.map((line) => withRelativePaths(line, checkout));
+  const named = failedTests(relative).flatMap((name) => testFileOf(name) ?? []);
+  const failed = [...relative.flatMap(failedFilesIn), ...named].filter((file) => known.has(file));
+  const traced = tracedFiles(relative, known);
+  const best = [failed, traced.filter(hasTestName)].find(({ length }) => length > 0) ?? traced;
+  return [...new Set(best)];
 }
+
+const GO_PASS = /^ok +\t(\S+)/;
+
+export const reportsPass = (line: string): boolean =>
+  GO_PASS.test(line) || passedFilesIn(line).length > 0;
+
+/** The files that these lines report as passed, as the check's runner would take them. */
+export const passedFiles = (lines: readonly string[], checkout: FailedCheckout): string[] => [
+  ...new Set([...goPackages(lines, GO_PASS, checkout), ...lines.flatMap(passedFilesIn)]),
+];
 
 const endsOf = (path: string): string[] =>
   path.split("/").map((_, index, parts) => parts.slice(index).join("/"));
@@ -71,13 +71,17 @@ export function nameForRunner(path: string, command: string): string | undefined
 }
 
 /** Go cannot run one file of a package. Each package is named from the folder of its module, as in `./store/`. */
-function failedGoPackages(lines: readonly string[], { paths, read }: FailedCheckout): string[] {
-  const failed = new Set(lines.flatMap((line) => /^FAIL\t(\S+)/.exec(line)?.[1] ?? []));
-  if (failed.size === 0) return [];
+function goPackages(
+  lines: readonly string[],
+  verdict: RegExp,
+  { paths, read }: FailedCheckout,
+): string[] {
+  const names = new Set(lines.flatMap((line) => verdict.exec(line)?.[1] ?? []));
+  if (names.size === 0) return [];
   const innermostFirst = paths.filter((path) => posix.basename(path) === "go.mod")
     .flatMap((path) => /^module\s+"?([^\s"]+)/m.exec(read(path))?.[1] ?? [])
     .sort((a, b) => b.length - a.length);
-  return [...failed].flatMap((name) => {
+  return [...names].flatMap((name) => {
     const module = innermostFirst.find((one) => `${name}/`.startsWith(`${one}/`));
     return module === undefined ? [] : testFileOf(`.${name.slice(module.length)}/`) ?? [];
   });

@@ -7,7 +7,13 @@ import type { LocalFile } from "../checks/local-files.ts";
 import type { HistoryDownload } from "../storage/full-history.ts";
 import type { RepositoryStamp } from "../storage/own-damage.ts";
 import { trackedIn } from "./checkout-state.ts";
-import { failedFiles, isTracked, takesFailedFiles } from "./failed-files.ts";
+import {
+  type FailedCheckout,
+  failedFiles,
+  isTracked,
+  passedFiles,
+  takesFailedFiles,
+} from "./failed-files.ts";
 import { failedTests, failureDigest, testFileOf } from "./failure-names.ts";
 import type { Step } from "./step.ts";
 import type { Check, RunVerdict } from "./types.ts";
@@ -56,23 +62,32 @@ export function testsInCheckout(job: Job): string[] {
   return job.tests.filter((name) => testFileOf(name) === name && isTracked(name, paths));
 }
 
+function checkoutOf(job: Job, command: string): FailedCheckout {
+  function read(path: string): string {
+    const file = join(job.path, path);
+    return fs.lstatSync(file).isFile() ? fs.readFileSync(file, "utf8") : "";
+  }
+  const paths = trackedIn(job).map(({ path }) => path);
+  return { top: fs.realpathSync(job.path), command, paths, read };
+}
+
+/** The test files that a check has reported in these lines. */
+export function namesOfPass(job: Job, { command }: Step, lines: readonly string[]): string[] {
+  let files: string[] = [];
+  if (lines.length > 0) quietly(() => files = passedFiles(lines, checkoutOf(job, command)));
+  return files;
+}
+
 /** What a verdict keeps of the lines of a failure. The digest is evidence, so the files that are only guessed stay out of it. */
 export function namesOfFailure(
   job: Job,
   { command }: Step,
   lines: readonly string[],
 ): Pick<RunVerdict, "failureDigest" | "failedTests"> {
-  function read(path: string): string {
-    const file = join(job.path, path);
-    return fs.lstatSync(file).isFile() ? fs.readFileSync(file, "utf8") : "";
-  }
   let files: string[] = [];
+  // The check may have damaged its checkout.
   if (takesFailedFiles(command)) {
-    // The check may have damaged its checkout.
-    quietly(() => {
-      const paths = trackedIn(job).map(({ path }) => path);
-      files = failedFiles(lines, { top: fs.realpathSync(job.path), command, paths, read });
-    });
+    quietly(() => files = failedFiles(lines, checkoutOf(job, command)));
   }
   const digest = failureDigest(lines);
   if (digest === undefined && files.length === 0) return {};

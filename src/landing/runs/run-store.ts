@@ -107,6 +107,8 @@ export interface RunStore {
   remove(id: string): () => boolean;
   logOf(id: string): string;
   hasPassed(machine: string, check: string): boolean;
+  /** See `Runner.reportedFiles`. */
+  reportedFiles(machine: string, check: string): string[];
 }
 
 export { queueKey };
@@ -219,6 +221,8 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     takeSlot,
     logOf: (id) => logPath(state, id),
     hasPassed: (machine, check) => fs.existsSync(passedPrefix(machine) + check),
+    reportedFiles: (machine, check) =>
+      readJson(passedPrefix(machine) + check, z.array(z.string())) ?? [],
     list() {
       const runs = ids().map(read).filter((run) => run !== null);
       finished = new Map(runs.filter(({ outcome }) => outcome).map((run) => [run.id, run]));

@@ -26,7 +26,7 @@ export interface RunFiles {
   readonly keyLock: string;
   readonly slotLock: string;
   readonly lives: string;
-  /** A check's id is appended to this path to note that it passed. */
+  /** A check's id is appended to this path to note that it passed, and which test files it reported. */
   readonly passed: string;
 }
 
@@ -65,9 +65,9 @@ export async function supervise(
       signal: AbortSignal.any([options.signal, forgotten.signal]),
       log: files.log,
       onProgress: (starts) => files.progress && replaceFile(files.progress, JSON.stringify(starts)),
-      onPass(check) {
-        quietly(() => fs.writeFileSync(files.passed + check.id, ""));
-        options.onPass?.(check);
+      onPass(check, reported = []) {
+        quietly(() => fs.writeFileSync(files.passed + check.id, JSON.stringify(reported)));
+        options.onPass?.(check, reported);
       },
     });
     leftovers?.end(outcome);

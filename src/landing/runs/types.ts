@@ -186,6 +186,8 @@ export interface Runner {
   forget(id: string): Promise<void>;
   /** True if a check with this id has ever passed on `machine`, which shares this state directory. */
   hasPassed(check: string, machine?: string): boolean;
+  /** The test files that the check with this id reported when it last passed a whole run on this machine. */
+  reportedFiles?(check: string): readonly string[];
   /** True if the ticket was submitted from this machine's clone. */
   isSubmittedHere(ticket: TicketEntry): Promise<boolean>;
   /**

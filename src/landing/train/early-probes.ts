@@ -2,12 +2,13 @@
  * An early probe runs the test files that the waiting tickets bring together for the first time, before a whole run
  * is spent on them. If it names a failed file, probe-search.ts looks for the ticket. Any other outcome means nothing.
  */
-import { isOrdinaryTest } from "../checks/test-files.ts";
+import { hasTestName, isTestFile } from "../checks/test-files.ts";
 import { nameForRunner } from "../runs/failed-files.ts";
+import { takesNamesAsFilters } from "../runs/reported-files.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import { type Car, spanOf } from "./cars.ts";
 import type { Choice } from "./choice.ts";
-import { hasFailed } from "./facts.ts";
+import { type Fact, hasFailed } from "./facts.ts";
 import type { ProbeSource } from "./probe-search.ts";
 import {
   afterCar,
@@ -15,11 +16,12 @@ import {
   failedFiles,
   isOn,
   lengthOf,
+  probedCheck,
   probedChecksOf,
   probeOf,
   probeSpan,
 } from "./probes.ts";
-import { EARLY, isEarlyProbe, kindOf } from "./run-kind.ts";
+import { EARLY, isEarlyProbe, isProbe, kindOf } from "./run-kind.ts";
 import { type EarlyProbe, type Train, waitingCars } from "./train.ts";
 
 const MAX_FILES = 32;
@@ -34,7 +36,7 @@ const MAX_SHARE = 1 / 8;
 const MAX_LENGTH = 1.5;
 
 export interface EarlySource extends ProbeSource {
-  readonly workspace: Pick<Workspace, "changedFiles">;
+  readonly workspace: Pick<Workspace, "changedFiles" | "runner">;
   /** See `Recent`. */
   readonly probeMs: number | undefined;
   readonly now: number;
@@ -59,7 +61,7 @@ async function changeOf(
   const others = await workspace.changedFiles?.(ticket.message.candidate, merge.commit, signal);
   known.set(merge, {
     tests: own.filter(({ how }) => how !== "removed").map(({ path }) => path).filter(
-      isOrdinaryTest,
+      isTestFile,
     ),
     isAsSubmitted: others?.length === 0,
   });
@@ -90,9 +92,15 @@ export async function earlyProbeOf(
   if (changed.every(({ isAsSubmitted }) => isAsSubmitted)) return undefined;
   // A second ticket may break the tests that have just failed, so those are worth a slower probe too.
   const paths = probeMs > passMs * MAX_SHARE ? [] : changed.flatMap(({ tests }) => tests);
+  const hasFailedCheck = (fact: Fact): boolean =>
+    (isProbe(fact) ? probedCheck(fact) : fact.verdict?.failed?.check) === check.id;
+  const reported = new Set(source.workspace.runner?.reportedFiles?.(check.id));
+  const isFiltered = takesNamesAsFilters(check.command);
   const files = [
-    ...[...facts, ...probes].filter(({ local }) => local).flatMap(failedFiles),
-    ...paths.flatMap((path) => nameForRunner(path, check.command) ?? []),
+    ...[...facts, ...probes].filter((fact) => fact.local && hasFailedCheck(fact))
+      .flatMap(failedFiles),
+    ...paths.flatMap((path) => nameForRunner(path, check.command) ?? [])
+      .filter((name) => reported.has(name) || isFiltered && hasTestName(name)),
   ];
   const tests = [...new Set(files)].slice(0, MAX_FILES).sort();
   if (tests.length === 0) return undefined;

@@ -7,7 +7,7 @@
  * a screening run of a check and a target that no car has.
  */
 import type { Oid } from "../../git/types.ts";
-import { takesFailedFiles } from "../runs/failed-files.ts";
+import { passesFailedFiles, takesFailedFiles } from "../runs/failed-files.ts";
 import { testFileOf } from "../runs/failure-names.ts";
 import type { Check, RunSubject } from "../runs/types.ts";
 import { type Car, checksBefore, type Span, spanOf } from "./cars.ts";
@@ -22,7 +22,7 @@ export const MAX_COST = 1 / 3;
 export interface Probe {
   readonly id: string;
   readonly check: Check;
-  /** The required checks up to that one. */
+  /** The required checks up to that one, without other suites. */
   readonly checks: readonly Check[];
   readonly tests: readonly string[];
 }
@@ -86,7 +86,10 @@ export function probeOf(
   tests: readonly string[],
   name: string = digest(tests),
 ): Probe {
-  const checks = [...checksBefore(check, cars.find((car) => car.checks.includes(check))!), check];
+  // Another suite would run the files too, although they are not its own.
+  const before = checksBefore(check, cars.find((car) => car.checks.includes(check))!)
+    .filter(({ command }) => !passesFailedFiles(command));
+  const checks = [...before, check];
   return { id: `${PROBE}${check.id}:${name}`, check, checks, tests };
 }
 

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
 import { isTestFile } from "../../../src/landing/checks/test-files.ts";
-import { failedFiles, isTracked } from "../../../src/landing/runs/failed-files.ts";
+import { failedFiles, isTracked, passedFiles } from "../../../src/landing/runs/failed-files.ts";
+import { takesNamesAsFilters } from "../../../src/landing/runs/reported-files.ts";
 import { project } from "./project.ts";
 import { openRunner } from "./setting.ts";
 
@@ -22,7 +23,13 @@ test("a failure yields the commit's test files that failed, and no others", () =
   for (const [log, expected, command = "test"] of [
     ["t/test_a.py::test_a FAILED [ 50%]\nt/test_b.py::test_b XFAIL\nSKIPPED [1] t/test_b.py:3: slow", "t/test_a.py"],
     ["t/test_b.py ... [ 50%]\nSUBFAILED(i=1) t/test_a.py::T::test_a - AssertionError", "t/test_a.py"],
-    ["FAIL unit tests web/t/a.test.js", "web/t/a.test.js"],
+    ["FAIL unit tests web/t/a.test.js\n  at f (web/t/a.test.js:1:2)", "web/t/a.test.js"],
+    ["FAILED t/test_a.py::test_a - FileNotFoundError: t/test_b.py", "t/test_a.py"],
+    ["ERROR could not read t/test_b.py\n✖ leaves out web/t/a.test.js", ""],
+    ["t/test_b.py:1:1: F401 unused\nt/test_b.py:3: error: no\n --> t/test_b.py:1:1", ""],
+    ["___ test_a ___\nt/test_a.py:3: \n_ _ _ _\nt/test_b.py:9: KeyError", "t/test_a.py"],
+    ['Traceback (most\nFile "t/test_a.py", line 3\n  f()\nFile "t/test_b.py", line 9', "t/test_a.py"],
+    ["at f (t/a.test.js:1:2)\nat g (src/a.js:1:2)\nat h (all.test.mjs:1:2)", "all.test.mjs"],
     ["web test:  FAIL  t/a.test.js > a", "t/a.test.js"],
     ['File "/project/t/test_a.py", line 3\nFile "/project/t/helper.py", line 9', "t/test_a.py"],
     ["at f (/project/web/t/a.test.js:1:2)", "t/a.test.js", "cd web && test"],
@@ -41,6 +48,44 @@ test("a failure yields the commit's test files that failed, and no others", () =
   assert.ok(!isTracked("./gone/", paths));
 });
 
+test("a pass reports the files that ran, and none that its output only mentions", () => {
+  // deno-fmt-ignore
+  for (const [log, expected] of [
+    ["t/test_a.py ..s.   [ 50%]\nt/test_b.py::test_b[x y] PASSED [100%]", "t/test_a.py t/test_b.py"],
+    ["PASS web/t/a.test.js (5.1 s)\nPASS unit all.test.mjs", "web/t/a.test.js all.test.mjs"],
+    [" ✓ t/a.test.js (2 tests) 3ms\n ✓ |web| all.test.mjs (1 test)", "t/a.test.js all.test.mjs"],
+    ["ok  \texample.com/totals/api/store\t0.1s", "./store/"],
+    ["t/test_a.py::test_header[t/test_b.py] PASSED", "t/test_a.py"],
+    ["✔ web/t/a.test.js (1ms)\nok 1 - all.test.mjs\nignoring t/test_b.py\nt/test_b.py:3: Warning", ""],
+  ]) {
+    const checkout = { top: "/project", command: "test", paths, read: (path) => MODULES[path] };
+    assert.equal(passedFiles(log.split("\n"), checkout).join(" "), expected, log);
+  }
+});
+
+test("only a plain call of Jest or Vitest takes names as filters", () => {
+  const filtering = ["npx jest --ci", "cd web && pnpm vitest run -c unit.ts", "tsc && CI=1 jest"];
+  const others = [
+    ...["pytest", "node --test", "npm test --", "jest unit", "jest --testPathPattern=unit"],
+    ...["pytest $AGENTQ_FAILED && jest", "jest && node --test", "node --test jest"],
+  ];
+  const isFiltering = (command: string) => takesNamesAsFilters(`${command} $AGENTQ_FAILED`);
+  assert.deepEqual([...filtering, ...others].filter(isFiltering), filtering);
+  assert.ok(!takesNamesAsFilters("jest ${AGENTQ_FAILED:-unit}"));
+});
+
+test("a machine knows the files of a check's last whole pass", async () => {
+  const { machine, base, candidate } = project();
+  const { runner, request, run } = await openRunner(machine);
+  const command = "for file in ${AGENTQ_FAILED:-t/test_*}; do echo PASS $file; done";
+  for (const file of ["t/test_a.py", "t/test_b.py"]) {
+    const wanted = await request(base, [candidate({ [file]: "", "db/test_c.py": "" })], command);
+    await run(wanted);
+    await run({ ...wanted, subject: { ...wanted.subject, tests: ["db/test_c.py"] } });
+    assert.deepEqual(runner.reportedFiles(wanted.checks[0].id), [file]);
+  }
+});
+
 test("test files are known by their names or folders", () => {
   const tests = ["a.spec.tsx", "a_test.go", "x/test_a.py", "ATest.java", "x/__tests__/a.js"];
   const others = ["latest.js", "contest/a.py", "tests/data.json", "specs/plan.md"];
@@ -51,7 +96,7 @@ test("a linter that skips probes gets none for an error in a test file", async (
   const { machine, base, candidate } = project();
   const commit = candidate({ "t/test_a.py": "text" });
   const { request, run } = await openRunner(machine);
-  const fail = "echo t/test_a.py:1:1: F401; echo Found 1 error.; false";
+  const fail = "echo t/test_a.py:1:1; echo Found 1 error.; false";
   async function namesOf(command) {
     const { outcome } = await run(await request(base, [commit], command));
     return [outcome.failedTests, outcome.failureDigest];

@@ -4,11 +4,12 @@ import { test } from "node:test";
 import { requestCancel } from "../../../src/landing/lease/operator.ts";
 import { nameForRunner } from "../../../src/landing/runs/failed-files.ts";
 import { awaitsStack } from "../../../src/landing/train/following.ts";
+import { probeOf } from "../../../src/landing/train/probes.ts";
 import { recentAfter } from "../../../src/landing/train/recent.ts";
 import { suspicionOf } from "../../../src/landing/train/unconfirmed.ts";
 import { BRANCH, createFleet } from "./fleet.ts";
 
-const COMMAND = "test $AGENTQ_FAILED";
+const COMMAND = "jest $AGENTQ_FAILED";
 const SETTINGS = {
   ...{
     requires: "0.12",
@@ -26,11 +27,12 @@ const collides = (files) => files.includes("rename") && files.includes(CALLER);
 
 /** Returns a function that lands files on one machine, on which the tip has passed. */
 async function scene(
-  { runMs = 32_000, probeMs = 1000, fails = collides, probeFails = fails } = {},
+  { runMs = 32_000, probeMs = 1000, fails = collides, probeFails = fails, ...more } = {},
 ) {
   const fleet = createFleet(1, SETTINGS, ["base"], 120_000);
   const machine = fleet.machine("m", {
     ...{ runMs, command: COMMAND, fails, probeFails, names: () => [CALLER] },
+    ...more,
     lasts: (_, { tests }) => tests ? probeMs : runMs,
     onStart: (run, _, { checks }) => fleet.started.push({ ...run, checks }),
   });
@@ -100,8 +102,25 @@ test("no probe precedes a tree as submitted, an urgent ticket, unchanged tests o
   const land = await scene();
   assert.deepEqual((await land(["a.test.js"])).runs, ["1-1"]);
   assert.deepEqual((await land(["b.test.js"], { parent: land.base, urgent: true })).runs, ["2-2"]);
-  assert.deepEqual((await land(["c", "e2e/test_d.py"])).runs, ["3-4"]);
+  assert.deepEqual((await land(["c", "d"])).runs, ["3-4"]);
   assert.deepEqual((await (await scene({ runMs: 10_000 }))(["a.test.js", "b"])).runs, ["1-2"]);
+});
+
+test("a runner that runs any named file gets only those that a whole run has reported", async () => {
+  const files = ["tests/test_a.py", "tests/db/test_reset.py", "e2e/test_b.py"];
+  for (const reported of [undefined, ["e2e/test_b.py", "tests/test_a.py"]]) {
+    const land = await scene({ command: "pytest $AGENTQ_FAILED", reported });
+    assert.deepEqual((await land(files)).tests, reported);
+  }
+});
+
+test("a probe gives its files to no other suite", () => {
+  const commands = ["make", "pytest $AGENTQ_FAILED", "with-db pytest ${AGENTQ_FAILED:-db/}"];
+  const checks = commands.map((command) => ({ id: command, command, by: "branch" }));
+  assert.deepEqual(probeOf(checks[2], [{ checks }], ["db/test_a.py"]).checks, [
+    checks[0],
+    checks[2],
+  ]);
 });
 
 test("an early probe that hangs ends after one and a half checks", async () => {

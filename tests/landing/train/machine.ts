@@ -54,6 +54,7 @@ export const ownCheck = (ticket) => ticket.message.verify_cmd;
  * @param options.names receives the same, and returns the tests that a failed run names
  * @param options.lasts receives the same, and may return how long this run takes
  * @param options.command the command of the required check, and `options.probeFails` is like `fails` for its probes
+ * @param options.reported the test files that a pass reports
  * @param options.onRun receives every finished run
  */
 export function createMachine(name, world, objects, settings, options = {}) {
@@ -149,6 +150,7 @@ export function createMachine(name, world, objects, settings, options = {}) {
         config.checks[0]?.paths ? checkedFiles(objects.files(commit)).join() : null,
       list: () => runs.map((run) => ({ ...run })),
       hasPassed: (check) => passed.has(check),
+      reportedFiles: (check) => passed.has(check) && options.reported || [],
       isSubmittedHere: async (ticket) => ticket.message.submitter === name,
       forget: async (id) => drop(runs.find((run) => run.id === id)),
       leave: async () =>
