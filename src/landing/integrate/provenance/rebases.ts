@@ -16,7 +16,7 @@ import { newCommits } from "./landed.ts";
 import { sourceOf } from "./originals.ts";
 import { otherWorktreeReflogs, recentBranchReflogs, type Reflog } from "./other-reflogs.ts";
 import { cloneHistory, MAX_ENTRIES, type Rewrite } from "./reflog.ts";
-import { bringsIn, firstParents, squashedInto, topicsIn } from "./squash-merges.ts";
+import { bringsIn, chainTo, squashedInto, topicsIn } from "./squash-merges.ts";
 
 /** The arguments of a pull may have a colon, as in a URL, but no colon before a space. */
 const STEP = /^(?:rebase|pull)(?:(?!: ).)*? \((\w+)\): (?:returning to (refs\/heads\/\S+))?/;
@@ -111,8 +111,8 @@ function inferredRebases(
     const { old: start, new: result } = finish;
     const onto = BRANCH_FINISH.exec(finish.message)?.[1];
     if (onto === undefined || start === null || known.has(result)) return [];
-    const commits = firstParents(objects, result);
-    const made = commits.slice(0, Math.max(commits.indexOf(onto), 0)).reverse();
+    if (result === onto) return [];
+    const made = chainTo(objects, result, (oid) => oid === onto).slice(0, -1).reverse();
     const entries = made.map((oid) => ({ ...finish, old: null, new: oid }));
     return [{ start, onto, result, entries, isInferred: true }];
   });

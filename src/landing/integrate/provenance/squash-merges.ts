@@ -8,7 +8,7 @@ import type { Oid } from "../../../git/types.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
-import { changedPaths, hasCommit, parentsOf, summaryOf, treeBefore } from "./commits.ts";
+import { changedPaths, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import { newCommits } from "./landed.ts";
 import { newest, type Reflog } from "./other-reflogs.ts";
 
@@ -18,21 +18,24 @@ const MAX_COMMITS = 100;
 /** The tip of a branch or a worktree that builds on a rebase. */
 export interface Topic {
   readonly head: Oid;
-  /** The commits below it that a rebase had as its destination, nearest first. */
-  readonly bases: readonly Oid[];
+  /** The commits onto which the clone has rebased. */
+  readonly destinations: ReadonlySet<Oid>;
   /** The files that it changes since the nearest of those. */
   readonly paths: ReadonlySet<string>;
 }
 
-/** `head` and its first parents, as far as the clone has them, up to a limit. */
-export function firstParents(objects: CommitReader, head: Oid): Oid[] {
-  const commits: Oid[] = [];
-  let next: Oid | undefined = head;
-  while (next !== undefined && commits.length < MAX_COMMITS && hasCommit(objects, next)) {
-    commits.push(next);
-    next = parentsOf(objects, next)[0];
-  }
-  return commits;
+/** The first parents from `head` down to one that `isBase` accepts, with both ends. Empty if there is none nearby. */
+export function chainTo(objects: CommitReader, head: Oid, isBase: (oid: Oid) => boolean): Oid[] {
+  return unlessMissing([], () => {
+    const chain = [head];
+    while (chain.length <= MAX_COMMITS) {
+      const [parent] = parentsOf(objects, chain.at(-1)!);
+      if (parent === undefined) break;
+      chain.push(parent);
+      if (isBase(parent)) return chain;
+    }
+    return [];
+  });
 }
 
 /**
@@ -51,10 +54,10 @@ export function topicsIn(
   const treeOf = (oid: Oid): Oid => summaryOf(objects, oid).tree;
   return newest(objects, heads, MAX_TOPICS).flatMap((head) =>
     unlessMissing([], () => {
-      const bases = firstParents(objects, head).slice(1).filter((oid) => destinations.has(oid));
-      if (bases.length === 0) return [];
-      const changes = treePaths(objects).differences(treeOf(bases[0]!), treeOf(head));
-      return [{ head, bases, paths: new Set(changes.map(({ path }) => path)) }];
+      const base = chainTo(objects, head, (oid) => destinations.has(oid)).at(-1);
+      if (base === undefined) return [];
+      const changes = treePaths(objects).differences(treeOf(base), treeOf(head));
+      return [{ head, destinations, paths: new Set(changes.map(({ path }) => path)) }];
     })
   );
 }
@@ -68,11 +71,13 @@ export function squashedInto(
 ): Oid[] {
   if (topics.length === 0 || parentsOf(objects, commit).length !== 1) return [];
   const changed = unlessMissing([], () => changedPaths(objects, commit));
-  return topics.flatMap(({ head, bases, paths }) =>
+  return topics.flatMap(({ head, destinations, paths }) =>
     unlessMissing([], () => {
       if (!changed.some((path) => paths.has(path))) return [];
       // The commit from before the rebase may have the same files, but it is no copy.
-      if (!bases.some((base) => isAncestor(objects, base, commit))) return [];
+      const isShared = (oid: Oid): boolean =>
+        destinations.has(oid) && isAncestor(objects, oid, commit);
+      if (chainTo(objects, head, isShared).length === 0) return [];
       const [fork] = mergeBases(objects, commit, head);
       if (fork === undefined || !bringsIn(objects, commit, fork, head)) return [];
       const hasLanded = newCommits(objects, fork, tip).some((landed) =>
