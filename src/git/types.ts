@@ -133,6 +133,8 @@ export interface PushOptions {
    * dry run, so each new value must equal its old one, and one old value must be wrong to fail the transaction.
    */
   dryRun?: boolean;
+  /** Each new commit is much like the old value of its ref, so it is sent as a delta if the server allows that. */
+  resemblesOld?: boolean;
   /** After a rate limit, the push is not sent again over HTTP. Its caller decides whether it is still needed. */
   isDeferrable?: boolean | undefined;
   signal?: AbortSignal;

@@ -7,7 +7,7 @@ import { isAgentqError } from "../../../errors.ts";
 import { abortReason, throwIfAborted } from "../../../platform/clock.ts";
 import { parseCommitLinks } from "../../objects/commit.ts";
 import { withoutCopied } from "../../history/copied-objects.ts";
-import { enumerate } from "../../history/enumerate.ts";
+import { enumerate, type Enumerated } from "../../history/enumerate.ts";
 import { withoutMoved } from "../../history/moved-objects.ts";
 import { peel } from "../../objects/tag.ts";
 import type { Tips } from "./reading.ts";
@@ -121,7 +121,8 @@ export async function pushOver(
     // The push can win only if the server has the old values, so we need not be able to read them.
     const boundary = [...haves, ...olds, ...common, ...shallow];
     const added = [...enumerate(objects, wants, boundary)];
-    const list = withoutMoved(objects, withoutCopied(objects, added, options.remoteHas ?? []));
+    const lacked = withoutMoved(objects, withoutCopied(objects, added, options.remoteHas ?? []));
+    const list = options.resemblesOld ? basedOnOld(lacked, updates) : lacked;
     if (options.partial) refuseUnsendable(list, objects);
     const body = bounded(function* () {
       for (const oid of shallow) yield pktLine(`shallow ${oid}\n`);
@@ -189,6 +190,14 @@ export async function pushOver(
   }
   assertNoneSkipped(report, wire.name);
   return await refusedOrLost(wire, updates, report, signal);
+}
+
+/** Names the old value of each ref as the delta base of its new value. */
+function basedOnOld(list: readonly Enumerated[], updates: readonly RefUpdate[]): Enumerated[] {
+  return list.map((item) => {
+    const base = updates.find((update) => update.new === item.oid)?.old;
+    return base ? { ...item, base } : item;
+  });
 }
 
 /** Reads the rest of the response while output keeps coming. Returns false on a timeout. */

@@ -22,6 +22,7 @@ import { fromPointer, toPointer, toQueues, toStored } from "./convert.ts";
 import { checkMessageCount, checkPayloadSize, checkQueueCount, MAX_REASON } from "./limits.ts";
 import { decodePayload, encodePayload, guardMessages, PAYLOAD } from "./payloads.ts";
 import { purgeHistory } from "./purge.ts";
+import { openTipCache } from "./tip-cache.ts";
 
 export interface OriginBackendOptions {
   /** Default: `refs/weave`. */
@@ -29,6 +30,8 @@ export interface OriginBackendOptions {
   /** Values to keep out of the origin, besides the well-known formats of tokens. */
   readonly secrets?: Iterable<string>;
   readonly signal?: AbortSignal | undefined;
+  /** Where the newest snapshot is kept for other processes. Default: nowhere. */
+  readonly stateDirectory?: string | undefined;
   /** For tests. */
   readonly clock?: Clock;
 }
@@ -44,7 +47,10 @@ export function originBackend(origin: Origin, options: OriginBackendOptions = {}
   const { namespace = "refs/weave", secrets = [], signal, clock = systemClock } = options;
   // No branch is called HEAD, so no landing queue has this name.
   const ref = checkRefName(`${namespace.replace(/\/+$/, "")}/HEAD/jobs`);
-  const transact = openChain(origin, ref, clock);
+  const cache = options.stateDirectory === undefined || origin.kind === "file"
+    ? undefined
+    : openTipCache(options.stateDirectory, origin.url, ref);
+  const transact = openChain(origin, ref, clock, cache);
   const redact = redactorFor(secrets);
   const now: LeaseClock = () => ({ boot: 0, bootId: null, wall: clock.wall() });
 

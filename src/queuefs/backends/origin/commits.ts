@@ -16,11 +16,18 @@ export interface CommitWriter extends ObjectReader {
   dropHistory(): void;
 }
 
-export function createCommitWriter(format: ObjectFormat, parent: Oid | null): CommitWriter {
+/** @param parentCommit the content of `parent`, which can then be the base of a delta */
+export function createCommitWriter(
+  format: ObjectFormat,
+  parent: Oid | null,
+  parentCommit?: Uint8Array,
+): CommitWriter {
   const objects = new Map<Oid, RawObject>([[format.emptyTree, {
     type: "tree",
     data: Buffer.alloc(0),
   }]]);
+  const base = parent;
+  if (base && parentCommit) objects.set(base, { type: "commit", data: parentCommit });
   const author = `agentq <agentq@localhost> ${Math.floor(Date.now() / 1000)} +0000`;
   const read = (oid: Oid): RawObject => {
     const object = objects.get(oid);
@@ -36,6 +43,8 @@ export function createCommitWriter(format: ObjectFormat, parent: Oid | null): Co
     stat: (oid) => ({ type: read(oid).type, size: read(oid).data.length }),
     dropHistory() {
       parent = null;
+      // The server would store a new copy of a delta's base, which would protect the old history from `git gc`.
+      if (base) objects.delete(base);
     },
     add(document) {
       const data = serializeCommit({
@@ -59,11 +68,21 @@ export async function readDocuments<T>(
   schema: z.ZodMiniType<T>,
   signal?: AbortSignal,
 ): Promise<T[]> {
+  const commits = await readCommits(origin, oids, signal);
+  return commits.map((commit, index) => parseDocument(commit, oids[index]!, schema));
+}
+
+/** Reads these commits in one request. @throws `backend-busy` */
+export async function readCommits(
+  origin: Origin,
+  oids: readonly Oid[],
+  signal?: AbortSignal,
+): Promise<Uint8Array[]> {
   if (oids.length === 0) return [];
   const commits = await origin.readCommits(oids, signal);
   return oids.map((oid) => {
     const commit = commits.get(oid);
-    if (commit) return parseDocument(commit, oid, schema);
+    if (commit) return commit;
     throw new AgentqError(
       "backend-busy",
       `${origin.url} did not send the job queues' commit ${oid}`,
@@ -74,7 +93,8 @@ export async function readDocuments<T>(
   });
 }
 
-function parseDocument<T>(commit: Uint8Array, oid: Oid, schema: z.ZodMiniType<T>): T {
+/** @throws `backend-corrupt`, `backend-unsupported` */
+export function parseDocument<T>(commit: Uint8Array, oid: Oid, schema: z.ZodMiniType<T>): T {
   let document: unknown;
   try {
     document = JSON.parse(commitMessage(parseCommit(commit, oid)));

@@ -25,7 +25,12 @@ export async function openOriginBackend(
     });
   });
   const secrets = secretsIn(env, [...config.entries(), { key: "agentq.remote", value: remote }]);
-  return originBackend(origin, { namespace, secrets, signal });
+  return originBackend(origin, {
+    namespace,
+    secrets,
+    signal,
+    stateDirectory: options.stateDirectory,
+  });
 }
 
 function surroundingClone(): Repository | null {
