@@ -60,7 +60,8 @@ export function createLineCounter(): (chunk: Uint8Array) => number {
   };
 }
 
-function encodingOf([first, second]: Uint8Array): string {
+/** The encoding that the first two bytes of a file suggest. */
+export function encodingOf([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe || first && second === 0) return "utf-16le";
   if (first === 0xfe && second === 0xff || first === 0 && second) return "utf-16be";
   return "utf-8";

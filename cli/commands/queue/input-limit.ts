@@ -8,6 +8,7 @@ import type { BackendKind } from "../../../src/queuefs/contract.ts";
 import { MAX_BINARY_BYTES, MAX_ENVELOPE_BYTES } from "../../../src/queuefs/payload.ts";
 import { createLineCounter } from "../../../src/platform/text.ts";
 import { DEFAULT_LIMITS } from "../../../src/store/platform.ts";
+import { eachLine } from "./line-limit.ts";
 
 /** Receives each chunk of the input in order. @throws `limit-exceeded` */
 export type InputCheck = (chunk: Uint8Array) => void;
@@ -18,23 +19,31 @@ const MAX_FILE_BYTES = 16 * MIB;
 
 /** Refuses only input that the backend would refuse too. With `lines`, each line is one message. */
 export function inputCheck(kind: BackendKind, lines: boolean): InputCheck {
-  if (kind === "origin") return originCheck(lines);
-  const isFile = kind === "store" || kind === "v1";
-  if (!isFile) return lines ? () => {} : envelopeCheck();
-  // Input can shrink on its way: v1 removes the white space of JSON, and lines may be UTF-16.
-  const most = MAX_FILE_BYTES * (kind === "v1" ? 4 : lines ? 2 : 1);
+  if (!lines) return messageCheck(kind);
+  const checkSizes = eachLine(() => messageCheck(kind));
+  if (kind !== "origin" && kind !== "store") return checkSizes;
   const countLines = createLineCounter();
+  return (chunk) => {
+    checkLineCount(kind, countLines(chunk));
+    checkSizes(chunk);
+  };
+}
+
+function messageCheck(kind: BackendKind): InputCheck {
+  if (kind !== "origin" && kind !== "store" && kind !== "v1") return envelopeCheck();
+  // Input can shrink on its way, because v1 removes the white space of JSON.
+  const most = MAX_FILE_BYTES * (kind === "v1" ? 4 : 1);
   let size = 0;
   return (chunk) => {
-    if (lines) checkLineCount(kind, countLines(chunk));
-    const end = lines ? Math.max(chunk.lastIndexOf(10), chunk.lastIndexOf(13)) : -1;
-    size = end < 0 ? size + chunk.length : chunk.length - end - 1;
-    if (size > most) throw tooLarge(MAX_FILE_BYTES, "");
+    size += chunk.length;
+    if (kind === "origin") checkPayloadSize(size);
+    else if (size > most) throw tooLarge(MAX_FILE_BYTES, "");
   };
 }
 
 /** @throws `limit-exceeded` if this many messages do not fit even in an empty backend */
 export function checkLineCount(kind: BackendKind, count: number): void {
+  if (kind === "origin") checkMessageCount(count);
   const limit = DEFAULT_LIMITS.maxSlots;
   if (kind !== "store" || count <= limit) return;
   throw new AgentqError(
@@ -45,16 +54,6 @@ export function checkLineCount(kind: BackendKind, count: number): void {
       details: { slots: count, limit },
     },
   );
-}
-
-function originCheck(lines: boolean): InputCheck {
-  const countLines = createLineCounter();
-  let size = 0;
-  return (chunk) => {
-    size += chunk.length;
-    if (lines) checkMessageCount(countLines(chunk));
-    else checkPayloadSize(size);
-  };
 }
 
 /** In SQLite and Redis, the limit depends on whether the input is text, and on what JSON has to escape in it. */

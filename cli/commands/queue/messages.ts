@@ -1,9 +1,11 @@
 /** `queue enqueue|dequeue|ack|requeue|fail|cancel|peek|messages`: commands on individual messages. */
+import { statSync } from "node:fs";
 import { refuseStale } from "../../../src/queuefs/backends/shared.ts";
 import type { Receipt, Settlement } from "../../../src/queuefs/contract.ts";
 import { quoted } from "../../../src/queuefs/names.ts";
 import { messageDocument } from "../../../src/queuefs/payload.ts";
 import { AgentqError } from "../../../src/errors.ts";
+import { shellWord } from "../../../src/platform/process/shell-word.ts";
 import { savedLines } from "../../../src/platform/text.ts";
 import type { Context } from "../../context.ts";
 import type { CommandModule, Flags } from "../../args/spec.ts";
@@ -38,6 +40,16 @@ export const enqueue: Run = (context, [name, given], flags) =>
       name!,
       messages.map((message) => ({ ...message, delayMs, accept })),
     );
+    if (flags.lines === true && ids.length === 1 && namesFile(given)) {
+      const { where, also } = placeOf(context, flags);
+      context.progress.warn(
+        `the name ${quoted(given)} was enqueued, and not the lines of that file`,
+      );
+      context.progress.remedy(
+        `If you meant the lines, run \`agentq queue cancel ${name} ${ids[0]}${where}\`${also}. ` +
+          `Then enqueue again with \`< ${shellWord(given)}\` in place of the file's name.`,
+      );
+    }
     if (flags.lines !== true) {
       context.print({ schema: "agentq.queue-enqueue/1", queue: name, id: ids[0] }, () => ids[0]!);
     } else if (context.json) {
@@ -45,6 +57,16 @@ export const enqueue: Run = (context, [name, given], flags) =>
     } else context.print(null, () => ids.join("\n"));
     return 0;
   }, { queue: name });
+
+/** A pipe counts too, because a shell turns `<(command)` into the name of one. */
+function namesFile(given: string | undefined): given is string {
+  if (given === undefined || given === "-") return false;
+  try {
+    return !statSync(given).isDirectory();
+  } catch {
+    return false;
+  }
+}
 
 export const dequeue: Run = (context, [name], flags) =>
   withBackend(context, flags, async (backend) => {
